@@ -19,16 +19,18 @@ const command = join(
 /**
  * @param flagsOf further flags of every node, given a directory that goes with them
  * @param program the command to run. Default: that of this clone
+ * @param flagsOfNode further flags of one node, by its place
  */
 export function holdfast(
   name: SystemName,
   flagsOf: (directory: string) => Promise<readonly string[]> = async () => [],
   program = command,
+  flagsOfNode: (index: number) => readonly string[] = () => [],
 ): System {
   return {
     name,
     program: undefined,
-    start: async (scene) => start(name, scene, program, await flagsOf(scene.directory)),
+    start: async (scene) => start(name, scene, program, await flagsOf(scene.directory), flagsOfNode),
   };
 }
 
@@ -37,13 +39,14 @@ async function start(
   scene: Scene,
   program: string,
   flags: readonly string[],
+  flagsOfNode: (index: number) => readonly string[],
 ): Promise<RunningSystem> {
   const ports = await freePorts(3);
   const addresses = ports.map((port) => `127.0.0.1:${port}`);
   const [first = ''] = addresses;
   for (const [index, address] of addresses.entries()) {
     const join = index === 0 ? [] : ['--join', first];
-    await startNode(scene, program, `n${index + 1}`, ['--listen', address, ...join, ...flags]);
+    await startNode(scene, program, `n${index + 1}`, ['--listen', address, ...join, ...flags, ...flagsOfNode(index)]);
   }
   const client = new Client({ nodes: addresses });
   const status = () => client.execute({ type: 'status' }, { timeoutMs: 5_000 });
