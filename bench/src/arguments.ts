@@ -1,4 +1,5 @@
 /** Command line of the benchmark. */
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Mode, peerNames, type SystemName, systemNames, type Workload, workloads } from './model.ts';
 
@@ -17,6 +18,8 @@ export interface Options {
   readonly rounds: number;
   /** Where servers keep their data while they run; must be a real disk for fsync to mean something. */
   readonly directory: string | undefined;
+  /** Another clone of Holdfast, built, that is measured as `other`. */
+  readonly otherClone: string | undefined;
   readonly jsonFile: string | undefined;
   readonly help: boolean;
 }
@@ -38,7 +41,8 @@ export const usage = `usage: npm run bench -- [options]
   --peers            also run etcd, redis-server and nats-server where they are installed
   --encryption       also run Holdfast with encryption at rest
   --compression      also run Holdfast with every stored payload compressed
-  --systems LIST     exactly these of holdfast,sealed,packed,etcd,redis,nats
+  --beside DIR       also run the nodes and the client of another clone, which is built
+  --systems LIST     exactly these of holdfast,sealed,packed,other,etcd,redis,nats
   --directory DIR    parent of the servers' temporary data (default: the system's)
   --json FILE        write every figure to FILE
 `;
@@ -62,6 +66,7 @@ export function parseArguments(argv: readonly string[]): Options {
         peers: { type: 'boolean' },
         encryption: { type: 'boolean' },
         compression: { type: 'boolean' },
+        beside: { type: 'string' },
         systems: { type: 'string' },
         directory: { type: 'string' },
         json: { type: 'string' },
@@ -78,10 +83,15 @@ export function parseArguments(argv: readonly string[]): Options {
   if (values.peers === true && text('systems') !== undefined) {
     throw new UsageError('--peers and --systems exclude each other');
   }
+  const beside = text('beside');
+  if (beside === undefined && text('systems')?.split(',').includes('other') === true) {
+    throw new UsageError('the system "other" needs --beside DIR');
+  }
   const defaultSystems: readonly SystemName[] = [
     'holdfast',
     ...(values.encryption === true ? (['sealed'] as const) : []),
     ...(values.compression === true ? (['packed'] as const) : []),
+    ...(beside === undefined ? [] : (['other'] as const)),
     ...(values.peers === true ? peerNames : []),
   ];
   return {
@@ -94,6 +104,7 @@ export function parseArguments(argv: readonly string[]): Options {
     keys: integer('--keys', text('keys') ?? '100000', 1, 10_000_000),
     rounds: integer('--rounds', text('rounds') ?? '1', 1, 100),
     directory: text('directory'),
+    otherClone: beside === undefined ? undefined : resolve(beside),
     jsonFile: text('json'),
     help: values.help === true,
   };

@@ -12,6 +12,7 @@ async function connect(system: SystemName, addresses: readonly string[]): Promis
     case 'holdfast':
     case 'sealed':
     case 'packed':
+    case 'other':
       return (await import('./drivers/holdfast.ts')).connect(addresses);
     case 'etcd':
       return (await import('./drivers/etcd.ts')).connect(addresses);

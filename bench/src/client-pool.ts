@@ -12,10 +12,11 @@ const here = dirname(fileURLToPath(import.meta.url));
 /**
  * Makes plain JavaScript of the client process, as an application would run it: what a loader adds to functions at run
  * time would count as the client's CPU time.
+ * @param clone whose client of Holdfast it has. Default: this one
  * @returns the file to run
  */
-export async function buildClient(): Promise<string> {
-  const outdir = join(here, '..', 'dist', 'client');
+export async function buildClient(clone?: string): Promise<string> {
+  const outdir = join(here, '..', 'dist', clone === undefined ? 'client' : 'other-client');
   await rm(outdir, { recursive: true, force: true });
   await build({
     entryPoints: [join(here, 'client-main.ts')],
@@ -26,6 +27,7 @@ export async function buildClient(): Promise<string> {
     platform: 'node',
     target: 'node20.19',
     conditions: ['@holdfast/source'],
+    alias: clone === undefined ? {} : { '@holdfast/client': join(clone, 'packages', 'client', 'src', 'index.ts') },
     external: ['@grpc/grpc-js', '@grpc/proto-loader', 'ioredis', 'nats', 'classic-level', 'msgpackr-extract'],
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Histogram } from './histogram.ts';
 import type { Driver, RunOrder, RunReport } from './model.ts';
-import { Choice, sampleValue } from './workload.ts';
+import { Choice, sampleValue, userOf } from './workload.ts';
 
 /** After an error a worker waits this long, so that a dead server does not make a busy loop. */
 const pauseAfterErrorMs = 20;
@@ -26,10 +26,12 @@ export async function runClosedLoop(
 
   const work = async (driver: Driver): Promise<void> => {
     while (running) {
-      const id = ids[choice.index(ids.length)] ?? '';
+      const index = choice.index(ids.length);
+      const id = ids[index] ?? '';
+      const value = values[choice.index(16)] ?? new Uint8Array();
       const startedMs = performance.now();
       try {
-        if (choice.isStore(order.workload)) await driver.store(id, values[choice.index(16)] ?? new Uint8Array());
+        if (choice.isStore(order.workload)) await driver.store(id, value, userOf(index));
         else await driver.get(id);
         if (measuring) histogram.record((performance.now() - startedMs) * 1000);
       } catch (error) {
@@ -63,7 +65,9 @@ export async function loadAll(driver: Driver, ids: readonly string[], inFlight: 
   const value = sampleValue(0);
   let next = 0;
   const work = async (): Promise<void> => {
-    for (let id = ids[next++]; id !== undefined; id = ids[next++]) await driver.store(id, value);
+    for (let index = next++; index < ids.length; index = next++) {
+      await driver.store(ids[index] ?? '', value, userOf(index));
+    }
   };
   await Promise.all(Array.from({ length: inFlight }, work));
 }

@@ -12,7 +12,7 @@ import { mediansOf, ratioLine, ratiosOf, tableHead, tableRow } from './report.ts
 import type { System } from './systems/system.ts';
 
 /** Loads one system's part only. */
-async function systemOf(name: SystemName): Promise<System> {
+async function systemOf(name: SystemName, { otherClone = '' }: Options): Promise<System> {
   switch (name) {
     case 'holdfast':
       return (await import('./systems/holdfast.ts')).holdfast('holdfast');
@@ -24,6 +24,10 @@ async function systemOf(name: SystemName): Promise<System> {
       });
     case 'packed':
       return (await import('./systems/holdfast.ts')).holdfast('packed', async () => ['--compression-threshold', '1']);
+    case 'other': {
+      const { holdfast, commandIn } = await import('./systems/holdfast.ts');
+      return holdfast('other', undefined, commandIn(otherClone));
+    }
     case 'etcd':
       return (await import('./systems/etcd.ts')).etcd;
     case 'redis':
@@ -69,7 +73,6 @@ async function main(): Promise<number> {
   print(`${machine}; ${options.keys} sessions of 36-byte ids and 512-byte values`);
   print(`warm-up ${options.warmUpSeconds} s, then ${options.seconds} s each; servers and clients share this machine`);
   print(tableHead);
-  const clientFile = await buildClient();
   const measurements: Measurement[] = [];
   const failures: { readonly system: SystemName; readonly problem: string }[] = [];
   // In turn, not one after the other: the speed of a shared machine changes within minutes.
@@ -77,7 +80,8 @@ async function main(): Promise<number> {
     if (options.rounds > 1) print(`round ${round} of ${options.rounds}`);
     for (const name of options.systems) {
       try {
-        measurements.push(...((await run(await systemOf(name), options, clientFile)) ?? []));
+        const clientFile = await buildClient(name === 'other' ? options.otherClone : undefined);
+        measurements.push(...((await run(await systemOf(name, options), options, clientFile)) ?? []));
       } catch (error) {
         const problem = error instanceof Error ? error.message : String(error);
         failures.push({ system: name, problem });
@@ -87,7 +91,7 @@ async function main(): Promise<number> {
   }
   const medians = mediansOf(measurements);
   if (options.rounds > 1) {
-    print(`medians of ${options.rounds} rounds, by throughput`);
+    print(`medians of ${options.rounds} rounds`);
     for (const median of medians) print(tableRow(median));
   }
   const ratios = ratiosOf(medians);

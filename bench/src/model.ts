@@ -1,7 +1,7 @@
 /** Words the parent, its client processes and the report share. */
 
-/** `sealed` and `packed` are Holdfast with encryption at rest, and with every payload compressed. */
-export const systemNames = ['holdfast', 'sealed', 'packed', 'etcd', 'redis', 'nats'] as const;
+/** `sealed` is Holdfast with encryption at rest, `packed` with every payload compressed, `other` that of another clone. */
+export const systemNames = ['holdfast', 'sealed', 'packed', 'other', 'etcd', 'redis', 'nats'] as const;
 export const peerNames = ['etcd', 'redis', 'nats'] as const satisfies readonly SystemName[];
 export type SystemName = (typeof systemNames)[number];
 
@@ -19,7 +19,7 @@ export const valueSizeBytes = 512;
 /** The client side of one system: what the closed loop calls. The same loop drives every system. */
 export interface Driver {
   /** Resolves once the system acknowledged the write as durably as it was set up to. */
-  store(id: string, value: Uint8Array): Promise<unknown>;
+  store(id: string, value: Uint8Array, user: string): Promise<unknown>;
   /** Resolves with the value; rejects when there is none. */
   get(id: string): Promise<unknown>;
   close(): Promise<void>;

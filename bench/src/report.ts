@@ -41,7 +41,9 @@ function row(cells: readonly string[]): string {
     .join(' ');
 }
 
-/** Of each system and point, the round whose throughput is in the middle (the lower one of two). */
+const figureNames = ['operationsPerSecond', 'p50Ms', 'p99Ms', 'p999Ms', 'serverCpuUs', 'clientCpuUs'] as const;
+
+/** Of each system and point, the median of each figure over the rounds (the lower one of two). */
 export function mediansOf(measurements: readonly Measurement[]): Measurement[] {
   const points = new Map<string, Measurement[]>();
   for (const measurement of measurements) {
@@ -50,8 +52,13 @@ export function mediansOf(measurements: readonly Measurement[]): Measurement[] {
     points.set(key, [...(points.get(key) ?? []), measurement]);
   }
   return [...points.values()].flatMap((rounds) => {
-    const sorted = rounds.toSorted((a, b) => a.operationsPerSecond - b.operationsPerSecond);
-    return sorted[(sorted.length - 1) >> 1] ?? [];
+    const point = rounds.find(({ errors }) => errors > 0) ?? rounds[0];
+    if (point === undefined) return [];
+    const medians = { ...point };
+    for (const figure of figureNames) {
+      medians[figure] = rounds.map((round) => round[figure]).sort((a, b) => a - b)[(rounds.length - 1) >> 1] ?? 0;
+    }
+    return medians;
   });
 }
 
@@ -65,6 +72,7 @@ export interface Ratio {
   readonly throughput: number;
   /** Our p99 divided by the peer's: under 1 is faster. */
   readonly p99: number;
+  readonly p999: number;
   /** Our CPU of servers per operation divided by the peer's. */
   readonly serverCpu: number;
 }
@@ -87,13 +95,14 @@ export function ratiosOf(measurements: readonly Measurement[]): Ratio[] {
         inFlight: mine.inFlight,
         throughput: mine.operationsPerSecond / peer.operationsPerSecond,
         p99: mine.p99Ms / peer.p99Ms,
+        p999: mine.p999Ms / peer.p999Ms,
         serverCpu: mine.serverCpuUs / peer.serverCpuUs,
       })),
   );
 }
 
 export function ratioLine(ratio: Ratio): string {
-  const { peer, mode, workload, inFlight, throughput, p99, serverCpu } = ratio;
-  const figures = `${throughput.toFixed(2)} x ops/s, ${p99.toFixed(2)} x p99, ${serverCpu.toFixed(2)} x server CPU`;
+  const { peer, mode, workload, inFlight, throughput, p99, p999, serverCpu } = ratio;
+  const figures = `${throughput.toFixed(2)} x ops/s, ${p99.toFixed(2)} x p99, ${p999.toFixed(2)} x p99.9, ${serverCpu.toFixed(2)} x server CPU`;
   return `holdfast / ${peer.padEnd(5)} ${mode.padEnd(10)} ${workload.padEnd(6)} ${`${inFlight}`.padStart(4)}   ${figures}`;
 }

@@ -15,6 +15,11 @@ export function idsOf(count: number): string[] {
   return Array.from({ length: count }, (_, index) => idOf(index));
 }
 
+/** Each user has four sessions. */
+export function userOf(index: number): string {
+  return `user-${index >> 2}`;
+}
+
 /** Bytes that do not compress. */
 export function sampleValue(seed: number): Uint8Array {
   const value = new Uint8Array(valueSizeBytes);

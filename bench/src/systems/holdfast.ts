@@ -5,16 +5,11 @@ import type { SystemName } from '../model.ts';
 import { freePorts, type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';
 
-const command = join(
-  dirname(fileURLToPath(import.meta.url)),
-  '..',
-  '..',
-  '..',
-  'packages',
-  'cli',
-  'bin',
-  'holdfast.js',
-);
+export function commandIn(clone: string): string {
+  return join(clone, 'packages', 'cli', 'bin', 'holdfast.js');
+}
+
+const command = commandIn(join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..'));
 
 /**
  * @param flagsOf further flags of every node, given a directory that goes with them
