@@ -15,6 +15,8 @@ export class TinyEngine implements Engine {
   failure: Error | undefined;
   /** Called within every write before it happens. */
   beforeWrite: (() => void | Promise<void>) | undefined;
+  /** Called while a part of a write shows. */
+  afterKey: (() => void) | undefined;
   writes = 0;
   openViews = 0;
 
@@ -44,7 +46,8 @@ export class TinyEngine implements Engine {
     this.writes += 1;
     for (const write of batch) {
       if (write.type === 'del') this.#pairs.delete(nameOf(write.key));
-      else this.#pairs.set(nameOf(write.key), { key: write.key, value: write.value });
+      else this.#pairs.set(nameOf(write.key), { key: write.key, value: new Uint8Array(write.value) });
+      this.afterKey?.();
     }
   }
 

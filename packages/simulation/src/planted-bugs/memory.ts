@@ -5,7 +5,7 @@ import type { PlantedBug } from './planted-bug.ts';
 const slowWrites: readonly SourcePatch[] = [
   {
     file: 'packages/storage/src/engine/level-engine.ts',
-    find: 'const OPERATIONS_PER_TURN = 128;',
+    find: 'const OPERATIONS_PER_TURN = 1_024;',
     replace: 'const OPERATIONS_PER_TURN = 2;',
   },
   {

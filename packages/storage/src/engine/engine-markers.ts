@@ -11,6 +11,11 @@ import { type LevelDatabase, VIEWS } from './level-port.ts';
 
 /** Keys from here on belong to the engine itself. */
 export const RESERVED_FROM = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
+/**
+ * LevelDB has no call that makes it durable. But before it compacts a range it moves its memtable into table files, which
+ * it syncs together with the manifest and the directory; and a range here leaves nothing else to compact.
+ */
+export const BEYOND_ALL_KEYS = new Uint8Array(64).fill(0xff);
 const CHECKPOINT_KEY = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1);
 const MARKER_PREFIX_BYTES = 5;
 const MARKERS_FROM = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 2);

@@ -2,7 +2,7 @@ import { type Compression, pack, unpack } from '../envelope/compression.ts';
 import type { EnginePair } from './engine.ts';
 import { EngineBook } from './engine-book.ts';
 import { SealedRecords } from './engine-seal.ts';
-import { unwrapValue, wrapValue } from './engine-values.ts';
+import { unwrapValue, wrapInPassing } from './engine-values.ts';
 import type { LevelDatabase } from './level-port.ts';
 import type { RecordFormat, RecordOptions } from './record-format.ts';
 
@@ -36,7 +36,7 @@ class PlainRecords implements RecordFormat {
   }
 
   encode(storedKey: Uint8Array, _key: Uint8Array, value: Uint8Array): Uint8Array {
-    return wrapValue(storedKey, ...pack(value, this.#compression));
+    return wrapInPassing(storedKey, pack(value, this.#compression));
   }
 
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string {

@@ -6,17 +6,27 @@ import { checksum, viewOf } from '../bytes/bytes.ts';
  */
 const CHECKSUM_BYTES = 4;
 
+/** For all but large values: memory of its own would cost more than all else about one. */
+const scratch = new Uint8Array(16_384);
+
 export function wrapValue(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
-  let length = CHECKSUM_BYTES;
-  for (const part of parts) length += part.length;
-  const stored = new Uint8Array(length);
-  let at = CHECKSUM_BYTES;
-  let sum = checksum(key);
+  return wrapInPassing(key, parts).slice();
+}
+
+/** Good until the next value is wrapped. */
+export function wrapInPassing(key: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
+  let end = CHECKSUM_BYTES + key.length;
+  for (const part of parts) end += part.length;
+  // Key and value side by side are summed in one call. The sum then takes the place before the value.
+  const bytes = end <= scratch.length ? scratch : new Uint8Array(end);
+  bytes.set(key, CHECKSUM_BYTES);
+  let at = CHECKSUM_BYTES + key.length;
   for (const part of parts) {
-    stored.set(part, at);
+    bytes.set(part, at);
     at += part.length;
-    sum = checksum(part, sum);
   }
+  const sum = checksum(bytes.subarray(CHECKSUM_BYTES, end));
+  const stored = bytes.subarray(key.length, end);
   stored[0] = sum;
   stored[1] = sum >>> 8;
   stored[2] = sum >>> 16;

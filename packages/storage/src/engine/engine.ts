@@ -5,7 +5,8 @@ import type { StorageError } from '../errors.ts';
  * any module that provides an abstract-level database. An engine is rebuildable (snapshot plus log), so its writes are
  * not synced; `checkpoint` is what makes them durable.
  *
- * Keys and values handed in must not be changed afterwards. Keys that begin with `ff ff ff ff` are the engine's own.
+ * Keys handed in must not be changed afterwards; a value may, once the next operation of its batch is drawn.
+ * Keys that begin with `ff ff ff ff` are the engine's own.
  * Every call may throw a {@link StorageError}: `ENGINE_DAMAGED` when stored bytes are wrong (set the engine aside and
  * build it again), `ENGINE_FAILED` when the store refused, `ENGINE_FULL` for want of room; after a failed write every
  * call does.
@@ -30,7 +31,10 @@ export interface Engine {
   reportDamage(problem: string, cause?: unknown): StorageError;
   /** The bytes at `key`, or undefined. Synchronous: apply must not wait. */
   get(key: Uint8Array): Uint8Array | undefined;
-  /** All or nothing. Batches take effect in the order of the calls. */
+  /**
+   * All or nothing, also over a crash. Batches take effect in the order of the calls. From a later turn on, and until it is
+   * done, reads and new snapshots may see a part of it.
+   */
   write(batch: Iterable<EngineWrite>): Promise<void>;
   /** A frozen view of all that was written before the call. Release it. */
   snapshot(): EngineSnapshot;

@@ -1,7 +1,7 @@
 import type { StorageError } from '../errors.ts';
 import type { Engine, EnginePair, EngineRange, EngineSnapshot, EngineWrite } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
-import { markerKey, RESERVED_FROM, readMarkers, writeCheckpoint } from './engine-markers.ts';
+import { BEYOND_ALL_KEYS, markerKey, RESERVED_FROM, readMarkers, writeCheckpoint } from './engine-markers.ts';
 import { openRecords } from './engine-records.ts';
 import { wrapValue } from './engine-values.ts';
 import { damaged, failed, translate, translateWrite } from './level-failures.ts';
@@ -11,14 +11,12 @@ import type { RecordFormat } from './record-format.ts';
 
 /** Pairs fetched in one go; the database itself stops earlier at the byte mark. */
 const PAIRS_PER_READ = 1_000;
-/** A large batch is put together over many turns: each operation takes some 20 µs, one that is sealed more. */
-const OPERATIONS_PER_TURN = 128;
-const SEALED_OPERATIONS_PER_TURN = 48;
+/** A large batch is put together over many turns: each operation takes some 2 µs, one that is sealed 20. */
+const OPERATIONS_PER_TURN = 1_024;
+const SEALED_OPERATIONS_PER_TURN = 96;
 /** As much as is compressed in a turn. */
-const VALUE_BYTES_PER_TURN = 131_072;
+const VALUE_BYTES_PER_TURN = 393_216;
 const READ_AHEAD_BYTES_MAX = 262_144;
-/** Above every key: see `#flush`. */
-const BEYOND_ALL_KEYS = new Uint8Array(64).fill(0xff);
 
 /** An engine over any abstract-level database. */
 export class LevelEngine implements Engine {
@@ -225,20 +223,24 @@ export class LevelEngine implements Engine {
       const { encoding } = this.#options;
       const records = this.#records;
       const perTurn = records.hidesKeys ? SEALED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
+      const { copiesValues = false } = this.#database.supports;
       let count = 0;
       let valueBytes = 0;
       for (const operation of batch) {
         const { key } = operation;
         count += 1;
-        if (count % perTurn === 0 || valueBytes >= VALUE_BYTES_PER_TURN) {
+        if (count >= perTurn || valueBytes >= VALUE_BYTES_PER_TURN) {
+          count = 0;
           valueBytes = 0;
+          await chained.endPart?.();
           await this.#options.yieldTurn();
         }
         if (isReserved(key)) throw new RangeError('keys that begin with ff ff ff ff are reserved');
         const storedKey = records.storedKey(key);
         if (operation.type === 'put') {
           valueBytes += operation.value.length;
-          chained.put(storedKey, records.encode(storedKey, key, operation.value), encoding);
+          const stored = records.encode(storedKey, key, operation.value);
+          chained.put(storedKey, copiesValues ? stored : stored.slice(), encoding);
         } else chained.del(storedKey, encoding);
       }
       if (this.#hasMarkers) {
@@ -253,12 +255,7 @@ export class LevelEngine implements Engine {
     this.#sequence = sequence;
   }
 
-  /**
-   * A module may know how. LevelDB is made to move its memtable into table files, which it syncs together with the
-   * manifest and the directory. There is no call for that, but compacting a range does it first, whatever the range; one
-   * that lies beyond all keys leaves nothing else to compact. A failure stays in the database and fails the synced write
-   * that follows.
-   */
+  /** A failure stays in the database, and fails the synced write that follows. */
   async #flush(database: LevelDatabase): Promise<void> {
     if (database.flush !== undefined) await database.flush();
     else await database.compactRange?.(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS, VIEWS);

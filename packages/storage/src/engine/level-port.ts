@@ -9,6 +9,8 @@ export interface LevelDatabase {
     readonly explicitSnapshots?: boolean;
     /** False when nothing outlives the process. */
     readonly permanence?: boolean;
+    /** A batch copies a value as it is put. Not in abstract-level. */
+    readonly copiesValues?: boolean;
     readonly additionalMethods?: Readonly<Record<string, boolean>>;
   };
   open(): Promise<void>;
@@ -32,13 +34,15 @@ export interface LevelEncoding {
   readonly valueEncoding: 'view';
 }
 
-interface LevelBatch {
+export interface LevelBatch {
   put(key: Uint8Array, value: Uint8Array, options: LevelEncoding | undefined): unknown;
   del(key: Uint8Array, options: LevelEncoding | undefined): unknown;
+  /** What came since the last call is as much as one turn should do. Not in abstract-level. */
+  endPart?(): Promise<void>;
   write(options?: { readonly sync?: boolean }): Promise<void>;
 }
 
-interface LevelIteratorOptions extends LevelEncoding {
+export interface LevelIteratorOptions extends LevelEncoding {
   readonly gte?: Uint8Array;
   readonly gt?: Uint8Array;
   readonly lt?: Uint8Array;
@@ -48,7 +52,7 @@ interface LevelIteratorOptions extends LevelEncoding {
   readonly highWaterMarkBytes?: number;
 }
 
-interface LevelIterator {
+export interface LevelIterator {
   nextv(size: number): Promise<readonly (readonly [Uint8Array, Uint8Array])[]>;
   close(): Promise<void>;
 }

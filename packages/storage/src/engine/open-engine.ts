@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { ClassicLevel } from 'classic-level';
 import { MemoryLevel } from 'memory-level';
 import { type Compression, defaultCompression, noCompression } from '../envelope/compression.ts';
 import type { Engine } from './engine.ts';
@@ -9,11 +8,8 @@ import { discardEngine, finishDiscard } from './engine-directory.ts';
 import { loadEngineModule } from './engine-module.ts';
 import { LevelEngine } from './level-engine.ts';
 import { type LevelDatabase, VIEWS } from './level-port.ts';
-import { checkTables } from './level-tables.ts';
+import { DiskDatabase } from './leveldb/disk-database.ts';
 import type { EngineSealing } from './record-format.ts';
-
-/** LevelDB's table cache and memtable. Values are not compressed here: the CPU is scarcer than the disk. */
-const CLASSIC_OPTIONS = { cacheSize: 8 * 1_048_576, writeBufferSize: 8 * 1_048_576, compression: false } as const;
 
 export interface EngineOptions {
   /** `memory`, `disk`, or an `EngineModule`: a path, or the name of an installed package. */
@@ -51,10 +47,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   };
   if (backend === 'disk') {
     const existed = existsSync(join(directory, 'CURRENT'));
-    const open = async () => {
-      await checkTables(directory);
-      return opened(new ClassicLevel(directory, { ...CLASSIC_OPTIONS, ...VIEWS }));
-    };
+    const open = () => DiskDatabase.open(directory, yieldTurn);
     return LevelEngine.open({ ...common, kind: 'disk', open, existed, encoding: undefined });
   }
   const create = await loadEngineModule(backend);

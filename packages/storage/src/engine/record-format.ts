@@ -11,6 +11,7 @@ export interface RecordFormat {
   readonly book: EngineBook | undefined;
   /** Also of the bounds of a range. */
   storedKey(key: Uint8Array): Uint8Array;
+  /** Good until anything else is encoded. */
   encode(storedKey: Uint8Array, key: Uint8Array, value: Uint8Array): Uint8Array;
   /** The record, or which proof of it fails. */
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string;

@@ -1,5 +1,5 @@
 /** Fields of LevelDB's own files. */
-import { crc32c } from '../bytes/crc32c.ts';
+import { crc32c } from '../../bytes/crc32c.ts';
 
 /** Reads numbers of seven bits a byte, the lowest first, and what they are the length of. */
 export class FieldReader {

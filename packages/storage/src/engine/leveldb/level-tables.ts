@@ -7,9 +7,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { viewOf } from '../bytes/bytes.ts';
-import { errnoOf } from '../errors.ts';
-import { damaged } from './level-failures.ts';
+import { viewOf } from '../../bytes/bytes.ts';
+import { errnoOf } from '../../errors.ts';
+import { damaged } from '../level-failures.ts';
 import { FieldReader, maskedChecksum } from './level-fields.ts';
 import { tablesOf } from './level-manifest.ts';
 

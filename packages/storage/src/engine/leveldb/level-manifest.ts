@@ -4,8 +4,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { viewOf } from '../bytes/bytes.ts';
-import { errnoOf } from '../errors.ts';
+import { viewOf } from '../../bytes/bytes.ts';
+import { errnoOf } from '../../errors.ts';
 import { FieldReader, maskedChecksum } from './level-fields.ts';
 
 const manifestName = /^MANIFEST-\d+/;
