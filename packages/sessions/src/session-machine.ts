@@ -346,8 +346,7 @@ export class SessionMachine {
   }
 
   /**
-   * Writes everything applied before the call to the engine, as one batch. Applying may go on meanwhile. When the
-   * engine fails, nothing is lost here: the changes stay in memory and go with the next call.
+   * Writes everything applied before the call to the engine, as one batch. Applying may go on meanwhile.
    * @throws what the engine threw; {RequestError} NO_SPACE when there is no room for it
    */
   flush(): Promise<void> {
@@ -380,7 +379,8 @@ export class SessionMachine {
    * @throws {StorageError} `ENGINE_DAMAGED`, which the engine tells too
    */
   verify(): Promise<void> {
-    return verifyState(this.#engine, this.#reading, this.#known, () => this.#isClosed);
+    const isStopped = () => this.#isClosed;
+    return this.#flusher.betweenWrites(() => verifyState(this.#engine, this.#reading, this.#known, isStopped));
   }
 
   /** Ends this machine: a write that runs is waited for, nothing more is written or scanned. */

@@ -112,7 +112,7 @@ const request = fc.record({
   unanswered: fc.oneof(fc.integer({ min: -1, max: 70 }), fc.constant(1_023)),
   reply,
 });
-const step = fc.oneof({ weight: 6, arbitrary: request }, fc.constantFrom('flush', 'failed flush', 'restart'));
+const step = fc.oneof({ weight: 6, arbitrary: request }, fc.constantFrom('flush', 'restart'));
 
 describe('the table of clients', () => {
   it('gives the replies that a list of objects would, and has the same bytes for the engine', () => {
@@ -133,8 +133,7 @@ describe('the table of clients', () => {
           // What the write before tells is drawn only now, after all that changed since it began.
           for (const one of write.writes) if (one.type === 'put') engine.set(one.key[3] ?? 0, one.value);
           for (const [number, value] of write.expected) assert.deepEqual(plain(engine.get(number)), plain(value));
-          if (step === 'failed flush') table.cancelWrite();
-          else table.endWrite();
+          table.endWrite();
           write = begin();
           if (step !== 'restart') continue;
           for (const one of write.writes) if (one.type === 'put') engine.set(one.key[3] ?? 0, one.value);

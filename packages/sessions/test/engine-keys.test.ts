@@ -21,7 +21,8 @@ type Change = typeof change extends fc.Arbitrary<infer T> ? T : never;
 const round = fc.record({
   before: fc.array(change, { maxLength: 6 }),
   during: fc.array(change, { maxLength: 6 }),
-  fails: fc.boolean(),
+  /** After so many keys of the write, again and again. */
+  every: fc.integer({ min: 1, max: 8 }),
   waitMs: fc.constantFrom(0, 60, 65_000),
 });
 
@@ -65,7 +66,7 @@ async function checkList(machine: SessionMachine, timeMs: number): Promise<void>
 }
 
 describe('the keys in the engine', () => {
-  it('are those of the sessions that are there, whatever changed during writes and whichever of those failed', async () => {
+  it('are those of the sessions that are there, whatever changed during writes', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(round, { maxLength: 12 }), fc.constantFrom(0, 1e9), async (rounds, memoryBytes) => {
         const yieldTurn = () => new Promise<void>((resolve) => setImmediate(resolve));
@@ -86,15 +87,17 @@ describe('the keys in the engine', () => {
             node.apply(timeMs, { type: 'access', accesses });
           }
         };
-        for (const { before, during, fails, waitMs } of rounds) {
+        for (const { before, during, every, waitMs } of rounds) {
           for (const one of before) run(one);
-          engine.failure = fails ? new Error('no') : undefined;
-          engine.beforeWrite = () => during.forEach(run);
-          await machine.flush().catch(() => {});
+          const left = [...during];
+          let written = 0;
+          engine.beforeWrite = () => left.splice(0, 2).forEach(run);
+          engine.afterKey = () => left.splice(0, ++written % every === 0 ? 1 : 0).forEach(run);
+          await machine.flush();
           timeMs += waitMs;
           await machine.dueIds(timeMs, 10);
         }
-        engine.failure = undefined;
+        engine.afterKey = undefined;
         engine.beforeWrite = undefined;
         await Promise.all(lists);
         node.done(timeMs, { type: 'mark' });

@@ -97,11 +97,11 @@ const event = fc.record({
 
 const step = fc.oneof(
   { weight: 8, arbitrary: fc.array(event, { minLength: 1, maxLength: 30 }) },
-  { weight: 4, arbitrary: fc.constantFrom('flush', 'failed flush') },
+  { weight: 4, arbitrary: fc.constant('flush' as const) },
   { weight: 1, arbitrary: fc.constantFrom('reopen', 'restart') },
 );
 
-/** A log beside its model, with an engine that may fail. */
+/** A log beside its model, with an engine. */
 class Pair {
   readonly engine = new TinyEngine();
   log = new EventLog(0, undefined, bounds);
@@ -132,17 +132,12 @@ class Pair {
   }
 
   /** Events come while the engine writes. */
-  async flush(isFailing: boolean, meanwhile: Parameters<Pair['add']>[0]): Promise<void> {
+  async flush(meanwhile: Parameters<Pair['add']>[0]): Promise<void> {
     const stored = this.model.copy();
     const writes = this.log.beginWrite();
     // Behind what one command did: a flush is never in the middle of one.
     this.add(meanwhile.map((event, i) => (i === 0 ? { ...event, isSame: false } : event)));
-    if (isFailing) {
-      this.log.cancelWrite();
-      return;
-    }
     await this.engine.write(writes);
-    this.log.endWrite();
     this.stored = stored;
   }
 
@@ -168,7 +163,7 @@ class Pair {
 }
 
 describe('the event log', () => {
-  it('tells what a list of objects would, whatever is written, fails, is dropped or starts again', async () => {
+  it('tells what a list of objects would, whatever is written, is dropped or starts again', async () => {
     const reading = fc.record({
       events: fc.integer({ min: 1, max: 50 }),
       bytes: fc.constantFrom(1, 2_000, 1e9),
@@ -187,8 +182,8 @@ describe('the event log', () => {
         else if (step === 'restart') {
           pair.log.restart(pair.model.revision);
           pair.model.restart();
-        } else if (typeof step === 'string') await pair.flush(step === 'failed flush', []);
-        else if (step.length % 3 === 0) await pair.flush(step.length % 2 === 0, step);
+        } else if (typeof step === 'string') await pair.flush([]);
+        else if (step.length % 3 === 0) await pair.flush(step);
         else pair.add(step);
         check(pair, filter, page);
       }
@@ -245,7 +240,6 @@ describe('the event log', () => {
     const read = (log: EventLog) => log.read({ revision: 3, order: 0 }, {}, { events: 99, bytes: 1e9 }, 40).events;
     assert.deepEqual(read(log), events.slice(2));
     await engine.write(log.beginWrite());
-    log.endWrite();
     assert.equal(engine.size, 3, 'two pages, and from where on they are complete');
     assert.deepEqual(read(new EventLog(40, await loadEvents(engine))), events.slice(2));
   });

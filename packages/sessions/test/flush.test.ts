@@ -47,31 +47,34 @@ describe('flush', () => {
     assert.equal(node.engine.writes, 2);
   });
 
-  it('that fails loses nothing, and the next one brings it', async () => {
+  it('that fails is the last, and what was applied stays visible', async () => {
     const node = await Driven.open();
-    const clientId = new Uint8Array(16);
-    const identity = { clientId, bornMs: 1_000, sequence: 1, lowestUnanswered: 1 };
     node.done(1_000, store('old', { user: 'u' }));
     await node.machine.flush();
-    node.done(1_000, { command: store('a'), identity });
+    node.done(1_000, store('a'));
     node.done(1_000, store('old', { user: 'v' }));
     node.engine.failure = new Error('disk full');
     const failing = node.machine.flush();
-    node.done(1_000, store('b'));
     node.done(1_000, store('old', { user: 'w' }));
     await assert.rejects(failing, /disk full/);
-    assert.equal(node.machine.get('a')?.revision, 2);
     node.engine.failure = undefined;
-    await node.machine.flush();
-    assert.equal(node.machine.flushedIndex, node.machine.appliedIndex);
+    await assert.rejects(node.machine.flush(), /disk full/);
+    assert.equal(node.machine.flushedIndex, 2);
+    assert.equal(node.machine.get('a')?.revision, 2);
+    assert.deepEqual(await Promise.all(['u', 'v', 'w'].map((user) => node.machine.count({ user }))), [0, 0, 1]);
+    await audit(await openMachine(node.engine));
+  });
 
-    await audit(node.machine);
-    const again = await openMachine(node.engine);
-    assert.deepEqual(sessionOf(again, 'b'), sessionOf(node.machine, 'b'));
-    assert.equal(again.apply(node.log.add(1_000, [{ command: store('a'), identity }])).replies[0]?.ok, true);
-    assert.equal(again.revision, node.machine.revision, 'the client was forgotten and its write ran twice');
-    const users = await Promise.all(['u', 'v', 'w'].map((user) => again.count({ user })));
-    assert.deepEqual(users, [0, 0, 1]);
+  it('writes sessions and their large data in the order of their keys, before all else', async () => {
+    const node = await Driven.open({ shards: 3 });
+    const data = new Uint8Array(2_000);
+    for (let i = 0; i < 300; i += 1) node.done(1_000, store(`sess:ä${(i * 7_919) % 1_009}`, { user: 'u', data }));
+    let keys: Uint8Array[] = [];
+    node.engine.write = async (batch) => {
+      keys = Array.from(batch, ({ key }) => key);
+    };
+    await node.machine.flush();
+    assert.deepEqual(keys.slice(0, 600), keys.toSorted(Buffer.compare).slice(0, 600));
   });
 
   it('removes every key of a session that was deleted, and leaves its tombstone until it would have expired', async () => {

@@ -180,16 +180,6 @@ export class ClientTable {
     this.#write = undefined;
   }
 
-  /** Nothing of it was written: it goes with the next write. */
-  cancelWrite(): void {
-    const { changed = [], forgotten = [] } = this.#write ?? {};
-    this.#write = undefined;
-    for (const name of [...changed, ...forgotten]) {
-      if (this.#clients.has(name)) this.#changed.add(name);
-      else this.#forgotten.add(name);
-    }
-  }
-
   /** Made as they are drawn: clients may be many. */
   *#writes({ changed, forgotten, early }: ClientWrite): Generator<EngineWrite> {
     for (const name of forgotten) yield { type: 'del', key: clientKey(idOf(name)) };

@@ -34,6 +34,7 @@ export class Flusher {
   #flushedProgress: string;
   #flushing: Promise<void> | undefined;
   #flushQueued: Promise<void> | undefined;
+  #failure: { readonly error: unknown } | undefined;
   #isClosed = false;
 
   constructor(ports: FlusherPorts) {
@@ -48,8 +49,8 @@ export class Flusher {
   }
 
   /**
-   * Writes everything applied before the call. When the engine fails, nothing is lost here: the changes stay in memory
-   * and go with the next call.
+   * Writes everything applied before the call. A write that fails is the last, as it is for the engine: the changes stay
+   * in memory, and the log has them.
    * @throws what the engine threw; {RequestError} NOT_READY once closed, NO_SPACE when it is not even tried
    */
   flush(): Promise<void> {
@@ -71,6 +72,13 @@ export class Flusher {
     return this.#flushQueued;
   }
 
+  /** Calls `open` at a moment at which the engine holds the state of one index, and no part of a later one. */
+  async betweenWrites<Result>(open: () => Promise<Result>): Promise<Result> {
+    // The next may have begun then, but nothing of it shows in the same turn.
+    if (this.#flushing !== undefined) await this.#flushing.catch(() => undefined);
+    return open();
+  }
+
   /** Ends all writing: the write that runs is waited for, whatever becomes of it. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -79,6 +87,7 @@ export class Flusher {
 
   async #flushNow(): Promise<void> {
     const { engine, state, records, rosters, events, tombstones, staging, clients, yieldTurn } = this.#ports;
+    if (this.#failure !== undefined) throw this.#failure.error;
     if (this.#ports.isApplying()) throw new Error('a flush in the middle of an entry');
     const { appliedIndex } = state;
     const progress = progressOf(state.restore);
@@ -89,28 +98,21 @@ export class Flusher {
     if (!this.hasRoom()) throw noRoom();
     // Up to the first await nothing is applied, so all of it belongs to one applied index.
     const stateWrite = { type: 'put', key: stateKey(), value: encodeState(state) } as const;
-    records.beginWrite();
-    const stagingWrites = staging.beginWrite();
-    const otherWrites = [
+    const writes = [
+      records.beginWrite(),
       rosters.beginWrite(),
       events.beginWrite(),
       tombstones.beginWrite(),
-      stagingWrites,
+      staging.beginWrite(),
       clients.beginWrite(),
       [stateWrite],
     ];
     try {
-      await engine.write(oneAfterAnother(records.writes(), ...otherWrites));
+      await engine.write(oneAfterAnother(writes));
     } catch (error) {
-      records.cancelWrite();
-      rosters.cancelWrite();
-      events.cancelWrite();
-      tombstones.cancelWrite();
-      staging.cancelWrite();
-      clients.cancelWrite();
+      this.#failure = { error };
       throw error;
     }
-    events.endWrite();
     staging.endWrite();
     clients.endWrite();
     await rosters.endWrite(yieldTurn);
@@ -137,6 +139,6 @@ function noRoom(): RequestError {
 }
 
 /** Drawn as they are written: all at once would take their memory again. */
-function* oneAfterAnother(...parts: readonly Iterable<EngineWrite>[]): Generator<EngineWrite> {
+function* oneAfterAnother(parts: readonly Iterable<EngineWrite>[]): Generator<EngineWrite> {
   for (const part of parts) yield* part;
 }

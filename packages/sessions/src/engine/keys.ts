@@ -38,6 +38,13 @@ export function sessionKey(shard: number, id: string): Uint8Array {
   return withText(shard, kinds.session, id);
 }
 
+export function sessionKeyOfBytes(shard: number, id: Uint8Array): Uint8Array {
+  const key = new Uint8Array(3 + id.length);
+  writeHead(key, shard, kinds.session);
+  key.set(id, 3);
+  return key;
+}
+
 export function dataKey(shard: number, id: string): Uint8Array {
   return withText(dataArea + shard, kinds.data, id);
 }
@@ -76,9 +83,8 @@ const expiryHeadBytes = 9;
 function writeExpiryHead(key: Uint8Array, expiresAt: number): void {
   const bucket = Math.floor(expiresAt / expiryBucketMs);
   writeHead(key, commonArea, kinds.expiry);
-  const view = new DataView(key.buffer);
-  view.setUint16(3, Math.floor(bucket / 4_294_967_296));
-  view.setUint32(5, bucket >>> 0);
+  // Byte by byte: to ask a small array for its buffer costs more than all else about a key.
+  for (let at = expiryHeadBytes - 1, rest = bucket; at >= 3; at -= 1, rest = Math.floor(rest / 256)) key[at] = rest;
 }
 
 /** Every bucket that may hold something due at `timeMs`. */

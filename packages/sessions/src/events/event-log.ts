@@ -118,16 +118,6 @@ export class EventLog {
     })();
   }
 
-  endWrite(): void {
-    this.#changes.endWrite();
-    this.#touches.endWrite();
-  }
-
-  cancelWrite(): void {
-    this.#changes.cancelWrite();
-    this.#touches.cancelWrite();
-  }
-
   #next(revision: number): number {
     if (revision !== this.#revision) {
       this.#revision = revision;

@@ -30,7 +30,6 @@ export class EventRing {
   #keptFrom: EventPlace;
   /** Keys of pages of which every event was dropped. */
   #emptied: Uint8Array[] = [];
-  #writing: { readonly pages: readonly EventPage[]; readonly emptied: readonly Uint8Array[] } | undefined;
 
   constructor(kind: number, keptFrom: EventPlace, bounds: RingBounds) {
     this.#kind = kind;
@@ -109,23 +108,10 @@ export class EventRing {
     for (const { page, count } of pages) page.written = count;
     const emptied = this.#emptied;
     this.#emptied = [];
-    this.#writing = { pages: unwritten, emptied };
     return (function* (): Generator<EngineWrite> {
       for (const key of emptied) yield { type: 'del', key };
       for (const { page, count } of pages) yield { type: 'put', key: page.key, value: page.valueOf(count) };
     })();
-  }
-
-  endWrite(): void {
-    this.#writing = undefined;
-  }
-
-  /** Nothing of it was written: it goes with the next write. */
-  cancelWrite(): void {
-    const { pages = [], emptied = [] } = this.#writing ?? {};
-    this.#writing = undefined;
-    for (const page of pages) page.written = 0;
-    this.#emptied = [...emptied, ...this.#emptied];
   }
 
   /** Drops all; the next event is at or behind `keptFrom`. */

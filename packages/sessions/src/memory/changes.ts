@@ -1,25 +1,26 @@
 import { Entries, marks, type View } from './entries.ts';
 import type { Place } from './heap.ts';
+import { inKeyOrder } from './key-order.ts';
 import { PlaceList } from './place-list.ts';
 
 const placesPerSlice = 1_024;
 
 /** Changes as of one moment. */
 export interface ChangesView {
-  /** By list. Some places are 0, or were changed again before: see `Entries.wasCurrent`. */
+  /** By list. Some places are 0. */
   readonly lists: readonly (readonly Uint32Array[])[];
   readonly view: View;
 }
 
 /**
  * Entries, and which of them the engine does not have, in lists by hash. While one generation of changes is being
- * written, the next one gathers; an entry that is changed again meanwhile belongs to both.
+ * written, the next one gathers; an entry that is changed again meanwhile moves on to that.
  */
 export class Changes {
   readonly entries: Entries;
   #fresh: readonly PlaceList[];
-  /** What is being written, and the view that keeps it as it is. */
-  #write: { readonly lists: readonly PlaceList[]; readonly view: View } | undefined;
+  /** What is being written, and was not changed since. */
+  #writing: readonly PlaceList[] | undefined;
   #freshCount = 0;
   #freshBytes = 0;
   #writingBytes = 0;
@@ -55,12 +56,19 @@ export class Changes {
     this.#freshCount += 1;
   }
 
-  /** @param place a fresh one, whose entry is another now */
+  /** Puts a changed entry in the place of another with the same key. */
   replace(place: Place, by: Place): void {
-    const position = this.entries.positionOf(place);
-    this.#freshBytes -= this.entries.sizeOf(place);
-    this.#listOf(by).set(position, by);
-    this.#note(by, position);
+    const { entries } = this;
+    const position = entries.positionOf(place);
+    entries.replace(place, by);
+    if (this.isFresh(place)) {
+      this.#freshBytes -= entries.sizeOf(place);
+      this.#listOf(by).set(position, by);
+      this.#note(by, position);
+      return;
+    }
+    if (entries.hasMark(place, marks.changed)) this.#leaveWrite(place);
+    this.add(by);
   }
 
   /** @param place a fresh one of which the engine need not know */
@@ -72,15 +80,14 @@ export class Changes {
 
   /** All as they are now, those that are being written too, until the view is closed. */
   open(): ChangesView {
-    const written = this.#write;
     const lists = this.#fresh.map((list, i) => {
-      const writing = written?.lists[i];
+      const writing = this.#writing?.[i];
       return writing === undefined ? [list.copy()] : [writing.copy(), list.copy()];
     });
-    return { lists, view: this.entries.openView(written?.view) };
+    return { lists, view: this.entries.openView() };
   }
 
-  /** The same, without those that were changed again, in slices. */
+  /** The same, in slices. */
   async *slices(yieldTurn: () => Promise<void>): AsyncGenerator<readonly Place[]> {
     const entries = this.entries;
     const { lists, view } = this.open();
@@ -89,7 +96,7 @@ export class Changes {
       let lookedAt = 0;
       for (const places of lists.flat()) {
         for (const place of places) {
-          if (place !== 0 && entries.wasCurrent(place, view)) slice.push(place);
+          if (place !== 0) slice.push(place);
           lookedAt += 1;
           if (lookedAt % placesPerSlice !== 0) continue;
           yield slice;
@@ -109,64 +116,61 @@ export class Changes {
   }
 
   get isWriting(): boolean {
-    return this.#write !== undefined;
+    return this.#writing !== undefined;
   }
 
-  /** Sets the fresh ones apart, to be written. They stay as they are until `end` or `cancel`. */
-  begin(): void {
-    if (this.#write !== undefined) throw new Error('the last changes are still being written');
-    const lists = this.#fresh;
-    this.#write = { lists, view: this.entries.openView() };
+  /**
+   * Sets the fresh ones apart, to be written.
+   * @param writesOf gets them list by list, in the order of their keys. They stay as they are now until it has ended
+   */
+  begin<Write>(writesOf: (runs: Iterable<Uint32Array>) => Iterable<Write>): Iterable<Write> {
+    if (this.#writing !== undefined) throw new Error('the last changes are still being written');
+    const { entries } = this;
+    const { lists, view } = this.open();
+    this.#writing = this.#fresh;
     this.#writingBytes = this.#freshBytes;
     this.#fresh = emptyLists(lists.length);
     this.#freshCount = 0;
     this.#freshBytes = 0;
     this.#isOdd = !this.#isOdd;
-  }
-
-  /** Those that were set apart. */
-  *written(): Generator<Place> {
-    for (const places of this.#write?.lists ?? []) {
-      for (let i = 0; i < places.length; i += 1) {
-        const place = places.at(i);
-        if (place !== 0) yield place;
-      }
+    function* runs(): Generator<Uint32Array> {
+      for (const places of lists.flat()) yield* inKeyOrder(entries, places);
     }
+    return (function* () {
+      yield* writesOf(runs());
+      // The engine takes much longer: all that changes until then would be there twice.
+      entries.closeView(view);
+    })();
   }
 
-  /** The engine has what was set apart. @param onWritten told of each */
+  /** The engine has what was set apart. @param onWritten told of each that was not changed since */
   async end(yieldTurn: () => Promise<void>, onWritten: (place: Place) => void = () => {}): Promise<void> {
     const { entries } = this;
     let settled = 0;
-    for (const place of this.written()) {
-      onWritten(place);
-      entries.mark(place, marks.changed, false);
-      if (entries.hasMark(place, marks.gone) && entries.isCurrent(place)) entries.remove(place);
-      settled += 1;
-      if (settled % placesPerSlice === 0) await yieldTurn();
+    for (const places of this.#writing ?? []) {
+      for (let i = 0; i < places.length; i += 1) {
+        const place = places.at(i);
+        if (place === 0) continue;
+        onWritten(place);
+        this.#leaveWrite(place);
+        entries.mark(place, marks.changed, false);
+        if (entries.hasMark(place, marks.gone)) entries.remove(place);
+        settled += 1;
+        if (settled % placesPerSlice === 0) await yieldTurn();
+      }
     }
-    this.#closeWrite();
+    this.#writing = undefined;
   }
 
-  /** The engine does not have it: it is fresh again. @param onReplaced told of each that was changed since */
-  cancel(onReplaced: (place: Place) => void = () => {}): void {
-    for (const place of this.written()) {
-      if (this.entries.isCurrent(place)) this.add(place);
-      else onReplaced(place);
-    }
-    this.#closeWrite();
-  }
-
-  #closeWrite(): void {
-    if (this.#write !== undefined) this.entries.closeView(this.#write.view);
-    this.#write = undefined;
-    this.#writingBytes = 0;
+  #leaveWrite(place: Place): void {
+    this.#listOf(place, this.#writing).set(this.entries.positionOf(place), 0);
+    this.#writingBytes -= this.entries.sizeOf(place);
   }
 
   /** The same entry lies elsewhere. */
   #moved(from: Place, to: Place): void {
     if (!this.entries.hasMark(to, marks.changed)) return;
-    const lists = this.isFresh(to) ? this.#fresh : this.#write?.lists;
+    const lists = this.isFresh(to) ? this.#fresh : this.#writing;
     if (lists !== undefined) this.#listOf(to, lists).set(this.entries.positionOf(from), to);
   }
 

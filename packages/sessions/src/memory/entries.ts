@@ -31,8 +31,6 @@ type Moment = number;
 export interface View {
   /** It shows what was there then. */
   readonly at: Moment;
-  /** Places given up before then are none of its own. */
-  readonly since: Moment;
 }
 
 /** Work between two entries of the log: some in any case, and more for each place that is new. */
@@ -148,25 +146,16 @@ export class Entries {
     return youngest !== undefined && this.#momentAt(place, at.born) < youngest.at;
   }
 
-  /**
-   * What is there now stays readable until `closeView`.
-   * @param during an open view, all of whose places may be looked at too
-   */
-  openView(during?: View): View {
+  /** What is there now stays readable until `closeView`. */
+  openView(): View {
     this.#now += 1;
-    const view = { at: this.#now, since: during?.since ?? this.#now };
+    const view = { at: this.#now };
     this.#views = [...this.#views, view];
     return view;
   }
 
   closeView(view: View): void {
     this.#views = this.#views.filter((open) => open !== view);
-  }
-
-  /** Whether an entry that was there when the view was opened was the one of its key then. */
-  wasCurrent(place: Place, view: View): boolean {
-    const retired = this.#momentAt(place, at.retired);
-    return retired === 0 || retired >= view.at;
   }
 
   isCurrent(place: Place): boolean {
@@ -220,6 +209,16 @@ export class Entries {
     return this.#heap.slabOf(place).bytes.subarray(start, start + this.keyBytesOf(place));
   }
 
+  /** Four bytes of the key as a number; zeros stand behind its end. */
+  keyWordOf(place: Place, from: number): number {
+    const { bytes } = this.#heap.slabOf(place);
+    const start = this.#heap.offsetOf(place) + headBytes;
+    const length = this.keyBytesOf(place);
+    let word = 0;
+    for (let i = from; i < from + 4; i += 1) word = word * 256 + (i < length ? (bytes[start + i] as number) : 0);
+    return word;
+  }
+
   /** A view, good until the end of the turn. */
   valueOf(place: Place): Uint8Array {
     const start = this.valueAt(place);
@@ -253,7 +252,7 @@ export class Entries {
   #giveBack(count: number): void {
     let left = count;
     for (; left > 0 && this.#passing.length > 0; left -= 1) this.#free(this.#passing.pop());
-    const oldest = this.#views[0]?.since ?? Number.POSITIVE_INFINITY;
+    const oldest = this.#views[0]?.at ?? Number.POSITIVE_INFINITY;
     let unseen = 0;
     for (const end = Math.min(left, this.#seen.length); unseen < end; unseen += 1) {
       const place = this.#seen.at(unseen);

@@ -34,6 +34,7 @@ interface OwnedSlab extends Slab {
 const slabBytesMin = 4_096;
 const slotBits = 12;
 const slotMask = (1 << slotBits) - 1;
+const slotBytesMin = slabBytesMax >> slotBits;
 /** Larger pieces have a slab of their own. */
 const sharedBytesMax = 32_768;
 const none = -1;
@@ -41,9 +42,9 @@ const none = -1;
 const spareSlabs = 2;
 const sparseFrom = 0.25;
 
-/** Sizes differ by 64 bytes, and above 1 KiB by an eighth: what a slot is larger than its piece is lost. */
+/** Sizes differ by 16 bytes, and above 1 KiB by an eighth: what a slot is larger than its piece is lost. */
 function slotBytesFor(sizeBytes: number): number {
-  if (sizeBytes <= 1_024) return (sizeBytes + 63) & ~63;
+  if (sizeBytes <= 1_024) return Math.max(slotBytesMin, (sizeBytes + 15) & ~15);
   const step = 1 << (28 - Math.clz32(sizeBytes - 1));
   return Math.ceil(sizeBytes / step) * step;
 }

@@ -55,10 +55,10 @@ export class WriteBehind {
     if (value === undefined) this.#entries.mark(by, marks.gone);
     const { bytes, length } = utf8(name);
     const place = this.#entries.find(hash, bytes, length);
-    if (place === 0) this.#entries.add(by);
-    else this.#entries.replace(place, by);
-    if (place !== 0 && this.#changes.isFresh(place)) this.#changes.replace(place, by);
-    else this.#changes.add(by);
+    if (place === 0) {
+      this.#entries.add(by);
+      this.#changes.add(by);
+    } else this.#changes.replace(place, by);
   }
 
   /** Hashes of names that the engine may not have yet, in slices. */
@@ -68,18 +68,12 @@ export class WriteBehind {
 
   /** Sets the changes up to now apart, to be written. One such set at a time. */
   beginWrite(): Iterable<EngineWrite> {
-    this.#changes.begin();
-    return this.#writes();
+    return this.#changes.begin((runs) => this.#writes(runs));
   }
 
   /** They are in the engine. */
   endWrite(yieldTurn: () => Promise<void>): Promise<void> {
     return this.#changes.end(yieldTurn);
-  }
-
-  /** They are not: they stay changes, unless they were changed again. */
-  cancelWrite(): void {
-    this.#changes.cancel();
   }
 
   /** Forgets all; the engine holds none any more. Who reads what was there before goes on. */
@@ -88,11 +82,13 @@ export class WriteBehind {
     this.#changes = new Changes(this.#options.memoryBytes, 1);
   }
 
-  *#writes(): Generator<EngineWrite> {
-    for (const place of this.#changes.written()) {
-      const key = this.#options.keyOf(textOf(this.#entries.keyOf(place)));
-      if (this.#entries.hasMark(place, marks.gone)) yield { type: 'del', key };
-      else yield { type: 'put', key, value: this.#entries.valueOf(place).slice() };
+  *#writes(runs: Iterable<Uint32Array>): Generator<EngineWrite> {
+    for (const run of runs) {
+      for (const place of run) {
+        const key = this.#options.keyOf(textOf(this.#entries.keyOf(place)));
+        if (this.#entries.hasMark(place, marks.gone)) yield { type: 'del', key };
+        else yield { type: 'put', key, value: this.#entries.valueOf(place) };
+      }
     }
   }
 

@@ -53,7 +53,7 @@ export class EngineKnowledge {
   }
 
   /**
-   * @param by takes the place of `place`, or has taken it
+   * @param by takes the place of `place`
    * @param isWritten the engine has what `place` says, or will soon; else it has what `place` knows of it
    * @param hasSameData the data of both is the same
    */
@@ -67,6 +67,8 @@ export class EngineKnowledge {
       else this.#setLabels(by, place, indexedMs, kept);
       return;
     }
+    // A write that has not come to them yet still sees them.
+    this.#retireLabels(place);
     if (entries.hasMark(place, marks.gone)) {
       // Until the write is done the engine still has it: should the new one go too, that must be remembered.
       this.#set(by, Number.NaN, 0, bits.stored);
@@ -96,18 +98,28 @@ export class EngineKnowledge {
     };
   }
 
+  /** Nothing is to be done about data under a key of its own. @param record what lies at `place`, unless it is gone */
+  hasDataOf(place: Place, record: StoredRecord | undefined): boolean {
+    const known = this.#numberAt(place, at.bits);
+    return record !== undefined && isApart(record) ? (known & bits.sameData) !== 0 : (known & bits.data) === 0;
+  }
+
+  /** The indexes certainly stay as they are. */
+  hasIndexesOf(place: Place, record: StoredRecord | undefined): boolean {
+    if (record === undefined || (this.#numberAt(place, at.bits) & bits.sameLabels) === 0) return false;
+    return Object.is(this.#indexedAfter(place), this.#indexedMs(place));
+  }
+
   /** The engine has this entry now. */
   setWritten(place: Place): void {
     const indexedMs = this.#entries.hasMark(place, marks.gone) ? Number.NaN : this.#indexedAfter(place);
-    this.forget(place);
+    this.#retireLabels(place);
     this.#set(place, indexedMs, 0, 0);
   }
 
-  /** What it knew is no longer true, or another entry knows it. */
-  forget(place: Place): void {
+  #retireLabels(place: Place): void {
     const labels = this.#numberAt(place, at.labels);
     if (labels !== 0) this.#entries.retire(labels);
-    this.#set(place, Number.NaN, 0, 0);
   }
 
   #indexedMs(place: Place): number {
@@ -116,7 +128,10 @@ export class EngineKnowledge {
 
   /** What the index tells once an entry is written. */
   #indexedAfter(place: Place): number {
-    return indexedAfter(this.read(place), this.#recordAt(place).expiresAt) ?? Number.NaN;
+    const indexedMs = this.#indexedMs(place);
+    const isIndexedTooEarly = (this.#numberAt(place, at.bits) & bits.indexedTooEarly) !== 0;
+    const known = { indexedMs: Number.isNaN(indexedMs) ? null : indexedMs, isIndexedTooEarly };
+    return indexedAfter(known, this.#recordAt(place).expiresAt) ?? Number.NaN;
   }
 
   /** Notes that the engine has the labels of `place`, whatever `by` has. */
@@ -149,7 +164,8 @@ export class EngineKnowledge {
   }
 
   #hasEqualLabels(one: Place, other: Place): boolean {
-    const [left, right] = [this.#entries.slabOf(one), this.#entries.slabOf(other)];
+    const left = this.#entries.slabOf(one);
+    const right = this.#entries.slabOf(other);
     const leftHead = this.#entries.valueAt(one) + recordHeadAt;
     const rightHead = this.#entries.valueAt(other) + recordHeadAt;
     const length = labelsEnd(left, leftHead) - leftHead;

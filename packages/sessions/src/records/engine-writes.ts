@@ -2,7 +2,6 @@ import type { EngineWrite } from '@holdfast/storage';
 import { dataKey, expiryBucketMs, expiryKey, sessionKey, tagKey, userKey } from '../engine/keys.ts';
 import type { SessionRecord } from '../types.ts';
 import { encodeSession, isApart } from './record-codec.ts';
-import { StoredRecord } from './stored-record.ts';
 
 /** What the engine tells of a session besides its value. */
 export interface KnownToEngine {
@@ -19,6 +18,8 @@ export interface KnownToEngine {
 }
 
 const nothing = new Uint8Array(0);
+const timeBytes = new Uint8Array(8);
+const timeView = new DataView(timeBytes.buffer);
 const unknown: KnownToEngine = {
   indexedMs: null,
   isIndexedTooEarly: false,
@@ -28,14 +29,36 @@ const unknown: KnownToEngine = {
   hasSameData: false,
 };
 
-/** The keys that bring the engine from what it knows to a session: its value, its data when apart, and the indexes. */
-export function pushWrites(writes: EngineWrite[], record: SessionRecord, known: KnownToEngine = unknown): void {
-  const { id, shard, expiresAt, user, tags } = record;
-  const value = record instanceof StoredRecord ? record.valueCopy() : encodeSession(record);
-  writes.push({ type: 'put', key: sessionKey(shard, id), value });
-  if (isApart(record)) {
-    if (!known.hasSameData) writes.push({ type: 'put', key: dataKey(shard, id), value: record.data.slice() });
+type SessionName = Pick<SessionRecord, 'id' | 'shard'>;
+const unlabelled: Pick<SessionRecord, 'expiresAt' | 'user' | 'tags'> = { expiresAt: null, user: null, tags: [] };
+
+/** All keys of a session that is new to the engine: its value, its data when apart, and the indexes. */
+export function pushWrites(writes: EngineWrite[], record: SessionRecord): void {
+  writes.push({ type: 'put', key: sessionKey(record.shard, record.id), value: encodeSession(record) });
+  pushDataWrites(writes, record, record, unknown);
+  pushIndexWrites(writes, record, record, unknown);
+}
+
+/** Of data that is, or was, kept apart. @param record undefined: the session is gone */
+export function pushDataWrites(
+  writes: EngineWrite[],
+  { id, shard }: SessionName,
+  record: SessionRecord | undefined,
+  known: KnownToEngine,
+): void {
+  if (record !== undefined && isApart(record)) {
+    if (!known.hasSameData) writes.push({ type: 'put', key: dataKey(shard, id), value: record.data });
   } else if (known.hasData) writes.push({ type: 'del', key: dataKey(shard, id) });
+}
+
+/** Brings the indexes from what they tell to a session. @param record undefined: it is gone */
+export function pushIndexWrites(
+  writes: EngineWrite[],
+  { id, shard }: SessionName,
+  record: SessionRecord | undefined,
+  known: KnownToEngine,
+): void {
+  const { expiresAt, user, tags } = record ?? unlabelled;
   pushExpiry(writes, id, known.indexedMs, indexedAfter(known, expiresAt));
   if (known.user !== user) {
     if (known.user !== null) writes.push({ type: 'del', key: userKey(known.user, shard, id) });
@@ -45,15 +68,6 @@ export function pushWrites(writes: EngineWrite[], record: SessionRecord, known: 
   for (const tag of tags) {
     if (!known.tags.includes(tag)) writes.push({ type: 'put', key: tagKey(tag, shard, id), value: nothing });
   }
-}
-
-/** The keys of a session that is gone. */
-export function pushDeletion(writes: EngineWrite[], id: string, shard: number, known: KnownToEngine): void {
-  writes.push({ type: 'del', key: sessionKey(shard, id) });
-  if (known.hasData) writes.push({ type: 'del', key: dataKey(shard, id) });
-  pushExpiry(writes, id, known.indexedMs, null);
-  if (known.user !== null) writes.push({ type: 'del', key: userKey(known.user, shard, id) });
-  for (const tag of known.tags) writes.push({ type: 'del', key: tagKey(tag, shard, id) });
 }
 
 /**
@@ -75,7 +89,6 @@ function pushExpiry(writes: EngineWrite[], id: string, before: number | null, af
     before !== null && after !== null && Math.floor(before / expiryBucketMs) === Math.floor(after / expiryBucketMs);
   if (before !== null && !isSameKey) writes.push({ type: 'del', key: expiryKey(before, id) });
   if (after === null) return;
-  const value = new Uint8Array(8);
-  new DataView(value.buffer).setFloat64(0, after);
-  writes.push({ type: 'put', key: expiryKey(after, id), value });
+  timeView.setFloat64(0, after);
+  writes.push({ type: 'put', key: expiryKey(after, id), value: timeBytes.slice() });
 }

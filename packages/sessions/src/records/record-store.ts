@@ -2,15 +2,16 @@
 import type { Engine, EngineWrite } from '@holdfast/storage';
 import { textOf, utf8 } from '../bytes.ts';
 import { readFailure } from '../engine/engine-damage.ts';
-import { dataKey, expiryKey, sessionKey } from '../engine/keys.ts';
+import { dataKey, expiryKey, sessionKey, sessionKeyOfBytes } from '../engine/keys.ts';
 import type { HashBytes } from '../hash.ts';
 import { Changes } from '../memory/changes.ts';
 import { type Entries, marks } from '../memory/entries.ts';
 import type { Place } from '../memory/heap.ts';
+import { PlaceList } from '../memory/place-list.ts';
 import type { SessionRecord } from '../types.ts';
 import { type ChangedRecord, ChangedRecords } from './changed-records.ts';
 import { EngineKnowledge } from './engine-knowledge.ts';
-import { pushDeletion, pushWrites } from './engine-writes.ts';
+import { pushDataWrites, pushIndexWrites } from './engine-writes.ts';
 import type { KnownIds } from './known-ids.ts';
 import { decodeSession, headAt, headBytesOf, joinSession, writeHead } from './record-codec.ts';
 import { recordHeadAt, StoredRecord, writePreface } from './stored-record.ts';
@@ -45,8 +46,6 @@ export class RecordStore {
   #known: EngineKnowledge;
   /** By id: keys of the expiry index whose sessions are gone for long. */
   #unindexed = new Map<string, Uint8Array>();
-  /** Those that the write which runs removes. */
-  #removing: ReadonlyMap<string, Uint8Array> = new Map();
 
   constructor({ engine, shards, hashBytes, memoryBytes, knownIds }: RecordStoreOptions) {
     this.#engine = engine;
@@ -200,8 +199,7 @@ export class RecordStore {
     function* read(shard: number): Generator<ChangedRecord> {
       for (const places of lists[shard] ?? []) {
         for (const place of places) {
-          // What was changed again before stands behind.
-          if (place === 0 || !entries.wasCurrent(place, view)) continue;
+          if (place === 0) continue;
           const idBytes = entries.keyOf(place);
           const id = textOf(idBytes);
           const isGone = entries.hasMark(place, marks.gone);
@@ -221,24 +219,41 @@ export class RecordStore {
   }
 
   /** Sets the changes up to now apart, to be written. One such set at a time. */
-  beginWrite(): void {
-    this.#changes.begin();
-    this.#removing = this.#unindexed;
+  beginWrite(): Iterable<EngineWrite> {
+    const unindexed = this.#unindexed;
     this.#unindexed = new Map();
+    return this.#changes.begin((runs) => this.#writes(runs, unindexed.values()));
   }
 
-  /** The engine writes for the changes set apart, made as they are drawn: all at once would take their memory again. */
-  *writes(): Generator<EngineWrite> {
-    // Before the rest: such a session may have come again since, with the same key.
-    for (const key of this.#removing.values()) yield { type: 'del', key };
-    const writes: EngineWrite[] = [];
-    for (const place of this.#changes.written()) {
-      const known = this.#known.read(place);
+  /**
+   * Made as they are drawn: all at once would take their memory again. Sessions, large data and indexes come one after the
+   * other, as the engine orders them: it then merges each of its files with few others.
+   */
+  *#writes(runs: Iterable<Uint32Array>, unindexed: Iterable<Uint8Array>): Generator<EngineWrite> {
+    const entries = this.#entries;
+    const [withData, withIndexes] = [new PlaceList(), new PlaceList()];
+    for (const run of runs) {
+      for (const place of run) {
+        const key = sessionKeyOfBytes(entries.hashOf(place) % this.#shards, entries.keyOf(place));
+        const record = entries.hasMark(place, marks.gone) ? undefined : this.#recordAt(place, '', 0);
+        if (!this.#known.hasDataOf(place, record)) withData.push(place);
+        if (!this.#known.hasIndexesOf(place, record)) withIndexes.push(place);
+        yield record === undefined ? { type: 'del', key } : { type: 'put', key, value: record.value };
+      }
+    }
+    yield* this.#furtherWrites(withData, pushDataWrites);
+    // Before the other keys of the index: such a session may have come again since, with the same key.
+    for (const key of unindexed) yield { type: 'del', key };
+    yield* this.#furtherWrites(withIndexes, pushIndexWrites);
+  }
+
+  *#furtherWrites(places: PlaceList, push: typeof pushDataWrites): Generator<EngineWrite> {
+    for (let i = 0; i < places.length; i += 1) {
+      const place = places.at(i);
       const record = this.#namedRecordAt(place);
-      if (this.#entries.hasMark(place, marks.gone)) pushDeletion(writes, record.id, record.shard, known);
-      else pushWrites(writes, record, known);
+      const writes: EngineWrite[] = [];
+      push(writes, record, this.#entries.hasMark(place, marks.gone) ? undefined : record, this.#known.read(place));
       yield* writes;
-      writes.length = 0;
     }
   }
 
@@ -248,24 +263,9 @@ export class RecordStore {
     return this.#changes.end(yieldTurn, (place) => this.#known.setWritten(place));
   }
 
-  /** They are not: they stay changes, unless they were changed again. What the index tells wrongly is met once more. */
-  cancelWrite(): void {
-    this.#changes.cancel((place) => {
-      const { id, idHash } = this.#namedRecordAt(place);
-      const newer = this.#find(id, idHash);
-      const hadSameData = this.#known.read(newer).hasSameData;
-      this.#known.forget(newer);
-      this.#known.inherit(newer, place, false, hadSameData);
-      this.#dropUnknown(newer);
-    });
-  }
-
   #replace(old: Place, by: Place, hasSameData: boolean): void {
-    const wasFresh = this.#changes.isFresh(old);
-    this.#known.inherit(by, old, !wasFresh, hasSameData);
-    this.#entries.replace(old, by);
-    if (wasFresh) this.#changes.replace(old, by);
-    else this.#changes.add(by);
+    this.#known.inherit(by, old, !this.#changes.isFresh(old), hasSameData);
+    this.#changes.replace(old, by);
   }
 
   /** What is gone, and the engine never had, leaves nothing to be done. */

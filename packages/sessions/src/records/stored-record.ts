@@ -112,10 +112,10 @@ export class StoredRecord implements SessionRecord {
     return this.#slab.bytes.subarray(start, start + this.sizeBytes);
   }
 
-  /** What the engine gets under the key of the session. */
-  valueCopy(): Uint8Array {
+  /** What the engine gets under the key of the session; a view. */
+  get value(): Uint8Array {
     const end = this.#head + this.#headBytes + (isApart(this) ? 0 : this.sizeBytes);
-    return this.#slab.bytes.slice(this.#head, end);
+    return this.#slab.bytes.subarray(this.#head, end);
   }
 
   /** Whether these bytes are its data, and not only equal to it. */

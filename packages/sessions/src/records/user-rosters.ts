@@ -101,10 +101,6 @@ export class UserRosters {
     return this.#rosters.endWrite(yieldTurn);
   }
 
-  cancelWrite(): void {
-    this.#rosters.cancelWrite();
-  }
-
   /** Forgets all; the engine holds none any more. */
   reset(): void {
     this.#changing.clear();

@@ -12,7 +12,6 @@ export class RestoreStaging {
   #writingBytes = 0;
   /** So many chunks in the engine are no longer wanted. */
   #cleared = 0;
-  #writingCleared = 0;
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -45,7 +44,6 @@ export class RestoreStaging {
     const writing = this.#dirty;
     this.#writing = writing;
     this.#writingBytes = this.#dirtyBytes;
-    this.#writingCleared = cleared;
     this.#dirty = new Map();
     this.#dirtyBytes = 0;
     this.#cleared = 0;
@@ -58,13 +56,5 @@ export class RestoreStaging {
   endWrite(): void {
     this.#writing = new Map();
     this.#writingBytes = 0;
-    this.#writingCleared = 0;
-  }
-
-  cancelWrite(): void {
-    this.#dirty = new Map([...this.#writing, ...this.#dirty]);
-    this.#dirtyBytes += this.#writingBytes;
-    this.#cleared = Math.max(this.#cleared, this.#writingCleared);
-    this.endWrite();
   }
 }

@@ -63,7 +63,7 @@ export class Tombstones {
     this.#old = [];
     const changes = this.#tombstones.beginWrite();
     return (function* (): Generator<EngineWrite> {
-      // First: a session may have been deleted again since. Should this write fail, they are found once more.
+      // First: a session may have been deleted again since.
       for (const key of old) yield { type: 'del', key };
       yield* changes;
     })();
@@ -89,10 +89,6 @@ export class Tombstones {
     } finally {
       await view.release();
     }
-  }
-
-  cancelWrite(): void {
-    this.#tombstones.cancelWrite();
   }
 }
 

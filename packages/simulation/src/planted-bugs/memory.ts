@@ -85,10 +85,9 @@ export const memoryBugs: readonly PlantedBug[] = [
     breaks: 'a session that changes while it is being written counts as written, and is let go',
     patches: [
       {
-        file: 'packages/sessions/src/records/record-store.ts',
-        find: '    if (wasFresh) this.#changes.replace(old, by);\n    else this.#changes.add(by);',
-        replace:
-          '    if (wasFresh) this.#changes.replace(old, by);\n    else if (!this.#changes.isWriting) this.#changes.add(by);',
+        file: 'packages/sessions/src/memory/changes.ts',
+        find: '    this.add(by);',
+        replace: '    if (!this.isWriting) this.add(by);',
       },
     ],
     setting: [...slowWrites, ...littleMemory],

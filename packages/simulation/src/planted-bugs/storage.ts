@@ -119,9 +119,9 @@ export const storageBugs: readonly PlantedBug[] = [
     breaks: 'a deleted session stays in the engine, and is found again once the memory of the change is dropped',
     patches: [
       {
-        file: 'packages/sessions/src/records/engine-writes.ts',
-        find: "  writes.push({ type: 'del', key: sessionKey(shard, id) });\n",
-        replace: '',
+        file: 'packages/sessions/src/records/record-store.ts',
+        find: "yield record === undefined ? { type: 'del', key } :",
+        replace: 'if (record !== undefined) yield',
       },
     ],
     foundBy: ['linearizability', 'equal states', 'equal replies', 'equal snapshots'],
