@@ -1,6 +1,6 @@
 /** Pieces of bodies that are laid out by hand: texts and tags. */
-import { isUtf8 } from 'node:buffer';
 import { RequestError } from '../errors.ts';
+import { float64At, setText, textAt } from './in-place.ts';
 import { malformed } from './pack.ts';
 
 /** UTF-8 bytes of a text that has a length of one or two bytes before it. @throws {RequestError} TOO_LARGE */
@@ -26,10 +26,10 @@ export function tagsBytes(tags: readonly string[]): number {
 }
 
 /** Writes each tag after a u8 length. Returns where they end. */
-export function writeTags(body: Buffer, start: number, tags: readonly string[]): number {
+export function writeTags(body: Uint8Array, start: number, tags: readonly string[]): number {
   let at = start;
   for (const tag of tags) {
-    const length = body.write(tag, at + 1, 'utf8');
+    const length = setText(body, at + 1, tag) - at - 1;
     body[at] = length;
     at += 1 + length;
   }
@@ -37,7 +37,12 @@ export function writeTags(body: Buffer, start: number, tags: readonly string[]):
 }
 
 /** @throws {RequestError} VALIDATION */
-export function readTags(body: Buffer, start: number, count: number, what: string): { tags: string[]; end: number } {
+export function readTags(
+  body: Uint8Array,
+  start: number,
+  count: number,
+  what: string,
+): { tags: string[]; end: number } {
   const tags: string[] = [];
   let at = start;
   for (let left = count; left > 0; left -= 1) {
@@ -50,16 +55,15 @@ export function readTags(body: Buffer, start: number, count: number, what: strin
 }
 
 /** @throws {RequestError} VALIDATION */
-export function readText(body: Buffer, from: number, to: number, what: string): string {
-  const decoded = body.toString('utf8', from, to);
-  // Bytes that are no UTF-8 decode to this character; it may also stand there in its own right.
-  if (decoded.includes('\ufffd') && !isUtf8(body.subarray(from, to))) throw malformed(what, 'a text is not UTF-8');
+export function readText(body: Uint8Array, from: number, to: number, what: string): string {
+  const decoded = textAt(body, from, to);
+  if (decoded === undefined) throw malformed(what, 'a text is not UTF-8');
   return decoded;
 }
 
 /** @throws {RequestError} VALIDATION */
-export function readInteger(body: Buffer, at: number, name: string, what: string): number {
-  const value = body.readDoubleBE(at);
+export function readInteger(body: Uint8Array, at: number, name: string, what: string): number {
+  const value = float64At(body, at);
   if (!Number.isSafeInteger(value)) throw malformed(what, `${name} is not a whole number`);
   return value;
 }

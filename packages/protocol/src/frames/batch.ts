@@ -6,6 +6,8 @@
  * u32 count. Command: u8 flags (1: identity follows), u8 code, u32 body length, [16 bytes client id, f64 born,
  * f64 sequence, f64 lowest unanswered], body.
  */
+
+import { plainBytes } from '../bytes/in-place.ts';
 import { RequestError } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { machineVersionMax } from '../operations/lookup.ts';
@@ -84,17 +86,19 @@ export function decodeBatchHeader(payload: Uint8Array, versionMax: number = mach
 }
 
 /**
- * Decodes a batch; bodies and client ids are views on `payload`.
+ * Decodes a batch; bodies and client ids are views on `entry`.
  * @param versionMax what is above it is refused
  * @throws {RequestError} CORRUPT; UPGRADE_REQUIRED for an unknown format, or when the batch needs more than `versionMax`
  */
 export function decodeBatch(
-  payload: Uint8Array,
+  entry: Uint8Array,
   versionMax: number = machineVersionMax,
 ): { readonly header: BatchHeader; readonly commands: BatchCommand[] } {
+  const payload = plainBytes(entry);
   const view = openBatch(payload, versionMax);
   const header = readHeader(view);
   const commands: BatchCommand[] = [];
+  let clientId: Uint8Array | undefined;
   let at = batchHeadBytes;
   for (let left = view.getUint32(32); left > 0; left--) {
     if (at + commandHeadBytes > payload.length) throw damaged('it ends too early');
@@ -105,7 +109,9 @@ export function decodeBatch(
     let identity: RequestIdentity | undefined;
     if (flags === withIdentity) {
       if (at + identityBytes > payload.length) throw damaged('it ends too early');
-      identity = readIdentity(payload, view, at);
+      // The commands of a client stand together, and share one view.
+      if (clientId === undefined || !standsAt(clientId, payload, at)) clientId = payload.subarray(at, at + 16);
+      identity = readIdentity(clientId, view, at);
       at += identityBytes;
     } else if (flags !== 0) {
       throw newer(`a command with flags ${flags}`);
@@ -139,9 +145,14 @@ function readHeader(view: DataView): BatchHeader {
   return header;
 }
 
-function readIdentity(payload: Uint8Array, view: DataView, at: number): RequestIdentity {
+function standsAt(piece: Uint8Array, bytes: Uint8Array, at: number): boolean {
+  for (let i = 0; i < piece.length; i += 1) if (piece[i] !== bytes[at + i]) return false;
+  return true;
+}
+
+function readIdentity(clientId: Uint8Array, view: DataView, at: number): RequestIdentity {
   const identity = {
-    clientId: payload.subarray(at, at + 16),
+    clientId,
     bornMs: view.getFloat64(at + 16),
     sequence: view.getFloat64(at + 24),
     lowestUnanswered: view.getFloat64(at + 32),

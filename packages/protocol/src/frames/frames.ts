@@ -3,7 +3,9 @@
  * fixed head and its body. Bodies are not copied on decoding; small ones are gathered on encoding.
  */
 
+import { plainBytes } from '../bytes/in-place.ts';
 import { malformed } from '../bytes/pack.ts';
+import { passingBytes } from '../bytes/passing-bytes.ts';
 import { RequestError } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
@@ -12,6 +14,7 @@ import type { WireReply, WireRequest } from './wire.ts';
 /** First byte of every frame between client and node. */
 export const frameKinds = { hello: 1, welcome: 2, proof: 3, requests: 4, replies: 5, error: 6, leader: 7 } as const;
 export type FrameKind = keyof typeof frameKinds;
+const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));
 export const frameVersion = 1;
 
 /** Bytes of a request or reply frame before its first item. */
@@ -30,8 +33,8 @@ const gatherBytesMax = 16_384;
  */
 export function frameKind(frame: Uint8Array): FrameKind {
   const kind = frame[0];
-  for (const [name, code] of Object.entries(frameKinds)) {
-    if (code !== kind) continue;
+  const name = kindsByCode.get(kind);
+  if (name !== undefined) {
     if (frame[1] !== frameVersion) {
       throw new RequestError({
         code: 'UPGRADE_REQUIRED',
@@ -66,7 +69,8 @@ export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array
  * Decodes a request frame; bodies are views on it. The numbers are checked for their ranges, the bodies not at all.
  * @throws {RequestError} VALIDATION, UPGRADE_REQUIRED
  */
-export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
+export function decodeRequestFrame(bytes: Uint8Array): WireRequest[] {
+  const frame = plainBytes(bytes);
   const view = openItems(frame, 'requests');
   const requests: WireRequest[] = [];
   let at = frameHeadBytes;
@@ -172,8 +176,8 @@ class ItemWriter {
         sizeBytesMax: limits.frameBytesMax,
       });
     }
-    this.#buffer = new Uint8Array(gathered);
-    this.#view = new DataView(this.#buffer.buffer);
+    this.#buffer = passingBytes(gathered);
+    this.#view = new DataView(this.#buffer.buffer, this.#buffer.byteOffset, gathered);
     this.#headBytes = headBytes;
     this.#view.setUint8(0, frameKinds[kind]);
     this.#view.setUint8(1, frameVersion);

@@ -1,3 +1,4 @@
+import { idRequest } from '../../bytes/id-request.ts';
 import { boolean, request, text } from '../../bytes/parts.ts';
 import { checkId } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
@@ -14,7 +15,11 @@ export interface GetQuery {
 export const get = query({
   type: 'get',
   code: 64,
-  request: request<GetQuery>('get', { id: text, stale: boolean }),
+  request: idRequest(
+    request<GetQuery>('get', { id: text, stale: boolean }),
+    ({ stale }) => stale,
+    (id, stale): GetQuery | undefined => (typeof stale === 'boolean' ? { type: 'get', id, stale } : undefined),
+  ),
   check: ({ id }) => checkId(id),
   answer: sessionAnswer,
   isLinearizable: ({ stale }) => !stale,

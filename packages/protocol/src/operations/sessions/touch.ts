@@ -1,3 +1,4 @@
+import { idRequest } from '../../bytes/id-request.ts';
 import { integerOrNull, request, text } from '../../bytes/parts.ts';
 import { checkId, checkTtl } from '../../limits/check-values.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
@@ -21,7 +22,11 @@ export const touch = part({
   since: 1,
   grows: false,
   idsOf: ({ id }: TouchCommand) => [id],
-  request: request<TouchCommand>('touch', { id: text, ttlMs: integerOrNull }),
+  request: idRequest(
+    request<TouchCommand>('touch', { id: text, ttlMs: integerOrNull }),
+    ({ ttlMs }) => ttlMs,
+    (id, ttlMs): TouchCommand | undefined => (typeof ttlMs === 'boolean' ? undefined : { type: 'touch', id, ttlMs }),
+  ),
   check({ id, ttlMs }) {
     checkId(id);
     checkTtl(ttlMs);

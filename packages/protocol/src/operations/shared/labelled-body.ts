@@ -2,8 +2,11 @@
  * What the bodies have in common that are laid out by hand and name a session: u8 format, u8 flags, u16 id bytes, u16 user
  * bytes, u8 tags; behind the head id, user, each tag after a u8 length, and the data up to the end.
  */
+
+import { setText, setUint16, uint16At } from '../../bytes/in-place.ts';
 import { layoutBytes, readTags, readText, tagsBytes, writeTags } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
+import { passingBytes } from '../../bytes/passing-bytes.ts';
 
 /** Of one kind of body. */
 export interface LabelledLayout {
@@ -28,44 +31,43 @@ export interface Labelled {
  * @param set the flags but that of the user
  * @throws {RequestError} TOO_LARGE for an id, user or tag that has no place in the layout, far over the limits
  */
-export function writeLabelled(layout: LabelledLayout, set: number, { id, user, tags, data }: Labelled): Buffer {
+export function writeLabelled(layout: LabelledLayout, set: number, { id, user, tags, data }: Labelled): Uint8Array {
   const { format, headBytes, userFlag } = layout;
   const idBytes = layoutBytes('the session id', id, 0xffff);
   const userBytes = user === null ? 0 : layoutBytes('the user', user, 0xffff);
-  const body = Buffer.allocUnsafe(headBytes + idBytes + userBytes + tagsBytes(tags) + data.length);
+  const body = passingBytes(headBytes + idBytes + userBytes + tagsBytes(tags) + data.length);
   body[0] = format;
   body[1] = set | (user === null ? 0 : userFlag);
-  body.writeUInt16BE(idBytes, 2);
-  body.writeUInt16BE(userBytes, 4);
+  setUint16(body, 2, idBytes);
+  setUint16(body, 4, userBytes);
   body[6] = tags.length;
-  if (idBytes > 0) body.write(id, headBytes, 'utf8');
-  if (user !== null) body.write(user, headBytes + idBytes, 'utf8');
-  body.set(data, writeTags(body, headBytes + idBytes + userBytes, tags));
+  setText(body, headBytes, id);
+  if (user !== null) setText(body, headBytes + idBytes, user);
+  const dataAt = writeTags(body, headBytes + idBytes + userBytes, tags);
+  if (data.length > 0) body.set(data, dataAt);
   return body;
 }
 
-/** `data` is a view on `bytes`. @throws {RequestError} VALIDATION */
+/** `data` is a view on `body`. @throws {RequestError} VALIDATION */
 export function readLabelled(
   layout: LabelledLayout,
-  bytes: Uint8Array,
+  body: Uint8Array,
   what: string,
-): Labelled & { readonly body: Buffer; readonly set: number } {
+): Labelled & { readonly set: number } {
   const { format, headBytes, flagsMax, userFlag } = layout;
-  const body = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (body.length < headBytes) throw malformed(what, 'it ends too early');
   if (body[0] !== format) throw malformed(what, `its format is ${body[0]}`);
   const set = body[1] ?? 0;
   if (set > flagsMax) throw malformed(what, `its flags are ${set}`);
-  const idEnd = headBytes + body.readUInt16BE(2);
-  const userEnd = idEnd + body.readUInt16BE(4);
+  const idEnd = headBytes + uint16At(body, 2);
+  const userEnd = idEnd + uint16At(body, 4);
   if (userEnd > body.length) throw malformed(what, 'it ends too early');
   const { tags, end } = readTags(body, userEnd, body[6] ?? 0, what);
   return {
-    body,
     set,
     id: readText(body, headBytes, idEnd, what),
     user: (set & userFlag) === 0 ? null : readText(body, idEnd, userEnd, what),
     tags,
-    data: bytes.subarray(end),
+    data: body.subarray(end),
   };
 }

@@ -4,6 +4,8 @@
  * Numbers of the head, as f64: createdAt, lastAccessedAt, expiresAt, ttl in ms, size in bytes, access count, revision,
  * lifetime in ms. Metadata alone has neither id nor data.
  */
+
+import { setFloat64 } from '../../bytes/in-place.ts';
 import { readInteger } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
 import type { Codec } from '../../bytes/parts.ts';
@@ -37,8 +39,8 @@ function decodeMetadataBody(bytes: Uint8Array, what: string): SessionMetadata {
 
 /** `data` is a view on `bytes`. @throws {RequestError} VALIDATION */
 function decodeSessionBody(bytes: Uint8Array, what: string): Session {
-  const { body, set, id, user, tags, data } = readLabelled(layout, bytes, what);
-  const number = (position: number, name: string) => readInteger(body, numbersAt + 8 * position, name, what);
+  const { set, id, user, tags, data } = readLabelled(layout, bytes, what);
+  const number = (position: number, name: string) => readInteger(bytes, numbersAt + 8 * position, name, what);
   const metadata: SessionMetadata = {
     createdAt: number(0, 'createdAt'),
     lastAccessedAt: number(1, 'lastAccessedAt'),
@@ -61,13 +63,13 @@ function encode(id: string, metadata: SessionMetadata, data: Uint8Array): Uint8A
     (ttlMs === null ? 0 : flags.ttl) |
     (lifetimeMs === null ? 0 : flags.lifetime);
   const body = writeLabelled(layout, set, { id, user, tags, data });
-  body.writeDoubleBE(metadata.createdAt, numbersAt);
-  body.writeDoubleBE(metadata.lastAccessedAt, numbersAt + 8);
-  body.writeDoubleBE(expiresAt ?? 0, numbersAt + 16);
-  body.writeDoubleBE(ttlMs ?? 0, numbersAt + 24);
-  body.writeDoubleBE(metadata.sizeBytes, numbersAt + 32);
-  body.writeDoubleBE(metadata.accessCount, numbersAt + 40);
-  body.writeDoubleBE(metadata.revision, numbersAt + 48);
-  body.writeDoubleBE(lifetimeMs ?? 0, numbersAt + 56);
+  setFloat64(body, numbersAt, metadata.createdAt);
+  setFloat64(body, numbersAt + 8, metadata.lastAccessedAt);
+  setFloat64(body, numbersAt + 16, expiresAt ?? 0);
+  setFloat64(body, numbersAt + 24, ttlMs ?? 0);
+  setFloat64(body, numbersAt + 32, metadata.sizeBytes);
+  setFloat64(body, numbersAt + 40, metadata.accessCount);
+  setFloat64(body, numbersAt + 48, metadata.revision);
+  setFloat64(body, numbersAt + 56, lifetimeMs ?? 0);
   return body;
 }

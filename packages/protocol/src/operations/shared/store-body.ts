@@ -5,6 +5,8 @@
  * Numbers of the head: f64 ttl in ms, f64 revision to compare with, f64 lifetime in ms, u16 sessions of the user at most
  * (0: no limit).
  */
+
+import { setFloat64, setUint16, uint16At } from '../../bytes/in-place.ts';
 import { readInteger } from '../../bytes/layout.ts';
 import { type LabelledLayout, readLabelled, writeLabelled } from './labelled-body.ts';
 import type { UserLimit } from './labels.ts';
@@ -45,17 +47,17 @@ export function encodeStoreBody(command: StoreCommand): Uint8Array {
     (lifetimeMs === null ? 0 : flags.lifetime) |
     (userLimit?.whenFull === 'drop-oldest' ? flags.dropOldest : 0);
   const body = writeLabelled(layout, set, command);
-  body.writeDoubleBE(ttlMs ?? 0, 7);
-  body.writeDoubleBE(ifRevision ?? 0, 15);
-  body.writeDoubleBE(lifetimeMs ?? 0, 23);
-  body.writeUInt16BE(Math.min(userLimit?.sessions ?? 0, 0xffff), 31);
+  setFloat64(body, 7, ttlMs ?? 0);
+  setFloat64(body, 15, ifRevision ?? 0);
+  setFloat64(body, 23, lifetimeMs ?? 0);
+  setUint16(body, 31, Math.min(userLimit?.sessions ?? 0, 0xffff));
   return body;
 }
 
-/** `data` is a view on `bytes`. @throws {RequestError} VALIDATION */
-export function decodeStoreBody(bytes: Uint8Array): StoreCommand {
-  const { body, set, id, user, tags, data } = readLabelled(layout, bytes, what);
-  const sessions = body.readUInt16BE(31);
+/** `data` is a view on `body`. @throws {RequestError} VALIDATION */
+export function decodeStoreBody(body: Uint8Array): StoreCommand {
+  const { set, id, user, tags, data } = readLabelled(layout, body, what);
+  const sessions = uint16At(body, 31);
   const whenFull = (set & flags.dropOldest) === 0 ? 'reject' : 'drop-oldest';
   return {
     type: 'store',
