@@ -1,26 +1,44 @@
 /** Text to bytes and back without Node: the machine is pure. */
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-/** Ids and users are at most 512 bytes; longer text gets a buffer of its own. */
-let scratch = new Uint8Array(4_096);
+import { setText, textAt } from '@holdfast/protocol';
+
+/** The UTF-8 of the text that was asked for last. */
+class LastText {
+  /** Ids and users are at most 512 bytes; it grows for longer text. */
+  bytes = new Uint8Array(4_096);
+  length = 0;
+  #text = '';
+
+  of(text: string): Utf8 {
+    if (text === this.#text) return this;
+    if (text.length * 3 > this.bytes.length) this.bytes = new Uint8Array(text.length * 3);
+    this.length = setText(this.bytes, 0, text);
+    this.#text = text;
+    return this;
+  }
+}
+
+interface Utf8 {
+  readonly bytes: Uint8Array;
+  readonly length: number;
+}
+
+const lastText = new LastText();
+const lastId = new LastText();
 
 /** UTF-8 of `text` in a shared buffer: use it before the next call. */
-export function utf8(text: string): { readonly bytes: Uint8Array; readonly length: number } {
-  const length = text.length;
-  if (length * 3 > scratch.length) scratch = new Uint8Array(length * 3);
-  for (let i = 0; i < length; i++) {
-    const code = text.charCodeAt(i);
-    if (code >= 0x80) return { bytes: scratch, length: encoder.encodeInto(text, scratch).written };
-    scratch[i] = code;
-  }
-  return { bytes: scratch, length };
+export function utf8(text: string): Utf8 {
+  return lastText.of(text);
+}
+
+/** The same, in a buffer for ids: a command asks for that of its session again and again. */
+export function utf8OfId(id: string): Utf8 {
+  return lastId.of(id);
 }
 
 /** How many bytes `text` takes as UTF-8. */
 export function utf8Length(text: string): number {
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) >= 0x80) return utf8(text).length;
-  return text.length;
+  return utf8(text).length;
 }
 
 /** UTF-8 of `text` in a buffer of its own. */
@@ -30,8 +48,10 @@ export function utf8Copy(text: string): Uint8Array {
 }
 
 /** Text of UTF-8 bytes. @throws {TypeError} when they are not UTF-8 */
-export function textOf(bytes: Uint8Array): string {
-  return decoder.decode(bytes);
+export function textOf(bytes: Uint8Array, from = 0, to = bytes.length): string {
+  const text = textAt(bytes, from, to);
+  if (text === undefined) throw new TypeError('the bytes are not UTF-8');
+  return text;
 }
 
 /** A copy that shares no memory with `bytes`, whatever kind of array that is. */

@@ -52,9 +52,9 @@ export class EntryApplier {
     dropAbandoned(state, staging, timeMs);
     this.#isApplying = true;
     const replies: Reply[] = [];
-    for (const [i, { identity }] of commands.entries()) {
+    for (const { identity } of commands) {
       if (state.revision >= revisionMax) break;
-      const command = decoded[i];
+      const command = decoded[replies.length];
       if (command === undefined) throw new Error('a command was lost in decoding');
       replies.push(
         identity === undefined

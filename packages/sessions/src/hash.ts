@@ -1,5 +1,5 @@
 /** Hashes that are part of the replicated state: none of them may ever change. */
-import { utf8 } from './bytes.ts';
+import { utf8, utf8OfId } from './bytes.ts';
 import type { FieldRevision } from './types.ts';
 
 /** A checksum of bytes that goes on from another, the seed; see `SessionMachineOptions.hashBytes`. */
@@ -11,7 +11,7 @@ export function murmur3(bytes: Uint8Array, length: number, seed: number): number
   const blocksEnd = length & ~3;
   for (let i = 0; i < blocksEnd; i += 4) {
     const word = at(bytes, i) | (at(bytes, i + 1) << 8) | (at(bytes, i + 2) << 16) | (at(bytes, i + 3) << 24);
-    hash = Math.imul(rotate(hash ^ scramble(word), 13), 5) + 0xe6546b64;
+    hash = mix(hash, word);
   }
   let tail = 0;
   for (let i = length - 1; i >= blocksEnd; i--) tail = (tail << 8) | at(bytes, i);
@@ -21,7 +21,7 @@ export function murmur3(bytes: Uint8Array, length: number, seed: number): number
 
 /** Hash of an id. Its shard is this modulo the number of shards. */
 export function hashId(id: string): number {
-  const { bytes, length } = utf8(id);
+  const { bytes, length } = utf8OfId(id);
   return murmur3(bytes, length, 0);
 }
 
@@ -42,7 +42,7 @@ export function hashLabels(user: string | null, tags: readonly string[]): number
 export function hashFields(fields: readonly FieldRevision[]): number {
   let hash = 0;
   for (const { field, revision } of fields) hash = mix(mixText(hash, field), foldNumber(revision));
-  return hash;
+  return hash >>> 0;
 }
 
 /** All bits of a safe integer in one word. */
@@ -57,7 +57,9 @@ function mixText(seed: number, text: string): number {
 
 /** Adds one 32-bit word to a running hash. */
 export function mix(hash: number, word: number): number {
-  return Math.imul(rotate(hash ^ scramble(word), 13), 5) + 0xe6546b64;
+  // Within 32 bits, or every call would make an object of its number.
+  const mixed = hash ^ scramble(word);
+  return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
 }
 
 /** Spreads every bit over the whole hash; the result is not negative. */
@@ -70,11 +72,8 @@ export function finish(hash: number): number {
 }
 
 function scramble(word: number): number {
-  return Math.imul(rotate(Math.imul(word, 0xcc9e2d51), 15), 0x1b873593);
-}
-
-function rotate(value: number, bits: number): number {
-  return (value << bits) | (value >>> (32 - bits));
+  const spread = Math.imul(word, 0xcc9e2d51);
+  return Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
 }
 
 function at(bytes: Uint8Array, i: number): number {

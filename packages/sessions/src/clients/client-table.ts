@@ -51,6 +51,8 @@ export class ClientTable {
   #largeBytes = 0;
   /** The last in the map. */
   #newest: Client | undefined;
+  /** Who asked last: most often it is the next too. */
+  #named: { readonly id: Uint8Array; readonly name: string } | undefined;
   /** Since the last write began; all of them are there. */
   #changed = new Set<string>();
   #forgotten = new Set<string>();
@@ -79,7 +81,8 @@ export class ClientTable {
    * @returns the reply: a new one, the one kept, or a refusal
    */
   once(identity: RequestIdentity, timeMs: number, execute: () => Reply): Reply {
-    const name = nameOf(identity.clientId);
+    if (identity.clientId !== this.#named?.id) this.#named = { id: identity.clientId, name: nameOf(identity.clientId) };
+    const { name } = this.#named;
     const known = this.#clients.get(name);
     if (known === undefined) {
       const refusal = this.#refuseNew(identity, timeMs);

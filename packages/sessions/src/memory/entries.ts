@@ -51,7 +51,7 @@ export interface EntriesOptions {
 export class Entries {
   readonly #options: EntriesOptions;
   readonly #heap = new Heap();
-  readonly #table = new PlaceTable((place) => this.#hasWantedKey(place));
+  readonly #table = new PlaceTable((place) => this.compareKey(place, this.#wantedKey, this.#wantedBytes) === 0);
   #wantedKey: Uint8Array = new Uint8Array(0);
   #wantedBytes = 0;
   #now: Moment = 1;
@@ -209,6 +209,18 @@ export class Entries {
     return this.#heap.slabOf(place).bytes.subarray(start, start + this.keyBytesOf(place));
   }
 
+  /** Below 0 when the key of the entry stands before this one, byte by byte. */
+  compareKey(place: Place, key: Uint8Array, keyBytes = key.length): number {
+    const { bytes, view } = this.#heap.slabOf(place);
+    const start = this.#heap.offsetOf(place);
+    const ownBytes = view.getUint16(start + at.keyBytes);
+    for (let i = 0, end = Math.min(ownBytes, keyBytes); i < end; i += 1) {
+      const difference = (bytes[start + headBytes + i] as number) - (key[i] as number);
+      if (difference !== 0) return difference;
+    }
+    return ownBytes - keyBytes;
+  }
+
   /** Four bytes of the key as a number; zeros stand behind its end. */
   keyWordOf(place: Place, from: number): number {
     const { bytes } = this.#heap.slabOf(place);
@@ -298,14 +310,5 @@ export class Entries {
 
   #momentAt(place: Place, offset: number): Moment {
     return this.#heap.slabOf(place).view.getFloat64(this.#heap.offsetOf(place) + offset);
-  }
-
-  #hasWantedKey(place: Place): boolean {
-    const { bytes, view } = this.#heap.slabOf(place);
-    const start = this.#heap.offsetOf(place);
-    const length = this.#wantedBytes;
-    if (view.getUint16(start + at.keyBytes) !== length) return false;
-    for (let i = 0; i < length; i += 1) if (bytes[start + headBytes + i] !== this.#wantedKey[i]) return false;
-    return true;
   }
 }

@@ -1,51 +1,89 @@
-import type { StoredRecord } from './stored-record.ts';
+import { compareBytes, textOf } from '../bytes.ts';
+import { murmur3 } from '../hash.ts';
+import type { ChangesView } from '../memory/changes.ts';
+import { type Entries, marks } from '../memory/entries.ts';
+import { PlaceTable } from '../memory/place-table.ts';
+import { StoredRecord } from './stored-record.ts';
 
 /** A session that the engine does not have as it is. */
 export interface ChangedRecord {
+  readonly shard: number;
   /** UTF-8. */
-  readonly idBytes: Uint8Array;
-  /** Of one that is gone too. */
-  readonly id: string;
-  readonly record: StoredRecord | undefined;
+  readonly id: Uint8Array;
+  readonly head: StoredRecord;
 }
 
-export interface ChangedShard {
-  /** Of all that changed, also of those that are gone. */
-  readonly ids: ReadonlySet<string>;
-  /** Those that are there, in no order. */
-  readonly records: readonly { readonly idBytes: Uint8Array; readonly record: StoredRecord }[];
+/** The first so many behind an id, by the bytes of their ids. */
+interface Page {
+  readonly after: Uint8Array | undefined;
+  readonly limit: number;
 }
-
-const shardsKept = 2;
 
 /**
  * What changed since the last write of the engine, as of one moment, whatever is applied meanwhile. Together with a view
  * of the engine that was opened in the same turn it is the whole state.
  */
 export class ChangedRecords {
-  /** Lets the memory of what changed since go. */
-  readonly close: () => void;
-  readonly #read: (shard: number) => Iterable<ChangedRecord>;
-  /** The last two that were asked for: a scan looks ahead. */
-  readonly #shards = new Map<number, ChangedShard>();
+  readonly #entries: Entries;
+  readonly #changes: ChangesView;
+  /** Of the shard that was asked for last. */
+  #index: { readonly shard: number; readonly table: PlaceTable } | undefined;
+  #wantedId: Uint8Array = new Uint8Array(0);
 
-  constructor(read: (shard: number) => Iterable<ChangedRecord>, close: () => void) {
-    this.#read = read;
-    this.close = close;
+  constructor(entries: Entries, changes: ChangesView) {
+    this.#entries = entries;
+    this.#changes = changes;
   }
 
-  of(shard: number): ChangedShard {
-    const known = this.#shards.get(shard);
-    if (known !== undefined) return known;
-    const ids = new Set<string>();
-    const records: { readonly idBytes: Uint8Array; readonly record: StoredRecord }[] = [];
-    for (const { idBytes, id, record } of this.#read(shard)) {
-      ids.add(id);
-      if (record !== undefined) records.push({ idBytes, record });
+  /** Whether a session has changed, or is gone. */
+  has(shard: number, id: Uint8Array): boolean {
+    if (this.#index?.shard !== shard) {
+      const entries = this.#entries;
+      const table = new PlaceTable((place) => entries.compareKey(place, this.#wantedId) === 0);
+      for (const places of this.#changes.lists[shard] ?? []) {
+        for (const place of places) if (place !== 0) table.add(spread(entries.hashOf(place)), place);
+      }
+      this.#index = { shard, table };
     }
-    const changed = { ids, records };
-    this.#shards.set(shard, changed);
-    for (const oldest of this.#shards.keys()) if (this.#shards.size > shardsKept) this.#shards.delete(oldest);
-    return changed;
+    this.#wantedId = id;
+    return this.#index.table.find(spread(murmur3(id, id.length, 0))) !== 0;
   }
+
+  /** Those of a shard that are there and pass: a page of them, or all in any order. */
+  select(shard: number, passes: (record: StoredRecord) => boolean, page: Page | undefined): readonly ChangedRecord[] {
+    const entries = this.#entries;
+    const { after, limit = Number.POSITIVE_INFINITY } = page ?? {};
+    let found: ChangedRecord[] = [];
+    /** What stands behind it is on no page any more: most of a large shard never becomes an object. */
+    let last: Uint8Array | undefined;
+    for (const places of this.#changes.lists[shard] ?? []) {
+      for (const place of places) {
+        if (place === 0 || entries.hasMark(place, marks.gone)) continue;
+        if (after !== undefined && entries.compareKey(place, after) <= 0) continue;
+        if (last !== undefined && entries.compareKey(place, last) > 0) continue;
+        const id = entries.keyOf(place);
+        const hash = entries.hashOf(place);
+        const head = new StoredRecord(textOf(id), hash, shard, place, entries.slabOf(place), entries.valueAt(place));
+        if (passes(head)) found.push({ shard, id, head });
+        if (found.length < 2 * limit) continue;
+        found = firstOf(found, limit);
+        last = found.at(-1)?.id;
+      }
+    }
+    return page === undefined ? found : firstOf(found, limit);
+  }
+
+  /** Lets the memory of what changed since go. */
+  close(): void {
+    this.#entries.closeView(this.#changes.view);
+  }
+}
+
+function firstOf(records: ChangedRecord[], count: number): ChangedRecord[] {
+  return records.sort((left, right) => compareBytes(left.id, right.id)).slice(0, count);
+}
+
+/** Without the lowest bits, which are alike within a shard; and so within few segments of a table. */
+function spread(hash: number): number {
+  return hash >>> 10;
 }

@@ -4,8 +4,8 @@
  * told by flags), u32 data size, u32 data hash, u16 user length, u16 fields, user, for each tag u8 length and tag, for
  * each field u16 length, name and f64 revision, then the data unless it is kept apart.
  */
-import { RequestError } from '@holdfast/protocol';
-import { textOf, utf8, utf8Length, viewOf } from '../bytes.ts';
+import { RequestError, setText } from '@holdfast/protocol';
+import { textOf, utf8Length, viewOf } from '../bytes.ts';
 import { type HashBytes, hashFields, hashId, hashLabels } from '../hash.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
@@ -96,16 +96,16 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
   view.setUint32(start + headAt.dataHash, record.dataHash);
   view.setUint16(start + headAt.fields, fields.length);
   let at = start + labelsAt;
-  if (user !== null) at = writeText(bytes, at, user);
+  if (user !== null) at = setText(bytes, at, user);
   view.setUint16(start + headAt.userBytes, at - start - labelsAt);
   for (const tag of tags) {
     const lengthAt = at;
-    at = writeText(bytes, at + 1, tag);
+    at = setText(bytes, at + 1, tag);
     bytes[lengthAt] = at - lengthAt - 1;
   }
   for (const { field, revision } of fields) {
     const lengthAt = at;
-    at = writeText(bytes, at + 2, field);
+    at = setText(bytes, at + 2, field);
     view.setUint16(lengthAt, at - lengthAt - 2);
     view.setFloat64(at, revision);
     at += 8;
@@ -120,7 +120,7 @@ export function tagsIn({ bytes, view }: ViewedBytes, start: number): readonly st
   let at = start + labelsAt + view.getUint16(start + headAt.userBytes);
   for (let left = count; left > 0; left -= 1) {
     const end = at + 1 + (bytes[at] as number);
-    tags.push(textOf(bytes.subarray(at + 1, end)));
+    tags.push(textOf(bytes, at + 1, end));
     at = end;
   }
   return tags;
@@ -134,7 +134,7 @@ export function fieldsIn({ bytes, view }: ViewedBytes, start: number): readonly 
   let at = labelsEnd({ bytes, view }, start);
   for (let left = count; left > 0; left -= 1) {
     const end = at + 2 + view.getUint16(at);
-    fields.push({ field: textOf(bytes.subarray(at + 2, end)), revision: view.getFloat64(end) });
+    fields.push({ field: textOf(bytes, at + 2, end), revision: view.getFloat64(end) });
     at = end + 8;
   }
   return fields;
@@ -149,12 +149,6 @@ export function labelsEnd({ bytes, view }: ViewedBytes, start: number): number {
 
 const noTags: readonly string[] = [];
 const noFields: readonly FieldRevision[] = [];
-
-function writeText(target: Uint8Array, at: number, text: string): number {
-  const { bytes, length } = utf8(text);
-  target.set(bytes.subarray(0, length), at);
-  return at + length;
-}
 
 /**
  * Decodes a session value; inline data is a view on `bytes`.

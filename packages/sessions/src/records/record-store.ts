@@ -1,6 +1,6 @@
 /** Sessions in memory as bytes, with the engine behind them. */
 import type { Engine, EngineWrite } from '@holdfast/storage';
-import { textOf, utf8 } from '../bytes.ts';
+import { textOf, utf8OfId } from '../bytes.ts';
 import { readFailure } from '../engine/engine-damage.ts';
 import { dataKey, expiryKey, sessionKey, sessionKeyOfBytes } from '../engine/keys.ts';
 import type { HashBytes } from '../hash.ts';
@@ -9,11 +9,11 @@ import { type Entries, marks } from '../memory/entries.ts';
 import type { Place } from '../memory/heap.ts';
 import { PlaceList } from '../memory/place-list.ts';
 import type { SessionRecord } from '../types.ts';
-import { type ChangedRecord, ChangedRecords } from './changed-records.ts';
+import { ChangedRecords } from './changed-records.ts';
 import { EngineKnowledge } from './engine-knowledge.ts';
 import { pushDataWrites, pushIndexWrites } from './engine-writes.ts';
 import type { KnownIds } from './known-ids.ts';
-import { decodeSession, headAt, headBytesOf, joinSession, writeHead } from './record-codec.ts';
+import { decodeSession, headAt, headBytesOf, isApart, joinSession, writeHead } from './record-codec.ts';
 import { recordHeadAt, StoredRecord, writePreface } from './stored-record.ts';
 
 export interface RecordStoreOptions {
@@ -111,14 +111,14 @@ export class RecordStore {
       this.#knownIds.add(idHash);
     } else {
       const isGone = this.#entries.hasMark(old, marks.gone);
-      this.#replace(old, place, !isGone && this.#recordAt(old, id, idHash).isData(data));
+      this.#replace(old, place, !isGone && isApart(record) && this.#recordAt(old, id, idHash).isData(data));
     }
   }
 
   /** @param id of a session that `get` gave */
   remove({ id, idHash }: SessionRecord): void {
     const old = this.#find(id, idHash);
-    const { bytes, length } = utf8(id);
+    const { bytes, length } = utf8OfId(id);
     const gone = this.#entries.make(idHash, bytes, length, recordHeadAt);
     this.#entries.mark(gone, marks.gone);
     this.#replace(old, gone, false);
@@ -155,7 +155,7 @@ export class RecordStore {
   #owned({ place, id, idHash }: StoredRecord): Place {
     const entries = this.#entries;
     if (this.#changes.isFresh(place) && !entries.isSeen(place)) return place;
-    const { bytes, length } = utf8(id);
+    const { bytes, length } = utf8OfId(id);
     const sizeBytes = entries.valueBytesOf(place);
     const owned = entries.make(idHash, bytes, length, sizeBytes);
     const from = entries.valueAt(place);
@@ -179,7 +179,7 @@ export class RecordStore {
     for await (const places of this.#changes.slices(yieldTurn)) {
       const slice: ChangedExpiry[] = [];
       for (const place of places) {
-        if (!entries.isCurrent(place) || entries.hasMark(place, marks.gone)) continue;
+        if (entries.hasMark(place, marks.gone)) continue;
         const { expiresAt } = recordIn(entries, place, '', 0, 0);
         if (expiresAt !== null) slice.push({ expiresAt, id: () => textOf(entries.keyOf(place)) });
       }
@@ -194,21 +194,12 @@ export class RecordStore {
 
   /** The changes up to now, frozen until they are closed. */
   openChanges(): ChangedRecords {
-    const entries = this.#entries;
-    const { lists, view } = this.#changes.open();
-    function* read(shard: number): Generator<ChangedRecord> {
-      for (const places of lists[shard] ?? []) {
-        for (const place of places) {
-          if (place === 0) continue;
-          const idBytes = entries.keyOf(place);
-          const id = textOf(idBytes);
-          const isGone = entries.hasMark(place, marks.gone);
-          const record = isGone ? undefined : recordIn(entries, place, id, entries.hashOf(place), shard);
-          yield { idBytes, id, record };
-        }
-      }
-    }
-    return new ChangedRecords(read, () => entries.closeView(view));
+    return new ChangedRecords(this.#entries, this.#changes.open());
+  }
+
+  /** Keeps sessions that were looked up as they are, until it is closed. It tells of no change, and costs nothing. */
+  openView(): ChangedRecords {
+    return new ChangedRecords(this.#entries, { lists: [], view: this.#entries.openView() });
   }
 
   /** A session, as long as it need not be read from the engine. Null: it must. */
@@ -276,14 +267,14 @@ export class RecordStore {
   }
 
   #find(id: string, idHash: number): Place {
-    const { bytes, length } = utf8(id);
+    const { bytes, length } = utf8OfId(id);
     return this.#entries.find(idHash, bytes, length);
   }
 
   /** An entry for a session, in no table yet. */
   #make(record: SessionRecord): Place {
     const headBytes = headBytesOf(record);
-    const { bytes, length } = utf8(record.id);
+    const { bytes, length } = utf8OfId(record.id);
     const place = this.#entries.make(record.idHash, bytes, length, recordHeadAt + headBytes + record.sizeBytes);
     const slab = this.#entries.slabOf(place);
     const start = this.#entries.valueAt(place);

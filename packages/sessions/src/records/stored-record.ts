@@ -93,7 +93,7 @@ export class StoredRecord implements SessionRecord {
       const { bytes, view } = this.#slab;
       const start = this.#head + labelsAt;
       const end = start + view.getUint16(this.#head + headAt.userBytes);
-      this.#user = this.#has(headFlags.user) ? textOf(bytes.subarray(start, end)) : null;
+      this.#user = this.#has(headFlags.user) ? textOf(bytes, start, end) : null;
     }
     return this.#user;
   }

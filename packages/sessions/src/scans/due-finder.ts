@@ -17,8 +17,10 @@ export interface DueFinderPorts {
 /** What a look at some sessions has shown. */
 interface Found {
   readonly ids: Set<string>;
-  /** The earliest expiry among those that are not due. */
+  /** The earliest expiry in the index that is not due. */
   nextExpiryMs: number;
+  /** The same among those that changed. */
+  nextChangedMs: number;
 }
 
 /**
@@ -29,6 +31,8 @@ export class DueFinder {
   readonly #ports: DueFinderPorts;
   /** Of all expiries that the last scan could see. */
   #floorMs = Number.NEGATIVE_INFINITY;
+  /** The same for those that changed. They may be a million, and are not looked through before one can be due. */
+  #changedFloorMs = Number.POSITIVE_INFINITY;
   #isScanning = false;
   /** How far the index was looked through; undefined: from its beginning. */
   #lookedThrough: Uint8Array | undefined;
@@ -44,10 +48,18 @@ export class DueFinder {
     return Math.min(this.#floorMs, this.#ports.times.earliestExpiryMs);
   }
 
+  get #earliestChangedMs(): number {
+    return Math.min(this.#changedFloorMs, this.#ports.times.earliestExpiryMs);
+  }
+
   /** Up to `limit` ids of sessions that expire at or before `nowMs`. */
   async find(nowMs: number, limit: number): Promise<string[]> {
     if (nowMs < this.#earliestMs) return [];
-    const found = { ids: new Set<string>(), nextExpiryMs: Number.POSITIVE_INFINITY };
+    const found = {
+      ids: new Set<string>(),
+      nextExpiryMs: Number.POSITIVE_INFINITY,
+      nextChangedMs: Number.POSITIVE_INFINITY,
+    };
     const { writesDone } = this.#ports.records;
     const cleared = this.#cleared?.writesDone === writesDone ? this.#cleared : undefined;
     const start = cleared?.key;
@@ -58,6 +70,7 @@ export class DueFinder {
     // One scan at a time may raise the floor; it must not lose what another one was still to see.
     this.#isScanning = true;
     this.#floorMs = this.#earliestMs;
+    this.#changedFloorMs = this.#earliestChangedMs;
     // Expiries set from here on may come too late for the scan: they are kept beside what it finds.
     this.#ports.times.earliestExpiryMs = Number.POSITIVE_INFINITY;
     try {
@@ -68,7 +81,8 @@ export class DueFinder {
         this.#lookedThrough = await this.#look(found, nowMs, limit, start);
       }
       if (found.ids.size === 0) {
-        this.#floorMs = found.nextExpiryMs;
+        this.#changedFloorMs = found.nextChangedMs;
+        this.#floorMs = Math.min(found.nextExpiryMs, found.nextChangedMs);
         // What the bucket of this moment holds may be due in the next.
         this.#cleared = { key: expiryKey(nowMs, ''), writesDone };
       }
@@ -83,9 +97,13 @@ export class DueFinder {
    * @returns where this one stopped; undefined at the end
    */
   async #look(found: Found, nowMs: number, limit: number, from: Uint8Array | undefined) {
+    if (nowMs < this.#earliestChangedMs) {
+      found.nextChangedMs = Math.min(found.nextChangedMs, this.#earliestChangedMs);
+      return this.#lookAtIndex(found, nowMs, limit, from);
+    }
     for await (const slice of this.#ports.records.changedExpiries(this.#ports.yieldTurn)) {
       for (const { id, expiresAt } of slice) {
-        if (expiresAt > nowMs) found.nextExpiryMs = Math.min(found.nextExpiryMs, expiresAt);
+        if (expiresAt > nowMs) found.nextChangedMs = Math.min(found.nextChangedMs, expiresAt);
         else found.ids.add(id());
         if (found.ids.size >= limit) return from;
       }
@@ -95,7 +113,7 @@ export class DueFinder {
 
   /** An index entry tells a time that is never too late; its session is looked up, since it may end later. */
   async #lookAtIndex(found: Found, nowMs: number, limit: number, from: Uint8Array | undefined) {
-    const { engine, records, yieldTurn } = this.#ports;
+    const { engine, records, times, yieldTurn } = this.#ports;
     // Beyond the scanned buckets nothing is known but that it is later than them.
     found.nextExpiryMs = Math.min(found.nextExpiryMs, (Math.floor(nowMs / expiryBucketMs) + 1) * expiryBucketMs);
     const snapshot = engine.snapshot();
@@ -111,7 +129,8 @@ export class DueFinder {
           const expiresAt = records.expiryOf(id, hashId(id), indexedMs, nowMs);
           if (expiresAt === null) continue;
           if (expiresAt <= nowMs) found.ids.add(id);
-          else found.nextExpiryMs = Math.min(found.nextExpiryMs, expiresAt);
+          // It counts as changed now, so that the index is put right.
+          else times.earliestExpiryMs = Math.min(times.earliestExpiryMs, expiresAt);
           if (found.ids.size >= limit) return key;
         }
       }

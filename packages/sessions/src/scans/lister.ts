@@ -74,11 +74,11 @@ export class Lister {
     const { hidesKeys } = engine;
     const scan = scanFor(filter, shards, hidesKeys);
     const wanted = { passes: (head: SessionHead) => matches(head, filter, nowMs), order };
+    const ofUser = filter.user === undefined ? undefined : this.#sessionsOf(filter.user);
     const snapshot = engine.snapshot();
-    const changed = records.openChanges();
+    const changed = ofUser === undefined ? records.openChanges() : records.openView();
     const view = { snapshot, changed, shards, hidesKeys };
     try {
-      const ofUser = filter.user === undefined ? undefined : this.#sessionsOf(filter.user);
       const found = ofUser === undefined ? matching(view, scan, wanted, yieldTurn) : named(view, ofUser, wanted);
       return await use(found, view);
     } catch (error) {

@@ -12,6 +12,9 @@ import { rangeBehind, type Scan } from './scan-ranges.ts';
 
 type PlacedHead = Place & { readonly head: SessionHead };
 
+/** Without a head it tells only how far a scan has come: where all has changed, a page would else read to the end. */
+type Scanned = Place & { readonly head: SessionHead | undefined };
+
 /** The whole state of one moment. */
 export interface StateView {
   readonly snapshot: EngineSnapshot;
@@ -58,7 +61,7 @@ export async function* matching(
         merged.push(first.head);
         taken += 1;
       }
-      merged.push(item.head);
+      if (item.head !== undefined) merged.push(item.head);
     }
     yield merged;
   }
@@ -90,14 +93,9 @@ export async function* named(
   }
 }
 
-/** Only what passes is put in order: all that changed in a shard may be much. */
 function changedIn(changed: ChangedRecords, shard: number, { passes, order }: Wanted): readonly PlacedHead[] {
-  const found: PlacedHead[] = [];
-  for (const { idBytes, record } of changed.of(shard).records) {
-    const place = { shard, id: idBytes, head: record };
-    if ((order?.after === undefined || comparePlaces(place, order.after) > 0) && passes(record)) found.push(place);
-  }
-  return order === undefined ? found : found.sort(comparePlaces);
+  const after = order?.after?.shard === shard ? order.after.id : undefined;
+  return changed.select(shard, passes, order && { after, limit: order.limit });
 }
 
 /** What the engine has and did not change since. */
@@ -106,30 +104,32 @@ async function* stored(
   scan: Scan,
   { passes, order }: Wanted,
   yieldTurn: () => Promise<void>,
-): AsyncGenerator<readonly PlacedHead[]> {
+): AsyncGenerator<readonly Scanned[]> {
   const slices = readSlices(snapshot, rangeBehind(scan, order?.after, hidesKeys), yieldTurn);
-  const isUnchanged = (shard: number, id: string) => !changed.of(shard).ids.has(id);
   // Where the engine has an order of its own, all of a shard must be seen before the first of it is known.
   const sorting = hidesKeys ? order : undefined;
   if (!scan.isIndex) {
-    const heads = mapSlices(slices, ({ key, value }): PlacedHead | undefined => {
+    let toldShard = -1;
+    const heads = mapSlices(slices, ({ key, value }): Scanned | undefined => {
       const [shard, id] = [sessionKeyShard(key), sessionKeyId(key)];
-      const name = textOf(id);
-      if (!isUnchanged(shard, name)) return undefined;
-      const { head } = decodeSession(name, shards, value);
+      if (changed.has(shard, id)) {
+        // Of a shard that is sorted only a page is kept, and one more.
+        if (sorting !== undefined && shard === toldShard) return undefined;
+        toldShard = shard;
+        return { shard, id, head: undefined };
+      }
+      const { head } = decodeSession(textOf(id), shards, value);
       return passes(head) ? { shard, id, head } : undefined;
     });
-    yield* inOrder(heads, sorting);
+    yield* inOrder(heads, sorting && { ...sorting, limit: sorting.limit + 1 });
     return;
   }
-  const places = mapSlices(slices, ({ key }) => {
-    const place = indexKeyPlace(key);
-    return isUnchanged(place.shard, textOf(place.id)) ? place : undefined;
-  });
+  const places = mapSlices(slices, ({ key }) => indexKeyPlace(key));
   const sorted = inOrder(places, sorting && { after: sorting.after, limit: Number.POSITIVE_INFINITY });
   for await (const slice of sorted) {
     for (let i = 0; i < slice.length; i += lookupsAtOnce) {
       const found = slice.slice(i, i + lookupsAtOnce).map(async (place) => {
+        if (changed.has(place.shard, place.id)) return { ...place, head: undefined };
         const head = await lookUp(snapshot, shards, textOf(place.id));
         return head !== undefined && passes(head) ? { ...place, head } : undefined;
       });
