@@ -113,12 +113,25 @@ describe('the state keeper', () => {
       dirtyBytes = 0;
       return flushes > before;
     };
-    assert.deepEqual([await flushesAt(MEBIBYTE - 1), await flushesAt(MEBIBYTE)], [false, true]);
+    assert.deepEqual([await flushesAt(0.92 * MEBIBYTE), await flushesAt(0.93 * MEBIBYTE)], [false, true]);
     draw = 0;
     assert.ok(await flushesAt(2 * MEBIBYTE));
     draw = 0.999;
-    assert.deepEqual([await flushesAt(0.7 * MEBIBYTE), await flushesAt(0.75 * MEBIBYTE)], [false, true]);
-    assert.deepEqual([await flushesAt(1.2 * MEBIBYTE), await flushesAt(1.25 * MEBIBYTE)], [false, true]);
+    assert.deepEqual([await flushesAt(MEBIBYTE - 1), await flushesAt(MEBIBYTE)], [false, true]);
+    assert.deepEqual([await flushesAt(0.85 * MEBIBYTE), await flushesAt(0.86 * MEBIBYTE)], [false, true]);
+  });
+
+  it('does not flush once more for the changes that it is writing', async () => {
+    let flushes = 0;
+    Object.defineProperty(machine, 'dirtyBytes', { get: () => (flushes === 0 ? 2 * MEBIBYTE : 10) });
+    machine.flush = async () => {
+      keeper.onApplied();
+      flushes += 1;
+    };
+    keeper.onApplied();
+    await clock.pass(2_000);
+    await keeper.exclusively(settled);
+    assert.equal(flushes, 1);
   });
 
   it('trims nothing while the state is not known to be whole', async () => {

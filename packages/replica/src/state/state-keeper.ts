@@ -7,23 +7,29 @@ import type { NodeLog } from '../node-log.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 
 /**
- * Changes reach the engine when they take this much memory, or after the interval. Late is cheap: many changes of one
- * session become one write, and an engine write costs more than everything else about a change.
+ * Changes reach the engine when the log is to be trimmed, after the interval, or when they take this share of the memory
+ * for sessions. Late is cheap: many changes of one session become one write, which costs more than all else about them.
  */
-const FLUSH_DIRTY_BYTES = 160 * 1_048_576;
-/** More or less by up to this share, at random: nodes that all write at one index would slow the cluster down. */
-const FLUSH_SPREAD = 0.25;
+const FLUSH_SHARE_OF_MEMORY = 0.85;
+const FLUSH_DIRTY_BYTES_MIN = 64 * 1_048_576;
+/** A list looks through the changes of a shard in one go. */
+const DIRTY_BYTES_PER_SHARD_MAX = 16 * 1_048_576;
+/** More changes than these wait only where the disk has ample room, and let the log grow by twice what they are more. */
+const MANY_DIRTY_BYTES = 128 * 1_048_576;
+const AMPLE_ROOM_BYTES = 2_048 * 1_048_576;
+/** Sooner by up to this share, at random: nodes that all write at one index would slow the cluster down. */
+const SPREAD = 0.15;
 /** The memory engine takes a batch in one go on this thread: small batches do not hold up heartbeats. */
 const FLUSH_DIRTY_BYTES_IN_MEMORY = 1_048_576;
-/** With this many the engine does not keep up: applying waits. */
-const BEHIND_DIRTY_BYTES = 2 * FLUSH_DIRTY_BYTES;
+/** With this many more than start a flush the engine does not keep up: applying waits. */
+const BEHIND_DIRTY_BYTES = 384 * 1_048_576;
 const FLUSH_INTERVAL_MS = 300_000;
 const LOOK_EVERY_MS = 500;
 /** The log is trimmed when it is this many times what must be kept, or after a while when it is somewhat more. */
 const TRIM_FACTOR = 5;
 const TRIM_FACTOR_LATER = 1.25;
 const TRIM_LATER_MS = 600_000;
-/** What changes take on their way into an engine: first in its own log, then in a table. */
+/** What changes take on their way into an engine: first in a file of their own, then in a table. */
 const ENGINE_WRITE_FACTOR = 2;
 /** The engine's own files grow by this much in any case. */
 const ENGINE_ROOM_BYTES = 8 * 1_048_576;
@@ -57,10 +63,11 @@ export class StateKeeper {
   #timer: Timer | undefined;
   #flushedAtMs: number;
   #trimmedAtMs: number;
-  /** The next flush is due with so many bytes of changes. */
-  #flushDirtyBytes = 0;
+  /** The next flush is due at this share of a limit. */
+  #sooner = 1;
   /** One thing after the other: flushes, checkpoints, and whoever needs the engine alone. */
   #last: Promise<void> = Promise.resolve();
+  /** Until it is done: what made it due stays so while it runs. */
   #isFlushQueued = false;
   #isCheckpointQueued = false;
   /** The log is trimmed next without regard for backups. */
@@ -73,7 +80,7 @@ export class StateKeeper {
     this.#ports = ports;
     this.#flushedAtMs = ports.clock.monotonicMs();
     this.#trimmedAtMs = this.#flushedAtMs;
-    this.#drawFlushBytes();
+    this.#drawSooner();
     this.watch(ports.machine());
   }
 
@@ -91,12 +98,12 @@ export class StateKeeper {
 
   /** Called after entries were applied. */
   onApplied(): void {
-    if (this.#ports.machine().dirtyBytes >= this.#flushDirtyBytes) this.#queueFlush();
+    if (this.#ports.machine().dirtyBytes >= this.#sooner * this.#dirtyBytesMax) this.#queueFlush();
   }
 
   /** Far more changes wait for the engine than should: it does not keep up. */
   get isBehind(): boolean {
-    return !this.#stopped && this.#ports.machine().dirtyBytes >= BEHIND_DIRTY_BYTES;
+    return !this.#stopped && this.#ports.machine().dirtyBytes >= this.#dirtyBytesMax + BEHIND_DIRTY_BYTES;
   }
 
   /** What the changes that wait will take on disk, roughly. */
@@ -169,40 +176,41 @@ export class StateKeeper {
   }
 
   #look(): void {
-    const { clock, machine, log } = this.#ports;
+    const { clock, machine, log, hasRoomFor } = this.#ports;
     if (log.noSpace !== undefined) void log.makeSpare();
     this.onApplied();
     if (machine().dirtyBytes > 0 && clock.monotonicMs() - this.#flushedAtMs >= FLUSH_INTERVAL_MS) this.#queueFlush();
+    if (machine().dirtyBytes > MANY_DIRTY_BYTES && !hasRoomFor(this.owedBytes + AMPLE_ROOM_BYTES)) this.#queueFlush();
     if (this.#isTrimDue()) this.#queueCheckpoint();
   }
 
   #queueCheckpoint(): void {
     if (this.#isCheckpointQueued || !this.mayCheckpoint) return;
     this.#isCheckpointQueued = true;
-    this.#queue(async () => {
-      this.#isCheckpointQueued = false;
+    void this.#queue(async () => {
       await this.#checkpoint();
       this.#trimmedAtMs = this.#ports.clock.monotonicMs();
       this.#leftBytes = this.#ports.log.sizeBytes();
+    }).finally(() => {
+      this.#isCheckpointQueued = false;
     });
   }
 
   #isTrimDue(): boolean {
-    const { clock, log, logKeepBytes } = this.#ports;
-    const sizeBytes = log.sizeBytes();
+    const { clock, log, logKeepBytes, machine } = this.#ports;
+    const sizeBytes = log.sizeBytes() - 2 * Math.max(0, machine().dirtyBytes - MANY_DIRTY_BYTES);
     // What could not be trimmed then is not tried again: the log must have grown since to be worth a checkpoint.
     const isOver = (factor: number) =>
       sizeBytes > logKeepBytes * factor && sizeBytes - this.#leftBytes > logKeepBytes * (factor - 1);
-    if (isOver(TRIM_FACTOR)) return true;
+    if (isOver(this.#sooner * TRIM_FACTOR)) return true;
     return isOver(TRIM_FACTOR_LATER) && clock.monotonicMs() - this.#trimmedAtMs >= TRIM_LATER_MS;
   }
 
   #queueFlush(): void {
     if (this.#isFlushQueued || !this.hasRoom) return;
     this.#isFlushQueued = true;
-    this.#queue(async () => {
+    void this.#queue(() => this.#flush()).finally(() => {
       this.#isFlushQueued = false;
-      await this.#flush();
     });
   }
 
@@ -213,13 +221,19 @@ export class StateKeeper {
     await machine().flush();
     this.#flushedAtMs = clock.monotonicMs();
     if (hasChanges) meters.engineWrites.add(this.#flushedAtMs - beganAtMs);
-    this.#drawFlushBytes();
+    this.#drawSooner();
   }
 
-  #drawFlushBytes(): void {
-    const { engine, random } = this.#ports;
-    const usualBytes = engine.kind === 'memory' ? FLUSH_DIRTY_BYTES_IN_MEMORY : FLUSH_DIRTY_BYTES;
-    this.#flushDirtyBytes = usualBytes * (1 + FLUSH_SPREAD * (2 * random() - 1));
+  #drawSooner(): void {
+    this.#sooner = 1 - SPREAD * this.#ports.random();
+  }
+
+  get #dirtyBytesMax(): number {
+    const { engine, machine } = this.#ports;
+    if (engine.kind === 'memory') return FLUSH_DIRTY_BYTES_IN_MEMORY;
+    const { memory, shards } = machine();
+    const bytesMax = Math.min(FLUSH_SHARE_OF_MEMORY * memory.budgetBytes, shards * DIRTY_BYTES_PER_SHARD_MAX);
+    return Math.max(FLUSH_DIRTY_BYTES_MIN, bytesMax);
   }
 
   async #checkpoint(): Promise<boolean> {
@@ -280,8 +294,8 @@ export class StateKeeper {
     return meta;
   }
 
-  #queue(work: () => Promise<void>): void {
-    this.exclusively(work).catch((error) => {
+  #queue(work: () => Promise<void>): Promise<void> {
+    return this.exclusively(work).catch((error) => {
       if (this.#stopped) return;
       // A snapshot that does not fit leaves everything as it was; it is tried again when it is due the next time.
       if (isNoRoom(error)) {
