@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { crc32 } from 'node:zlib';
 import { type AccessCommand, RequestError, type RequestIdentity } from '@holdfast/protocol';
 import { AccessCounter } from '../src/upkeep/access-counter.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
@@ -11,6 +12,11 @@ interface Run {
   /** The entry is applied here: what follows in the same turn sees it. */
   readonly apply: () => void;
   readonly fail: (error: Error) => void;
+}
+
+/** Short ids have equal hashes. */
+function session(id: string, createdRevision: number) {
+  return { id, idHash: crc32(id.slice(1)), createdRevision };
 }
 
 describe('the access counter', () => {
@@ -55,14 +61,14 @@ describe('the access counter', () => {
     }));
 
   const pending = (id: string, createdRevision: number) => {
-    const { count, lastAccessedAt } = counter.pending(id, createdRevision);
+    const { count, lastAccessedAt } = counter.pending(session(id, createdRevision));
     return { count, lastAccessedAt };
   };
 
   it('moves the last access of a session that was used but not read', async () => {
-    counter.count('a', 1, 5);
-    counter.see('a', 1, 9);
-    counter.see('b', 2, 7);
+    counter.count(session('a', 1), 5);
+    counter.see(session('a', 1), 9);
+    counter.see(session('b', 2), 7);
     await clock.pass(0);
     assert.deepEqual(accesses(0), [
       { id: 'a', createdRevision: 1, count: 1, lastAccessedAt: 9 },
@@ -71,18 +77,18 @@ describe('the access counter', () => {
   });
 
   it('replicates a read after a quiet second at once', async () => {
-    counter.count('s', 5, 1_000);
+    counter.count(session('s', 5), 1_000);
     await clock.pass(0);
     assert.deepEqual(accesses(0), [{ id: 's', createdRevision: 5, count: 1, lastAccessedAt: 1_000 }]);
   });
 
   it('replicates later reads together, once a second', async () => {
-    counter.count('s', 5, 1);
+    counter.count(session('s', 5), 1);
     await clock.pass(0);
     runs[0]?.apply();
     for (let i = 2; i < 10; i += 1) {
-      counter.count('s', 5, i);
-      counter.count(`t${i % 2}`, 6, i);
+      counter.count(session('s', 5), i);
+      counter.count(session(`t${i % 2}`, 6), i);
       await clock.pass(100);
     }
     assert.equal(runs.length, 1);
@@ -95,9 +101,9 @@ describe('the access counter', () => {
   });
 
   it('shows what is not in the records yet, and not what is', async () => {
-    counter.count('s', 5, 10);
+    counter.count(session('s', 5), 10);
     await clock.pass(0);
-    counter.count('s', 5, 20);
+    counter.count(session('s', 5), 20);
     assert.deepEqual(pending('s', 5), { count: 2, lastAccessedAt: 20 });
     runs[0]?.apply();
     // Within the same turn: a read that waited for this entry is served now.
@@ -107,15 +113,22 @@ describe('the access counter', () => {
   });
 
   it('counts nothing of an earlier session on a later one of the same id', () => {
-    counter.count('s', 5, 10);
-    assert.equal(counter.pending('s', 6).count, 0);
-    counter.count('s', 6, 20);
+    counter.count(session('s', 5), 10);
+    assert.equal(counter.pending(session('s', 6)).count, 0);
+    counter.count(session('s', 6), 20);
     assert.deepEqual(pending('s', 6), { count: 1, lastAccessedAt: 20 });
-    assert.equal(counter.pending('s', 5).count, 0);
+  });
+
+  it('keeps sessions of one transaction apart whose hashes are equal', () => {
+    for (const id of ['a', 'b', 'ä', 'b']) counter.count(session(id, 5), 10);
+    assert.deepEqual(
+      ['a', 'b', 'ä', 'c'].map((id) => pending(id, 5).count),
+      [1, 2, 1, 0],
+    );
   });
 
   it('sends 1,000 sessions a command, each under its own sequence, spread over the second', async () => {
-    for (let i = 0; i < 2_500; i += 1) counter.count(`s${i}`, 1, 1);
+    for (let i = 0; i < 2_500; i += 1) counter.count(session(`s${i}`, 1), 1);
     await clock.pass(0);
     for (let n = 0; n < 3; n += 1) {
       assert.equal(runs.length, n + 1);
@@ -126,12 +139,12 @@ describe('the access counter', () => {
       assert.equal(runs.length, n + 1);
       await clock.pass(1);
     }
-    assert.equal(counter.pending('s0', 1).count, 0);
+    assert.equal(counter.pending(session('s0', 1)).count, 0);
     assert.equal(identities, 1);
   });
 
   it('tries once more under a new identity when the cluster has forgotten the old one', async () => {
-    counter.count('s', 5, 1);
+    counter.count(session('s', 5), 1);
     await clock.pass(0);
     runs[0]?.fail(new RequestError({ code: 'CLIENT_EXPIRED' }));
     await settled();
@@ -144,45 +157,45 @@ describe('the access counter', () => {
   });
 
   it('drops counts of unknown outcome, since they must not count twice, and goes on', async () => {
-    counter.count('s', 5, 1);
+    counter.count(session('s', 5), 1);
     await clock.pass(0);
     runs[0]?.fail(new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: '' }));
     await settled();
     assert.equal(errors.length, 1);
-    assert.equal(counter.pending('s', 5).count, 0);
-    counter.count('s', 5, 2);
+    assert.equal(counter.pending(session('s', 5)).count, 0);
+    counter.count(session('s', 5), 2);
     await clock.pass(1_000);
     assert.equal(accesses(1)?.[0]?.count, 1);
   });
 
   it('does not grow without bound while nothing can be replicated', async () => {
-    counter.count('first', 1, 1);
+    counter.count(session('first', 1), 1);
     await clock.pass(0);
-    for (let i = 0; i < 140_000; i += 1) counter.count(`s${i}`, 1, 1);
-    assert.equal(counter.pending('s131000', 1).count, 1);
-    assert.equal(counter.pending('s139999', 1).count, 0);
-    counter.count('s5', 1, 1);
-    assert.equal(counter.pending('s5', 1).count, 2);
+    for (let i = 0; i < 140_000; i += 1) counter.count(session(`s${i}`, 1), 1);
+    assert.equal(counter.pending(session('s131000', 1)).count, 1);
+    assert.equal(counter.pending(session('s139999', 1)).count, 0);
+    counter.count(session('s5', 1), 1);
+    assert.equal(counter.pending(session('s5', 1)).count, 2);
   });
 
   it('replicates all when it is stopped, also what came during a flush', async () => {
-    counter.count('s', 5, 1);
+    counter.count(session('s', 5), 1);
     await clock.pass(0);
-    counter.count('t', 6, 2);
+    counter.count(session('t', 6), 2);
     const stopped = counter.stop();
     runs[0]?.apply();
     await settled();
     assert.deepEqual(accesses(1), [{ id: 't', createdRevision: 6, count: 1, lastAccessedAt: 2 }]);
     runs[1]?.apply();
     await stopped;
-    counter.count('u', 7, 3);
+    counter.count(session('u', 7), 3);
     await clock.pass(5_000);
     assert.equal(runs.length, 2);
     assert.equal(clock.pending, 0);
   });
 
   it('does not wait between commands once it is stopped', async () => {
-    for (let i = 0; i < 2_500; i += 1) counter.count(`s${i}`, 1, 1);
+    for (let i = 0; i < 2_500; i += 1) counter.count(session(`s${i}`, 1), 1);
     await clock.pass(0);
     runs[0]?.apply();
     await settled();
@@ -197,7 +210,7 @@ describe('the access counter', () => {
 
   describe('faults met in use', () => {
     it('all nodes are stopped at once after a read: none waits ten seconds for a majority that is gone', async () => {
-      counter.count('s', 5, 1);
+      counter.count(session('s', 5), 1);
       let hasStopped = false;
       void counter.stop().then(() => {
         hasStopped = true;

@@ -69,6 +69,21 @@ describe('proposals', () => {
     assert.equal(proposed[0]?.commands.length, 1);
   });
 
+  it('that are few wait behind many, until they are as many, those are through, or some time has passed', () => {
+    let number = 0;
+    const entriesAfter = (writes: number) => {
+      for (let left = writes; left > 0; left -= 1) submit(++number);
+      proposals.flush();
+      return proposed.length;
+    };
+    assert.deepEqual([8, 7, 1, 1].map(entriesAfter), [1, 1, 2, 2]);
+    nowMs += 5;
+    assert.deepEqual([0, 1].map(entriesAfter), [3, 3]);
+    apply(0);
+    apply(1);
+    assert.equal(entriesAfter(0), 4);
+  });
+
   it('of one turn become one entry, answered one by one when it is applied', () => {
     for (const number of [1, 2, 3]) submit(number);
     assert.equal(proposed.length, 0);

@@ -5,6 +5,7 @@ import { Queries } from '../src/reads/queries.ts';
 import type { Watches } from '../src/reads/watches.ts';
 import type { Backups } from '../src/state/backups.ts';
 import type { AccessCounter } from '../src/upkeep/access-counter.ts';
+import type { CountedSession } from '../src/upkeep/read-counts.ts';
 import type { Sweeper } from '../src/upkeep/sweeper.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
 import { settled } from './manual-clock.ts';
@@ -78,11 +79,11 @@ describe('queries', () => {
       },
     };
     const accesses = {
-      count: (id: string, createdRevision: number, nowMs: number) => {
+      count: ({ id, createdRevision }: CountedSession, nowMs: number) => {
         counted.push(`${id} ${createdRevision} ${nowMs}`);
         return accesses.pending();
       },
-      see: (id: string, createdRevision: number, nowMs: number) => {
+      see: ({ id, createdRevision }: CountedSession, nowMs: number) => {
         seen.push(`${id} ${createdRevision} ${nowMs}`);
         return accesses.pending();
       },

@@ -138,17 +138,16 @@ export class Queries {
     }
     const { id } = query;
     if (query.type === 'meta') {
-      read.target.reply(read.number, 'meta', metadataOf(record, accesses.pending(id, record.createdRevision)));
+      read.target.reply(read.number, 'meta', metadataOf(record, accesses.pending(record)));
       return;
     }
     if (query.type === 'touch-due') {
       const isDue = isTouchDue(record, query, nowMs);
-      const { createdRevision } = record;
-      const uncounted = isDue ? accesses.pending(id, createdRevision) : accesses.see(id, createdRevision, nowMs);
+      const uncounted = isDue ? accesses.pending(record) : accesses.see(record, nowMs);
       read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataOf(record, uncounted) });
       return;
     }
-    const metadata = metadataOf(record, accesses.count(id, record.createdRevision, nowMs));
+    const metadata = metadataOf(record, accesses.count(record, nowMs));
     const session: Session = { id, data: record.data, metadata };
     read.target.reply(read.number, 'get', session);
   }
@@ -224,7 +223,7 @@ function metadataOf(record: SessionRecord, uncounted: UncountedReads): SessionMe
     expiresAt: record.expiresAt,
     ttlMs: record.ttlMs,
     lifetimeMs: record.lifetimeMs,
-    sizeBytes: record.data.length,
+    sizeBytes: record.sizeBytes,
     accessCount: record.accessCount + uncounted.count,
     revision: record.revision,
     user: record.user,

@@ -90,9 +90,12 @@ export class ReadRounds {
   /** More was applied: serves the rounds whose index is reached. */
   onApplied(): void {
     const appliedIndex = this.#ports.appliedIndex();
-    for (const [context, { reads, confirmed }] of this.#rounds) {
+    for (const [context, round] of this.#rounds) {
+      const { reads, confirmed } = round;
       if (confirmed === undefined || confirmed.index > appliedIndex) continue;
       this.#rounds.delete(context);
+      // A map that has grown old holds on to what was taken out of it, until all memory is searched.
+      round.reads = [];
       this.#count -= reads.length;
       for (const read of reads) this.#ports.serve(read, confirmed.nowMs);
     }

@@ -1,6 +1,7 @@
-import { type Access, limits, RequestError, type RequestIdentity } from '@holdfast/protocol';
+import { limits, RequestError, type RequestIdentity } from '@holdfast/protocol';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
+import { type CountedSession, ReadCounts } from './read-counts.ts';
 
 const FLUSH_INTERVAL_MS = 1_000;
 /** Sessions with uncounted reads at most; reaching it flushes early, and reads of others are not counted until then. */
@@ -14,12 +15,6 @@ export interface UncountedReads {
   readonly count: number;
   readonly lastAccessedAt: number;
 }
-
-/** An access that grows until it is replicated. */
-type Count = { -readonly [K in keyof Access]: Access[K] } & {
-  /** The record has it. */
-  isApplied: boolean;
-};
 
 export interface AccessCounterPorts {
   readonly clock: Clock;
@@ -36,9 +31,11 @@ export interface AccessCounterPorts {
  */
 export class AccessCounter {
   readonly #ports: AccessCounterPorts;
-  #counts = new Map<string, Count>();
+  #counts = new ReadCounts();
   /** Being replicated; still shown by {@link pending} until applied. */
-  #flushing = new Map<string, Count>();
+  #flushing = new ReadCounts();
+  /** So many of those the records have. */
+  #appliedRows = 0;
   #flush: Promise<void> | undefined;
   #timer: Timer | undefined;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
@@ -52,18 +49,18 @@ export class AccessCounter {
   }
 
   /** Counts one more read; returns what {@link pending} would tell now. */
-  count(id: string, createdRevision: number, nowMs: number): UncountedReads {
-    return this.#note(id, createdRevision, nowMs, 1);
+  count(session: CountedSession, nowMs: number): UncountedReads {
+    return this.#note(session, nowMs, 1);
   }
 
   /** The session was in use, but not read: moves the last access alone. */
-  see(id: string, createdRevision: number, nowMs: number): UncountedReads {
-    return this.#note(id, createdRevision, nowMs, 0);
+  see(session: CountedSession, nowMs: number): UncountedReads {
+    return this.#note(session, nowMs, 0);
   }
 
   /** Reads of this session that were served here and are not in its record yet. */
-  pending(id: string, createdRevision: number): UncountedReads {
-    return this.#together(id, createdRevision, this.#counts.get(id));
+  pending(session: CountedSession): UncountedReads {
+    return this.#together(session, this.#counts.find(session));
   }
 
   /** Replicates what is counted so far, if that goes quickly; for an orderly stop. */
@@ -85,29 +82,21 @@ export class AccessCounter {
     await this.#flushNow();
   }
 
-  #note(id: string, createdRevision: number, nowMs: number, reads: number): UncountedReads {
-    let counted = this.#counts.get(id);
-    if (counted !== undefined && counted.createdRevision === createdRevision) {
-      counted.count += reads;
-      counted.lastAccessedAt = Math.max(counted.lastAccessedAt, nowMs);
-    } else if (counted !== undefined || this.#counts.size < SESSIONS_MAX) {
-      counted = { id, createdRevision, count: reads, lastAccessedAt: nowMs, isApplied: false };
-      this.#counts.set(id, counted);
-    }
-    if (this.#timer === undefined || this.#counts.size === SESSIONS_MAX) this.#schedule();
-    return this.#together(id, createdRevision, counted);
+  #note(session: CountedSession, nowMs: number, reads: number): UncountedReads {
+    const counts = this.#counts;
+    let row = counts.find(session);
+    if (row < 0 && counts.size < SESSIONS_MAX) row = counts.add(session);
+    if (row >= 0) counts.note(row, reads, nowMs);
+    if (this.#timer === undefined || counts.size === SESSIONS_MAX) this.#schedule();
+    return this.#together(session, row);
   }
 
-  #together(id: string, createdRevision: number, counted: Count | undefined): UncountedReads {
-    const isSame = counted?.createdRevision === createdRevision;
-    const flushing = this.#flushing.size === 0 ? undefined : this.#flushing.get(id);
-    if (flushing === undefined || flushing.isApplied || flushing.createdRevision !== createdRevision) {
-      return isSame ? counted : none;
-    }
-    if (!isSame) return flushing;
+  #together(session: CountedSession, row: number): UncountedReads {
+    const found = this.#flushing.find(session);
+    const flushingRow = found < this.#appliedRows ? -1 : found;
     return {
-      count: counted.count + flushing.count,
-      lastAccessedAt: Math.max(counted.lastAccessedAt, flushing.lastAccessedAt),
+      count: this.#counts.countAt(row) + this.#flushing.countAt(flushingRow),
+      lastAccessedAt: Math.max(this.#counts.lastAccessedAt(row), this.#flushing.lastAccessedAt(flushingRow)),
     };
   }
 
@@ -132,21 +121,21 @@ export class AccessCounter {
   async #flushAll(): Promise<void> {
     const { clock, onError } = this.#ports;
     if (this.#counts.size === 0) return;
-    this.#flushing = this.#counts;
-    this.#counts = new Map();
+    [this.#flushing, this.#counts] = [this.#counts, this.#flushing];
+    this.#appliedRows = 0;
     this.#flushedAtMs = clock.monotonicMs();
     // Evenly over the interval: applied one after the other, many of them would hold up every node at once.
     const commands = Math.ceil(this.#flushing.size / limits.idsPerCommandMax);
     const pauseMs = Math.floor(FLUSH_INTERVAL_MS / commands);
     try {
-      for (const accesses of inCommands(this.#flushing)) {
-        await this.#replicate(accesses);
+      for (let from = 0; from < this.#flushing.size; from += limits.idsPerCommandMax) {
+        await this.#replicate(from);
         if (commands > 1) await this.#pause(pauseMs);
       }
     } catch (error) {
       onError(error);
     }
-    this.#flushing = new Map();
+    this.#flushing.clear();
   }
 
   /** Cut short by `stop`. */
@@ -161,16 +150,16 @@ export class AccessCounter {
     });
   }
 
-  async #replicate(accesses: readonly Count[]): Promise<void> {
+  async #replicate(from: number): Promise<void> {
     const run = () =>
       this.#ports.commands.run(
-        { type: 'access', accesses },
+        { type: 'access', accesses: this.#flushing.accesses(from, limits.idsPerCommandMax) },
         {
           timeoutMs: COMMAND_TIMEOUT_MS,
           identity: this.#nextIdentity(),
           // The records show them from now on.
           onApplied: () => {
-            for (const access of accesses) access.isApplied = true;
+            this.#appliedRows = from + limits.idsPerCommandMax;
           },
         },
       );
@@ -193,17 +182,3 @@ export class AccessCounter {
     return { ...this.#identity, sequence: this.#sequence, lowestUnanswered: this.#sequence };
   }
 }
-
-function* inCommands(counts: ReadonlyMap<string, Count>): Generator<Count[]> {
-  let accesses: Count[] = [];
-  for (const count of counts.values()) {
-    accesses.push(count);
-    if (accesses.length === limits.idsPerCommandMax) {
-      yield accesses;
-      accesses = [];
-    }
-  }
-  if (accesses.length > 0) yield accesses;
-}
-
-const none: UncountedReads = { count: 0, lastAccessedAt: 0 };

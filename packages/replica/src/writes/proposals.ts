@@ -17,6 +17,9 @@ const COMMANDS_MAX = 8_192;
 const BYTES_MAX = 8 * 1_048_576;
 /** Own batches proposed and not yet applied at most. What arrives meanwhile makes the next batch larger. */
 const BATCHES_IN_FLIGHT_MAX = 4;
+/** With so many commands under way the next batch is let grow, but for no longer than this and a tick. */
+const COMMANDS_OF_LOAD = 4;
+const GROW_MAX_MS = 5;
 /** A proposal not applied for this long may have been lost on its way: it is proposed again. */
 const RESEND_AFTER_MS = 1_000;
 
@@ -147,7 +150,7 @@ export class Proposals {
   flush(): void {
     while (this.#queue.length > 0 && this.#inFlight.size < BATCHES_IN_FLIGHT_MAX) {
       const batch = this.#queue[0];
-      if (batch === undefined) return;
+      if (batch === undefined || this.#mayGrow(batch)) return;
       const outcome = this.#propose(batch);
       if (outcome === 'no-leader') return;
       this.#queue.shift();
@@ -178,6 +181,9 @@ export class Proposals {
       else waiter.target.fail(waiter.number, reply.failure);
     }
     this.#time(batch);
+    // A map that has grown old holds on to what was taken out of it, until all memory is searched.
+    batch.commands = [];
+    batch.waiters = [];
     if (this.#queue.length > 0) this.#ports.wake();
   }
 
@@ -211,6 +217,17 @@ export class Proposals {
     for (const batch of [...this.#queue, ...this.#inFlight.values()]) this.#answerLate(batch, Number.POSITIVE_INFINITY);
     this.#queue = [];
     this.#inFlight.clear();
+  }
+
+  /**
+   * An entry costs every node as much as dozens of commands in it. So a small one does not follow larger ones at once: it
+   * goes when they are through, or when it is as large. Few writers never wait for each other.
+   */
+  #mayGrow(batch: Batch): boolean {
+    if (this.#queue.length > 1 || this.#inFlight.size === 0) return false;
+    const underWay = this.#commandCount - batch.commands.length;
+    const isSmall = underWay >= COMMANDS_OF_LOAD && batch.commands.length < underWay;
+    return isSmall && this.#ports.nowMs() - batch.openedAtMs < GROW_MAX_MS;
   }
 
   #propose(batch: Batch): ProposeOutcome {
