@@ -40,10 +40,15 @@ export class ClusterTime {
     this.#offsetMs = Math.min(Math.max(this.#offsetMs ?? leastMs, leastMs), leastMs + waitedMs);
   }
 
+  /** @param atMs on the clock of `monotonicMs` */
+  wantsAnswer(atMs: number): boolean {
+    return atMs - this.#learnedAtMs >= learnEveryMs;
+  }
+
   /** Learns from an answer, if its kind tells the time. */
   hearAnswer(operation: Operation, answer: unknown, waitedMs: number): void {
     const atMs = monotonicMs();
-    if (atMs - this.#learnedAtMs < learnEveryMs || !tellingTime.includes(operation)) return;
+    if (!this.wantsAnswer(atMs) || !tellingTime.includes(operation)) return;
     const { lastAccessedAt, metadata } = answer as Partial<SessionMetadata> & { metadata?: SessionMetadata };
     const toldMs = lastAccessedAt ?? metadata?.lastAccessedAt;
     if (toldMs === undefined) return;

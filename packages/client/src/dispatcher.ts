@@ -192,8 +192,10 @@ export class Dispatcher implements LinkEvents {
     try {
       const answer = request.readAnswer(request.operation, reply.body);
       // The answer of a repeated write may have been kept for long.
-      if (!request.isRepeat) this.#time.hearAnswer(request.operation, answer, request.ageMs);
-      request.resolve(answer);
+      if (!request.isRepeat && this.#time.wantsAnswer(connection.heardAtMs)) {
+        this.#time.hearAnswer(request.operation, answer, request.ageMs);
+      }
+      request.answer(answer);
     } catch (error) {
       request.reject(error);
     }

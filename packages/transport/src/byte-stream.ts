@@ -9,6 +9,9 @@ export interface ByteStream {
   addEventListener<Name extends keyof ByteStreamEvents>(name: Name, listener: Listener<Name>): void;
   /** Takes the bytes in any case; false when it wants no more until `drain`. */
   send(bytes: Uint8Array): boolean;
+  /** Of a stream that would send each piece by itself: what comes between these two goes as one. */
+  cork?(): void;
+  uncork?(): void;
   pause(): void;
   resume(): void;
   /** Ends this direction, once all is sent. */

@@ -3,7 +3,7 @@ import { TransportError } from './errors.ts';
 /** Bytes of the big-endian length before every frame. */
 const headerBytes = 4;
 /** What a frame in several chunks is first given; it doubles as bytes arrive, so a lying length costs nothing. */
-const partialBytesMin = 65_536;
+const partialBytesMin = 262_144;
 
 /**
  * Cuts a stream of chunks into length-prefixed frames. A frame that lies in one chunk is a view of it; another is put

@@ -65,10 +65,12 @@ export class FrameSender {
     if (this.#stopped) return;
     this.#queuedPeak = Math.max(this.#queuedPeak, this.queuedBytes);
     try {
+      this.#stream.cork?.();
       while (!this.#stream.writableNeedsDrain) {
         const piece = this.#queue.take();
         if (piece === undefined || !this.#stream.send(piece)) break;
       }
+      this.#stream.uncork?.();
     } catch (error) {
       this.#onError(error);
       return;

@@ -61,6 +61,14 @@ export class SocketStream implements ByteStream {
     return this.#socket.writable ? this.#socket.write(bytes) : true;
   }
 
+  cork(): void {
+    this.#socket.cork();
+  }
+
+  uncork(): void {
+    this.#socket.uncork();
+  }
+
   pause(): void {
     this.#socket.pause();
   }

@@ -65,7 +65,7 @@ export class WriteQueue {
       if (bytes === 0 || (size > 0 && size + bytes > pieceBytesMax)) break;
       size += bytes;
     }
-    const piece = Buffer.allocUnsafeSlow(size);
+    const piece = Buffer.allocUnsafe(size);
     let at = 0;
     while (this.#index < end) {
       const item = this.#items[this.#index] ?? 0;

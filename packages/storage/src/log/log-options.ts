@@ -6,7 +6,8 @@ const MEBIBYTE = 1_048_576;
 
 export const logDefaults = {
   keepSizeBytes: 64 * MEBIBYTE,
-  cacheBytes: 16 * MEBIBYTE,
+  // Little, so that entries die young: those that grow old are given back only when all memory is searched.
+  cacheBytes: MEBIBYTE,
   queueSizeBytesMax: 256 * MEBIBYTE,
 } as const;
 
@@ -22,7 +23,7 @@ export interface LogOptions {
   readonly keepSizeBytes?: number | undefined;
   /** Default a quarter of `keepSizeBytes`, between 1 and 16 MiB. At most 1 GiB. */
   readonly segmentSizeBytes?: number | undefined;
-  /** Newest entries kept in memory. Default 16 MiB. */
+  /** Newest entries kept in memory; older ones are read from their files. Default 1 MiB. */
   readonly cacheBytes?: number | undefined;
   /** Most that may wait for the disk. Default 256 MiB. */
   readonly queueSizeBytesMax?: number | undefined;
