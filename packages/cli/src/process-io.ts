@@ -9,7 +9,7 @@ import { StopSignals } from './stop-signals.ts';
 import { openScreen } from './top/screen.ts';
 
 /** A stopped node has this long before it is killed. */
-const stopGraceMs = 10_000;
+const stopGraceMs = 60_000;
 
 export interface ProcessIo extends Io {
   /** Waits for readers. @returns the exit code: a result that could not be written is no success */

@@ -180,7 +180,8 @@ export class StateKeeper {
     if (log.noSpace !== undefined) void log.makeSpare();
     this.onApplied();
     if (machine().dirtyBytes > 0 && clock.monotonicMs() - this.#flushedAtMs >= FLUSH_INTERVAL_MS) this.#queueFlush();
-    if (machine().dirtyBytes > MANY_DIRTY_BYTES && !hasRoomFor(this.owedBytes + AMPLE_ROOM_BYTES)) this.#queueFlush();
+    if (machine().dirtyBytes > MANY_DIRTY_BYTES && !hasRoomFor(2 * this.owedBytes + AMPLE_ROOM_BYTES))
+      this.#queueFlush();
     if (this.#isTrimDue()) this.#queueCheckpoint();
   }
 
@@ -209,7 +210,11 @@ export class StateKeeper {
   #queueFlush(): void {
     if (this.#isFlushQueued || !this.hasRoom) return;
     this.#isFlushQueued = true;
-    void this.#queue(() => this.#flush()).finally(() => {
+    const { flushedIndex } = this.#ports.machine();
+    void this.#queue(async () => {
+      // A checkpoint that was running has written what was due.
+      if (this.#ports.machine().flushedIndex === flushedIndex) await this.#flush();
+    }).finally(() => {
       this.#isFlushQueued = false;
     });
   }
@@ -233,7 +238,8 @@ export class StateKeeper {
     if (engine.kind === 'memory') return FLUSH_DIRTY_BYTES_IN_MEMORY;
     const { memory, shards } = machine();
     const bytesMax = Math.min(FLUSH_SHARE_OF_MEMORY * memory.budgetBytes, shards * DIRTY_BYTES_PER_SHARD_MAX);
-    return Math.max(FLUSH_DIRTY_BYTES_MIN, bytesMax);
+    // To seal takes ten times as long, and stops and backups wait for it.
+    return Math.max(FLUSH_DIRTY_BYTES_MIN, engine.hidesKeys ? Math.min(bytesMax, MANY_DIRTY_BYTES) : bytesMax);
   }
 
   async #checkpoint(): Promise<boolean> {

@@ -24,6 +24,8 @@ export class Changes {
   #freshCount = 0;
   #freshBytes = 0;
   #writingBytes = 0;
+  /** Of all that was set apart, as long as it is drawn: what changes meanwhile is there twice. */
+  #drawnBytes: number | undefined;
   /** Of the fresh ones; the mark of their generation. */
   #isOdd = false;
 
@@ -38,7 +40,7 @@ export class Changes {
 
   /** Memory that they take. */
   get sizeBytes(): number {
-    return this.#freshBytes + this.#writingBytes;
+    return this.#freshBytes + (this.#drawnBytes ?? this.#writingBytes);
   }
 
   /** Fresh ones. */
@@ -129,6 +131,7 @@ export class Changes {
     const { lists, view } = this.open();
     this.#writing = this.#fresh;
     this.#writingBytes = this.#freshBytes;
+    this.#drawnBytes = this.#freshBytes;
     this.#fresh = emptyLists(lists.length);
     this.#freshCount = 0;
     this.#freshBytes = 0;
@@ -136,11 +139,14 @@ export class Changes {
     function* runs(): Generator<Uint32Array> {
       for (const places of lists.flat()) yield* inKeyOrder(entries, places);
     }
-    return (function* () {
-      yield* writesOf(runs());
-      // The engine takes much longer: all that changes until then would be there twice.
-      entries.closeView(view);
-    })();
+    return this.#draw(writesOf(runs()), view);
+  }
+
+  /** Lets go at its end. The engine takes much longer, and needs none of these places. */
+  *#draw<Write>(writes: Iterable<Write>, view: View): Generator<Write> {
+    yield* writes;
+    this.entries.closeView(view);
+    this.#drawnBytes = undefined;
   }
 
   /** The engine has what was set apart. @param onWritten told of each that was not changed since */

@@ -49,6 +49,8 @@ export class RestoreMover {
     const { restore } = state;
     if (!isMoving(restore)) return;
     if (restore.phase === 'clearing') await this.#clear(restore, isStopped);
+    // Everybody waits meanwhile: a small restore is no reason to write all that changed before it.
+    let flushAtBytes = flushBytes + 1.25 * records.dirtyBytes;
     while (restore.phase === 'moving' && !isStopped()) {
       if (restore.moved === restore.chunks) {
         staging.clear(restore.chunks);
@@ -56,8 +58,10 @@ export class RestoreMover {
         return;
       }
       this.#moveChunk(restore);
-      if (records.dirtyBytes >= flushBytes) await flush();
-      else await yieldTurn();
+      if (records.dirtyBytes >= flushAtBytes) {
+        await flush();
+        flushAtBytes = flushBytes;
+      } else await yieldTurn();
     }
   }
 

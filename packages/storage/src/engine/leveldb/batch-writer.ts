@@ -1,8 +1,9 @@
 /**
  * Writes batches of any size with little memory. LevelDB holds a batch twice, and the allocator keeps what that took. So
  * a large one goes to a file first, and from there in parts. While it does, a note in the database says so: whoever finds
- * that note after a crash writes all parts again.
+ * that note after a crash goes on with the parts.
  */
+import { viewOf } from '../../bytes/bytes.ts';
 import { BEYOND_ALL_KEYS, markerKey } from '../engine-markers.ts';
 import { unwrapValue, wrapValue } from '../engine-values.ts';
 import { damaged } from '../level-failures.ts';
@@ -13,6 +14,8 @@ import type { FrozenViews, Leveldb } from './frozen-views.ts';
 
 /** Batches up to here are written as one. */
 const WHOLE_BYTES_MAX = 4 * 1_048_576;
+/** As much is written twice after a crash, and needs room twice. */
+const BYTES_PER_NOTE = 48 * 1_048_576;
 /** A marker behind a gap: releases that know no such note take the engine for damaged, and build it again. */
 const NOTE_KEY = markerKey(Number.MAX_SAFE_INTEGER);
 
@@ -48,9 +51,9 @@ export class BatchWriter {
     const directory = this.#leveldb.location;
     const note = this.#leveldb.getSync(NOTE_KEY);
     if (note === undefined) return removeBatchFile(directory);
-    const summary = unwrapValue(NOTE_KEY, note);
-    if (summary === undefined) throw damaged({ directory }, 'the note of a batch has a wrong checksum');
-    await this.#writeFromFile(summary);
+    const noted = unwrapValue(NOTE_KEY, note);
+    if (noted === undefined) throw damaged({ directory }, 'the note of a batch has a wrong checksum');
+    await this.#writeFromFile(noted.subarray(4), viewOf(noted).getUint32(0, true));
   }
 
   batch(): LevelBatch {
@@ -95,18 +98,37 @@ export class BatchWriter {
     const summary = await this.#file?.finish();
     if (summary === undefined) throw new Error('the batch was given up');
     this.#file = undefined;
-    await this.#leveldb.put(NOTE_KEY, wrapValue(NOTE_KEY, summary));
-    await this.#writeFromFile(summary);
+    await this.#writeFromFile(summary, 0);
   }
 
-  async #writeFromFile(summary: Uint8Array): Promise<void> {
+  async #writeFromFile(summary: Uint8Array, partsDone: number): Promise<void> {
     const directory = this.#leveldb.location;
-    // No part may outlive the note, or the batches before it; and the note goes only when no part can be lost.
-    await this.#flush();
-    for await (const part of readBatchFile(directory, summary)) await this.#write([part], false);
-    await this.#flush();
-    await this.#leveldb.del(NOTE_KEY, { sync: true });
+    let parts = 0;
+    let unnotedBytes = BYTES_PER_NOTE;
+    for await (const part of readBatchFile(directory, summary)) {
+      parts += 1;
+      if (parts <= partsDone) continue;
+      if (unnotedBytes >= BYTES_PER_NOTE) {
+        const done = new Uint8Array(4);
+        viewOf(done).setUint32(0, parts - 1, true);
+        await this.#note(wrapValue(NOTE_KEY, done, summary));
+        // In a file of its own: among parts it would make theirs reach over all keys.
+        await this.#flush();
+        unnotedBytes = 0;
+      }
+      await this.#write([part], false);
+      unnotedBytes += part.length;
+    }
+    await this.#note(undefined);
     await removeBatchFile(directory);
+  }
+
+  /** Changes or removes the note: durably, and only once nothing before it can be lost. */
+  async #note(note: Uint8Array | undefined): Promise<void> {
+    await this.#flush();
+    const writer = new PartWriter();
+    writer.add(NOTE_KEY, note);
+    await this.#write([writer.take()], true);
   }
 
   async #write(parts: readonly Uint8Array[], sync: boolean): Promise<void> {
@@ -116,17 +138,19 @@ export class BatchWriter {
       if (i > 0) await this.#yieldTurn();
       readPart(part, (key, value) => (value === undefined ? native._del(key) : native._put(key, value)));
     }
+    await this.#views.leaveSnapshots();
     // Nothing below checks this.
     if (this.#leveldb.status !== 'open') throw new Error('the database is closed');
     await native._write({ sync });
   }
 
-  #flush(): Promise<void> {
-    return this.#leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
+  async #flush(): Promise<void> {
+    await this.#views.leaveSnapshots();
+    await this.#leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
   }
 
   #inTurn(write: () => Promise<void>): Promise<void> {
-    const written = this.#last.then(() => this.#views.during(write));
+    const written = this.#last.then(write);
     this.#last = written.catch(() => {});
     return written;
   }

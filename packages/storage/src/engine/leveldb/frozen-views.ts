@@ -23,7 +23,6 @@ const FIRST_PAIRS = 16;
 export class FrozenViews {
   readonly #leveldb: Leveldb;
   readonly #open = new Set<FrozenView>();
-  #isWritten = false;
 
   constructor(leveldb: Leveldb) {
     this.#leveldb = leveldb;
@@ -32,19 +31,15 @@ export class FrozenViews {
   open(): FrozenView {
     const view: FrozenView = new FrozenView(this.#leveldb, () => this.#open.delete(view));
     this.#open.add(view);
-    if (this.#isWritten) void view.leaveSnapshot();
     return view;
   }
 
-  /** Runs `write` while there is no snapshot. One at a time. */
-  async during(write: () => Promise<void>): Promise<void> {
-    this.#isWritten = true;
-    try {
-      await Promise.all([...this.#open].map((view) => view.leaveSnapshot()));
-      await write();
-    } finally {
-      this.#isWritten = false;
-    }
+  /**
+   * To be awaited before each write and flush, which run one at a time. A view that is opened during a write may miss it,
+   * but that write stays in the memtable, which is not compacted, until the next.
+   */
+  async leaveSnapshots(): Promise<void> {
+    await Promise.all([...this.#open].map((view) => view.leaveSnapshot()));
   }
 }
 
@@ -77,15 +72,16 @@ export class FrozenView implements LevelSnapshot {
     const seeker = this.#seeker;
     if (seeker === undefined) return this.#leveldb.iterator({ ...range, snapshot: this.#lent });
     const { gt, gte = new Uint8Array(0), lt } = range;
-    let from: Uint8Array | undefined = gt === undefined ? gte : behind(gt);
+    let after = gt;
+    let isAtEnd = false;
     let countMax = FIRST_PAIRS;
     return {
       nextv: async (count) => {
-        if (from === undefined) return [];
-        const pairs = await this.#readFrom(seeker, from, Math.min(count, countMax));
+        if (isAtEnd) return [];
+        const pairs = await this.#readFrom(seeker, after ?? gte, Math.min(count, countMax), after !== undefined);
         const within = lt === undefined ? pairs : pairs.filter(([key]) => Buffer.compare(key, lt) < 0);
-        const last = within[pairs.length - 1];
-        from = last === undefined ? undefined : behind(last[0]);
+        after = within[pairs.length - 1]?.[0];
+        isAtEnd = after === undefined;
         countMax *= FIRST_PAIRS;
         return within;
       },
@@ -110,17 +106,15 @@ export class FrozenView implements LevelSnapshot {
     await this.#seeker?.close();
   }
 
-  #readFrom(seeker: Seeker, key: Uint8Array, count: number): Promise<readonly Pair[]> {
-    const read = this.#lastRead.then(() => {
+  /** A seek passes over deleted keys on this thread, a read on another: so a scan seeks its last key, not behind it. */
+  #readFrom(seeker: Seeker, key: Uint8Array, count: number, isBehind = false): Promise<readonly Pair[]> {
+    const read = this.#lastRead.then(async () => {
       seeker.seek(key);
-      return seeker.nextv(count);
+      const pairs = await seeker.nextv(count);
+      if (!isBehind || pairs[0] === undefined || Buffer.compare(pairs[0][0], key) !== 0) return pairs;
+      return pairs.length > 1 ? pairs.slice(1) : seeker.nextv(count);
     });
     this.#lastRead = read.catch(() => {});
     return read;
   }
-}
-
-/** The first key that there can be behind this one. */
-function behind(key: Uint8Array): Uint8Array {
-  return Buffer.concat([key, Uint8Array.of(0)]);
 }
