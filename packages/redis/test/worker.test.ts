@@ -68,7 +68,7 @@ async function run(key: OneKey, ...commands: readonly string[]): Promise<unknown
     };
     return call;
   });
-  await new Worker(() => key.client, key.node).do(calls);
+  await new Promise<void>((resolve) => new Worker(() => key.client, key.node).do(calls, resolve));
   return replies.map((reply) => {
     if (reply instanceof Uint8Array) return String(reply);
     if (reply instanceof Status) return reply.text;

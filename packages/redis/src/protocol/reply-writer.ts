@@ -19,7 +19,7 @@ export class ReplyWriter {
 
   /** What was written since the last call. */
   take(): Buffer {
-    const bytes = Buffer.allocUnsafeSlow(this.#length);
+    const bytes = Buffer.allocUnsafe(this.#length);
     this.#buffer.copy(bytes, 0, 0, this.#length);
     this.#length = 0;
     if (this.#buffer.length > keptBytesMax) this.#buffer = Buffer.allocUnsafe(startBytes);

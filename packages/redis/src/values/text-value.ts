@@ -9,7 +9,7 @@ export function encodeText(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
   const isText = length <= limits.valueBytesMax - headBytesMax && isUtf8(bytes);
   const head = isText ? textHead(length) : bytesHead(length);
-  const value = new Uint8Array(head.length + length);
+  const value = Buffer.allocUnsafe(head.length + length);
   value.set(head);
   value.set(bytes, head.length);
   return value;

@@ -35,10 +35,13 @@ export class KeysOfCluster {
     this.#node = node;
     this.#places = places;
     const worker = new Worker(() => this.#nextClient(), node);
-    this.#lanes = new Lanes(async (tasks) => {
-      if (this.#clients.length === 0) await this.#untilReady();
-      await worker.do(tasks);
-      this.#open -= tasks.length;
+    this.#lanes = new Lanes((tasks, onDone) => {
+      const done = () => {
+        this.#open -= tasks.length;
+        onDone();
+      };
+      if (this.#clients.length > 0) worker.do(tasks, done);
+      else void this.#untilReady().then(() => worker.do(tasks, done));
     });
   }
 

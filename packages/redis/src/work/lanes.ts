@@ -15,11 +15,11 @@ export interface Job {
 export class Lanes<J extends Job> {
   /** By key, the first of them at work. */
   readonly #lanes = new Map<string, J[]>();
-  readonly #work: (jobs: readonly J[]) => Promise<void>;
+  readonly #work: (jobs: readonly J[], onDone: () => void) => void;
   #ready: J[] = [];
 
-  /** @param work never fails */
-  constructor(work: (jobs: readonly J[]) => Promise<void>) {
+  /** @param work never fails, and calls `onDone` once, at once or later */
+  constructor(work: (jobs: readonly J[], onDone: () => void) => void) {
     this.#work = work;
   }
 
@@ -46,7 +46,7 @@ export class Lanes<J extends Job> {
     this.#ready = [];
     for (const job of ready) {
       const jobs = this.#withFollowers(job);
-      void this.#work(jobs).then(() => this.#leave(jobs));
+      this.#work(jobs, () => this.#leave(jobs));
     }
   };
 

@@ -4,7 +4,7 @@ import type { ReplyTarget, Subject } from '../subject.ts';
 import type { Loaded } from './keyspace.ts';
 
 /** Elections end within it. */
-const timeoutMs = 3_000;
+export const timeoutMs = 3_000;
 
 /**
  * Some keys as they are at one moment. This node looks them up itself. While it cannot, as when its engine is built anew, a
@@ -45,11 +45,8 @@ export class Reading implements ReplyTarget {
   }
 
   reply(number: number, _: string, answer: object): void {
-    if (this.#withData) {
-      const { data, metadata } = answer as Session;
-      // The node may use that memory for something else later.
-      this.#set(number, { metadata, data: new Uint8Array(data) });
-    } else this.#set(number, { metadata: answer as SessionMetadata, data: undefined });
+    if (this.#withData) this.#set(number, sessionOf(answer as Session));
+    else this.#set(number, { metadata: answer as SessionMetadata, data: undefined });
   }
 
   fail(number: number, failure: Failure): void {
@@ -68,6 +65,11 @@ export class Reading implements ReplyTarget {
     const sessions = await Promise.all(this.#ids.map((id) => client.getRaw(id)));
     return sessions.map((session) => session ?? null);
   }
+}
+
+/** The node may use its memory for something else later. Small copies share a piece of memory, which costs least. */
+export function sessionOf({ metadata, data }: Session): Loaded {
+  return { metadata, data: Buffer.from(data) };
 }
 
 /** Others may be able to answer, or this node a little later. */

@@ -4,8 +4,9 @@ import type { Subject } from '../subject.ts';
 import { commit } from './commit.ts';
 import { Keyspace, type Loaded, notLoaded } from './keyspace.ts';
 import type { Job } from './lanes.ts';
+import { PlainRead } from './plain-read.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
-import { Reading } from './reading.ts';
+import { Reading, timeoutMs } from './reading.ts';
 
 /** A command on some keys. */
 export interface Task extends Job {
@@ -43,13 +44,42 @@ export class Worker {
     this.#node = node;
   }
 
-  /** Never fails: that is an answer too. */
-  async do(tasks: readonly Task[]): Promise<void> {
+  /** Never fails: that is an answer too. `onDone` is called when all have theirs. */
+  do(tasks: readonly Task[], onDone: () => void): void {
+    const [first] = tasks;
+    const id = first?.ids[0];
+    const isPlain = first?.needs === 'data' && first.ids.length === 1 && tasks.every(({ isRead }) => isRead);
+    if (id === undefined || !isPlain) {
+      void this.#do(tasks).then(onDone);
+      return;
+    }
+    const slowly = () => void this.#do(tasks).then(onDone);
+    const read = new PlainRead((loaded) => {
+      if (this.#tell(tasks, new Keyspace(new Map([[id, loaded]]), this.#node.timeMs))) onDone();
+      else slowly();
+    }, slowly);
+    this.#node.submitQuery({ type: 'get', id, stale: false }, timeoutMs, read, 0);
+  }
+
+  /** Of reads. False: something else must be read for them, or is wrong. */
+  #tell(tasks: readonly Task[], keyspace: Keyspace): boolean {
+    let replies: readonly Reply[] | undefined;
+    try {
+      replies = runAll(tasks, keyspace);
+    } catch {
+      return false;
+    }
+    if (replies === undefined) return false;
+    for (const [i, task] of tasks.entries()) task.onSettled(replies[i] ?? null);
+    return true;
+  }
+
+  async #do(tasks: readonly Task[]): Promise<void> {
     try {
       const replies = await this.#carryOut(tasks);
       for (const [i, task] of tasks.entries()) task.onSettled(replies[i] ?? null);
     } catch (error) {
-      if (tasks.length > 1 && isOwnFault(error)) for (const task of tasks) await this.do([task]);
+      if (tasks.length > 1 && isOwnFault(error)) for (const task of tasks) await this.#do([task]);
       else for (const task of tasks) task.onSettled(replyErrorOf(error, task.isRead));
     }
   }
