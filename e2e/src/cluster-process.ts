@@ -41,14 +41,17 @@ export class NodeProcess {
   readonly name: string;
   readonly dataDirectory: string;
   readonly #flags: readonly string[];
+  readonly #through: readonly string[];
   #address = '127.0.0.1:0';
   #child: ChildProcess | undefined;
   #stderr = '';
 
-  constructor(name: string, dataDirectory: string, flags: readonly string[]) {
+  /** @param through a program, with arguments, that becomes the node */
+  constructor(name: string, dataDirectory: string, flags: readonly string[], through: readonly string[] = []) {
     this.name = name;
     this.dataDirectory = dataDirectory;
     this.#flags = flags;
+    this.#through = through;
   }
 
   /** Where it listens. The system chooses the port at the first start; it stays. */
@@ -67,7 +70,8 @@ export class NodeProcess {
 
   /** Resolves when the node is ready. `flags` default to those of the first start. */
   async start(flags: readonly string[] = ['--listen', this.#address, ...this.#flags]): Promise<void> {
-    const child = spawn(process.execPath, [command, 'start', '--data', this.dataDirectory, ...flags], {
+    const [program = '', ...args] = [...this.#through, process.execPath, command];
+    const child = spawn(program, [...args, 'start', '--data', this.dataDirectory, ...flags], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.#child = child;
@@ -139,11 +143,11 @@ export class NodeProcess {
 /** A cluster of real processes on loopback, in a directory that goes with it. */
 export class ClusterProcess implements AsyncDisposable {
   readonly nodes: NodeProcess[] = [];
-  readonly #directory: string;
+  readonly directory: string;
   readonly #ownDirectory: string | undefined;
 
   private constructor(directory: string, ownDirectory: string | undefined) {
-    this.#directory = directory;
+    this.directory = directory;
     this.#ownDirectory = ownDirectory;
   }
 
@@ -165,10 +169,10 @@ export class ClusterProcess implements AsyncDisposable {
   }
 
   /** Starts one more node, which joins those that are there. */
-  async add(flags: readonly string[] = []): Promise<NodeProcess> {
+  async add(flags: readonly string[] = [], through: readonly string[] = []): Promise<NodeProcess> {
     const name = `n${this.nodes.length + 1}`;
     const join_ = this.nodes.flatMap((node) => ['--join', node.address]);
-    const node = new NodeProcess(name, join(this.#directory, name), ['--name', name, ...join_, ...flags]);
+    const node = new NodeProcess(name, join(this.directory, name), ['--name', name, ...join_, ...flags], through);
     this.nodes.push(node);
     await node.start();
     return node;

@@ -11,7 +11,7 @@ describe('clients of Redis, of Holdfast and of HTTP together', function () {
   });
   after(() => mixed?.[Symbol.asyncDispose]());
 
-  it('see one copy of the sessions at all nodes, while a leader is cut off and another killed', async () => {
+  it('see one copy of the sessions at all nodes, while a leader is frozen and another killed', async () => {
     const { operations, result } = await mixed.underFaults();
     assert.equal(result.verdict, 'linearizable', JSON.stringify(result, null, 2));
     assert.ok(operations.length > 200, `${operations.length} operations`);

@@ -29,4 +29,5 @@ export class Unanswered extends Error {
 }
 
 export const countedField = 'visits';
+export const token = 'the-token-of-this-test-cluster';
 export const timeoutMs = 8_000;

@@ -1,5 +1,5 @@
 import type { Output } from '../../../packages/linearizability/src/index.ts';
-import { countedField, type Door, type Question, timeoutMs, Unanswered } from './door.ts';
+import { countedField, type Door, type Question, timeoutMs, token, Unanswered } from './door.ts';
 
 interface Body {
   readonly data?: unknown;
@@ -16,9 +16,9 @@ export class HttpDoor implements Door {
   readonly countsIn = 'field';
   readonly #sessions: string;
 
-  constructor(node: string, port: number) {
+  constructor(node: string, host: string, port: number) {
     this.node = node;
-    this.#sessions = `http://127.0.0.1:${port}/v1/sessions`;
+    this.#sessions = `http://${host}:${port}/v1/sessions`;
   }
 
   async ask(question: Question): Promise<Output> {
@@ -57,6 +57,7 @@ export class HttpDoor implements Door {
     try {
       const response = await fetch(`${this.#sessions}/${path}`, {
         method,
+        headers: { authorization: `Bearer ${token}` },
         signal: AbortSignal.timeout(timeoutMs),
         ...(body !== undefined && { body: JSON.stringify(body) }),
       });
@@ -66,7 +67,7 @@ export class HttpDoor implements Door {
     }
     const { error } = answer;
     if (error === undefined || error.code === 'CONFLICT' || error.code === 'NOT_FOUND') return answer;
-    if (error.code === 'VALIDATION' || error.code === 'INTERNAL') throw new Error(error.message);
+    if (['VALIDATION', 'INTERNAL', 'NOT_AUTHORISED'].includes(error.code)) throw new Error(error.message);
     throw new Unanswered(error.code === 'OUTCOME_UNKNOWN' ? 'info' : 'fail');
   }
 }

@@ -1,14 +1,17 @@
 /** Clients of Redis, of Holdfast and of HTTP use the same sessions through all nodes while these fail: is it one copy? */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { checkHistory, type Operation, type Result } from '../../../packages/linearizability/src/index.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
-import type { Door } from './door.ts';
+import { type Door, token } from './door.ts';
 import { HttpDoor } from './http-door.ts';
 import type { Lie } from './lies.ts';
 import { NativeDoor } from './native-door.ts';
+import { cut, type Partition, type Place } from './network.ts';
 import { type Keys, RecordingClient } from './recording-client.ts';
 import { RedisDoor } from './redis-door.ts';
 
@@ -16,6 +19,8 @@ const NODES = 3;
 const WORDS = 3;
 /** Longer than followers wait for a leader: another one is elected meanwhile. */
 const FROZEN_MS = 1_500;
+/** Longer than a node keeps a request of Redis waiting. */
+const PARTED_MS = 3_500;
 const DEAD_MS = 500;
 const CALM_MS = 300;
 /** So many operations of each client, about, that is told lies. */
@@ -29,46 +34,48 @@ export interface Round {
 /** A cluster with every door of every node open. */
 export class MixedHistory implements AsyncDisposable {
   readonly #cluster: ClusterProcess;
-  /** Only to ask who leads. */
-  readonly #client: Client;
   readonly #doors: readonly Door[];
+  readonly #places: readonly Place[];
   readonly #random: () => number;
   #rounds = 0;
 
-  private constructor(cluster: ClusterProcess, doors: readonly Door[], random: () => number) {
+  private constructor(cluster: ClusterProcess, doors: readonly Door[], places: readonly Place[], random: () => number) {
     this.#cluster = cluster;
-    this.#client = new Client({ nodes: cluster.addresses });
     this.#doors = doors;
+    this.#places = places;
     this.#random = random;
   }
 
-  static async start(random: () => number): Promise<MixedHistory> {
+  /** @param places one for each node; none: all are on loopback, where there are no partitions */
+  static async start(random: () => number, places: readonly Place[] = []): Promise<MixedHistory> {
     const cluster = await ClusterProcess.start(0);
     try {
-      const ports: { readonly name: string; readonly redis: number; readonly http: number }[] = [];
-      for (let i = 0; i < NODES; i += 1) {
-        const [redis, http] = [await freePort(), await freePort()];
-        const { name } = await cluster.add(['--redis', `127.0.0.1:${redis}`, '--http', `127.0.0.1:${http}`]);
-        ports.push({ name, redis, http });
-      }
+      const tokenFile = join(cluster.directory, 'token');
+      await writeFile(tokenFile, token, { mode: 0o600 });
+      const nodes: Ports[] = [];
+      for (let i = 0; i < NODES; i += 1) nodes.push(await addNode(cluster, tokenFile, places[i]));
       const { addresses } = cluster;
-      const doors = ports.flatMap(({ name, redis, http }, i) => [
-        new RedisDoor(name, redis),
-        new NativeDoor(name, [...addresses.slice(i), ...addresses.slice(0, i)]),
-        new HttpDoor(name, http),
-      ]);
-      return new MixedHistory(cluster, doors, random);
+      const open = () =>
+        nodes.flatMap(({ name, host, redis, http }, i) => [
+          new RedisDoor(name, host, redis),
+          new NativeDoor(name, [...addresses.slice(i), ...addresses.slice(0, i)]),
+          new HttpDoor(name, host, http),
+        ]);
+      return new MixedHistory(cluster, [...open(), ...open()], places, random);
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
     }
   }
 
-  /** The leader is cut off for a while and comes back, then its successor is killed and started again. */
-  underFaults(): Promise<Round> {
-    return this.#record(this.#doors, async () => {
+  /** The network is parted for a while, or else the leader is frozen. Then whoever leads is killed and started again. */
+  underFaults(partition?: Partition): Promise<Round> {
+    return this.#record(this.#doors, async (clients) => {
+      // A client that never gets in would see nothing wrong.
+      const isServed = ({ operations }: RecordingClient) => operations.some(({ status }) => status === 'ok');
+      await until('an answer for every client', async () => clients.every(isServed));
       await sleep(CALM_MS);
-      await cutOff(await this.#leader());
+      await (partition === undefined ? freeze(await this.#leader()) : this.#part(partition));
       await sleep(CALM_MS);
       const leader = await this.#leader();
       await leader.kill();
@@ -87,15 +94,26 @@ export class MixedHistory implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.#doors, this.#client].map((each) => each.close()));
+    await Promise.all(this.#doors.map((each) => each.close()));
     await this.#cluster[Symbol.asyncDispose]();
   }
 
+  /** The one that most nodes name. */
   #leader(): Promise<NodeProcess> {
     return until('a leader', async () => {
-      const { leader } = await this.#client.status();
-      return this.#cluster.nodes.find(({ name, pid }) => name === leader && pid !== undefined);
+      const named = await Promise.all(this.#cluster.addresses.map(leaderAt));
+      return this.#cluster.nodes.find(({ name }) => named.filter((each) => each === name).length > NODES / 2);
     });
+  }
+
+  async #part({ ways, deposes }: Partition): Promise<void> {
+    const before = await this.#leader();
+    const at = this.#cluster.nodes.indexOf(before);
+    const [leader, first, second] = [...this.#places.slice(at), ...this.#places.slice(0, at)];
+    if (!leader || !first || !second) throw new Error('a partition needs a place for each node');
+    await using _cut = await cut(ways(leader, first, second));
+    await sleep(PARTED_MS);
+    if (deposes) await until('another leader', async () => (await this.#leader()) !== before);
   }
 
   async #record(
@@ -110,7 +128,8 @@ export class MixedHistory implements AsyncDisposable {
     };
     const clients = doors.map((door, number) => new RecordingClient(number, door, this.#random));
     const stop = new AbortController();
-    const load = Promise.all(clients.map((client) => client.work(keys, stop.signal)));
+    // Half of them only read. The others soon wait for a write at a node that is cut off, and would see no old value.
+    const load = Promise.all(clients.map((client, i) => client.work(keys, stop.signal, i >= clients.length / 2)));
     try {
       await Promise.race([happen(clients), load]);
     } finally {
@@ -129,7 +148,30 @@ export class MixedHistory implements AsyncDisposable {
   }
 }
 
-async function cutOff(node: NodeProcess): Promise<void> {
+interface Ports {
+  readonly name: string;
+  readonly host: string;
+  readonly redis: number;
+  readonly http: number;
+}
+
+async function addNode(cluster: ClusterProcess, tokenFile: string, place: Place | undefined): Promise<Ports> {
+  const host = place?.address ?? '127.0.0.1';
+  const [redis, http] = place === undefined ? [await freePort(), await freePort()] : [6379, 8400];
+  const flags = ['--redis', `${host}:${redis}`, '--http', `${host}:${http}`, '--token-file', tokenFile];
+  const { name } = await (place === undefined
+    ? cluster.add(flags)
+    : cluster.add([...flags, '--listen', `${host}:7400`], ['ip', 'netns', 'exec', place.namespace]));
+  return { name, host, redis, http };
+}
+
+/** By a new client: an older one may have moved to another node. */
+async function leaderAt(address: string): Promise<string | null> {
+  await using client = new Client({ nodes: [address], token });
+  return (await client.status()).leader;
+}
+
+async function freeze(node: NodeProcess): Promise<void> {
   node.freeze();
   await sleep(FROZEN_MS);
   node.thaw();

@@ -1,6 +1,6 @@
 import { Client, type LoadedSession, RequestError } from '@holdfast/client';
 import type { Output } from '../../../packages/linearizability/src/index.ts';
-import { countedField, type Door, type Question, timeoutMs, Unanswered } from './door.ts';
+import { countedField, type Door, type Question, timeoutMs, token, Unanswered } from './door.ts';
 
 /** A client of Holdfast that begins at one node, and goes on with the others. */
 export class NativeDoor implements Door {
@@ -10,7 +10,7 @@ export class NativeDoor implements Door {
 
   constructor(node: string, addresses: readonly string[]) {
     this.node = node;
-    this.#client = new Client({ nodes: addresses, timeoutMs });
+    this.#client = new Client({ nodes: addresses, timeoutMs, token });
   }
 
   async ask(question: Question): Promise<Output> {

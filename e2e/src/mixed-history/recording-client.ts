@@ -31,9 +31,11 @@ export class RecordingClient {
     this.#random = random;
   }
 
-  async work(keys: Keys, stop: AbortSignal): Promise<void> {
+  async work(keys: Keys, stop: AbortSignal, onlyReads: boolean): Promise<void> {
     while (!stop.aborted) {
-      const isAnswered = await this.#ask(this.#choose(keys));
+      const question = this.#choose(keys);
+      if (onlyReads && question.type !== 'read') continue;
+      const isAnswered = await this.#ask(question);
       await sleep(isAnswered ? PAUSE_MS : PAUSE_UNANSWERED_MS);
     }
   }

@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
 import type { Output } from '../../../packages/linearizability/src/index.ts';
-import { type Door, type Question, timeoutMs, Unanswered } from './door.ts';
+import { type Door, type Question, timeoutMs, token, Unanswered } from './door.ts';
 
 /** A client of Redis at one node. It repeats nothing by itself. */
 export class RedisDoor implements Door {
@@ -8,14 +8,16 @@ export class RedisDoor implements Door {
   readonly countsIn = 'text';
   readonly #redis: Redis;
 
-  constructor(node: string, port: number) {
+  constructor(node: string, host: string, port: number) {
     this.node = node;
     this.#redis = new Redis({
       port,
-      host: '127.0.0.1',
+      host,
+      password: token,
       enableOfflineQueue: false,
       autoResendUnfulfilledCommands: false,
-      maxRetriesPerRequest: null,
+      // What was on its way fails as soon as the connection is lost.
+      maxRetriesPerRequest: 0,
       commandTimeout: timeoutMs,
       retryStrategy: () => 100,
     });

@@ -1,24 +1,29 @@
-import { lies } from '../mixed-history/lies.ts';
-import { MixedHistory } from '../mixed-history/mixed-history.ts';
-import { seededRandom } from '../seeded-random.ts';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { PodNetwork } from '../containers/pod-network.ts';
 import { print } from './telling.ts';
 
+const main = fileURLToPath(new URL('../mixed-history/main.ts', import.meta.url));
+const names = ['n1', 'n2', 'n3'];
+
 export async function proveMixedHistory(rounds: number): Promise<boolean> {
-  await using mixed = await MixedHistory.start(seededRandom(Date.now()));
-  let wrong = 0;
-  for (let round = 1; round <= rounds; round += 1) {
-    const { operations, result } = await mixed.underFaults();
-    const unknown = operations.filter(({ status }) => status === 'info').length;
-    if (!result.ok) wrong += 1;
-    print(`${round}: ${operations.length} operations, ${unknown} unknown: ${result.verdict}`);
-    if (result.verdict === 'violation') print(result.explanation);
+  if (process.getuid?.() !== 0 || spawnSync('nft', ['--version']).status !== 0) {
+    print('partitions need network namespaces: run this as root on Linux, with iproute2 and nftables');
+    return false;
   }
-  print(`${wrong} of ${rounds} histories are not linearizable, or undecided`);
-  let unnoticed = 0;
-  for (const [name, lie] of Object.entries(lies)) {
-    const { result } = await mixed.withLies(lie);
-    if (result.verdict !== 'violation') unnoticed += 1;
-    print(`planted ${name}: ${result.verdict}`);
+  const directory = await mkdtemp(join(tmpdir(), 'holdfast-mixed-'));
+  try {
+    await using network = await PodNetwork.make(names, directory);
+    const places = names.map((name) => ({ namespace: network.namespaceOf(name), address: network.addressOf(name) }));
+    const clients = [process.execPath, ...process.execArgv, main, String(rounds), JSON.stringify(places)];
+    const child = spawn('ip', ['netns', 'exec', network.machine, ...clients], { stdio: 'inherit' });
+    const [code] = await once(child, 'exit');
+    return code === 0;
+  } finally {
+    await rm(directory, { recursive: true, force: true });
   }
-  return wrong === 0 && unnoticed === 0;
 }

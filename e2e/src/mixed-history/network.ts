@@ -1,0 +1,61 @@
+/** Nodes in network namespaces of their own, between which packets can be lost. Clients always reach all of them. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+const run = promisify(execFile);
+
+/** Where one node runs. */
+export interface Place {
+  readonly namespace: string;
+  readonly address: string;
+}
+
+/** Packets that take this way are lost. */
+type Way = readonly [from: Place, to: Place];
+
+export interface Partition {
+  readonly name: string;
+  /** The others must elect a new leader while it lasts, which shows that it is one. */
+  readonly deposes: boolean;
+  readonly ways: (leader: Place, first: Place, second: Place) => readonly Way[];
+}
+
+function between(one: Place, other: Place): readonly Way[] {
+  return [
+    [one, other],
+    [other, one],
+  ];
+}
+
+export const partitions: readonly Partition[] = [
+  {
+    name: 'the leader is alone',
+    deposes: true,
+    ways: (leader, ...others) => others.flatMap((other) => between(leader, other)),
+  },
+  {
+    name: 'a follower is alone',
+    deposes: false,
+    ways: (leader, first, second) => [...between(first, leader), ...between(first, second)],
+  },
+  {
+    name: 'the leader hears nobody',
+    deposes: true,
+    ways: (leader, ...others) => others.map((other) => [other, leader]),
+  },
+  { name: 'one link of the leader is cut', deposes: false, ways: between },
+];
+
+/** Packets are dropped where they arrive, so that the sender is told nothing, until the result is disposed of. */
+export async function cut(ways: readonly Way[]): Promise<AsyncDisposable> {
+  const nft = ({ namespace }: Place, rules: string) => run('ip', ['netns', 'exec', namespace, 'nft', rules]);
+  const chain = 'add table ip cut; add chain ip cut arriving { type filter hook input priority 0; }';
+  await Promise.all(
+    ways.map(([from, to]) => nft(to, `${chain}; add rule ip cut arriving ip saddr ${from.address} drop`)),
+  );
+  return {
+    async [Symbol.asyncDispose]() {
+      await Promise.all(ways.map(([, to]) => nft(to, 'flush table ip cut')));
+    },
+  };
+}
