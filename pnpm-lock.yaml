@@ -115,12 +115,18 @@ importers:
       connect-redis:
         specifier: 11.0.0
         version: 11.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
+      connect-redis10:
+        specifier: npm:connect-redis@10.0.0
+        version: connect-redis@10.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
       connect-redis7:
         specifier: npm:connect-redis@7.1.1
         version: connect-redis@7.1.1(express-session@1.19.0(supports-color@10.2.2))
       connect-redis8:
         specifier: npm:connect-redis@8.1.0
         version: connect-redis@8.1.0(express-session@1.19.0(supports-color@10.2.2))
+      connect-redis9:
+        specifier: npm:connect-redis@9.0.0
+        version: connect-redis@9.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
       dclint:
         specifier: 3.1.0
         version: 3.1.0(typescript@7.0.2)
@@ -479,6 +485,9 @@ importers:
       ioredis:
         specifier: 5.11.1
         version: 5.11.1(supports-color@10.2.2)
+      ioredis6:
+        specifier: npm:ioredis@6.2.0
+        version: ioredis@6.2.0(supports-color@10.2.2)
       redis:
         specifier: 6.4.0
         version: 6.4.0(@opentelemetry/api@1.10.0)
@@ -2529,6 +2538,13 @@ packages:
 
   confbox@0.3.2:
     resolution: {integrity: sha512-ZUAKhKlkCOrIGKc8cj7zek9s9z1mveHif/25nUshI2BzCRzF7KH7KHa+Lnh2ubq+e1tIlaFuP763mzW4qVoehg==}
+
+  connect-redis@10.0.0:
+    resolution: {integrity: sha512-x6EotIY20pvocamMtcOsgxFzYufAMfipE+rjWa0cZMeSx+3K0yoHi4Nv4sfMlgF+Z5KnUbMFxyCx9pDZP39p0Q==}
+    engines: {node: '>=22'}
+    peerDependencies:
+      express-session: '>=1'
+      redis: '>=5'
 
   connect-redis@11.0.0:
     resolution: {integrity: sha512-lVO16GY2/iNmddbOkjU7nZJtCS4ArDA+BHK+3mLVOEjcs6LyIzuDqa0EaTA7iP9eg2meLZ8uSis7byiwv+beWA==}
@@ -6308,6 +6324,11 @@ snapshots:
   confbox@0.2.4: {}
 
   confbox@0.3.2: {}
+
+  connect-redis@10.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0)):
+    dependencies:
+      express-session: 1.19.0(supports-color@10.2.2)
+      redis: 6.4.0(@opentelemetry/api@1.10.0)
 
   connect-redis@11.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0)):
     dependencies:

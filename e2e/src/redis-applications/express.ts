@@ -3,6 +3,8 @@ import type { RequestListener } from 'node:http';
 import { RedisStore } from 'connect-redis';
 import RedisStore7 from 'connect-redis7';
 import { RedisStore as RedisStore8 } from 'connect-redis8';
+import { RedisStore as RedisStore9 } from 'connect-redis9';
+import { RedisStore as RedisStore10 } from 'connect-redis10';
 import express from 'express';
 import session, { type Session, type Store } from 'express-session';
 import { Redis } from 'ioredis';
@@ -24,6 +26,10 @@ export const expressStores: Readonly<Record<string, (url: string) => Promise<Sto
   'connect-redis 8, ioredis 6': async (url) => new RedisStore8({ client: watched(new Redis6(url)) }),
   'connect-redis 8, redis 4': async (url) =>
     new RedisStore8({ client: await watched(createClient4({ url })).connect() }),
+  'connect-redis 9, redis 6': async (url) =>
+    new RedisStore9({ client: await watched(createClient({ url })).connect() }),
+  'connect-redis 10, redis 6': async (url) =>
+    new RedisStore10({ client: await watched(createClient({ url })).connect() }),
   'connect-redis 11, redis 6': async (url) =>
     new RedisStore({ client: await watched(createClient({ url })).connect() }),
 };
