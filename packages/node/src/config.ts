@@ -162,6 +162,10 @@ export function checkConfig(config: NodeConfig): void {
   for (const address of [listen, config.redis?.listen]) {
     if (address !== undefined && !isNear(address) && token === undefined) refuseOpen(address);
   }
+  const redisAdvertise = config.redis?.advertise;
+  if (redisAdvertise !== undefined && !/^(?!0\.0\.0\.0:|\[::\]:)\S+:[1-9]\d*$/.test(redisAdvertise)) {
+    refuse(`--redis-advertise ${redisAdvertise} is no address to connect to`, 'give the HOST:PORT that clients reach');
+  }
   if (advertise !== undefined && /:0$/.test(advertise)) {
     refuse(`--advertise ${advertise} has port 0`, 'give the port that others can reach');
   }

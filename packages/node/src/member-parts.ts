@@ -4,6 +4,7 @@ import type { NodeId } from '@holdfast/raft';
 import type { ReplicaParts } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { ClientDoor } from './clients/client-door.ts';
+import type { OwnRedisPort } from './gateways/redis-peers.ts';
 import type { Member } from './members/member-directory.ts';
 import type { MemberFinderPorts } from './members/member-finder.ts';
 import type { ProcessFigures } from './overview/own-figures.ts';
@@ -37,6 +38,7 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly token: Uint8Array | undefined;
   /** What only the process around this member knows of it. */
   readonly process: ProcessFigures;
+  readonly redis?: OwnRedisPort;
   /** Of the backups that somebody takes for this node; null: nobody does. */
   readonly backupStatus: () => BackupStatus | null;
   /** Bytes a second of states handed out to other members; 0 for no limit. */

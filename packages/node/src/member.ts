@@ -5,6 +5,7 @@ import type { Channel } from '@holdfast/transport';
 import { ClientHandler } from './clients/client-handler.ts';
 import { Reception } from './clients/reception.ts';
 import { TimedReply } from './clients/timed-reply.ts';
+import { RedisPeers } from './gateways/redis-peers.ts';
 import type { MemberParts } from './member-parts.ts';
 import { Administration } from './members/administration.ts';
 import { Admission } from './members/admission.ts';
@@ -43,6 +44,7 @@ export class Member {
   readonly #joins: JoinServer;
   readonly #clients: ClientHandler;
   readonly observation: Observation;
+  readonly redisPeers: RedisPeers;
   readonly #reception: Reception;
   readonly #stopping = new AbortController();
   #isServing = false;
@@ -189,6 +191,8 @@ export class Member {
       this.observation.drain(forMs);
       return {};
     });
+    const linked = () => directory.members().flatMap(({ nodeId: id }) => (id !== nodeId && isLinkUp(id) ? [id] : []));
+    this.redisPeers = new RedisPeers(this.#peerQueries, linked, parts.redis);
     const reception = new Reception({
       replica: this.#replica,
       view,

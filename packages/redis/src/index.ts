@@ -3,4 +3,4 @@ export { CacheKeeper } from './caches/cache-keeper.ts';
 export { RedisPort } from './redis-port.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';
 export type { CacheSettings, RedisSettings } from './settings.ts';
-export type { Subject } from './subject.ts';
+export type { OtherPort, Subject } from './subject.ts';

@@ -1,12 +1,16 @@
 /** The Redis port of a node: unchanged clients of Redis keep their keys in the cluster. */
 import { randomBytes, randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/protocol/port';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
+import { movingPush, movingSeconds } from './connection/moving.ts';
 import { NumberedPlaces } from './connection/scan-places.ts';
+import { Channels } from './messages/channels.ts';
+import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Subject } from './subject.ts';
@@ -18,6 +22,7 @@ const keepAliveMs = 300_000;
 const handshakeTimeoutMs = 10_000;
 /** How long replies that are on their way may take when the node stops. */
 const closeWithinMs = 1_000;
+const pollMs = 20;
 
 export class RedisPort {
   readonly #server: Server;
@@ -28,6 +33,7 @@ export class RedisPort {
   readonly #subject: Subject;
   readonly #startedMs = Date.now();
   readonly #runId = randomBytes(20).toString('hex');
+  readonly #facts: PortFacts;
   #lastId = 0;
   #flushing: Connection[] = [];
   /** `host:port` it listens on. */
@@ -38,6 +44,7 @@ export class RedisPort {
     this.#sockets = new OpenSockets(server);
     this.#subject = subject;
     this.#keys = new KeysOfCluster(subject, new NumberedPlaces(randomInt(2 ** 20)));
+    this.#facts = this.#makeFacts();
   }
 
   /** @throws {RequestError} VALIDATION */
@@ -61,10 +68,36 @@ export class RedisPort {
     return port;
   }
 
+  /** Tells the subscribers here what was published at another node. */
+  deliver(channel: Uint8Array, message: Uint8Array): void {
+    this.#facts.channels.deliver(Buffer.from(channel), message);
+  }
+
+  /** Ends the connections that there are now, after their replies. Clients that can move get time for it. */
+  async sendClientsAway(): Promise<void> {
+    const connections = [...this.#connections.values()];
+    const others = connections.some(({ moving }) => moving?.wantsAddress) ? await this.#subject.otherPorts() : [];
+    const targets = others.filter(({ isAdvertised }) => isAdvertised).map(({ address }) => address);
+    // Clients pass over a number that they have seen, from whichever node.
+    const number = Date.now();
+    const moving: Connection[] = [];
+    for (const connection of connections) {
+      const push = movingPush(connection, targets, number);
+      if (push === undefined) connection.close();
+      else {
+        connection.push(push, 0);
+        moving.push(connection);
+      }
+    }
+    const untilMs = performance.now() + movingSeconds * 1_000;
+    while (moving.some(({ id }) => this.#connections.has(id)) && performance.now() < untilMs) await sleep(pollMs);
+    for (const connection of moving) connection.close();
+  }
+
   /** Replies that are ready leave still. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    for (const connection of this.#connections.values()) connection.close();
+    await this.sendClientsAway();
     const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
     await closed;
     clearTimeout(timer);
@@ -77,7 +110,7 @@ export class RedisPort {
   #accept(socket: Socket): void {
     if (this.#connections.size >= connectionsMax) {
       socket.on('error', () => socket.destroy());
-      socket.end('-ERR max number of clients reached\r\n');
+      socket.end('-ERR max number of clients reached\r\n', () => socket.destroy());
       return;
     }
     const id = ++this.#lastId;
@@ -114,11 +147,13 @@ export class RedisPort {
     }
   };
 
-  readonly #facts: PortFacts = this.#makeFacts();
-
   #makeFacts(): PortFacts {
     const port = this;
+    const channels = new Channels();
     return {
+      channels,
+      keyEvents: new KeyEvents(channels, this.#subject),
+      publishElsewhere: this.#subject.publishElsewhere,
       sessions: this.#connections,
       runId: this.#runId,
       startedMs: this.#startedMs,

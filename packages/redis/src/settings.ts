@@ -2,6 +2,8 @@
 export interface RedisSettings {
   /** `host:port`; port 0 picks a free one. */
   readonly listen: string;
+  /** `host:port` at which all clients reach this very node. Only with it do nodes that stop move clients here. */
+  readonly advertise?: string;
   /** The operator's certificate with its chain, and its key, as PEM files. Without them nothing is encrypted. */
   readonly certificateFile?: string;
   readonly keyFile?: string;

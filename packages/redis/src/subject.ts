@@ -8,6 +8,14 @@ export interface ReplyTarget {
   fail(number: number, failure: Failure): void;
 }
 
+/** The Redis port of another node. */
+export interface OtherPort {
+  /** `host:port` */
+  readonly address: string;
+  /** The operator has said that all clients reach it there. */
+  readonly isAdvertised: boolean;
+}
+
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
 export interface Subject {
   /** The cluster's secret; undefined: only this machine is served. */
@@ -22,6 +30,10 @@ export interface Subject {
    * @throws {RequestError} NOT_READY before the node serves for the first time
    */
   openClient(): ClientApi;
+  /** Of the other nodes that serve now. It never fails. */
+  readonly otherPorts: () => Promise<readonly OtherPort[]>;
+  /** Hands a message to the subscribers of the other nodes, at most once. */
+  readonly publishElsewhere: (channel: Uint8Array, message: Uint8Array) => void;
   /** The cluster's time now. */
   readonly timeMs: number;
   /** Answers a query by this node alone, at once or later, without a client between. */

@@ -7,6 +7,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { freePort } from '../../../e2e/src/free-port.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { Wire } from './wire.ts';
 
 /** The one with Debian's package python3-redis; undefined: it is not there. */
 const pythonProgram = ['python3', '/usr/bin/python3'].find(
@@ -40,6 +41,9 @@ describe('clients of a Redis Sentinel go on with another node', function () {
   const nodes: SentinelNode[] = [];
   let io: Redis;
   let nodeRedis: ReturnType<typeof createSentinel>;
+  let listener: Wire;
+  let farListener: Wire;
+  let stoppedPort: number | undefined;
   let pythonClient: ChildProcess | undefined;
   let pythonLines: AsyncIterator<string> | undefined;
 
@@ -49,10 +53,14 @@ describe('clients of a Redis Sentinel go on with another node', function () {
     while ((await client?.members())?.filter(({ role }) => role === 'voter').length !== 3) await sleep(50);
 
     const sentinels = nodes.map(({ sentinel }) => sentinel);
+    farListener = new Wire(sentinels[2]?.port ?? 0);
+    await farListener.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
+    // Its sentinel, in this process, looks at the other nodes before this ends.
+    await sleep(1_200);
     io = new Redis({ sentinels, name: 'mymaster', failoverDetector: true });
     io.on('error', () => {});
     await io.set('a', '1');
-    nodeRedis = createSentinel({ name: 'mymaster', sentinelRootNodes: sentinels, scanInterval: 200 });
+    nodeRedis = createSentinel({ name: 'mymaster', sentinelRootNodes: sentinels });
     nodeRedis.on('error', () => {});
     await nodeRedis.connect();
     await nodeRedis.set('b', '1');
@@ -63,6 +71,9 @@ describe('clients of a Redis Sentinel go on with another node', function () {
       assert.equal((await pythonLines.next()).value, 'True');
     }
     assert.equal(io.stream.remotePort, nodes[0]?.server.port);
+    stoppedPort = nodes[0]?.server.port;
+    listener = new Wire(sentinels[0]?.port ?? 0);
+    await listener.ask('SUBSCRIBE +switch-master\r\nPSUBSCRIBE [-+]odown\r\n', ':2\r\n');
     await nodes.shift()?.server[Symbol.asyncDispose]();
   });
   after(async () => {
@@ -98,11 +109,24 @@ describe('clients of a Redis Sentinel go on with another node', function () {
     assert.equal((await pythonLines.next()).value, '1');
   });
 
+  it('and whoever takes the new master from +switch-master', async () => {
+    const heard = await listener.rest();
+    assert.ok(heard.includes(`mymaster 127.0.0.1 ${stoppedPort} 127.0.0.1 ${nodes[0]?.server.port}\r\n`), heard);
+    assert.ok(heard.startsWith('*4\r\n$8\r\npmessage\r\n$9\r\n[-+]odown\r\n$6\r\n+odown\r\n'), heard);
+  });
+
+  it('which the other sentinels tell too, since a node that is killed cannot', async () => {
+    const text = `mymaster 127.0.0.1 ${stoppedPort} 127.0.0.1 ${nodes[1]?.server.port}\r\n`;
+    assert.ok((await farListener.ask('', text)).endsWith(text));
+  });
+
   it('unless it has no majority', async () => {
     const [first, second] = nodes;
     const master = new Redis({ ...first?.sentinel, enableReadyCheck: false });
     const ask = () => master.call('SENTINEL', 'get-master-addr-by-name', 'mymaster');
     assert.deepEqual(await ask(), ['127.0.0.1', String(first?.server.port)]);
+    const connection = new Wire(first?.server.port ?? 0);
+    await connection.ask('PING\r\n', '\r\n');
     await second?.server[Symbol.asyncDispose]();
     nodes.pop();
     const deadlineMs = performance.now() + 10_000;
@@ -111,12 +135,15 @@ describe('clients of a Redis Sentinel go on with another node', function () {
       await sleep(50);
     }
     master.disconnect();
+    // Its clients ask a sentinel again only when their connection ends.
+    assert.equal(await connection.rest(), '');
   });
 });
 
 async function startNode(member: string | undefined, number: number): Promise<SentinelNode> {
   const sentinel = { host: '127.0.0.1', port: await freePort() };
-  const redis = { listen: '127.0.0.1:0', sentinel: `${sentinel.host}:${sentinel.port}` };
+  const listen = `127.0.0.1:${await freePort()}`;
+  const redis = { listen, advertise: listen, sentinel: `${sentinel.host}:${sentinel.port}` };
   const join = member === undefined ? [] : [member];
   return { server: await startRedisNode({ redis, join, name: `n${number + 1}` }), sentinel };
 }

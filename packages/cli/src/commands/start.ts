@@ -35,6 +35,7 @@ export interface StartOptions {
   readonly redis?: string;
   readonly redisCert?: string;
   readonly redisKey?: string;
+  readonly redisAdvertise?: string;
   readonly redisSentinel?: string;
   readonly redisCache?: readonly CacheSettings[];
   readonly name?: string;
@@ -109,6 +110,11 @@ export function startCommand(io: Io): Command {
         pathOption('--redis-cert'),
       )
       .option('--redis-key <file>', 'key of that certificate, as PEM', pathOption('--redis-key'))
+      .option(
+        '--redis-advertise <host:port>',
+        'where all clients of Redis reach this node: nodes that stop send theirs there',
+        listenAddress('--redis-advertise'),
+      )
       .option(
         '--redis-sentinel <host:port>',
         'answers clients that ask a Redis Sentinel for the master',
@@ -311,8 +317,12 @@ function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullabl
   };
 }
 
-function redisOf({ redis, redisCert, redisKey, redisSentinel, redisCache }: StartOptions): Pick<NodeSettings, 'redis'> {
+function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
+  const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisCache } = options;
   if (redis === undefined) {
+    if (redisAdvertise !== undefined) {
+      throw usageError('there is an address to tell clients of Redis, but no port', 'give --redis HOST:PORT too');
+    }
     if (redisSentinel !== undefined) {
       throw usageError(
         'there is a port for the questions to a Sentinel, but none for Redis',
@@ -328,6 +338,7 @@ function redisOf({ redis, redisCert, redisKey, redisSentinel, redisCache }: Star
   return {
     redis: {
       listen: redis,
+      ...(redisAdvertise === undefined ? {} : { advertise: redisAdvertise }),
       ...(redisCert === undefined ? {} : { certificateFile: resolve(redisCert) }),
       ...(redisKey === undefined ? {} : { keyFile: resolve(redisKey) }),
       ...(redisSentinel === undefined ? {} : { sentinel: redisSentinel }),

@@ -38,6 +38,13 @@ export class Readiness {
     this.#drainedUntilMs = forMs === 0 ? null : this.#ports.clock.wallMs() + forMs;
   }
 
+  /** It serves, is not drained and reaches a majority. Unlike `problem` it writes nothing, and full disks do not count. */
+  get isInService(): boolean {
+    const { notReady, hasOthers, verdict } = this.#ports;
+    if (notReady() !== undefined || (this.drainedUntilMs !== null && hasOthers())) return false;
+    return verdict().findings[0]?.code !== 'no-majority';
+  }
+
   /** One line why not; undefined when it is ready. Whoever asks within a second shares one write. */
   async problem(): Promise<string | undefined> {
     const { clock, notReady, storeRefusal, hasOthers, verdict } = this.#ports;

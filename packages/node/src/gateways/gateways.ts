@@ -7,6 +7,7 @@ import type { Member } from '../member.ts';
 import type { EmbeddedNode } from '../running-node.ts';
 import type { CurrentNode } from './current-node.ts';
 import { HttpSubject } from './http-subject.ts';
+import type { OwnRedisPort } from './redis-peers.ts';
 import { RedisSubject } from './redis-subject.ts';
 
 /** Where a node answers HTTP and the Redis protocol, through all its lives. */
@@ -15,6 +16,7 @@ export class Gateways {
   readonly #config: NodeConfig;
   readonly #current: CurrentNode = { member: undefined, node: undefined };
   #areOpen = false;
+  #isClosing = false;
   #http: HttpPort | undefined;
   #redis: RedisPort | undefined;
   #sentinel: SentinelPort | undefined;
@@ -47,15 +49,29 @@ export class Gateways {
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
     }
     if (redis === undefined) return;
-    this.#redis = await RedisPort.open(redis, new RedisSubject(this.#config, this.#current));
+    const subject = new RedisSubject(this.#config, this.#current);
+    const port = await RedisPort.open(redis, subject);
+    this.#redis = port;
     if (redis.sentinel === undefined) return;
     this.#sentinel = await SentinelPort.open(redis.sentinel, {
-      redisAddress: this.#redis.address,
-      isServing: async () => {
-        const { member } = this.#current;
-        return member !== undefined && (await member.observation.problem()) === undefined;
-      },
+      redisAddress: redis.advertise ?? port.address,
+      isServing: () => this.#isInService,
+      otherPorts: subject.otherPorts,
+      sendClientsAway: () => port.sendClientsAway(),
     });
+  }
+
+  /** @param nodeAddress at which the others reach the node */
+  redisForPeers(nodeAddress: string): OwnRedisPort {
+    const advertised = this.#config.redis?.advertise;
+    return {
+      offer: () => {
+        if (this.#redis === undefined || !this.#isInService) return null;
+        const address = advertised ?? reachedAt(this.#redis.address, nodeAddress);
+        return { address, isAdvertised: advertised !== undefined };
+      },
+      deliver: (channel, message) => this.#redis?.deliver(channel, message),
+    };
   }
 
   /**
@@ -63,7 +79,7 @@ export class Gateways {
    * @param nodeAddress at which the others reach the node
    */
   httpAddress(nodeAddress: string): string | null {
-    return this.#http?.address.replace(/^(0\.0\.0\.0|\[::\]):/, `${hostOf(nodeAddress)}:`) ?? null;
+    return this.#http === undefined ? null : reachedAt(this.#http.address, nodeAddress);
   }
 
   /** The node that serves now, with its ports. */
@@ -91,6 +107,10 @@ export class Gateways {
     await this.#http?.close();
   }
 
+  get #isInService(): boolean {
+    return !this.#isClosing && this.#current.member?.observation.isInService === true;
+  }
+
   #keepCaches(node: EmbeddedNode): CacheKeeper {
     let client: Client | undefined;
     return new CacheKeeper(this.#config.redis?.caches ?? [], {
@@ -105,10 +125,15 @@ export class Gateways {
 
   /** First clients learn to ask another node; what they have asked this one is still answered. */
   async #closeRedis(): Promise<void> {
+    this.#isClosing = true;
     this.#caches?.stop();
     await this.#sentinel?.close();
     await this.#redis?.close();
   }
+}
+
+function reachedAt(listen: string, nodeAddress: string): string {
+  return listen.replace(/^(0\.0\.0\.0|\[::\]):/, `${hostOf(nodeAddress)}:`);
 }
 
 function hostOf(address: string): string {

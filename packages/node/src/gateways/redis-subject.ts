@@ -18,6 +18,11 @@ export class RedisSubject implements Subject {
     this.#current = current;
   }
 
+  readonly otherPorts: Subject['otherPorts'] = async () => this.#current.member?.redisPeers.otherPorts() ?? [];
+
+  readonly publishElsewhere: Subject['publishElsewhere'] = (channel, message) =>
+    this.#current.member?.redisPeers.publish(channel, message);
+
   get timeMs(): number {
     return this.#current.member?.timeMs ?? Date.now();
   }

@@ -88,6 +88,10 @@ export class Observation {
     return this.#meter.gauges();
   }
 
+  get isInService(): boolean {
+    return this.#readiness.isInService;
+  }
+
   /** One line why no requests should be sent to this node; undefined when it is ready. */
   problem(): Promise<string | undefined> {
     return this.#readiness.problem();

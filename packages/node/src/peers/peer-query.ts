@@ -13,6 +13,7 @@ import {
   RequestError,
 } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
+import type { OtherPort } from '@holdfast/redis';
 import { type Clock, type LogPlace, type NodeLog, PeerError } from '@holdfast/replica';
 import type { LogEntry } from '@holdfast/sessions';
 import type { Channel, Host } from '@holdfast/transport';
@@ -35,6 +36,8 @@ const servedMax = 64;
 const requestTimeoutMs = 5_000;
 const confirmTimeoutMs = 2_000;
 
+export type Published = readonly [channel: Uint8Array, message: Uint8Array];
+
 /** What members ask each other, and what they answer. */
 export interface PeerQuestions {
   /** Shard hashes of the far node as of exactly this applied index; it waits until it is there. */
@@ -53,6 +56,10 @@ export interface PeerQuestions {
   'allocate-member': { question: JoinRequest; answer: JoinReply };
   /** The far node is about to be stopped. The first release does not know this question. */
   drain: { question: { readonly forMs: number }; answer: Record<never, never> };
+  /** Where the far node takes clients of Redis now. Earlier releases know neither this question nor the next. */
+  'redis-port': { question: Record<never, never>; answer: OtherPort | null };
+  /** For the subscribers of its Redis port. */
+  publish: { question: { readonly messages: readonly Published[] }; answer: Record<never, never> };
 }
 export type PeerQuestionKind = keyof PeerQuestions;
 type Handler<K extends PeerQuestionKind> = (
@@ -118,6 +125,23 @@ const codecs: { readonly [K in PeerQuestionKind]: Codec<K> } = {
     answer: () => [],
     readAnswer: () => ({}),
   },
+  'redis-port': {
+    ask: () => [],
+    readQuestion: () => ({}),
+    answer: (port) => (port === null ? [] : [port.address, port.isAdvertised]),
+    readAnswer: (fields) =>
+      fields.left === 0 ? null : { address: fields.text('address'), isAdvertised: fields.boolean('isAdvertised') },
+  },
+  publish: {
+    ask: ({ messages }) => messages.flat(),
+    readQuestion: (fields) => {
+      const messages: Published[] = [];
+      while (fields.left > 0) messages.push([fields.bytes('channel'), fields.bytes('message')]);
+      return { messages };
+    },
+    answer: () => [],
+    readAnswer: () => ({}),
+  },
 };
 
 export interface PeerQueriesOptions {
@@ -154,7 +178,7 @@ export class PeerQueries {
   }
 
   /**
-   * Every question may be asked again.
+   * Every question but `publish` may be asked again.
    * @throws {RequestError} what the far node answered; UNREACHABLE when nothing was sent; TIMEOUT after `timeoutMs` or
    * when the stream broke
    */

@@ -61,6 +61,7 @@ export function createMember(
     token: config.token,
     snapshotBytesPerSecond: config.snapshotBytesPerSecond ?? defaults.snapshotBytesPerSecond,
     backupStatus: config.backupStatus ?? (() => null),
+    redis: gateways.redisForPeers(address),
     process: {
       http: () => gateways.httpAddress(address),
       memoryBytes: () => process.memoryUsage.rss(),

@@ -17,6 +17,7 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   info: [2, (session) => new VerbatimText(`${lineOf(session)}\n`)],
   list: [-2, list],
   kill: [-3, kill],
+  maint_notifications: [-3, askForMoving],
   // Nothing is evicted, and reading a key never makes it live longer.
   'no-evict': [3, () => ok],
   'no-touch': [3, () => ok],
@@ -50,6 +51,18 @@ function setInfo(session: ClientSession, args: readonly Buffer[]): Reply {
   return ok;
 }
 
+function askForMoving(session: ClientSession, args: readonly Buffer[]): Reply {
+  const words = args.slice(2).join(' ').toLowerCase();
+  if (!/^(off|on( moving-endpoint-type (none|(in|ex)ternal-(ip|fqdn)))?)$/.test(words))
+    throw new ReplyError(syntaxError);
+  session.moving = words === 'off' ? undefined : { wantsAddress: !words.endsWith('none'), database: session.database };
+  return ok;
+}
+
+function typeOf({ subscriptions }: ClientSession): string {
+  return subscriptions > 0 ? 'pubsub' : 'normal';
+}
+
 function list({ port }: ClientSession, args: readonly Buffer[]): Reply {
   const option = String(args[2]).toUpperCase();
   const given = args.slice(3).map(String);
@@ -57,7 +70,7 @@ function list({ port }: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 2) {
     if (option === 'ID' && given.length > 0) sessions = sessions.filter(({ id }) => given.includes(String(id)));
     else if (option !== 'TYPE' || given.length !== 1) throw new ReplyError(syntaxError);
-    else if (given[0]?.toLowerCase() !== 'normal') sessions = [];
+    else sessions = sessions.filter((each) => typeOf(each) === given[0]?.toLowerCase());
   }
   return new VerbatimText(sessions.map((session) => `${lineOf(session)}\n`).join(''));
 }
@@ -70,6 +83,8 @@ function lineOf(session: ClientSession): string {
     name: session.name,
     age: Math.floor((Date.now() - session.bornMs) / 1_000),
     db: session.database,
+    sub: session.port.channels.named.of(session).size,
+    psub: session.port.channels.patterns.of(session).size,
     multi: session.transaction === undefined ? -1 : 0,
     watch: session.watched.size,
     cmd: session.lastCommand,
@@ -102,7 +117,7 @@ function kill(session: ClientSession, args: readonly Buffer[]): Reply {
     else if (filter === 'ID' && integerIn(value) !== undefined) killed = killed.filter(({ id }) => String(id) === text);
     else if (filter === 'ADDR') killed = killed.filter(({ address }) => address === text);
     else if (filter === 'LADDR') killed = killed.filter(({ localAddress }) => localAddress === text);
-    else if (filter === 'TYPE') killed = text === 'normal' ? killed : [];
+    else if (filter === 'TYPE') killed = killed.filter((each) => typeOf(each) === text);
     else throw new ReplyError(syntaxError);
   }
   const others = killed.filter((each) => !isSkipped || each !== session);

@@ -1,5 +1,6 @@
 /** Commands about the connection itself. */
 import type { ClientSession } from '../connection/client-session.ts';
+import { isOnlyListening } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
@@ -10,8 +11,9 @@ import { redisVersion } from './server-info.ts';
 const pong = new Status('PONG');
 const defaultUser = 'default';
 
-function ping(_: ClientSession, args: readonly Buffer[]): Reply {
+function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 2) throw new ReplyError("ERR wrong number of arguments for 'ping' command");
+  if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
   return args[1] ?? pong;
 }
 
@@ -108,6 +110,8 @@ function quit(session: ClientSession): Reply {
 function reset(session: ClientSession): Reply {
   session.transaction = undefined;
   session.watched.clear();
+  session.unsubscribe();
+  session.moving = undefined;
   session.database = 0;
   session.name = '';
   session.version = 2;
@@ -122,9 +126,9 @@ const anyone = { kind: 'connection', isForAnyone: true } as const;
 export const connection: readonly ConnectionCommand[] = [
   { ...anyone, name: 'auth', arity: -2, run: auth },
   { ...anyone, name: 'hello', arity: -1, run: hello },
-  { ...anyone, name: 'quit', arity: -1, isNeverQueued: true, run: quit },
-  { ...anyone, name: 'reset', arity: 1, isNeverQueued: true, run: reset },
-  { kind: 'connection', name: 'ping', arity: -1, run: ping },
+  { ...anyone, name: 'quit', arity: -1, inTransaction: 'unqueued', isForSubscribers: true, run: quit },
+  { ...anyone, name: 'reset', arity: 1, inTransaction: 'unqueued', isForSubscribers: true, run: reset },
+  { kind: 'connection', name: 'ping', arity: -1, isForSubscribers: true, run: ping },
   { kind: 'connection', name: 'echo', arity: 2, run: echo },
-  { kind: 'connection', name: 'select', arity: 2, run: select },
+  { kind: 'connection', name: 'select', arity: 2, inTransaction: 'early', run: select },
 ];

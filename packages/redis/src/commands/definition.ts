@@ -39,8 +39,15 @@ export interface ConnectionCommand extends Named {
   readonly kind: 'connection';
   /** Who has not shown yet that it may ask may ask this. */
   readonly isForAnyone?: boolean;
-  /** Not queued between MULTI and EXEC, but carried out. */
-  readonly isNeverQueued?: boolean;
+  /** A subscriber may ask this in RESP2 too. */
+  readonly isForSubscribers?: boolean;
+  /** It waits for what was asked before, and what is asked after waits for it. */
+  readonly isAlone?: boolean;
+  /**
+   * Between MULTI and EXEC. `unqueued`: carried out and answered at once. `early`: carried out at once, as what follows
+   * needs it, and answered by EXEC. Default: carried out when the keys are written.
+   */
+  readonly inTransaction?: 'unqueued' | 'early';
   /**
    * Answers, or says what is to be done for an answer.
    * @throws {ReplyError}

@@ -71,7 +71,7 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
     { kind: 'keys', name: 'evalsha', arity: -3, keys, run: evaluateKnown },
     { kind: 'keys', name: 'eval_ro', arity: -3, keys, isRead: true, run: evaluate },
     { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, isRead: true, run: evaluateKnown },
-    { kind: 'connection', name: 'script', arity: -2, run: script },
+    { kind: 'connection', name: 'script', arity: -2, inTransaction: 'early', run: script },
   ];
 }
 

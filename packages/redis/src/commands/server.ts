@@ -1,5 +1,6 @@
 /** Commands about the node. What an operator of Redis would set here is set by start options. */
 import type { ClientSession } from '../connection/client-session.ts';
+import { eventFlagsIn } from '../messages/key-events.ts';
 import { MapReply, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
 import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
@@ -11,11 +12,12 @@ const settings: Readonly<Record<string, string>> = {
   databases: String(databasesMax),
   maxmemory: '0',
   'maxmemory-policy': 'noeviction',
-  'notify-keyspace-events': '',
   'replica-read-only': 'yes',
   save: '',
   timeout: '0',
 };
+
+const eventsSetting = 'notify-keyspace-events';
 
 /** How Redis lays values out in its memory: nobody would see a difference. */
 const layout = /^(hash|list|set|stream|zset)-max-[a-z-]+$/i;
@@ -29,25 +31,29 @@ async function info({ port }: ClientSession, args: readonly Buffer[]): Promise<R
   );
 }
 
-function config(_: ClientSession, args: readonly Buffer[]): Reply {
+function config({ port: { keyEvents } }: ClientSession, args: readonly Buffer[]): Reply {
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'resetstat') return ok;
   if (subcommand === 'get' && args.length > 2) {
-    const found = Object.entries(settings).filter(([name]) =>
+    const found = Object.entries({ ...settings, [eventsSetting]: keyEvents.flags }).filter(([name]) =>
       args.slice(2).some((pattern) => matches(Buffer.from(String(pattern).toLowerCase()), Buffer.from(name))),
     );
     return new MapReply(found.flat());
   }
-  if (subcommand === 'set') {
-    if (args.length > 3 && args.length % 2 === 0 && isSoAlready(args.slice(2).map(String))) return ok;
-    throw new ReplyError('ERR CONFIG SET failed - the options of holdfast start are set when a node starts');
+  if (subcommand !== 'set') throw unknownSubcommand('config', args);
+  if (args.length < 4 || args.length % 2 === 1) {
+    throw new ReplyError("ERR wrong number of arguments for 'config|set' command");
   }
-  throw unknownSubcommand('config', args);
-}
-
-function isSoAlready([name = '', value, ...others]: readonly string[]): boolean {
-  const isSo = layout.test(name) || settings[name.toLowerCase()] === value;
-  return isSo && (others.length === 0 || isSoAlready(others));
+  let { flags } = keyEvents;
+  for (let at = 2; at < args.length; at += 2) {
+    const [name, value] = [String(args[at]).toLowerCase(), String(args[at + 1])];
+    if (name === eventsSetting) flags = eventFlagsIn(value);
+    else if (!layout.test(name) && settings[name] !== value) {
+      throw new ReplyError('ERR CONFIG SET failed - the options of holdfast start are set when a node starts');
+    }
+  }
+  keyEvents.flags = flags;
+  return ok;
 }
 
 /** There is no cluster to those who could only take it for one of Redis, and no functions to remove. */

@@ -8,6 +8,7 @@ import type { Command } from './definition.ts';
 import { expiry } from './expiry.ts';
 import { hashes } from './hashes.ts';
 import { keys } from './keys.ts';
+import { messages } from './messages.ts';
 import { scriptsOver } from './scripts.ts';
 import { server } from './server.ts';
 import { sets } from './sets.ts';
@@ -25,6 +26,7 @@ const groups: readonly (readonly Command[])[] = [
   databases,
   connection,
   clients,
+  messages,
   server,
 ];
 

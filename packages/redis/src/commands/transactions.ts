@@ -44,9 +44,9 @@ const unwatch: ConnectionCommand['run'] = ({ watched }) => {
 };
 
 export const transactions: readonly ConnectionCommand[] = [
-  { kind: 'connection', name: 'multi', arity: 1, isNeverQueued: true, run: multi },
-  { kind: 'connection', name: 'exec', arity: 1, isNeverQueued: true, run: exec },
-  { kind: 'connection', name: 'discard', arity: 1, isNeverQueued: true, run: discard },
-  { kind: 'connection', name: 'watch', arity: -2, isNeverQueued: true, run: watch },
+  { kind: 'connection', name: 'multi', arity: 1, inTransaction: 'unqueued', run: multi },
+  { kind: 'connection', name: 'exec', arity: 1, inTransaction: 'unqueued', run: exec },
+  { kind: 'connection', name: 'discard', arity: 1, inTransaction: 'unqueued', run: discard },
+  { kind: 'connection', name: 'watch', arity: -2, inTransaction: 'unqueued', run: watch },
   { kind: 'connection', name: 'unwatch', arity: 1, run: unwatch },
 ];

@@ -1,8 +1,11 @@
+import type { Channels, Subscriber } from '../messages/channels.ts';
+import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import type { Subject } from '../subject.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What one connection has told of itself, and where it stands. */
-export interface ClientSession {
+export interface ClientSession extends Subscriber {
   readonly id: number;
   readonly port: PortFacts;
   /** `host:port` of the other end. */
@@ -13,6 +16,8 @@ export interface ClientSession {
   /** It needs no password. */
   readonly isNear: boolean;
   isAdmitted: boolean;
+  /** It has given the password, so other machines would admit it too. */
+  readonly hasPassword: boolean;
   version: ProtocolVersion;
   database: number;
   name: string;
@@ -23,6 +28,12 @@ export interface ClientSession {
   transaction: Transaction | undefined;
   /** Revisions of the keys that it watches; null: there was none. */
   readonly watched: Map<string, number | null>;
+  /** Channels and patterns that it listens to. */
+  subscriptions: number;
+  /** It wants to be told before this node stops; with the database that it had when it said so. */
+  moving: { readonly wantsAddress: boolean; readonly database: number } | undefined;
+  /** Ends all its subscriptions. */
+  unsubscribe(): void;
   /** Whether this secret admits it, which then holds. */
   admit(secret: Buffer): 'member' | 'wrong' | 'shut';
   /** Ends it when all that was asked before has its reply. */
@@ -32,7 +43,9 @@ export interface ClientSession {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts {
+export interface PortFacts extends Pick<Subject, 'publishElsewhere'> {
+  readonly channels: Channels;
+  readonly keyEvents: KeyEvents;
   readonly sessions: ReadonlyMap<number, ClientSession>;
   /** Random, of 40 hexadecimal digits: it changes with each start. */
   readonly runId: string;

@@ -5,13 +5,14 @@ import { Call } from '../commands/call.ts';
 import type { Command, ConnectionCommand, KeyCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { commandOf } from '../commands/table.ts';
-import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
+import { type Push, queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
 import type { KeysOfCluster } from '../work/keys-of-cluster.ts';
 import { replyErrorOf, tooLong } from '../work/problems.ts';
 import type { Task } from '../work/worker.ts';
 import type { ClientSession, PortFacts } from './client-session.ts';
+import { whyNot } from './refusal.ts';
 import { Transaction, Watch } from './transaction.ts';
 
 /** Requests without a reply: from here on nothing more is read. */
@@ -24,6 +25,8 @@ const openBytesMax = 8 * 1_048_576;
 const strangerMs = 10_000;
 /** Replies that are not read by the other end. */
 const unsentBytesMax = 1_048_576;
+/** Messages cannot wait until there is room: a subscriber that is so far behind loses its connection. */
+const behindBytesMax = 32 * 1_048_576;
 
 export interface ConnectionPorts {
   readonly facts: PortFacts;
@@ -38,7 +41,7 @@ export interface ConnectionPorts {
 interface Slot {
   reply: Reply | undefined;
   readonly version: ProtocolVersion;
-  /** What was asked. */
+  /** Of what was asked, or of a message. */
   readonly sizeBytes: number;
 }
 
@@ -50,6 +53,9 @@ export class Connection implements ClientSession {
   readonly isNear: boolean;
   readonly watched = new Map<string, number | null>();
   isAdmitted: boolean;
+  hasPassword = false;
+  subscriptions = 0;
+  moving: ClientSession['moving'];
   version: ProtocolVersion = 2;
   database = 0;
   name = '';
@@ -104,9 +110,24 @@ export class Connection implements ClientSession {
     const standing = standingOf(this.#socket.remoteAddress, secret, this.#ports.token);
     if (standing === 'member') {
       this.isAdmitted = true;
+      this.hasPassword = true;
       this.#reader.isTrusted = true;
     }
     return standing === 'unknown' ? 'wrong' : standing;
+  }
+
+  push(message: Push, sizeBytes: number): void {
+    if (this.#isEnding || this.#isClosed) return;
+    this.#openBytes += sizeBytes;
+    if (this.#openBytes + this.#socket.writableLength > behindBytesMax) this.destroy();
+    else this.#answer(message, sizeBytes);
+  }
+
+  unsubscribe(): void {
+    if (this.subscriptions === 0) return;
+    this.subscriptions = 0;
+    this.port.channels.leave(this);
+    this.port.keyEvents.endIfUnwanted();
   }
 
   close(): void {
@@ -182,7 +203,7 @@ export class Connection implements ClientSession {
   #take(args: readonly Buffer[]): void {
     const [name = Buffer.alloc(0)] = args;
     const command = commandOf(name);
-    const refusal = this.#reader.isCut ? tooLong : whyNot(command, args, this.isAdmitted);
+    const refusal = this.#reader.isCut ? tooLong : whyNot(command, args, this);
     if (command === undefined || refusal !== undefined) {
       if (this.transaction !== undefined) this.transaction.isBroken = true;
       this.#answer(new ReplyError(refusal ?? ''));
@@ -192,7 +213,7 @@ export class Connection implements ClientSession {
     }
     this.lastCommand = command.name;
     try {
-      if (this.transaction !== undefined && !(command.kind === 'connection' && command.isNeverQueued === true)) {
+      if (this.transaction !== undefined && !(command.kind === 'connection' && command.inTransaction === 'unqueued')) {
         this.#queue(this.transaction, command, args);
         return;
       }
@@ -214,9 +235,13 @@ export class Connection implements ClientSession {
   }
 
   #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
+    if (command.isAlone === true) {
+      this.#alone(async () => command.run(this, args));
+      return;
+    }
     const answer = command.run(this, args);
-    if (answer instanceof Promise) this.#await(answer);
-    else if (answer instanceof Transaction) this.#enter(answer);
+    if (answer instanceof Promise) this.#await(() => answer);
+    else if (answer instanceof Transaction) this.#execute(answer);
     else if (answer instanceof Watch) {
       this.#enter(answer);
       // What follows must know what it found.
@@ -224,17 +249,31 @@ export class Connection implements ClientSession {
     } else this.#answer(answer as Reply);
   }
 
+  #execute(transaction: Transaction): void {
+    if (transaction.isOnlyAboutKeys) {
+      this.#enter(transaction);
+      return;
+    }
+    this.#alone(async () => {
+      const replies = await this.#ports.keys.do(transaction);
+      if (Array.isArray(replies)) return transaction.finish(replies);
+      this.database = transaction.databaseBefore;
+      return replies;
+    });
+  }
+
   #queue(transaction: Transaction, command: Command, args: readonly Buffer[]): void {
     try {
       if (command.kind === 'database') {
         throw new ReplyError(`ERR '${command.name}' is not possible within a transaction here`);
       }
-      transaction.add(
-        command.kind === 'keys'
-          ? new Call(command, args, idsOfKeys(command, args, this.database), this.database)
-          : stepOf(() => command.run(this, args)),
-        this.#reader.requestBytes,
-      );
+      const { requestBytes } = this.#reader;
+      if (command.kind === 'keys') {
+        transaction.add(new Call(command, args, idsOfKeys(command, args, this.database), this.database), requestBytes);
+      } else {
+        const run = (): Reply => command.run(this, args);
+        transaction.addAfterwards(command.inTransaction === 'early' ? doneNow(run) : run, requestBytes);
+      }
       this.#answer(queued);
     } catch (error) {
       transaction.isBroken = true;
@@ -251,15 +290,16 @@ export class Connection implements ClientSession {
   /** Something that waits for all before, and for which all that follows waits. */
   #alone(run: () => Promise<Reply>): void {
     this.#next = () => {
-      this.#await(run());
+      this.#await(run);
       this.#next = () => {};
     };
     if (this.#slots.length === 0) this.#ports.flushSoon(this);
   }
 
-  #await(answer: Promise<Reply>): void {
+  /** Its reply comes before the messages that it causes. */
+  #await(run: () => Promise<Reply>): void {
     const slot = this.#open();
-    answer.then(
+    run().then(
       (reply) => this.#settle(slot, reply),
       (error) => this.#settle(slot, replyErrorOf(error, false)),
     );
@@ -278,8 +318,8 @@ export class Connection implements ClientSession {
     if (this.#slots[0] === slot) this.#ports.flushSoon(this);
   }
 
-  #answer(reply: Reply): void {
-    this.#slots.push({ reply, version: this.version, sizeBytes: 0 });
+  #answer(reply: Reply, sizeBytes = 0): void {
+    this.#slots.push({ reply, version: this.version, sizeBytes });
     if (this.#slots.length === 1) this.#ports.flushSoon(this);
   }
 
@@ -288,44 +328,21 @@ export class Connection implements ClientSession {
     this.#slots = [];
     this.#next = undefined;
     this.transaction = undefined;
+    this.unsubscribe();
     this.#ports.onClose();
   }
 }
 
-/** What a command on the connection comes to is known at once; within a transaction it is told with the others. */
-function stepOf(run: () => unknown): Pick<Call, 'run' | 'ids' | 'isRead'> {
-  let reply: Reply;
+/** Runs it, and keeps the reply for later. */
+function doneNow(run: () => Reply): () => Reply {
   try {
-    const answer = run();
-    reply =
-      answer instanceof Promise
-        ? new ReplyError('ERR this is not possible within a transaction here')
-        : (answer as Reply);
+    const reply = run();
+    return () => reply;
   } catch (error) {
-    reply = replyErrorOf(error, true);
+    return () => replyErrorOf(error, true);
   }
-  return { run: () => reply, ids: [], isRead: true };
 }
 
 function addressOf(host = '', port = 0): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
-}
-
-function whyNot(command: Command | undefined, args: readonly Buffer[], isAdmitted: boolean): string | undefined {
-  const isForAnyone = command?.kind === 'connection' && command.isForAnyone === true;
-  if (!isAdmitted && !isForAnyone) return 'NOAUTH Authentication required.';
-  if (command === undefined) return unknownCommand(args);
-  const { arity, name } = command;
-  const isWrong = arity < 0 ? args.length < -arity : args.length !== arity;
-  return isWrong ? `ERR wrong number of arguments for '${name}' command` : undefined;
-}
-
-/** The same words as in Redis: some libraries look for them, and do without the command. */
-function unknownCommand([name, ...rest]: readonly Buffer[]): string {
-  let shown = '';
-  for (const arg of rest) {
-    if (shown.length >= 128) break;
-    shown += `'${arg.toString('utf8', 0, 128 - shown.length)}' `;
-  }
-  return `ERR unknown command '${name?.toString('utf8', 0, 128)}', with args beginning with: ${shown}`;
 }

@@ -2,13 +2,17 @@ import type { Call } from '../commands/call.ts';
 import { requestBytesMax } from '../protocol/limits.ts';
 import { nullList, ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { type Keyspace, notLoaded } from '../work/keyspace.ts';
+import { replyErrorOf } from '../work/problems.ts';
 import type { Task } from '../work/worker.ts';
 
 /** Many may be about few keys. */
 const stepsMax = 65_536;
 
-/** One thing between MULTI and EXEC: a command on keys, or what was worked out already. */
-export type Step = Pick<Call, 'run' | 'ids' | 'isRead'>;
+/** One thing between MULTI and EXEC. */
+type Step = Pick<Call, 'run' | 'ids' | 'isRead'>;
+
+/** Keeps the place of a command that is not about keys. */
+const gap: Step = { run: () => null, ids: [], isRead: true };
 
 /** What was asked between MULTI and EXEC: all of it is done at one moment, or nothing. */
 export class Transaction implements Task {
@@ -20,6 +24,8 @@ export class Transaction implements Task {
   /** A SELECT within holds only when it is done. */
   readonly databaseBefore: number;
   readonly #steps: Step[] = [];
+  /** By their places among the steps. */
+  readonly #afterwards = new Map<number, () => Reply | Promise<Reply>>();
   #sizeBytes = 0;
   #watched: ReadonlyMap<string, number | null> = new Map();
   #ids: readonly string[] = [];
@@ -35,6 +41,28 @@ export class Transaction implements Task {
       throw new ReplyError(`ERR the transaction is longer than ${stepsMax} commands or ${requestBytesMax} bytes`);
     }
     this.#steps.push(step);
+  }
+
+  /** What is not about keys must happen once, and only if the transaction does. Steps may be run again. */
+  addAfterwards(run: () => Reply | Promise<Reply>, sizeBytes: number): void {
+    this.add(gap, sizeBytes);
+    this.#afterwards.set(this.#steps.length - 1, run);
+  }
+
+  get isOnlyAboutKeys(): boolean {
+    return this.#afterwards.size === 0;
+  }
+
+  /** The keys are written: does the rest, and fills in its replies. */
+  async finish(replies: Reply[]): Promise<Reply> {
+    for (const [at, run] of this.#afterwards) {
+      try {
+        replies[at] = await run();
+      } catch (error) {
+        replies[at] = replyErrorOf(error, true);
+      }
+    }
+    return replies;
   }
 
   /**

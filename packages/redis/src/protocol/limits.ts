@@ -11,3 +11,6 @@ export const requestBytesMax = 16 * 1_048_576;
 /** Who has not shown yet that it may ask is given little memory. */
 export const strangerArgumentsMax = 10;
 export const strangerArgumentBytesMax = 16_384;
+/** A channel or a pattern: room for the longest key behind `__keyspace@15__:`. */
+export const channelBytesMax = 1_024;
+export const messageBytesMax = 524_288;

@@ -1,4 +1,4 @@
-import { MapReply, PairsReply, type Reply, ReplyError, SetReply, Status, VerbatimText } from './reply.ts';
+import { MapReply, PairsReply, Push, type Reply, ReplyError, SetReply, Status, VerbatimText } from './reply.ts';
 
 export type ProtocolVersion = 2 | 3;
 
@@ -42,6 +42,8 @@ export class ReplyWriter {
     } else if (reply instanceof PairsReply) {
       const items: readonly Reply[] = version === 3 ? reply.pairs : reply.pairs.flat();
       this.#list('*', items.length, items, version);
+    } else if (reply instanceof Push) {
+      for (const items of reply.messages) this.#list(version === 3 ? '>' : '*', items.length, items, version);
     } else if (reply instanceof VerbatimText) {
       if (version === 3) this.#text('=', `txt:${reply.text}`);
       else this.#text('$', reply.text);

@@ -13,6 +13,7 @@ export type Reply =
   | MapReply
   | SetReply
   | PairsReply
+  | Push
   | VerbatimText
   | NullList;
 
@@ -49,6 +50,14 @@ export class PairsReply {
   readonly pairs: readonly (readonly [Reply, Reply])[];
   constructor(pairs: readonly (readonly [Reply, Reply])[]) {
     this.pairs = pairs;
+  }
+}
+
+/** Messages, one after the other, that may come unasked. RESP2 tells each as a list. */
+export class Push {
+  readonly messages: readonly (readonly Reply[])[];
+  constructor(messages: readonly (readonly Reply[])[]) {
+    this.messages = messages;
   }
 }
 

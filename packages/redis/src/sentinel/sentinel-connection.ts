@@ -1,20 +1,27 @@
 import type { Socket } from 'node:net';
-import { MapReply, nullList, ok, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
+import { partsOf } from '@holdfast/protocol/port';
+import { matches } from '../commands/glob.ts';
+import { redisVersion } from '../commands/server-info.ts';
+import { channelBytesMax } from '../protocol/limits.ts';
+import { MapReply, nullList, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
 
 /** Any name is taken; this one is told to those who ask for all. */
 const masterName = 'mymaster';
-const redisVersion = '7.2.4';
 /** Who does not take its messages has no use for them. */
 const closeWithinMs = 1_000;
 /** What a sentinel tells of itself. */
-const sentinelText = 'redis_version:7.2.4\r\nredis_mode:sentinel\r\nloading:0\r\nsentinel_masters:1\r\n';
-const channel = '+switch-master';
+const sentinelText = `redis_version:${redisVersion}\r\nredis_mode:sentinel\r\nloading:0\r\nsentinel_masters:1\r\n`;
+/** Anybody may connect, and so is given little memory. */
+const unsentBytesMax = 65_536;
+const subscriptionsMax = 32;
 
 export interface SentinelFacts {
+  /** `host:port` of the Redis port of this node. */
   readonly redisAddress: string;
-  readonly isServing: () => Promise<boolean>;
+  /** Whether it can serve clients now, with a majority. */
+  readonly isServing: () => boolean;
 }
 
 /** One client of the Sentinel port. It is told addresses only, and needs no password for that. */
@@ -24,53 +31,59 @@ export class SentinelConnection {
   readonly #writer: ReplyWriter;
   readonly #reader = new RequestReader();
   readonly #channels = new Set<string>();
+  readonly #patterns = new Set<string>();
   #version: ProtocolVersion = 2;
-  #isAnswering = false;
 
   constructor(socket: Socket, facts: SentinelFacts, writer: ReplyWriter) {
     this.#socket = socket;
     this.#facts = facts;
     this.#writer = writer;
     socket.on('data', (bytes: Buffer) => {
+      if (!socket.writable) return;
       this.#reader.push(bytes);
-      void this.#answerAll();
+      this.#answerAll();
     });
     socket.on('error', () => socket.destroy());
   }
 
-  /** Tells those who listen that the master is another one, and closes. */
+  get isListening(): boolean {
+    return this.#channels.size + this.#patterns.size > 0;
+  }
+
+  /** The master is another one. Some clients listen only for the old one going down. */
+  tellSwitch(from: string, to: string): void {
+    this.#publish('+odown', ['master', masterName, ...this.#reached(from), '#quorum 1/1'].join(' '));
+    this.#publish('+switch-master', [masterName, ...this.#reached(from), ...this.#reached(to)].join(' '));
+  }
+
   end(): void {
-    const [host, port] = this.#master;
-    if (this.#channels.has(channel)) {
-      const text = [masterName, host, port, host, port].join(' ');
-      this.#write(['message', channel, text], true);
-    }
     this.#socket.end();
     setTimeout(() => this.#socket.destroy(), closeWithinMs).unref();
   }
 
-  /** One after the other: replies keep the order of the questions. */
-  async #answerAll(): Promise<void> {
-    if (this.#isAnswering) return;
-    this.#isAnswering = true;
-    this.#socket.pause();
+  #publish(channel: string, text: string): void {
+    if (this.#channels.has(channel)) this.#push('message', channel, text);
+    for (const pattern of this.#patterns) {
+      if (matches(Buffer.from(pattern), Buffer.from(channel))) this.#push('pmessage', pattern, channel, text);
+    }
+  }
+
+  #answerAll(): void {
     try {
       for (let args = this.#reader.next(); args !== undefined; args = this.#reader.next()) {
-        if (args.length > 0) await this.#answer(args.map(String));
+        if (args.length > 0) this.#answer(args.map(String));
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       this.#write(new ReplyError(`ERR Protocol error: ${error.message}`));
-      this.#socket.end();
+      this.end();
     }
-    this.#isAnswering = false;
-    this.#socket.resume();
   }
 
-  async #answer([name = '', ...args]: readonly string[]): Promise<void> {
+  #answer([name = '', ...args]: readonly string[]): void {
     switch (name.toLowerCase()) {
       case 'sentinel':
-        this.#write(await this.#sentinel(args));
+        this.#write(this.#sentinel(args));
         return;
       case 'subscribe':
       case 'psubscribe':
@@ -81,9 +94,14 @@ export class SentinelConnection {
       case 'hello':
         this.#write(this.#hello(args));
         return;
+      case 'ping':
+        this.#write(
+          this.isListening && this.#version === 2 ? ['pong', args[0] ?? ''] : (args[0] ?? new Status('PONG')),
+        );
+        return;
       case 'quit':
         this.#write(ok);
-        this.#socket.end();
+        this.end();
         return;
       default:
         this.#write(plainReplyTo(name.toLowerCase(), args));
@@ -99,8 +117,8 @@ export class SentinelConnection {
     return new MapReply([...Object.entries(facts).flat(), 'modules', []]);
   }
 
-  async #sentinel([subcommand = '']: readonly string[]): Promise<Reply> {
-    const isServing = await this.#facts.isServing();
+  #sentinel([subcommand = '']: readonly string[]): Reply {
+    const isServing = this.#facts.isServing();
     switch (subcommand.toLowerCase()) {
       case 'get-master-addr-by-name':
         return isServing ? this.#master : nullList;
@@ -120,15 +138,17 @@ export class SentinelConnection {
     }
   }
 
-  /** Host and port by which this client reaches the Redis port of the node. */
   get #master(): readonly [host: string, port: string] {
-    const { redisAddress } = this.#facts;
-    const colon = redisAddress.lastIndexOf(':');
-    const host = redisAddress.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
+    return this.#reached(this.#facts.redisAddress);
+  }
+
+  /** Host and port by which this client reaches a Redis port. */
+  #reached(address: string): readonly [host: string, port: string] {
+    const { host, port } = partsOf(address);
     // It listens everywhere: then also where this client has found the node.
     const isAnywhere = host === '0.0.0.0' || host === '::';
     const reached = (this.#socket.localAddress ?? host).replace(/^::ffff:/, '');
-    return [isAnywhere ? reached : host, redisAddress.slice(colon + 1)];
+    return [isAnywhere ? reached : host, String(port)];
   }
 
   get #state(): Reply {
@@ -158,35 +178,40 @@ export class SentinelConnection {
     return new MapReply(Object.entries(fields).flat());
   }
 
-  #subscribe(kind: string, channels: readonly string[]): void {
-    const isOn = !kind.includes('unsub');
-    const named = channels.length > 0 ? channels : isOn ? [] : [...this.#channels];
-    if (named.length === 0) {
-      this.#write(
-        isOn ? new ReplyError(`ERR wrong number of arguments for '${kind}' command`) : [kind, null, 0],
-        !isOn,
-      );
+  #subscribe(verb: string, given: readonly string[]): void {
+    const isOn = !verb.includes('unsub');
+    const own = verb.startsWith('p') ? this.#patterns : this.#channels;
+    const count = (): number => this.#channels.size + this.#patterns.size;
+    if (isOn && given.length === 0) {
+      this.#write(new ReplyError(`ERR wrong number of arguments for '${verb}' command`));
       return;
     }
-    for (const each of named) {
-      if (isOn) this.#channels.add(kind === 'psubscribe' ? channel : each);
-      else this.#channels.delete(each);
-      this.#write([kind, each, this.#channels.size], true);
+    if (isOn && (count() + given.length > subscriptionsMax || given.some(({ length }) => length > channelBytesMax))) {
+      this.#write(new ReplyError(`ERR at most ${subscriptionsMax} channels of ${channelBytesMax} bytes are possible`));
+      return;
+    }
+    const names = given.length > 0 ? given : [...own];
+    if (names.length === 0) this.#push(verb, null, count());
+    for (const name of names) {
+      if (isOn) own.add(name);
+      else own.delete(name);
+      this.#push(verb, name, count());
     }
   }
 
-  #write(reply: Reply, isPush = false): void {
-    if (this.#socket.destroyed) return;
+  #push(...items: readonly Reply[]): void {
+    this.#write(new Push([items]));
+  }
+
+  #write(reply: Reply): void {
+    if (!this.#socket.writable) return;
     this.#writer.write(reply, this.#version);
-    const bytes = this.#writer.take();
-    // A push is a list with another sign.
-    if (isPush && this.#version === 3) bytes[0] = 0x3e;
-    this.#socket.write(bytes);
+    this.#socket.write(this.#writer.take());
+    if (this.#socket.writableLength > unsentBytesMax) this.#socket.destroy();
   }
 }
 
 function plainReplyTo(name: string, args: readonly string[]): Reply {
-  if (name === 'ping') return args[0] ?? new Status('PONG');
   if (name === 'echo') return args[0] ?? '';
   if (name === 'auth' || (name === 'client' && /^set(name|info)$/i.test(args[0] ?? ''))) return ok;
   if (name === 'client' && /^id$/i.test(args[0] ?? '')) return 1;

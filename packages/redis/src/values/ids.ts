@@ -36,6 +36,10 @@ function nameOf(key: Buffer): string {
   return !isSign && isUtf8(key) ? key.toString('utf8') : bytesSign + key.toString('latin1');
 }
 
+export function databaseOf(id: string): number {
+  return id.startsWith(databaseSign) ? Number.parseInt(id.slice(1), 10) : 0;
+}
+
 /** The key of an id; undefined when it belongs to another database. */
 export function keyOf(database: number, id: string): Buffer | undefined {
   const prefix = prefixOf(database);

@@ -1,0 +1,71 @@
+/** What the Redis ports of a cluster tell each other: where they are, and what is published. Nothing of it is stored. */
+import type { NodeId } from '@holdfast/raft';
+import type { OtherPort } from '@holdfast/redis';
+import type { PeerQueries, Published } from '../peers/peer-query.ts';
+
+const ASK_MS = 1_000;
+const PUBLISH_MS = 3_000;
+/** What waits for one member. Beyond it, messages are lost to that member. */
+const WAITING_BYTES_MAX = 8 * 1_048_576;
+/** With the longest message on top, it still fits into one question. */
+const BATCH_BYTES = 262_144;
+const OVERHEAD_BYTES = 64;
+
+/** The Redis port of this node. */
+export interface OwnRedisPort {
+  /** Null: there is none, or clients should not come to it now. */
+  readonly offer: () => OtherPort | null;
+  readonly deliver: (channel: Uint8Array, message: Uint8Array) => void;
+}
+
+interface Batch {
+  readonly messages: Published[];
+  sizeBytes: number;
+}
+
+export class RedisPeers {
+  readonly #queries: PeerQueries;
+  readonly #linked: () => readonly NodeId[];
+  /** Of members to which a batch is on its way. */
+  readonly #waiting = new Map<NodeId, Batch[]>();
+
+  /** @param linked the other members that can be reached now */
+  constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined) {
+    this.#queries = queries;
+    this.#linked = linked;
+    queries.handle('redis-port', () => own?.offer() ?? null);
+    queries.handle('publish', ({ messages }) => {
+      for (const [channel, message] of messages) own?.deliver(channel, message);
+      return {};
+    });
+  }
+
+  async otherPorts(): Promise<readonly OtherPort[]> {
+    const ask = (nodeId: NodeId) => this.#queries.ask(nodeId, { kind: 'redis-port' }, ASK_MS).catch(() => null);
+    return (await Promise.all(this.#linked().map(ask))).filter((port) => port !== null);
+  }
+
+  publish(channel: Uint8Array, message: Uint8Array): void {
+    for (const nodeId of this.#linked()) {
+      const batches = this.#waiting.get(nodeId) ?? [];
+      if (batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > WAITING_BYTES_MAX) continue;
+      let batch = batches.at(-1);
+      if (batch === undefined || batch.sizeBytes > BATCH_BYTES) {
+        batch = { messages: [], sizeBytes: 0 };
+        batches.push(batch);
+      }
+      batch.messages.push([channel, message]);
+      batch.sizeBytes += OVERHEAD_BYTES + channel.length + message.length;
+      if (!this.#waiting.has(nodeId)) void this.#send(nodeId, batches);
+    }
+  }
+
+  /** One batch after the other keeps the order. None is sent again, since it may have arrived. */
+  async #send(nodeId: NodeId, batches: Batch[]): Promise<void> {
+    this.#waiting.set(nodeId, batches);
+    for (let batch = batches.shift(); batch !== undefined && this.#linked().includes(nodeId); batch = batches.shift()) {
+      await this.#queries.ask(nodeId, { kind: 'publish', messages: batch.messages }, PUBLISH_MS).catch(() => {});
+    }
+    this.#waiting.delete(nodeId);
+  }
+}

@@ -1,0 +1,86 @@
+/** Publish and subscribe. */
+import type { ClientSession } from '../connection/client-session.ts';
+import { isAboutKeys } from '../messages/channels.ts';
+import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
+import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
+import type { ConnectionCommand } from './definition.ts';
+import { matches } from './glob.ts';
+import { unknownSubcommand } from './server.ts';
+
+type Kind = 'named' | 'patterns';
+
+const nothing = Buffer.alloc(0);
+
+function nameOf(bytes: Buffer): string {
+  if (bytes.length <= channelBytesMax) return bytes.toString('latin1');
+  throw new ReplyError(`ERR channel is too long: at most ${channelBytesMax} bytes are possible`);
+}
+
+function confirmation(session: ClientSession, verb: string, name: string | undefined): readonly Reply[] {
+  session.subscriptions = session.port.channels.countOf(session);
+  return [verb, name === undefined ? null : Buffer.from(name, 'latin1'), session.subscriptions];
+}
+
+function subscribing(verb: string, kind: Kind): ConnectionCommand {
+  const run: ConnectionCommand['run'] = (session, args) => {
+    const { channels, keyEvents, sessions } = session.port;
+    const names = args.slice(1).map(nameOf);
+    channels[kind].checkRoom(session, names);
+    const add = (name: string): readonly Reply[] => {
+      channels[kind].add(session, name);
+      return confirmation(session, verb, name);
+    };
+    // The connection may have ended while the watch began.
+    const subscribe = (): Reply => (sessions.has(session.id) ? new Push(names.map(add)) : null);
+    return names.some(isAboutKeys) ? keyEvents.whenWatching(subscribe) : subscribe();
+  };
+  return { kind: 'connection', name: verb, arity: -2, isForSubscribers: true, isAlone: true, run };
+}
+
+function unsubscribing(verb: string, kind: Kind): ConnectionCommand {
+  const run: ConnectionCommand['run'] = (session, args) => {
+    const { channels, keyEvents } = session.port;
+    const names = args.length > 1 ? args.slice(1).map(nameOf) : [...channels[kind].of(session)];
+    if (names.length === 0) return new Push([confirmation(session, verb, undefined)]);
+    const confirmations = names.map((name) => {
+      channels[kind].remove(session, name);
+      return confirmation(session, verb, name);
+    });
+    keyEvents.endIfUnwanted();
+    return new Push(confirmations);
+  };
+  return { kind: 'connection', name: verb, arity: -1, isForSubscribers: true, run };
+}
+
+/** As in a Redis Cluster, it counts the subscribers of this node, and waits for no other. */
+function publish({ port }: ClientSession, [, name = nothing, bytes = nothing]: readonly Buffer[]): Reply {
+  if (bytes.length > messageBytesMax) {
+    throw new ReplyError(`ERR message is too long: at most ${messageBytesMax} bytes are possible`);
+  }
+  // Copies: a message that waits would keep all the bytes that came with it.
+  const [channel, message] = [Buffer.from(nameOf(name), 'latin1'), Buffer.from(bytes)];
+  port.publishElsewhere(channel, message);
+  return port.channels.deliver(channel, message);
+}
+
+function pubsub({ port }: ClientSession, args: readonly Buffer[]): Reply {
+  const { named, patterns } = port.channels;
+  const subcommand = String(args[1]).toLowerCase();
+  if (subcommand === 'numpat' && args.length === 2) return patterns.audiences.size;
+  if (subcommand === 'numsub') {
+    return args.slice(2).flatMap((name) => [name, named.audiences.get(nameOf(name))?.subscribers.size ?? 0]);
+  }
+  if (subcommand !== 'channels' || args.length > 3) throw unknownSubcommand('pubsub', args);
+  const pattern = args[2] ?? Buffer.from('*');
+  return [...named.audiences.values()].map(({ bytes }) => bytes).filter((name) => matches(pattern, name));
+}
+
+export const messages: readonly ConnectionCommand[] = [
+  subscribing('subscribe', 'named'),
+  subscribing('psubscribe', 'patterns'),
+  unsubscribing('unsubscribe', 'named'),
+  unsubscribing('punsubscribe', 'patterns'),
+  // Whoever gets a message finds what was written before it.
+  { kind: 'connection', name: 'publish', arity: 3, isAlone: true, run: publish },
+  { kind: 'connection', name: 'pubsub', arity: -2, run: pubsub },
+];

@@ -1,0 +1,113 @@
+/** Who listens at this node, and to what. Names have one character for each byte. */
+import { matches } from '../commands/glob.ts';
+import { Push, ReplyError } from '../protocol/reply.ts';
+
+/** Of channels, and of patterns, for one connection. */
+const subscriptionsMax = 10_000;
+/** What a message takes in memory besides its bytes, about. */
+const overheadBytes = 64;
+
+export interface Subscriber {
+  /** Sends what was not asked for. It may end the connection. */
+  push(message: Push, sizeBytes: number): void;
+  destroy(): void;
+}
+
+interface Audience {
+  readonly bytes: Buffer;
+  readonly subscribers: Set<Subscriber>;
+}
+
+const noNames: ReadonlySet<string> = new Set();
+
+/** Whether a channel or pattern asks for the events of keys. */
+export function isAboutKeys(name: string): boolean {
+  return name.startsWith('__key');
+}
+
+/** Subscriptions of one kind: to channels, or to patterns. */
+export class Subscriptions {
+  readonly audiences = new Map<string, Audience>();
+  readonly #names = new Map<Subscriber, Set<string>>();
+  /** How many of the audiences ask for the events of keys. */
+  aboutKeys = 0;
+
+  of(subscriber: Subscriber): ReadonlySet<string> {
+    return this.#names.get(subscriber) ?? noNames;
+  }
+
+  /** @throws {ReplyError} when it cannot have all of these too */
+  checkRoom(subscriber: Subscriber, names: readonly string[]): void {
+    const own = this.of(subscriber);
+    if (own.size + names.filter((name) => !own.has(name)).length <= subscriptionsMax) return;
+    throw new ReplyError(`ERR a connection has at most ${subscriptionsMax} subscriptions: open another one`);
+  }
+
+  add(subscriber: Subscriber, name: string): void {
+    let audience = this.audiences.get(name);
+    if (audience === undefined) {
+      audience = { bytes: Buffer.from(name, 'latin1'), subscribers: new Set() };
+      this.audiences.set(name, audience);
+      if (isAboutKeys(name)) this.aboutKeys += 1;
+    }
+    audience.subscribers.add(subscriber);
+    this.#names.set(subscriber, (this.#names.get(subscriber) ?? new Set<string>()).add(name));
+  }
+
+  remove(subscriber: Subscriber, name: string): void {
+    const names = this.#names.get(subscriber);
+    const audience = this.audiences.get(name);
+    if (audience === undefined || !names?.delete(name)) return;
+    if (names.size === 0) this.#names.delete(subscriber);
+    audience.subscribers.delete(subscriber);
+    if (audience.subscribers.size > 0) return;
+    this.audiences.delete(name);
+    if (isAboutKeys(name)) this.aboutKeys -= 1;
+  }
+}
+
+export class Channels {
+  readonly named = new Subscriptions();
+  readonly patterns = new Subscriptions();
+
+  get areKeysWanted(): boolean {
+    return this.named.aboutKeys + this.patterns.aboutKeys > 0;
+  }
+
+  countOf(subscriber: Subscriber): number {
+    return this.named.of(subscriber).size + this.patterns.of(subscriber).size;
+  }
+
+  leave(subscriber: Subscriber): void {
+    for (const kind of [this.named, this.patterns]) {
+      for (const name of kind.of(subscriber)) kind.remove(subscriber, name);
+    }
+  }
+
+  /**
+   * How many were told.
+   * @param isKeyEvent a pattern such as `*` does not get it: what it gets must not depend on who else listens
+   */
+  deliver(channel: Buffer, message: Uint8Array, isKeyEvent = false): number {
+    const sizeBytes = overheadBytes + channel.length + message.length;
+    let count = 0;
+    const tell = ({ subscribers }: Audience, push: Push): void => {
+      count += subscribers.size;
+      for (const subscriber of subscribers) subscriber.push(push, sizeBytes);
+    };
+    const named = this.named.audiences.get(channel.toString('latin1'));
+    if (named !== undefined) tell(named, new Push([['message', channel, message]]));
+    for (const [pattern, audience] of this.patterns.audiences) {
+      if (isKeyEvent && !isAboutKeys(pattern)) continue;
+      if (matches(audience.bytes, channel)) tell(audience, new Push([['pmessage', audience.bytes, channel, message]]));
+    }
+    return count;
+  }
+
+  /** A lost connection is the only sign of lost messages that clients of Redis know. */
+  dropListenersOfKeys(): void {
+    for (const [name, { subscribers }] of [...this.named.audiences, ...this.patterns.audiences]) {
+      if (isAboutKeys(name)) for (const subscriber of subscribers) subscriber.destroy();
+    }
+  }
+}

@@ -1,0 +1,103 @@
+/** The events of the cluster as keyspace notifications. One watch serves all, and there is none while nobody listens. */
+import type { ClientApi, WatchEvent } from '@holdfast/client';
+import { problemOf } from '@holdfast/protocol';
+import { ReplyError } from '../protocol/reply.ts';
+import type { Subject } from '../subject.ts';
+import { databaseOf, keyOf } from '../values/ids.ts';
+import type { Channels } from './channels.ts';
+
+type Watch = ReturnType<ClientApi['watch']>;
+
+/** What `A` stands for in `notify-keyspace-events`, and the other letters, each in the order in which Redis tells them. */
+const classesOfAll = 'g$lshzxetd';
+const otherFlags = 'nKEm';
+
+/** The names that an event has in Redis, and the letters that ask for them. The log does not know the command. */
+const created = { name: 'new', flags: /n/ };
+const written = { name: 'set', flags: /[A$hs]/ };
+const notices: Readonly<Record<WatchEvent<unknown>['type'], readonly (typeof created)[]>> = {
+  create: [created, written],
+  update: [written],
+  delete: [{ name: 'del', flags: /[Ag]/ }],
+  expire: [{ name: 'expired', flags: /[Ax]/ }],
+  touch: [],
+};
+
+/** A value of `notify-keyspace-events` as Redis tells it back. @throws {ReplyError} */
+export function eventFlagsIn(text: string): string {
+  const given = new Set(text);
+  if ([...given].some((flag) => !`A${classesOfAll}${otherFlags}`.includes(flag))) {
+    throw new ReplyError(
+      "ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - Invalid event class character. Use 'Ag$lshzxeKEtmdn'.",
+    );
+  }
+  const among = (flags: string): string => [...flags].filter((flag) => given.has(flag)).join('');
+  const classes = among(classesOfAll);
+  return (given.has('A') || classes === classesOfAll ? 'A' : classes) + among(otherFlags);
+}
+
+export class KeyEvents {
+  /** On from the start: an application sets it once, at one node, and may listen at any other later. */
+  flags = 'AKE';
+  readonly #channels: Channels;
+  readonly #node: Pick<Subject, 'openClient' | 'report'>;
+  #client: ClientApi | undefined;
+  #watch: Watch | undefined;
+  #joining = 0;
+
+  constructor(channels: Channels, node: Pick<Subject, 'openClient' | 'report'>) {
+    this.#channels = channels;
+    this.#node = node;
+  }
+
+  /**
+   * Runs `subscribe` as soon as every write that is acknowledged later will be told.
+   * @throws {RequestError} when the cluster does not answer
+   */
+  async whenWatching<T>(subscribe: () => T): Promise<T> {
+    this.#client ??= this.#node.openClient();
+    if (this.#watch === undefined) {
+      this.#watch = this.#client.watch();
+      void this.#follow(this.#watch);
+    }
+    this.#joining += 1;
+    try {
+      await this.#watch.begin();
+      return subscribe();
+    } finally {
+      this.#joining -= 1;
+      this.endIfUnwanted();
+    }
+  }
+
+  endIfUnwanted(): void {
+    if (this.#joining > 0 || this.#channels.areKeysWanted) return;
+    void this.#watch?.return?.();
+    this.#watch = undefined;
+  }
+
+  async #follow(watch: Watch): Promise<void> {
+    try {
+      for await (const event of watch) this.#tell(event);
+    } catch (error) {
+      if (this.#watch !== watch) return;
+      this.#watch = undefined;
+      if (!this.#channels.areKeysWanted) return;
+      this.#node.report('warn', `subscribers of Redis missed events, and were disconnected: ${problemOf(error)}`);
+      this.#channels.dropListenersOfKeys();
+    }
+  }
+
+  #tell({ type, id }: WatchEvent<unknown>): void {
+    const database = databaseOf(id);
+    const key = keyOf(database, id);
+    if (key === undefined) return;
+    for (const { name, flags } of notices[type]) {
+      if (!flags.test(this.flags)) continue;
+      if (this.flags.includes('K')) {
+        this.#channels.deliver(Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key]), Buffer.from(name), true);
+      }
+      if (this.flags.includes('E')) this.#channels.deliver(Buffer.from(`__keyevent@${database}__:${name}`), key, true);
+    }
+  }
+}

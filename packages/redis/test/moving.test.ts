@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { Redis } from 'ioredis6';
+import { createClient } from 'redis';
+import { freePort } from '../../../e2e/src/free-port.ts';
+import { until } from '../../../e2e/src/waiting.ts';
+import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { Wire } from './wire.ts';
+
+const ask = 'CLIENT MAINT_NOTIFICATIONS ON moving-endpoint-type';
+
+async function connected({ port }: RedisNode, ...lines: string[]): Promise<Wire> {
+  const wire = new Wire(port);
+  await wire.ask([...lines, 'ECHO ready', ''].join('\r\n'), 'ready\r\n');
+  return wire;
+}
+
+describe('a node that is stopped', function () {
+  this.timeout(30_000);
+
+  it('moves clients that know only its address to a node that advertises one, and no request fails', async () => {
+    const address = `127.0.0.1:${await freePort()}`;
+    await using unadvertised = await startRedisNode();
+    const join = [unadvertised.node.address];
+    await using _target = await startRedisNode({ join, redis: { listen: address, advertise: address } });
+    await using leaving = await startRedisNode({ join });
+    const url = `redis://${leaving.node.redis}/2`;
+    const io = new Redis(url, { retryStrategy: () => null });
+    const nodeRedis = await createClient({ url, socket: { reconnectStrategy: false } }).connect();
+    const balanced = await connected(leaving, 'HELLO 3', `${ask} none`);
+    const staying = await Promise.all([
+      connected(leaving, 'HELLO 3'),
+      ...['HELLO 2', 'SELECT 1', 'SUBSCRIBE a', 'WATCH a', 'CLIENT MAINT_NOTIFICATIONS OFF'].map((line) =>
+        connected(leaving, 'HELLO 3', `${ask} internal-ip`, line),
+      ),
+    ]);
+    let isStopped = false;
+    const counts = [0, 0];
+    const counting = [() => io.incr('io'), () => nodeRedis.incr('node')].map(async (increment, i) => {
+      for (let count = 1, left = 3; left > 0; count += 1, left -= isStopped ? 1 : 0) {
+        assert.equal(await increment(), count);
+        counts[i] = count;
+      }
+    });
+    const stop = async (): Promise<void> => {
+      await until('both count', async () => counts.every((count) => count > 0));
+      const stopped = leaving.node.stop();
+      assert.match(await balanced.ask('', '_\r\n'), /^>4\r\n\$6\r\nMOVING\r\n:\d+\r\n:2\r\n_\r\n$/);
+      balanced.close();
+      await stopped;
+      isStopped = true;
+    };
+    try {
+      await Promise.all([...counting, stop()]);
+      assert.equal((await nodeRedis.clientInfo()).laddr, address);
+      assert.equal(`127.0.0.1:${io.stream.remotePort}`, address);
+      for (const wire of staying) assert.equal(await wire.rest(), '');
+    } finally {
+      io.disconnect();
+      nodeRedis.destroy();
+    }
+  });
+
+  it('does not send a client without a password to another machine', async () => {
+    const token = Buffer.from('a-secret-of-the-cluster');
+    await using far = await startRedisNode({ token, redis: { listen: '127.0.0.1:0', advertise: 'n1.invalid:6379' } });
+    await using leaving = await startRedisNode({ token, join: [far.node.address] });
+    const without = await connected(leaving, 'HELLO 3', `${ask} internal-ip`);
+    const withPassword = await connected(leaving, `HELLO 3 AUTH default ${token}`, `${ask} internal-ip`);
+    const stopped = leaving.node.stop();
+    assert.equal(await without.rest(), '');
+    assert.match(await withPassword.ask('', '6379\r\n'), /MOVING.*n1\.invalid:6379/s);
+    withPassword.close();
+    await stopped;
+  });
+});
