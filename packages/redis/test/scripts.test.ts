@@ -41,6 +41,7 @@ describe('scripts in Lua', () => {
       'local t = cjson.decode(\'{"a":[1,null,"ü"]}\') return #t.a, t.a[3], cjson.encode({x = {1, 2}})',
       [3, 'Ã¼', '{"x":[1,2]}'],
     ],
+    ['return string.byte(string.char(0))', [0]],
     ['return pcall ~= nil, 1e15, 0.1', [true, 1e15, 0.1]],
   ] as const) {
     it(source.replaceAll('\n', ' '), () => assert.deepEqual(run(source, { pcall: () => [] }), expected));
@@ -52,6 +53,9 @@ describe('scripts in Lua', () => {
     ['return unknown', /nonexistent global variable 'unknown'/],
     ['made = 1', /attempted to create global variable 'made'/],
     ['return {} < 1', /attempt to compare table with number/],
+    ['math.exp = nil', /readonly table/],
+    ['table.insert(cjson.null, 1)', /readonly table/],
+    ['local s = ("x"):rep(1e6) for i = 1, 200 do s:upper() end', /too many steps/],
     ['while true do end', /too many steps/],
     ['local function f() return f() + 1 end return f()', /stack overflow/],
     [`return ${'('.repeat(500)}1${')'.repeat(500)}`, /too many syntax levels/],

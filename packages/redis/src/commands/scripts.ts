@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { Interpreter } from '../lua/interpreter.ts';
 import { cjson } from '../lua/json.ts';
-import { library, numberArgument, tableOf, textArgument } from '../lua/library.ts';
+import { library, tableOf, textArgument } from '../lua/library.ts';
 import { parse } from '../lua/parser.ts';
 import type { Block } from '../lua/syntax.ts';
 import { LuaError, type LuaFunction, type LuaValue, Table } from '../lua/values.ts';
@@ -11,11 +11,14 @@ import { type Keyspace, notLoaded } from '../work/keyspace.ts';
 import { Call } from './call.ts';
 import type { Command, ConnectionCommand, KeyCommand, KeyPlaces } from './definition.ts';
 import { idsOfKeys } from './key-places.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
-import { unknownSubcommand } from './server.ts';
+import { integerIn, integerMin, notInteger } from './numbers-in-text.ts';
+import { timeReply, unknownSubcommand } from './server.ts';
 
 /** Scripts that this node remembers; of more the oldest are forgotten, and clients send them again. */
 const scriptsMax = 4_096;
+/** The same for their texts together, and the limit of one. Parsed, they take many times as much. */
+const scriptsBytesMax = 4 * 1_048_576;
+const scriptBytesMax = 262_144;
 
 /** Tables within tables: one may hold itself. */
 const replyDepthMax = 100;
@@ -36,22 +39,27 @@ function keys(args: readonly Buffer[]): KeyPlaces {
 }
 
 export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): readonly Command[] {
-  const scripts = new Map<string, Block>();
+  const scripts = new Map<string, { readonly block: Block; readonly sizeBytes: number }>();
+  let totalBytes = 0;
 
   const remember = (source: Buffer): { readonly sha: string; readonly block: Block } => {
     const sha = shaOf(source);
-    let block = scripts.get(sha);
+    let block = scripts.get(sha)?.block;
     if (block === undefined) {
       block = compiled(source);
-      scripts.set(sha, block);
-      const [oldest] = scripts.keys();
-      if (scripts.size > scriptsMax && oldest !== undefined) scripts.delete(oldest);
+      scripts.set(sha, { block, sizeBytes: source.length });
+      totalBytes += source.length;
+      for (const [oldest, { sizeBytes }] of scripts) {
+        if (scripts.size <= scriptsMax && totalBytes <= scriptsBytesMax) break;
+        scripts.delete(oldest);
+        totalBytes -= sizeBytes;
+      }
     }
     return { sha, block };
   };
   const evaluate: KeyCommand['run'] = (keyspace, call) => run(remember(call.bytes(1)).block, keyspace, call, commandOf);
   const evaluateKnown: KeyCommand['run'] = (keyspace, call) => {
-    const block = scripts.get(call.bytes(1).toString('latin1').toLowerCase());
+    const block = scripts.get(call.bytes(1).toString('latin1').toLowerCase())?.block;
     if (block === undefined) throw new ReplyError(noScript);
     return run(block, keyspace, call, commandOf);
   };
@@ -63,6 +71,7 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
     if (subcommand === 'kill') throw new ReplyError('NOTBUSY No scripts in execution right now.');
     if (subcommand !== 'flush') throw unknownSubcommand('script', args);
     scripts.clear();
+    totalBytes = 0;
     return ok;
   };
 
@@ -76,6 +85,11 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
 }
 
 function compiled(source: Buffer): Block {
+  if (source.length > scriptBytesMax) {
+    throw new ReplyError(
+      `ERR script is too long: at most ${scriptBytesMax} bytes are possible; pass data as arguments`,
+    );
+  }
   try {
     return parse(source.toString('latin1').replace(/^#!lua[^\n]*/, ''));
   } catch (error) {
@@ -152,6 +166,7 @@ function askedBy(
   if (arity < 0 ? args.length < -arity : args.length !== arity) {
     throw new ReplyError('ERR Wrong number of args calling Redis command from script');
   }
+  if (name === 'time') return timeReply(keyspace.nowMs);
   if (command.kind !== 'keys' || name.startsWith('eval')) {
     throw new ReplyError(`ERR This Redis command is not allowed from script: ${name}`);
   }
@@ -185,13 +200,14 @@ function scriptValueOf(reply: Reply): LuaValue {
 
 function replyOf(value: LuaValue, depth = 0): Reply {
   if (depth > replyDepthMax) throw new ReplyError('ERR reached lua stack limit');
-  if (typeof value === 'number') return Math.trunc(numberArgument(value));
+  // What no integer of 64 bits can be is the lowest of them, as in Redis.
+  if (typeof value === 'number') return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : integerMin;
   if (typeof value === 'string') return Buffer.from(value, 'latin1');
   if (value === true) return 1;
   if (!(value instanceof Table)) return null;
   const [failed, status] = [value.get('err'), value.get('ok')];
   if (typeof failed === 'string') throw new ReplyError(failed);
-  if (typeof status === 'string') return new Status(status);
+  if (typeof status === 'string') return new Status(status.replace(/[\r\n]/g, ' '));
   const end = value.list.indexOf(undefined);
   return (end < 0 ? value.list : value.list.slice(0, end)).map((item) => replyOf(item, depth + 1));
 }

@@ -68,8 +68,7 @@ function functions(_: ClientSession, args: readonly Buffer[]): Reply {
   throw unknownSubcommand('function', args);
 }
 
-function time({ port }: ClientSession): Reply {
-  const { nowMs } = port;
+export function timeReply(nowMs: number): Reply {
   return [String(Math.floor(nowMs / 1_000)), String((nowMs % 1_000) * 1_000)];
 }
 
@@ -89,5 +88,5 @@ export const server: readonly ConnectionCommand[] = [
   { ...one, name: 'readwrite', arity: 1, run: cluster },
   { ...one, name: 'function', arity: -2, run: functions },
   { ...one, name: 'role', arity: 1, run: role },
-  { ...one, name: 'time', arity: 1, run: time },
+  { ...one, name: 'time', arity: 1, run: ({ port }) => timeReply(port.nowMs) },
 ];

@@ -4,6 +4,8 @@ import { isTrue, kindOf, LuaError, type LuaFunction, type LuaValue, numberOf, Ta
 
 /** Some tenths of a second: the node does nothing else meanwhile. */
 const stepsMax = 2_000_000;
+/** Long text that goes into a function or comes out of it costs time and memory, so it counts as steps. */
+const bytesPerStep = 32;
 /** Calls within calls. */
 const depthMax = 150;
 /** Text that a script joins. */
@@ -152,7 +154,7 @@ export class Interpreter {
     else if (target.type === 'index') {
       const object = this.#one(target.object, scope);
       if (!(object instanceof Table)) throw this.#error(target.line, `attempt to index a ${kindOf(object)} value`);
-      object.set(this.#one(target.key, scope), value);
+      object.forChange().set(this.#one(target.key, scope), value);
     }
   }
 
@@ -184,7 +186,11 @@ export class Interpreter {
     if (this.#depth >= depthMax) throw this.#error(line, 'stack overflow');
     this.#depth += 1;
     try {
-      return callee(...args);
+      const results = callee(...args);
+      for (const value of [...args, ...results]) {
+        if (typeof value === 'string') this.#steps += Math.floor(value.length / bytesPerStep);
+      }
+      return results;
     } finally {
       this.#depth -= 1;
     }

@@ -5,7 +5,7 @@ import { LuaError, type LuaValue, Table, textOf } from './values.ts';
 const depthMax = 1_000;
 
 /** What null is within a table: it has a place there, unlike nil. */
-const nothing = new Table();
+const nothing = new Table().share();
 
 function valueOfJson(json: unknown): LuaValue {
   if (json === null) return nothing;
@@ -50,4 +50,4 @@ export const cjson = tableOf({
   },
   encode: (value) => [Buffer.from(JSON.stringify(jsonOf(value))).toString('latin1')],
   null: nothing,
-});
+}).share();

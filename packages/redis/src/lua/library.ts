@@ -109,7 +109,7 @@ const math = tableOf({
 });
 
 const string = tableOf({
-  byte: (text, at) => [textArgument(text).charCodeAt(numberArgument(at, 1) - 1) || undefined],
+  byte: (text, at) => [textArgument(text).codePointAt(numberArgument(at, 1) - 1)],
   char: (...codes) => [String.fromCharCode(...codes.map((code) => numberArgument(code) & 0xff))],
   find: (text, pattern, from, isPlain) => {
     const [subject, wanted, start] = [textArgument(text), textArgument(pattern), numberArgument(from, 1) - 1];
@@ -155,13 +155,13 @@ const table = tableOf({
   },
   getn: (list) => [tableArgument(list).length],
   insert: (...args) => {
-    const { list } = tableArgument(args[0]);
+    const { list } = tableArgument(args[0]).forChange();
     if (args.length > 2) list.splice(numberArgument(args[1]) - 1, 0, args[2]);
     else list.push(args[1]);
     return [];
   },
   remove: (target, at) => {
-    const { list } = tableArgument(target);
+    const { list } = tableArgument(target).forChange();
     return list.splice(numberArgument(at, list.length) - 1, 1);
   },
   sort: (target, isBefore) => {
@@ -176,7 +176,12 @@ const table = tableOf({
   unpack,
 });
 
-export const library: Readonly<Record<string, LuaValue>> = { ...base, math, string, table };
+export const library: Readonly<Record<string, LuaValue>> = {
+  ...base,
+  math: math.share(),
+  string: string.share(),
+  table: table.share(),
+};
 
 function formatted(format: string, values: readonly LuaValue[]): string {
   let next = 0;

@@ -18,11 +18,24 @@ export class LuaError extends Error {
 export class Table {
   readonly list: LuaValue[] = [];
   readonly fields = new Map<LuaValue, LuaValue>();
+  #isShared = false;
 
   static of(values: readonly LuaValue[]): Table {
     const table = new Table();
     for (const [i, value] of values.entries()) table.set(i + 1, value);
     return table;
+  }
+
+  /** All scripts see it, so none may change it. */
+  share(): this {
+    this.#isShared = true;
+    return this;
+  }
+
+  /** @throws {LuaError} for one that is shared */
+  forChange(): this {
+    if (this.#isShared) throw new LuaError('Attempt to modify a readonly table');
+    return this;
   }
 
   get(key: LuaValue): LuaValue {
