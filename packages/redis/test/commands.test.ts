@@ -16,6 +16,73 @@ describe('a command of Redis', () => {
   });
   afterEach(() => wire.close());
 
+  /** The replies to these lines, with spaces for the ends of lines. */
+  const say = async (...lines: string[]): Promise<string> => {
+    const replies = await wire.ask([...lines, 'ECHO .', ''].join('\r\n'), '$1\r\n.\r\n');
+    return replies.split('\r\n').slice(0, -3).join(' ');
+  };
+  const many = Array.from({ length: 200 }, (_, i) => `many:${i}`);
+
+  it('EXEC of many deletions never deletes a key that it only looks at', async () => {
+    await say('SET looked-at 1', 'SET many:0 1', 'MULTI', 'EXISTS looked-at', `DEL ${many.join(' ')}`, 'EXEC');
+    assert.equal(await say('EXISTS looked-at'), ':1');
+  });
+
+  it('EXEC of many deletions does not pass over WATCH', async () => {
+    const replies = await say('SET many:0 1', 'WATCH many:1', 'MULTI', `DEL ${many.join(' ')}`, 'EXEC');
+    assert.match(replies, /-EXECABORT .* at most 128/);
+  });
+
+  it('EXEC of many deletions deletes a key that it has set', async () => {
+    await say('SET many:0 old', 'MULTI', 'SET many:0 new', `DEL ${many.join(' ')}`, 'EXEC');
+    assert.equal(await say('EXISTS many:0'), ':0');
+  });
+
+  it('EXEC that is not done leaves the connection as it was, even with UNWATCH in it', async () => {
+    assert.match(await say('WATCH w', 'SET w 1', 'MULTI', 'UNWATCH', 'SELECT 5', 'CLIENT SETNAME n', 'EXEC'), /\*-1$/);
+    assert.equal(await say('EXISTS w', 'CLIENT GETNAME'), ':1 $-1');
+  });
+
+  it('MULTI counts inline commands against its size', async () => {
+    const lines = Array.from({ length: 280 }, () => `GET k${' '.repeat(60_000)}`);
+    assert.match(await say('MULTI', ...lines, 'DISCARD'), /-ERR the transaction is longer/);
+  });
+
+  it('MSET of many keys refuses a key without a value', async () => {
+    assert.match(await say(`MSET ${many.join(' v ')}`, 'EXISTS many:7'), /^-ERR wrong number of arguments.* :0$/);
+  });
+
+  it('FLUSHDB and FLUSHALL delete nothing when given a word that they do not know', async () => {
+    assert.equal(
+      await say('SET f 1', 'FLUSHDB 3', 'FLUSHALL help', 'EXISTS f'),
+      '+OK -ERR syntax error -ERR syntax error :1',
+    );
+  });
+
+  it('HSET with EXPIRE keeps the user, tags and lifetime of a session', async () => {
+    const client = server.node.client();
+    await client.store('owned', { a: 1 }, { user: 'ann', tags: ['t'], lifetimeMs: 500_000 });
+    await say('MULTI', 'HSET owned b 2', 'EXPIRE owned 100', 'EXEC');
+    const { user, tags, lifetimeMs } = (await client.get('owned'))?.metadata ?? {};
+    assert.deepEqual([user, tags, lifetimeMs], ['ann', ['t'], 500_000]);
+  });
+
+  it('SET with PX makes a session that ends after just so many milliseconds', async () => {
+    await say('SET exact v PX 123457');
+    const { createdAt = 0 } = (await server.node.client().get('exact'))?.metadata ?? {};
+    assert.equal(await say('PEXPIRETIME exact'), `:${createdAt + 123_457}`);
+  });
+
+  it('EVAL answers within the protocol, whatever a script returns', async () => {
+    assert.equal(await say('EVAL "return {1/0, 1e30}" 0'), '*2 :-9223372036854775808 :-9223372036854775808');
+    assert.equal(await wire.ask(`EVAL "return {ok='a'..string.char(13,10)..'b'}" 0\r\n`, 'b\r\n'), '+a  b\r\n');
+  });
+
+  it('EVAL knows the time of the cluster', async () => {
+    const seconds = Number((await say(`EVAL "return tonumber(redis.call('TIME')[1])" 0`)).slice(1));
+    assert.ok(Math.abs(seconds - Date.now() / 1_000) < 60, `${seconds}`);
+  });
+
   it('SMOVE leaves a watched set as it is when that has the member already', async () => {
     await wire.ask('SADD from a b\r\nSADD to a\r\nWATCH to\r\n', '+OK\r\n');
     const other = new Wire(server.port);

@@ -1,8 +1,9 @@
 /** Commands on all keys of a database. */
 import type { ClientApi } from '@holdfast/client';
-import { ok, type Reply } from '../protocol/reply.ts';
+import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { databaseSign, keyOf, prefixOf } from '../values/ids.ts';
 import type { Database, DatabaseCommand } from './definition.ts';
+import { syntaxError } from './expiry-options.ts';
 import { allKeys, everything, keysIn, pagesOf } from './key-search.ts';
 import { scan } from './scan.ts';
 
@@ -25,8 +26,14 @@ export async function countKeys(client: ClientApi, database: number): Promise<nu
   return totalSessions - others;
 }
 
+/** Who writes `FLUSHDB 3` does not mean the database that is selected. */
+function checkFlush(args: readonly Buffer[]): void {
+  if (args.length > 1 && !/^a?sync$/i.test(args.slice(1).join(' '))) throw new ReplyError(syntaxError);
+}
+
 /** What is made meanwhile may stay, as it would if it was made a little later. */
-async function flushdb({ client, number }: Database): Promise<Reply> {
+async function flushdb({ client, number }: Database, args: readonly Buffer[]): Promise<Reply> {
+  checkFlush(args);
   for await (const items of pagesOf(client, prefixOf(number))) {
     const ids = items.filter(({ id }) => keyOf(number, id) !== undefined).map(({ id }) => id);
     if (ids.length > 0) await client.delete(ids);
@@ -34,7 +41,8 @@ async function flushdb({ client, number }: Database): Promise<Reply> {
   return ok;
 }
 
-async function flushall({ client }: Database): Promise<Reply> {
+async function flushall({ client }: Database, args: readonly Buffer[]): Promise<Reply> {
+  checkFlush(args);
   await client.deleteMatching({});
   return ok;
 }

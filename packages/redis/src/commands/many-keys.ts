@@ -22,8 +22,10 @@ export const deleteMany: InParts = {
 };
 
 export const setMany: InParts = {
+  // A key without a value is refused on the usual way.
   isNeeded: ({ ids, args }) =>
-    ids.length > limits.txnOperationsMax || args.reduce((sum, { length }) => sum + length, 0) > stepBytesMax,
+    args.length % 2 === 1 &&
+    (ids.length > limits.txnOperationsMax || args.reduce((sum, { length }) => sum + length, 0) > stepBytesMax),
   run: async (client, call) => {
     let step: ReturnType<typeof storeCommand>[] = [];
     let stepBytes = 0;

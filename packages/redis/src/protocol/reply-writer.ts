@@ -5,6 +5,8 @@ export type ProtocolVersion = 2 | 3;
 const startBytes = 65_536;
 /** A longer buffer is given back after use. */
 const keptBytesMax = 1_048_576;
+/** A short request can ask for a large value a million times. */
+const replyBytesMax = 256 * 1_048_576;
 /** The longest head: a sign, twenty digits and a line end. */
 const headBytesMax = 32;
 
@@ -90,6 +92,8 @@ export class ReplyWriter {
   #reserve(sizeBytes: number): void {
     const wanted = this.#length + sizeBytes;
     if (wanted <= this.#buffer.length) return;
+    if (wanted > replyBytesMax)
+      throw new RangeError(`a reply is longer than ${replyBytesMax} bytes: ask for less at once`);
     const larger = Buffer.allocUnsafeSlow(Math.max(wanted, this.#buffer.length * 2));
     this.#buffer.copy(larger, 0, 0, this.#length);
     this.#buffer = larger;

@@ -156,6 +156,7 @@ export class RequestReader {
     if (end === undefined) return undefined;
     const words = inlineWords(this.#bytes.subarray(this.#at, end));
     if (words === undefined) throw new ProtocolError('unbalanced quotes in request');
+    this.requestBytes = end - this.#at;
     this.#at = end + 1;
     this.isCut = false;
     this.#letGo();

@@ -29,13 +29,9 @@ export async function commit(client: ClientApi, plan: Plan): Promise<boolean> {
  * More than a transaction takes. Deletions alone are one step up to a higher limit: some libraries clear a cache that way.
  * They have no conditions, so a key that others delete at that moment is counted here too.
  */
-async function commitLarge(client: ClientApi, { guards, operations }: Plan): Promise<boolean> {
-  const areDeletions =
-    operations.every(({ type }) => type === 'delete') && guards.every(({ type }) => type !== 'revision');
-  // Those that are not there may be there by now.
-  const ids = guards.map(({ id }) => id);
-  const max = areDeletions ? limits.idsPerCommandMax : limits.txnOperationsMax;
-  if (!areDeletions || ids.length > max) {
+async function commitLarge(client: ClientApi, { guards, operations, onlyDeleted: ids }: Plan): Promise<boolean> {
+  const max = ids === undefined ? limits.txnOperationsMax : limits.idsPerCommandMax;
+  if (ids === undefined || ids.length > max) {
     const count = Math.max(operations.length, guards.length);
     throw new ReplyError(`EXECABORT Transaction discarded: it is about ${count} keys, and at most ${max} are possible`);
   }

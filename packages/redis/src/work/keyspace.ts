@@ -38,6 +38,10 @@ interface Key {
   isValueChanged: boolean;
   expiresAt: number | null;
   areTimesChanged: boolean;
+  /** Whether it was there or not. */
+  isDeleteAsked: boolean;
+  /** It is no longer the session that was read, and has nothing of its labels. */
+  isReplaced: boolean;
   labels: Pick<SessionMetadata, 'user' | 'tags' | 'lifetimeMs'> | undefined;
 }
 
@@ -45,6 +49,8 @@ interface Key {
 export interface Plan {
   readonly guards: readonly Exclude<TxnGuard, { type: 'field' }>[];
   readonly operations: readonly TxnOperation[];
+  /** All its keys, if each is to go and nothing rests on what it held. */
+  readonly onlyDeleted: readonly string[] | undefined;
 }
 
 /**
@@ -117,10 +123,10 @@ export class Keyspace {
 
   /** Of a key that nothing here has changed; null: there is none. */
   revision(id: string): number | null {
-    if (!this.has(id)) return null;
+    const isThere = this.has(id);
     const key = this.#key(id);
     key.seen = 'content';
-    return key.loaded?.metadata.revision ?? null;
+    return isThere ? (key.loaded?.metadata.revision ?? null) : null;
   }
 
   /** @param expiresAt null: never; undefined: as before */
@@ -135,6 +141,7 @@ export class Keyspace {
     key.value = value;
     key.isValueChanged = true;
     if (isKept) return;
+    key.isReplaced = true;
     key.expiresAt = expiresAt ?? null;
     key.areTimesChanged = true;
     key.labels = undefined;
@@ -142,6 +149,7 @@ export class Keyspace {
 
   /** Whether it was there. */
   delete(id: string): boolean {
+    this.#key(id).isDeleteAsked = true;
     if (!this.has(id)) return false;
     this.#remove(this.#key(id));
     return true;
@@ -162,24 +170,26 @@ export class Keyspace {
   rename(from: string, to: string): void {
     const value = this.get(from);
     if (value === undefined || from === to) return;
-    const { labels, loaded, isValueChanged } = this.#key(from);
+    const { labels, loaded, isReplaced } = this.#key(from);
     this.set(to, value, this.expiresAt(from));
-    this.#key(to).labels = labels ?? (isValueChanged ? undefined : this.#labelsOf(loaded?.metadata));
+    this.#key(to).labels = labels ?? (isReplaced ? undefined : this.#labelsOf(loaded?.metadata));
     this.delete(from);
   }
 
   plan(): Plan {
     const guards: Plan['guards'][number][] = [];
     const operations: TxnOperation[] = [];
+    let onlyDeletes = true;
     for (const [id, key] of this.#keys) {
       const { loaded, seen } = key;
+      onlyDeletes &&= key.isDeleteAsked && key.isPresent !== true && seen !== 'content';
       if (loaded === null && seen !== 'nothing') guards.push({ type: 'absent', id });
       else if (loaded && seen === 'presence') guards.push({ type: 'exists', id });
       else if (loaded && seen === 'content') guards.push({ type: 'revision', id, revision: loaded.metadata.revision });
       const operation = this.#operationOn(id, key);
       if (operation !== undefined) operations.push(operation);
     }
-    return { guards, operations };
+    return { guards, operations, onlyDeleted: onlyDeletes ? [...this.#keys.keys()] : undefined };
   }
 
   #operationOn(id: string, key: Key): TxnOperation | undefined {
@@ -189,7 +199,8 @@ export class Keyspace {
     // Who gives a time beyond the limit means for ever.
     const ttlMs = expiresAt === null ? null : Math.min(expiresAt - this.nowMs, limits.ttlMsMax);
     if (key.isValueChanged && value !== undefined) {
-      const { user, tags, lifetimeMs } = key.labels ?? { user: null, tags: [], lifetimeMs: null };
+      const labels = key.isReplaced ? key.labels : loaded?.metadata;
+      const { user, tags, lifetimeMs } = labels ?? { user: null, tags: [], lifetimeMs: null };
       const times = key.areTimesChanged
         ? {
             ...(ttlMs !== null && { ttlMs }),
@@ -215,6 +226,8 @@ export class Keyspace {
         isValueChanged: false,
         expiresAt: null,
         areTimesChanged: false,
+        isDeleteAsked: false,
+        isReplaced: false,
         labels: undefined,
       };
       this.#keys.set(id, key);
