@@ -16,9 +16,9 @@ export class HttpDoor implements Door {
   readonly countsIn = 'field';
   readonly #sessions: string;
 
-  constructor(node: string, host: string, port: number) {
+  constructor(node: string, origin: string) {
     this.node = node;
-    this.#sessions = `http://${host}:${port}/v1/sessions`;
+    this.#sessions = `${origin}/v1/sessions`;
   }
 
   async ask(question: Question): Promise<Output> {

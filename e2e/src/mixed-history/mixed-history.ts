@@ -56,10 +56,10 @@ export class MixedHistory implements AsyncDisposable {
       for (let i = 0; i < NODES; i += 1) nodes.push(await addNode(cluster, tokenFile, places[i]));
       const { addresses } = cluster;
       const open = () =>
-        nodes.flatMap(({ name, host, redis, http }, i) => [
+        nodes.flatMap(({ name, host, redis, origin }, i) => [
           new RedisDoor(name, host, redis),
           new NativeDoor(name, [...addresses.slice(i), ...addresses.slice(0, i)]),
-          new HttpDoor(name, host, http),
+          new HttpDoor(name, origin),
         ]);
       return new MixedHistory(cluster, [...open(), ...open()], places, random);
     } catch (error) {
@@ -152,17 +152,18 @@ interface Ports {
   readonly name: string;
   readonly host: string;
   readonly redis: number;
-  readonly http: number;
+  readonly origin: string;
 }
 
 async function addNode(cluster: ClusterProcess, tokenFile: string, place: Place | undefined): Promise<Ports> {
   const host = place?.address ?? '127.0.0.1';
   const [redis, http] = place === undefined ? [await freePort(), await freePort()] : [6379, 8400];
   const flags = ['--redis', `${host}:${redis}`, '--http', `${host}:${http}`, '--token-file', tokenFile];
-  const { name } = await (place === undefined
-    ? cluster.add(flags)
-    : cluster.add([...flags, '--listen', `${host}:7400`], ['ip', 'netns', 'exec', place.namespace]));
-  return { name, host, redis, http };
+  if (place === undefined)
+    return { name: (await cluster.add(flags)).name, host, redis, origin: `http://${host}:${http}` };
+  flags.push('--listen', `${host}:7400`, '--http-cert', place.certificateFile, '--http-key', place.keyFile);
+  const { name } = await cluster.add(flags, ['ip', 'netns', 'exec', place.namespace]);
+  return { name, host, redis, origin: `https://${host}:${http}` };
 }
 
 /** By a new client: an older one may have moved to another node. */

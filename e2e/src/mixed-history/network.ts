@@ -8,6 +8,8 @@ const run = promisify(execFile);
 export interface Place {
   readonly namespace: string;
   readonly address: string;
+  readonly certificateFile: string;
+  readonly keyFile: string;
 }
 
 /** Packets that take this way are lost. */
