@@ -1,8 +1,8 @@
-/** Tests of the Python client that need a server: its commands, locks, pipelines and scripts. */
+/** Tests of the Python client that need a server: its commands, locks, pipelines, scripts and subscriptions. */
 import { run } from '../adoption/run.ts';
 import { leftOutOf, type Suite } from './suite.ts';
 
-const files = ['commands', 'lock', 'pipeline', 'scripting', 'encoding', 'connection_pool'];
+const files = ['commands', 'lock', 'pipeline', 'scripting', 'pubsub', 'encoding', 'connection_pool'];
 
 export const redisPy: Suite = {
   name: 'redis-py',

@@ -3,7 +3,7 @@ import { run } from '../adoption/run.ts';
 import { listOf, type Suite } from './suite.ts';
 
 const units = ['string', 'incr', 'hash', 'set'].map((unit) => `unit/type/${unit}`);
-units.push(...['expire', 'keyspace', 'scan', 'multi', 'protocol', 'quit'].map((unit) => `unit/${unit}`));
+units.push(...['expire', 'keyspace', 'scan', 'multi', 'protocol', 'pubsub', 'quit'].map((unit) => `unit/${unit}`));
 
 export const valkey: Suite = {
   name: 'valkey',
