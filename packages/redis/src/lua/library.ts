@@ -14,7 +14,7 @@ export function textArgument(value: LuaValue): string {
   return text;
 }
 
-export function numberArgument(value: LuaValue, absent?: number): number {
+function numberArgument(value: LuaValue, absent?: number): number {
   const number = value === undefined ? absent : numberOf(value);
   if (number === undefined) throw new LuaError(`bad argument (number expected, got ${kindOf(value)})`);
   return number;

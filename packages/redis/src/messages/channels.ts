@@ -26,7 +26,7 @@ export function isAboutKeys(name: string): boolean {
 }
 
 /** Subscriptions of one kind: to channels, or to patterns. */
-export class Subscriptions {
+class Subscriptions {
   readonly audiences = new Map<string, Audience>();
   readonly #names = new Map<Subscriber, Set<string>>();
   /** How many of the audiences ask for the events of keys. */
