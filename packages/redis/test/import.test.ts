@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { Redis } from 'ioredis';
 import { type ImportOptions, type ImportReport, parseSourceUrl, RedisImport } from '../src/import/index.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
@@ -66,6 +67,19 @@ describe('an import from Redis', () => {
     const third = new Redis(ours.port, ours.host, { db: 3 });
     assert.equal(await third.get('a:third'), '3');
     third.disconnect();
+  });
+
+  it('never asks for a list by prefix, for which a node may read all sessions before it answers', async () => {
+    await there.multi().select(5).set('paged:gone', '1').select(0).exec();
+    await run('paged:');
+    await there.multi().select(5).del('paged:gone').select(0).exec();
+    const execute = mock.method(client, 'execute');
+    const { outcomes } = await run('paged:');
+    const requests = execute.mock.calls.map(({ arguments: [request] }) => request);
+    execute.mock.restore();
+    assert.equal(outcomes.deleted, 1);
+    const prefixes = requests.flatMap((request) => (request?.type === 'list' ? [request.filter.prefix] : []));
+    assert.deepEqual(prefixes, [undefined, undefined]);
   });
 
   it('brings what has changed when it runs again, and removes what is gone', async () => {

@@ -24,13 +24,15 @@ interface Stored {
 }
 
 const prefix = `${databaseSign}import:`;
+/** Tags have an index, and prefixes none. */
+const tag = 'redis-import-record';
 const recordsMax = 1_000;
 
 export async function readRecords(client: ImportClient): Promise<ImportRecord[]> {
-  const query = { type: 'list', filter: { prefix }, limit: recordsMax, cursor: null, withData: true } as const;
+  const query = { type: 'list', filter: { tag }, limit: recordsMax, cursor: null, withData: true } as const;
   const { items } = await client.execute<'list'>(query, patience);
-  return items.flatMap(({ data }) => {
-    if (data === null) return [];
+  return items.flatMap(({ id, data }) => {
+    if (data === null || !id.startsWith(prefix)) return [];
     const { database, prefix: start, place, isOpen, change } = decodeStored(data) as Stored;
     const scope = { database: database ?? undefined, prefix: Buffer.from(start) };
     return [{ scope, place: parsePlace(place), isOpen, change: change ?? undefined }];
@@ -50,5 +52,5 @@ export async function writeRecord(client: ImportClient, record: ImportRecord): P
     isOpen,
     change,
   };
-  await client.execute<'store'>(storeCommand(prefix + name, encodeValue(stored), {}), patience);
+  await client.execute<'store'>(storeCommand(prefix + name, encodeValue(stored), { tags: [tag] }), patience);
 }

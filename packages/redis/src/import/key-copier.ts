@@ -1,13 +1,13 @@
 /** Brings keys of the Redis into the cluster: all of them, or some. */
-import type { Answers, ListItem } from '@holdfast/protocol';
+import type { ListItem } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import { databasesMax, idOf } from '../values/ids.ts';
 import { Crowd } from './crowd.ts';
-import { type ImportClient, patience } from './import-client.ts';
+import { allSessions, type ImportClient } from './import-client.ts';
 import type { ImportedSessions } from './imported-sessions.ts';
 import { markOf } from './mark.ts';
 import type { OtherWriters } from './other-writers.ts';
-import { databasesOf, idPrefixesOf, keyWithin, type Scope } from './scope.ts';
+import { databasesOf, keyWithin, type Scope } from './scope.ts';
 import type { SourceKey, SourceKeys } from './source-keys.ts';
 import type { SourceLink } from './source-link.ts';
 import type { Tally } from './tally.ts';
@@ -124,29 +124,17 @@ export class KeyCopier {
 
   /** Removes what an import has written and the Redis no longer has. */
   async #removeGone(): Promise<void> {
-    const { scope } = this.#ports;
-    const starts = databasesOf(scope).flatMap((database) =>
-      idPrefixesOf(scope, database).map((prefix) => ({ database, prefix })),
-    );
-    // Most databases are empty: that is found out of all at once.
-    const pages = await Promise.all(starts.map(({ prefix }) => this.#list(prefix, null)));
-    for (const [i, { database, prefix }] of starts.entries()) {
-      for (let page = pages[i]; page !== undefined; ) {
-        await this.#removeMissing(database, page.items);
-        page = page.cursor === null ? undefined : await this.#list(prefix, page.cursor);
-      }
+    const { client, scope } = this.#ports;
+    for await (const items of allSessions(client)) {
+      for (const database of databasesOf(scope)) await this.#removeMissing(database, items);
     }
-  }
-
-  #list(prefix: string, cursor: string | null): Promise<Answers['list']> {
-    const query = { type: 'list', filter: { prefix }, limit: pageSize, cursor, withData: false } as const;
-    return this.#ports.client.execute<'list'>(query, patience);
   }
 
   async #removeMissing(database: number, items: readonly ListItem[]): Promise<void> {
     const { link, scope } = this.#ports;
+    const within = { ...scope, database };
     const imported = items.flatMap(({ id, metadata }) => {
-      const key = keyWithin({ ...scope, database }, id);
+      const key = keyWithin(within, id);
       return key === undefined || markOf(metadata) === undefined ? [] : [key];
     });
     if (imported.length === 0) return;

@@ -3,15 +3,14 @@
  * later import may bring back what they have ended.
  */
 import { type EventPlace, formatTime, invalid, isBefore, isRequestError, type SessionEvent } from '@holdfast/protocol';
-import { type ImportClient, patience } from './import-client.ts';
+import { allSessions, type ImportClient, patience } from './import-client.ts';
 import { type ImportRecord, readRecords, writeRecord } from './import-records.ts';
 import { isExpiryAsWritten } from './imported-sessions.ts';
 import { markOf } from './mark.ts';
-import { covers, databasesOf, idPrefixesOf, keyWithin, overlap, type Scope } from './scope.ts';
+import { covers, keyWithin, overlap, type Scope } from './scope.ts';
 
 /** Deletions by others that one import keeps in mind. */
 const endedMax = 100_000;
-const pageSize = 1_000;
 const nothing = { filter: { touches: true }, waitMs: 0 } as const;
 
 type Seen = Pick<SessionEvent, 'type' | 'id' | 'metadata' | 'timeMs'>;
@@ -129,7 +128,7 @@ async function refuseChangesSince(
   } catch (error) {
     if (!isRequestError(error) || error.code !== 'COMPACTED') throw error;
     // Too much has happened for the cluster to tell all of it: what is left of it shows in the sessions.
-    await sessionsSince(client, place, scope, judge);
+    await sessionsSince(client, place, judge);
   }
 }
 
@@ -165,21 +164,12 @@ async function eventsFrom(client: ImportClient, from: EventPlace, onEvent: (even
 async function sessionsSince(
   client: ImportClient,
   { revision }: EventPlace,
-  scope: Scope,
   onSession: (seen: Seen) => void,
 ): Promise<void> {
-  const prefixes = databasesOf(scope).flatMap((database) => idPrefixesOf(scope, database));
-  for (const prefix of prefixes) {
-    let cursor: string | null = null;
-    do {
-      const query = { type: 'list', filter: { prefix }, limit: pageSize, cursor, withData: false } as const;
-      const page: { items: readonly Pick<Seen, 'id' | 'metadata'>[]; cursor: string | null } =
-        await client.execute<'list'>(query, patience);
-      for (const { id, metadata } of page.items) {
-        const isLater = metadata.revision >= revision || markOf(metadata) !== undefined;
-        if (isLater) onSession({ type: 'update', id, metadata, timeMs: metadata.lastAccessedAt });
-      }
-      cursor = page.cursor;
-    } while (cursor !== null);
+  for await (const items of allSessions(client)) {
+    for (const { id, metadata } of items) {
+      const isLater = metadata.revision >= revision || markOf(metadata) !== undefined;
+      if (isLater) onSession({ type: 'update', id, metadata, timeMs: metadata.lastAccessedAt });
+    }
   }
 }

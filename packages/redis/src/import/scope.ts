@@ -1,4 +1,4 @@
-import { databaseSign, databasesMax, keyOf, prefixesOf } from '../values/ids.ts';
+import { databaseSign, databasesMax, keyOf } from '../values/ids.ts';
 
 /** Which keys an import is about. */
 export interface Scope {
@@ -17,11 +17,6 @@ export function keyWithin({ database, prefix }: Scope, id: string): Buffer | und
   if (own < 0 || (database !== undefined && own !== database)) return undefined;
   const key = keyOf(own, id);
   return key?.subarray(0, prefix.length).equals(prefix) ? key : undefined;
-}
-
-/** What the ids of its sessions begin with. */
-export function idPrefixesOf({ prefix }: Scope, database: number): readonly string[] {
-  return prefixesOf(database, prefix);
 }
 
 /** Whether all keys of `inner` are among those of `outer`. */
