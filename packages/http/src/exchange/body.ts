@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { RequestError } from '@holdfast/protocol';
+import { whenEnded } from './ending.ts';
 
 /** What all bodies take that are held at once. */
 const HELD_BYTES_MAX = 256 * 1_048_576;
@@ -9,7 +10,12 @@ const REST_WITHIN_MS = 2_000;
 
 /** The bodies that a port holds: many senders together must not take more memory than there is. */
 export class Bodies {
+  readonly #heldBytesMax: number;
   #heldBytes = 0;
+
+  constructor(heldBytesMax = HELD_BYTES_MAX) {
+    this.#heldBytesMax = heldBytesMax;
+  }
 
   /**
    * Holds a body until the response has ended.
@@ -20,17 +26,20 @@ export class Bodies {
     if (told > sizeBytesMax) throw tooLarge(told, sizeBytesMax);
     const chunks: Buffer[] = [];
     let sizeBytes = 0;
-    response.once('close', () => {
-      this.#heldBytes -= sizeBytes;
-    });
-    for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-      sizeBytes += chunk.length;
-      this.#heldBytes += chunk.length;
-      if (sizeBytes > sizeBytesMax) throw tooLarge(sizeBytes, sizeBytesMax);
-      if (this.#heldBytes > HELD_BYTES_MAX) {
-        throw new RequestError({ code: 'OVERLOADED', problem: 'the bodies of all requests take too much memory' });
+    try {
+      for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+        sizeBytes += chunk.length;
+        this.#heldBytes += chunk.length;
+        if (sizeBytes > sizeBytesMax) throw tooLarge(sizeBytes, sizeBytesMax);
+        if (this.#heldBytes > this.#heldBytesMax) {
+          throw new RequestError({ code: 'OVERLOADED', problem: 'the bodies of all requests take too much memory' });
+        }
+        chunks.push(chunk);
       }
-      chunks.push(chunk);
+    } finally {
+      whenEnded(response, () => {
+        this.#heldBytes -= sizeBytes;
+      });
     }
     return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
   }

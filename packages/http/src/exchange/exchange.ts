@@ -6,6 +6,7 @@ import { invalid } from '@holdfast/protocol';
 import { admit, type Door, refuseForeignPages } from './admission.ts';
 import { type Answer, failed, json } from './answer.ts';
 import { type Bodies, dropRest } from './body.ts';
+import { whenEnded } from './ending.ts';
 import type { Method } from './route.ts';
 import type { Router } from './router.ts';
 
@@ -66,8 +67,7 @@ function queryOf(query: string): URLSearchParams {
 /** Made only for those who ask for it: most answers are there at once. */
 function signalOfEnd(response: ServerResponse): AbortSignal {
   const gone = new AbortController();
-  if (response.destroyed) gone.abort();
-  else response.once('close', () => gone.abort());
+  whenEnded(response, () => gone.abort());
   return gone.signal;
 }
 
