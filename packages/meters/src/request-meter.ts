@@ -11,6 +11,8 @@ import { Durations } from './durations.ts';
 
 /** A code is one byte on the wire. */
 const CODES = 256;
+/** Failures by which a cluster that works says no. */
+const answers: ReadonlySet<FailureCode> = new Set(['NOT_FOUND', 'CONFLICT', 'USER_LIMIT']);
 
 /** How often an operation ended that way since the start. */
 export interface RequestCount {
@@ -53,6 +55,20 @@ export class RequestMeter {
     }
     counts[operationCode] = (counts[operationCode] ?? 0) + 1;
     this.#durations[operationCode]?.add(tookMs);
+  }
+
+  /** Reads and writes since the start, without those that the cluster could not do. */
+  get done(): { readonly reads: number; readonly writes: number } {
+    return { reads: this.#doneOf(this.reads), writes: this.#doneOf(this.writes) };
+  }
+
+  #doneOf(kind: Durations): number {
+    let done = kind.count;
+    for (const [outcome, counts] of this.#failed) {
+      if (answers.has(outcome)) continue;
+      for (const [code, count] of counts.entries()) if (this.#durations[code] === kind) done -= count;
+    }
+    return done;
   }
 
   /** `ok` of every operation that clients may ask for, also while nobody did; of failures those that there were. */

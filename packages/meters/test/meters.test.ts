@@ -30,6 +30,16 @@ describe('the meters of a node', () => {
     assert.equal(requests.writes.count, 1);
   });
 
+  it('count as done what has an answer, though it be no, and not what the cluster could not do', () => {
+    const { requests } = meters;
+    requests.served(operationCodes.get, 1);
+    requests.failed(operationCodes.get, 'NOT_FOUND', 1);
+    requests.failed(operationCodes.get, 'NO_QUORUM', 1);
+    requests.failed(operationCodes.store, 'CONFLICT', 1);
+    requests.failed(operationCodes.store, 'NO_SPACE', 1);
+    assert.deepEqual(requests.done, { reads: 2, writes: 1 });
+  });
+
   it('tell of every operation that clients have before anybody asks for it, and of none that is the own', () => {
     const operations = meters.requests.counts().map(({ operation }) => String(operation));
     assert.ok(operations.includes('get') && operations.includes('txn') && operations.includes('status'));

@@ -63,6 +63,18 @@ describe('the overview of a cluster', function () {
     assert.deepEqual([codes, meters.requests.reads.count], [['NOT_FOUND'], 1]);
   });
 
+  it('has no request among its rates that failed for want of a majority', async () => {
+    await cluster.kill('n1', 'n3');
+    const { member, meters } = cluster.machine('n2');
+    const reply = { reply: () => {}, fail: () => {} };
+    for (let i = 0; i < 50; i += 1) {
+      member?.submitQuery({ type: 'get', id: 'nobody', stale: false }, 100, reply, i);
+      await cluster.clock.pass(100);
+    }
+    assert.ok(meters.requests.reads.count > 30);
+    assert.equal(seenBy('n2').nodes[1]?.readsPerSecond, 0);
+  });
+
   it('is told without a majority too, and by a node that starts', async () => {
     await cluster.kill('n1', 'n2', 'n3');
     await cluster.start('n3', 'n3:7400');

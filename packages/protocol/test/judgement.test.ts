@@ -18,6 +18,7 @@ function node(name: string, more: Partial<JudgedNode> = {}): JudgedNode {
     waitsToVoteSinceMs: null,
     diskSlowSinceMs: null,
     fallsBehindSinceMs: null,
+    drainedUntilMs: null,
     backup: null,
     backupEveryMs: null,
     ...more,
@@ -56,6 +57,15 @@ describe('may one sleep?', () => {
       ],
     );
     assert.match(judge(clusterOf([{}, {}, {}, {}, down(7_200_000)])).title, /a node is down/);
+  });
+
+  it('a node that is drained, until it is stopped or its time is over', () => {
+    const drained = { drainedUntilMs: atMs + 540_000 };
+    const [finding] = judge(clusterOf([{}, drained])).findings;
+    assert.match(finding?.text ?? '', /^n2 is drained for another 9 min/);
+    assert.equal(finding?.command, 'holdfast drain n2:7400 --for 0');
+    assert.deepEqual(codesOf({}, { ...drained, ...down(9_000) }), ['no-spare', 'node-down']);
+    assert.deepEqual(codesOf({}, { drainedUntilMs: atMs }), []);
   });
 
   it('a link that broke for a moment is no news', () => {

@@ -172,6 +172,7 @@ export class ClusterOverview {
     return {
       ...this.#told(node),
       ...this.#memory.sinceOf(nodeId),
+      drainedUntilMs: node.heard?.figures.drainedUntilMs ?? null,
       backup: node.descriptor?.backup ?? null,
       backupEveryMs: node.heard?.figures.backupEveryMs ?? null,
     };

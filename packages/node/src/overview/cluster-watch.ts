@@ -1,4 +1,4 @@
-import { type BackupStatus, type DiskRoom, formatTime } from '@holdfast/protocol';
+import type { BackupStatus, DiskRoom } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { SeenNode } from '../members/cluster-view.ts';
@@ -137,7 +137,7 @@ export class ClusterWatch {
     const { timeMs, problem } = backup;
     if (timeMs !== null && timeMs !== before.timeMs) {
       const isNew = before.runningMs !== null || clock.wallMs() - timeMs < NEW_BACKUP_MS;
-      if (isNew) happenings.tell(null, 'backup', `${name} took a backup`, formatTime(timeMs));
+      if (isNew) happenings.tell(null, 'backup', `${name} took a backup`, null);
     }
     if (problem !== null && problem !== before.problem) {
       happenings.tell(null, 'backup', `a backup of ${name} failed: ${problem}`, null);

@@ -76,8 +76,7 @@ export class OwnFigures {
 
   #countedNow(): Counted {
     const { clock, meters } = this.#ports;
-    const { reads, writes } = meters.requests;
-    return { atMs: clock.monotonicMs(), reads: reads.count, writes: writes.count };
+    return { atMs: clock.monotonicMs(), ...meters.requests.done };
   }
 }
 

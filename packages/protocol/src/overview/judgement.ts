@@ -32,6 +32,8 @@ export interface JudgedNode extends Pick<NodeOverview, Told> {
   readonly diskSlowSinceMs: number | null;
   /** Since when it has been falling further and further behind. */
   readonly fallsBehindSinceMs: number | null;
+  /** Until when it asks load balancers to leave it alone. */
+  readonly drainedUntilMs: number | null;
   readonly backup: BackupStatus | null;
   /** How often a backup is to be taken. */
   readonly backupEveryMs: number | null;
@@ -70,6 +72,7 @@ export function judge(cluster: JudgedCluster): Verdict {
     ...backups(cluster),
     ...clocks(nodes),
     ...versions(nodes),
+    ...nodes.flatMap((node) => drained(node, atMs)),
   ];
   const [gravest] = found;
   return {
@@ -89,6 +92,7 @@ export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number): Ju
     waitsToVoteSinceMs: null,
     diskSlowSinceMs: null,
     fallsBehindSinceMs: null,
+    drainedUntilMs: null,
     backupEveryMs: null,
   };
   return { atMs, leader, nodes: nodes.map((node) => ({ ...node, ...unknown })) };
@@ -149,6 +153,12 @@ function spare(nodes: readonly JudgedNode[], down: readonly JudgedNode[]): Found
 function nodeDown(node: JudgedNode, atMs: number): Found {
   const since = node.downSinceMs === null ? 'is down' : `has been down for ${age(node.downSinceMs, atMs)}`;
   return warning('node-down', 'Works, but a node is down', `${whoAndWhere(node)} ${since}: start it there.`, START);
+}
+
+function drained({ name, address, state, drainedUntilMs }: JudgedNode, atMs: number): Found[] {
+  if (state === 'down' || drainedUntilMs === null || drainedUntilMs <= atMs) return [];
+  const text = `${name} is drained for another ${words(drainedUntilMs - atMs)}: stop it, or let it take requests again.`;
+  return [warning('node-drained', 'Works, but a node is drained', text, `holdfast drain ${address} --for 0`)];
 }
 
 function disks({ atMs, nodes }: JudgedCluster): Found[] {
