@@ -88,7 +88,8 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     assert.equal(await hint.isVisible(), false);
     await page.getByRole('slider', { name: 'Sessions' }).focus();
     await press('Home');
-    await page.getByText(/^12\d,\d{3} at \d\d:\d\d:\d\d$/).waitFor();
+    // Just after midnight that was on another day, which is then named.
+    await page.getByText(/^12\d,\d{3} at (.+ )?\d\d:\d\d:\d\d$/).waitFor();
     // Another page, a search, and a logout with its question.
     await page.getByRole('link', { name: 'Sessions', exact: true }).focus();
     await press('Enter');
@@ -110,6 +111,23 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await page.goBack();
     await page.getByRole('link', { name: 's2' }).first().waitFor();
     assert.equal(await page.getByLabel('User').inputValue(), '', 'the search is that of the address');
+  });
+
+  it('does not say that a logout has failed when nobody knows', async () => {
+    port.sessions = [sessionOf('s1', 'ann')];
+    await open('#/sessions?user=ann');
+    await page.getByRole('button', { name: 'Log out ann everywhere' }).click();
+    await port[Symbol.asyncDispose]();
+    await page.getByRole('button', { name: 'Log out', exact: true }).click();
+    assert.match(`${await page.getByText(/ann .*logged out/).textContent()}`, /^ann may or may not be logged out/);
+  });
+
+  it('fills its charts with the minutes that a young node has seen', async () => {
+    const sessions = Array.from({ length: 120 }, (_, at) => (at < 95 ? null : at));
+    port.overview = overviewOf({ history: { ...overviewOf().history, sessions } });
+    await open();
+    await page.getByRole('slider', { name: 'Sessions, the last 2 min' }).waitFor();
+    await page.getByRole('slider', { name: 'Reads a second, the last 10 min' }).waitFor();
   });
 
   it('tells that the node starts, and then the cluster', async () => {

@@ -35,3 +35,13 @@ export function refusalOf(error: unknown): Refusal {
   if (error instanceof Refusal) return error;
   return new Refusal({ code: 'INTERNAL', message: error instanceof Error ? error.message : String(error) });
 }
+
+/** With these a change may have been made, and only its answer is missing. */
+const unknownOutcomes = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'UNREACHABLE', 'INTERNAL'];
+
+/** Of a change that failed: `ann is not logged out: …`. */
+export function notDone(who: string, done: string, error: unknown): string {
+  const { code, message } = refusalOf(error);
+  if (unknownOutcomes.includes(code)) return `${who} may or may not be ${done}: ${message}. Try again.`;
+  return `${who} is not ${done}: ${message}`;
+}

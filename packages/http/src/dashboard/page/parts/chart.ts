@@ -19,7 +19,8 @@ interface Samples {
 }
 
 /** A line from 0 up, with a gap where nothing was measured. The pointer and the arrow keys read single samples. */
-export function chart(name: string, { values, everyMs, endMs, write, note }: Samples): Child {
+export function chart(name: string, { values: all, everyMs, endMs, write, note }: Samples): Child {
+  const values = sinceFirst(all, everyMs);
   const top = Math.max(0, ...values.filter((value) => value !== null));
   const last = values.length - 1;
   if (last < 1) return piece('div', { class: 'chart' }, piece('p', { class: 'below' }, 'Nothing was measured yet.'));
@@ -77,6 +78,12 @@ export function chart(name: string, { values, everyMs, endMs, write, note }: Sam
     ),
     piece('p', { class: 'below' }, at === undefined ? (note ?? `at most ${write(top)} in ${span}`) : tell(at)),
   );
+}
+
+/** Without the time before the node ran, which would leave a sliver of a line; a minute at least. */
+function sinceFirst(values: Samples['values'], everyMs: number): Samples['values'] {
+  const first = values.findIndex((value) => value !== null);
+  return values.slice(Math.max(0, Math.min(first, values.length - 1 - 60_000 / everyMs)));
 }
 
 function heightOf(value: number, top: number): number {

@@ -1,4 +1,4 @@
-import { refusalOf } from '../feeds/ask.ts';
+import { notDone } from '../feeds/ask.ts';
 import { logOut } from '../feeds/sessions.ts';
 import { many } from '../markup/figures.ts';
 import { notice } from '../markup/notice.ts';
@@ -16,7 +16,7 @@ export async function askToLogOut(user: string): Promise<boolean> {
     notice(`${user} is logged out: ${many(await logOut(user), 'session')} deleted.`);
     return true;
   } catch (error) {
-    notice(`${user} is not logged out: ${refusalOf(error).message}`);
+    notice(notDone(user, 'logged out', error));
     return false;
   }
 }

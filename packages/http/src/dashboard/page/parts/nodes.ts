@@ -11,7 +11,7 @@ const columns: readonly Column[] = [
   ...['Behind', 'Round trip', 'fsync p99', 'Reads/s', 'Writes/s', 'Clients', 'Memory', 'Disk free', 'Clock'].map(
     (name) => ({ name, isFigure: true }),
   ),
-  { name: 'Version' },
+  { name: 'Version', isFigure: true },
 ];
 
 /** One row each, with what an operator compares. */

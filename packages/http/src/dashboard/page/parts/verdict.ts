@@ -67,8 +67,9 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
         'ul',
         {},
         ...findings.map(({ text, command: helps }, at) => {
-          const isNew = findings.findIndex((finding) => finding.command === helps) === at;
-          return piece('li', {}, piece('p', {}, text), helps !== null && isNew && command(helps));
+          // Once, beside the last one that it helps: that one names the node.
+          const isLast = findings.map((finding) => finding.command).lastIndexOf(helps) === at;
+          return piece('li', {}, piece('p', {}, text), helps !== null && isLast && command(helps));
         }),
       ),
       feed.isOld && otherDoors(feed.overview),
