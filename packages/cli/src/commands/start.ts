@@ -354,12 +354,17 @@ function announce(io: Io, node: StartedNode, options: StartOptions): void {
     return;
   }
   io.stdout.write(`ready ${name} ${address} cluster ${clusterId}\n`);
-  if (options.join !== undefined) return;
+  const see =
+    http === undefined ? '' : `  see it:      ${options.httpCert === undefined ? 'http' : 'https'}://${http}\n`;
+  if (options.join !== undefined) {
+    io.stderr.write(see);
+    return;
+  }
   const token = options.tokenFile === undefined ? '' : ` --token-file ${options.tokenFile}`;
   io.stderr.write(
     `  add a node:  holdfast start --data OTHER_DIR --listen HOST:PORT --join ${address}${token}\n` +
       `  use it:      holdfast status --node ${address}\n` +
-      (http === undefined ? '' : `  see it:      ${options.httpCert === undefined ? 'http' : 'https'}://${http}\n`) +
+      see +
       (redis === undefined
         ? ''
         : `  as Redis:    ${options.redisCert === undefined ? 'redis' : 'rediss'}://${redis}\n`),
