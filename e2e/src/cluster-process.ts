@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { endProcess, hasEnded } from './end-process.ts';
+import { freePort } from './free-port.ts';
 
 const command = fileURLToPath(new URL('../../packages/cli/bin/holdfast.js', import.meta.url));
 const READY_TIMEOUT_MS = 180_000;
@@ -42,7 +43,7 @@ export class NodeProcess {
   readonly dataDirectory: string;
   readonly #flags: readonly string[];
   readonly #through: readonly string[];
-  #address = '127.0.0.1:0';
+  #address = '';
   #child: ChildProcess | undefined;
   #stderr = '';
 
@@ -54,7 +55,7 @@ export class NodeProcess {
     this.#through = through;
   }
 
-  /** Where it listens. The system chooses the port at the first start; it stays. */
+  /** Where it listens. The port is chosen at the first start; it stays. */
   get address(): string {
     return this.#address;
   }
@@ -68,8 +69,14 @@ export class NodeProcess {
     return this.#stderr;
   }
 
-  /** Resolves when the node is ready. `flags` default to those of the first start. */
-  async start(flags: readonly string[] = ['--listen', this.#address, ...this.#flags]): Promise<void> {
+  /** The URL of its HTTP port, as it was printed at the start; empty: none was. */
+  get dashboard(): string {
+    return /see it: +(\S+)/.exec(this.#stderr)?.[1] ?? '';
+  }
+
+  /** Resolves when the node is ready. Without flags it has those of the first start. */
+  async start(given?: readonly string[]): Promise<void> {
+    const flags = given ?? ['--listen', this.#address || `127.0.0.1:${await freePort()}`, ...this.#flags];
     const [program = '', ...args] = [...this.#through, process.execPath, command];
     const child = spawn(program, [...args, 'start', '--data', this.dataDirectory, ...flags], {
       stdio: ['ignore', 'pipe', 'pipe'],

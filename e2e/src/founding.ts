@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { NodeProcess } from './cluster-process.ts';
+import { freePorts } from './free-port.ts';
 import { sleep, until } from './waiting.ts';
 
 /** What is done to one node while all start; the others are just started. */
@@ -26,7 +26,8 @@ const troubleMsMax = 2_000;
  * third of them at most, so that whatever the others have agreed on has its majority.
  */
 export async function foundAtOnce(directory: string, size: number, random: () => number): Promise<FoundingReport> {
-  const addresses = await freeAddresses(size);
+  // Known before any node is started, as the names of machines are.
+  const addresses = (await freePorts(size)).map((port) => `127.0.0.1:${port}`);
   const nodes = addresses.map((_, at) => new NodeProcess(`n${at + 1}`, join(directory, `n${at + 1}`), []));
   const flags = (at: number) => ['--listen', addresses[at] ?? '', '--join', addresses.join(','), '--expect', `${size}`];
   const first = Math.floor(random() * size);
@@ -80,22 +81,4 @@ async function membership(addresses: readonly string[]): Promise<Pick<FoundingRe
   } finally {
     await Promise.all(clients.map((client) => client.close()));
   }
-}
-
-/** Known before any node is started, as the names of machines are. */
-async function freeAddresses(count: number): Promise<string[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer();
-      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-      return server;
-    }),
-  );
-  return Promise.all(
-    servers.map(async (server) => {
-      const address = server.address();
-      await new Promise((resolve) => server.close(resolve));
-      return `127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
-    }),
-  );
 }

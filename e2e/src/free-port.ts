@@ -1,12 +1,34 @@
-import { once } from 'node:events';
+/**
+ * Ports below those that the system hands out: there nobody gets by chance the port of a node that is down for a moment,
+ * though other tests run meanwhile.
+ */
+import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
 
-/** A port of this machine that nobody has at the moment. */
+const LOWEST = 12_000;
+const PORTS = 10_000;
+
+/** Each process begins elsewhere. */
+let turn = randomInt(PORTS);
+
+/** A port of this machine that nobody has at the moment; another one each time. */
 export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  await once(server, 'close');
-  return typeof address === 'object' && address !== null ? address.port : 0;
+  for (let tried = 0; tried < PORTS; tried += 1) {
+    turn = (turn + 1) % PORTS;
+    // Every other thousand is left out: a node answers HTTP 1,000 above its port.
+    const port = LOWEST + turn + 1_000 * Math.floor(turn / 1_000);
+    if (await isFree(port)) return port;
+  }
+  throw new Error(`no port from ${LOWEST} on is free`);
+}
+
+export function freePorts(count: number): Promise<number[]> {
+  return Promise.all(Array.from({ length: count }, freePort));
+}
+
+function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer().once('error', () => resolve(false));
+    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+  });
 }

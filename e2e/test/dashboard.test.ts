@@ -15,8 +15,7 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     const [n1, n2, n3] = cluster.nodes;
     const page = await browser().newPage();
     const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
-    const [, address = ''] = /see it: +(\S+)/.exec(n1?.stderr ?? '') ?? [];
-    await page.goto(address);
+    await page.goto(n1?.dashboard ?? '');
     await heading('All is well: any node may fail');
     // The same page, told by another node.
     await page.getByRole('link', { name: 'n2' }).click();
