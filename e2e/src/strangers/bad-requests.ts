@@ -13,6 +13,24 @@ type Kind = (port: number, random: Random) => Promise<void>;
 /** A ClientHello of TLS begins so. */
 const tlsHead = Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3]);
 
+const noCommands: readonly Kind[] = [
+  sends(noise),
+  sends((random) => Buffer.concat([Buffer.from('*2\r\n$3\r\nGET\r\n'), noise(random)])),
+  sends(() => tlsHead),
+  http('POST /', '\r\n'),
+  ...[
+    '*99999999999\r\n',
+    '*1\r\n$-7\r\n',
+    '*1\r\n$900000000\r\n',
+    '*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\nx',
+    '*1\r\n*1\r\n*1\r\n',
+    'GET "a\r\n',
+    'MULTI\r\nSET a\r\n',
+    'EVAL "return ((" 0\r\n',
+    'SENTINEL\r\n',
+  ].map((text) => sends(() => Buffer.from(text))),
+];
+
 /** By the port they are for. */
 export const badRequests = {
   HTTP: [
@@ -36,6 +54,8 @@ export const badRequests = {
     // Dear for both sides, so few of them.
     (port, random) => (random() < 0.05 ? throughTls(port, random) : sends(noise)(port, random)),
   ],
+  Redis: noCommands,
+  Sentinel: noCommands,
 } satisfies Record<string, readonly Kind[]>;
 
 function http(line: string, rest: string): Kind {

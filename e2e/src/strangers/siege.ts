@@ -5,7 +5,7 @@ import { createConnection } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { AcknowledgedWriter } from '../acknowledged-writer.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
+import { freePorts } from '../free-port.ts';
 import { memoryOf } from '../memory-of.ts';
 import { sleep } from '../waiting.ts';
 import type { badRequests } from './bad-requests.ts';
@@ -32,13 +32,16 @@ export interface Siege {
 /** Sends `count` requests that are none to each port of the first of three nodes. */
 export async function besiege(count: number): Promise<{ readonly sieges: readonly Siege[]; readonly ended: number }> {
   await using cluster = await ClusterProcess.start(0);
-  const httpPort = await freePort();
-  const node = await cluster.add(['--http', `127.0.0.1:${httpPort}`]);
+  const [httpPort = 0, redisPort = 0, sentinelPort = 0] = await freePorts(3);
+  const ports = { '--http': httpPort, '--redis': redisPort, '--redis-sentinel': sentinelPort };
+  const node = await cluster.add(Object.entries(ports).flatMap(([flag, port]) => [flag, `127.0.0.1:${port}`]));
   for (let added = 0; added < 2; added += 1) await cluster.add(['--http', 'none']);
   const nodePort = Number(node.address.slice(node.address.lastIndexOf(':') + 1));
   const sieges = [
     await siege('HTTP', httpPort, count, cluster),
     await siege('members and clients', nodePort, count, cluster),
+    await siege('Redis', redisPort, count, cluster),
+    await siege('Sentinel', sentinelPort, count, cluster),
   ];
   return { sieges, ended: cluster.nodes.filter(({ hasEnded }) => hasEnded).length };
 }
