@@ -3,8 +3,10 @@ import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { hasPromtool } from '../../packages/node/test/metrics/promtool.ts';
+import { Scrapes } from '../../packages/node/test/metrics/scrapes.ts';
 import { commandJson } from '../src/backup-commands.ts';
-import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
+import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
 import { until } from '../src/waiting.ts';
 
 interface Link {
@@ -17,6 +19,15 @@ interface NodeBackup {
 }
 
 const EVERY_MS = 1_000;
+
+/** Prometheus raises its alert if the node goes on telling of its backups what it tells now. */
+async function assertAlert({ name, dashboard }: NodeProcess): Promise<void> {
+  const page = await (await fetch(new URL('metrics', dashboard))).text();
+  const ofBackups = page.match(/^holdfast_backup_.*/gm)?.join('\n');
+  const scrapes = new Scrapes(60);
+  for (let minute = 0; minute <= 5; minute += 1) scrapes.add({ [name]: ofBackups });
+  assert.equal(scrapes.difference([['HoldfastBackupFailed', { instance: name }]]), undefined);
+}
 
 describe('nodes that take backups by themselves', function () {
   this.timeout(180_000);
@@ -66,6 +77,7 @@ describe('nodes that take backups by themselves', function () {
     );
     assert.match(failed.backup?.problem ?? '', /backups/);
     assert.ok(running.some(({ stderr }) => /error a backup failed/.test(stderr)));
+    if (hasPromtool()) await assertAlert(running.find(({ name }) => name === failed.name) ?? assert.fail());
     await client.store('meanwhile', {});
     await rm(backups);
     await until('a new full one is taken', chain(1));

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
 import { hasPromtool, promtool } from './promtool.ts';
+import { rulesFile } from './scrapes.ts';
 import { WatchedCluster } from './watched-cluster.ts';
-
-const rulesFile = fileURLToPath(new URL('../../../../deploy/prometheus/alerts.yml', import.meta.url));
 
 describe('the alerts', function () {
   this.timeout(60_000);
@@ -21,7 +19,7 @@ describe('the alerts', function () {
     const backup = { timeMs: 0, runningMs: null, problem: null, warning: null };
     cluster.trouble('n1').backup = backup;
     await cluster.pass(2);
-    cluster.assertFiring(rulesFile, []);
+    cluster.assertFiring([]);
 
     cluster.trouble('n1').backup = { ...backup, problem: 'no such directory' };
     cluster.trouble('n3').isDiskHung = true;
@@ -29,12 +27,14 @@ describe('the alerts', function () {
     cluster.trouble('n4').isMemoryShort = true;
     await cluster.kill('n2');
     await cluster.restart('n2', 5_000);
+    cluster.trouble('n2').isDiskSlow = true;
     await cluster.pass(7);
-    cluster.assertFiring(rulesFile, [
+    cluster.assertFiring([
       ['HoldfastBackupFailed', { instance: 'n1' }],
       ['HoldfastBackupOld'],
       ['HoldfastClockOff', { peer: 'n2' }],
       ['HoldfastDiskLow', { instance: 'n4' }],
+      ['HoldfastDiskSlow', { instance: 'n2' }],
       ['HoldfastDiskSlow', { instance: 'n3' }],
       ['HoldfastMemoryLow', { instance: 'n4' }],
       ['HoldfastNodeBehind', { instance: 'n3' }],
@@ -47,9 +47,9 @@ describe('the alerts', function () {
     await cluster.pass(1);
     await cluster.kill('n1', 'n2');
     await cluster.pass(1);
-    cluster.assertFiring(rulesFile, [['HoldfastNoMajority']]);
+    cluster.assertFiring([['HoldfastNoMajority']]);
     await cluster.pass(2);
-    cluster.assertFiring(rulesFile, [
+    cluster.assertFiring([
       ['HoldfastNoMajority'],
       ['HoldfastNodeDown', { instance: 'n1' }],
       ['HoldfastNodeDown', { instance: 'n2' }],

@@ -1,4 +1,7 @@
+import { fileURLToPath } from 'node:url';
 import { promtoolRules } from './promtool.ts';
+
+export const rulesFile = fileURLToPath(new URL('../../../../deploy/prometheus/alerts.yml', import.meta.url));
 
 /** An alert with the node or the peer that it is about; neither: it is about the cluster. */
 export type Firing = readonly [alert: string, about?: { readonly instance?: string; readonly peer?: string }];
@@ -29,7 +32,7 @@ export class Scrapes {
   }
 
   /** Undefined when exactly these alerts fire as of the last scrape; else what promtool says of it. */
-  difference(rulesFile: string, firing: readonly Firing[]): string | undefined {
+  difference(firing: readonly Firing[]): string | undefined {
     const expected = firing.map(([alertname, about = {}]) => {
       const labels = Object.entries({ alertname, ...about }).map(([name, value]) => `${name}="${value}"`);
       return { labels: `{${labels.join(',')}}`, value: 1 };

@@ -10,12 +10,14 @@ import { type Firing, Scrapes } from './scrapes.ts';
 
 const EVERY_S = 15;
 const RESERVE_BYTES = 1_000_000;
+const SLOW_SYNC_MS = 400;
 const TICK_MS = 500;
 const BACKUP_EVERY_MS = 120_000;
 
 /** What is wrong with the machine of a node. */
 interface Trouble {
   isDiskHung?: boolean;
+  isDiskSlow?: boolean;
   isDiskLow?: boolean;
   isMemoryShort?: boolean;
   backup?: BackupStatus;
@@ -68,27 +70,34 @@ export class WatchedCluster {
   }
 
   /** These alerts, and no others. */
-  assertFiring(rulesFile: string, firing: readonly Firing[]): void {
-    assert.equal(this.#scrapes.difference(rulesFile, firing), undefined);
+  assertFiring(firing: readonly Firing[]): void {
+    assert.equal(this.#scrapes.difference(firing), undefined);
   }
 
   /** Disks that hang let go first: a node that stops waits for its own. */
   stop(): Promise<void> {
     for (const goOn of this.#hung.splice(0)) goOn();
-    for (const trouble of this.#troubles.values()) trouble.isDiskHung = false;
+    for (const trouble of this.#troubles.values()) Object.assign(trouble, { isDiskHung: false, isDiskSlow: false });
     return this.#cluster.stop();
   }
 
   async #addNode(name: string): Promise<void> {
     const trouble = this.trouble(name);
     const machine = new Machine(name, {
-      delay: (operation) =>
-        trouble.isDiskHung && operation === 'sync' ? new Promise((resolve) => this.#hung.push(resolve)) : undefined,
+      delay: (operation) => (operation === 'sync' ? this.#syncing(trouble) : undefined),
       freeBytes: () => (trouble.isDiskLow ? RESERVE_BYTES / 2 : 1_000 * RESERVE_BYTES),
     });
     this.#cluster.machines.set(name, machine);
     await this.#start(name, name === 'n1' ? {} : { join: ['n1:7400'] });
     await this.#cluster.serve(name);
+  }
+
+  #syncing({ isDiskHung, isDiskSlow }: Trouble): Promise<void> | undefined {
+    if (!isDiskHung && !isDiskSlow) return undefined;
+    return new Promise((resolve) => {
+      this.#hung.push(resolve);
+      if (isDiskSlow) this.#cluster.clock.after(SLOW_SYNC_MS, resolve);
+    });
   }
 
   #start(name: string, options: { readonly join?: readonly string[]; readonly wallOffsetMs?: number }): Promise<void> {
