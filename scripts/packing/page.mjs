@@ -1,5 +1,5 @@
 // Makes the dashboard that nodes serve: one script and one style, as texts that are part of the program.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { root } from './clone.mjs';
@@ -25,5 +25,7 @@ export async function buildPage() {
     return `export const ${name} = ${JSON.stringify(text.trim())};\n`;
   });
   mkdirSync(join(http, 'dist'), { recursive: true });
-  writeFileSync(join(http, 'dist', 'page.js'), texts.join(''));
+  const [file, text] = [join(http, 'dist', 'page.js'), texts.join('')];
+  // A process that starts meanwhile must not find it half written.
+  if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
