@@ -119,4 +119,15 @@ describe('a node that starts', () => {
       await cluster.stop();
     });
   });
+
+  it('misses no majority while it commits, and only waits for its vote', async () => {
+    const clock = new ManualClock(0);
+    let told = 0;
+    const onLong = () => {
+      told += 1;
+    };
+    const ports = { clock, commit: async () => true, isVoter: () => false, onLong };
+    await Promise.all([untilServing(ports, new AbortController().signal), clock.pass(6_000)]);
+    assert.equal(told, 0);
+  });
 });

@@ -55,7 +55,7 @@ export class ClusterOverview {
       own: () => this.#figures.current,
     });
     this.#memory = new ClusterMemory(ports.clock);
-    this.#watch = new ClusterWatch({ ...ports, selfNodeId: self.nodeId, nodes: () => view.nodes() });
+    this.#watch = new ClusterWatch({ ...ports, nodes: () => view.nodes() });
   }
 
   start(): void {

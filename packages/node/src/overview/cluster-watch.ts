@@ -13,7 +13,6 @@ const NEW_BACKUP_MS = 60_000;
 export interface ClusterWatchPorts {
   readonly clock: Clock;
   readonly happenings: Happenings;
-  readonly selfNodeId: NodeId;
   readonly raft: { readonly lead: NodeId; readonly term: number };
   readonly nodes: () => readonly SeenNode[];
   /** A start sees much for the first time: that is no warning. */
@@ -55,7 +54,9 @@ export class ClusterWatch {
       else this.#compare(node, before);
     }
     for (const [nodeId, node] of this.#seen) {
-      if (!seen.has(nodeId) && isServing()) this.#tellMember('warn', node, 'was removed');
+      if (seen.has(nodeId) || !isServing()) continue;
+      const hasNamesake = [...seen.values()].some(({ member }) => member.name === node.member.name);
+      this.#tellMember('warn', node, hasNamesake ? 'was replaced by another node of that name' : 'was removed');
     }
     for (const since of [this.down, this.#downTold, this.#met]) since.keep((nodeId) => seen.has(nodeId));
     this.#seen = seen;

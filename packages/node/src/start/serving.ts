@@ -26,13 +26,19 @@ export interface ServingPorts {
  */
 export async function untilServing(ports: ServingPorts, signal: AbortSignal): Promise<void> {
   const isAborted = aborted(signal);
+  let isCommitted = false;
+  const commit = async (timeoutMs: number) => {
+    isCommitted = await ports.commit(timeoutMs);
+    return isCommitted;
+  };
   const tell = () => {
-    ports.onLong();
+    // Who only waits for its vote misses nobody.
+    if (!isCommitted) ports.onLong();
     long = ports.clock.after(SILENCE_MAX_MS, tell);
   };
   let long = ports.clock.after(SILENCE_MAX_MS, tell);
   try {
-    await Promise.race([isAborted, attempts(ports, signal)]);
+    await Promise.race([isAborted, attempts({ ...ports, commit }, signal)]);
   } finally {
     long.cancel();
   }

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
+import type { SeenNode } from '../src/members/cluster-view.ts';
+import { ClusterWatch } from '../src/overview/cluster-watch.ts';
+import { Happenings } from '../src/overview/happenings.ts';
+
+describe('a member that is gone', () => {
+  it('is told as replaced when another one has its name, and else as removed', () => {
+    const clock = new ManualClock(0);
+    const told: string[] = [];
+    let nodes = ['n1', 'n2', 'n3', 'n3'].map(
+      (name, at) => ({ member: { nodeId: at + 1, name }, role: 'follower', isUp: true }) as SeenNode,
+    );
+    const watch = new ClusterWatch({
+      clock,
+      happenings: new Happenings(clock, (_, text) => void told.push(text)),
+      raft: { lead: 1, term: 1 },
+      nodes: () => nodes,
+      isServing: () => true,
+    });
+    watch.look();
+    nodes = nodes.filter(({ member }) => [1, 4].includes(member.nodeId));
+    watch.look();
+    assert.deepEqual(told, ['n1 leads', 'n2 was removed', 'n3 was replaced by another node of that name']);
+  });
+});
