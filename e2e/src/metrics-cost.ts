@@ -146,7 +146,7 @@ const metering: readonly (readonly [string, string])[] = [
   ['served(operationCode,tookMs){', 'served(operationCode,tookMs){return;'],
   ['failed(operationCode,failureCode,tookMs){', 'failed(operationCode,failureCode,tookMs){return;'],
   ['receivedAtMs=this.#ports.clock.monotonicMs()', 'receivedAtMs=0'],
-  ['this.#repliedAtMs=clock.monotonicMs()', 'this.#repliedAtMs=0'],
+  ['#measure(replies){', '#measure(replies){return;'],
 ];
 
 /** A copy of the built command that measures nothing. @returns its directory */
