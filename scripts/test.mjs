@@ -21,7 +21,7 @@ const alone = ['packages/{client,transport}'];
  */
 const others = ['packages/!(simulation|cli|linearizability|protocol|raft|replica|sessions|storage|client|transport)'];
 /** The scenarios that have such nodes. All others start processes, at ports of their own: see `e2e/src/free-port.ts`. */
-const embedded = 'e2e/test/{outage,readmes,redis-applications}.test.ts';
+const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/test/${name}.test.ts`);
 
 /**
  * Steps follow each other. The lanes of a step go on side by side, each with one run of mocha after the other. A run
@@ -31,10 +31,10 @@ const steps = [
   [
     [
       { args: testsOf(others) },
-      { args: [embedded, ...testsOf(['examples/*'])] },
+      { args: [...embedded, ...testsOf(['examples/*'])] },
       { args: testsOf(['packages/simulation']), isPatient: true },
     ],
-    [{ args: [...testsOf(['e2e']), '--ignore', embedded], isPatient: true }],
+    [{ args: [...testsOf(['e2e']), ...embedded.flatMap((file) => ['--ignore', file])], isPatient: true }],
   ],
   [[{ args: ['--parallel', '--jobs', '2', ...testsOf(pure)] }]],
   [[{ args: testsOf(alone) }]],
