@@ -7,6 +7,7 @@ export { setText, textAt } from './bytes/in-place.ts';
 export * from './bytes/map-fields.ts';
 export * from './bytes/number-value.ts';
 export * from './bytes/pack.ts';
+export * from './bytes/passing-bytes.ts';
 export * from './bytes/text.ts';
 export * from './caller.ts';
 export * from './client-birth.ts';

@@ -34,6 +34,8 @@ export interface Subject {
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
   /** Hands a message to the subscribers of the other nodes, at most once. */
   readonly publishElsewhere: (channel: Uint8Array, message: Uint8Array) => void;
+  /** Runs once all that is ready in this turn of the event loop has been read. */
+  readonly soon: (run: () => void) => void;
   /** The cluster's time now. */
   readonly timeMs: number;
   /** Answers a query by this node alone, at once or later, without a client between. */

@@ -7,7 +7,7 @@ import { setImmediate } from './timers.ts';
 let flushes: (() => void)[] = [];
 let uncorks: (() => void)[] = [];
 let scheduled = false;
-const flushRoundsMax = 4;
+const flushRoundsMax = 6;
 
 /** Runs `flush` once when this turn ends. The caller sees to it that it asks only once a turn. */
 export function atTurnEnd(flush: () => void): void {

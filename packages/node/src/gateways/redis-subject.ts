@@ -1,5 +1,6 @@
 import type { Client } from '@holdfast/client';
 import type { Subject } from '@holdfast/redis';
+import { atTurnEnd } from '@holdfast/transport';
 import type { NodeConfig } from '../config.ts';
 import { type CurrentNode, starting } from './current-node.ts';
 
@@ -10,6 +11,7 @@ const TIMEOUT_MS = 3_000;
 export class RedisSubject implements Subject {
   readonly token: Uint8Array | undefined;
   readonly report: NodeConfig['log'];
+  readonly soon = atTurnEnd;
   readonly #current: CurrentNode;
 
   constructor({ token, log }: NodeConfig, current: CurrentNode) {

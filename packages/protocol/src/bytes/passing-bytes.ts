@@ -16,3 +16,9 @@ export function passingBytes(sizeBytes: number): Uint8Array {
   used += sizeBytes;
   return new Uint8Array(pool, used - sizeBytes, sizeBytes);
 }
+
+export function passingCopy(bytes: Uint8Array): Uint8Array {
+  const copy = passingBytes(bytes.length);
+  copy.set(bytes);
+  return copy;
+}

@@ -31,6 +31,10 @@ export class Call implements Task {
     return this.command.isRead === true;
   }
 
+  get isGet(): boolean {
+    return this.command.name === 'get';
+  }
+
   get needs(): Task['needs'] {
     return this.command.needs ?? 'data';
   }

@@ -4,6 +4,7 @@ import type { KeyCommand } from './definition.ts';
 
 /** @throws {ReplyError} for a key that is too long */
 export function idsOfKeys(command: KeyCommand, args: readonly Buffer[], database: number): readonly string[] {
+  if (command.keys === undefined && args[1] !== undefined) return [idOf(database, args[1])];
   const ids: string[] = [];
   for (const at of placesOf(command, args)) {
     const key = args[at];

@@ -1,4 +1,5 @@
 /** Every command that there is. To add one: a definition in the file of its group. */
+import { textAt } from '@holdfast/protocol';
 import { clients } from './clients.ts';
 import { commandOver } from './command.ts';
 import { connection } from './connection.ts';
@@ -33,8 +34,11 @@ const groups: readonly (readonly Command[])[] = [
 const commands = new Map<string, Command>(groups.flat().map((command) => [command.name, command]));
 for (const command of [commandOver(commands), ...scriptsOver(commandOf)]) commands.set(command.name, command);
 
+/** As libraries spell them. */
+const asSent = new Map<string | undefined, Command>(commands);
+for (const [name, command] of commands) asSent.set(name.toUpperCase(), command);
+
 /** @param name in any letters */
 export function commandOf(name: Buffer): Command | undefined {
-  const text = name.toString('latin1');
-  return commands.get(text) ?? commands.get(text.toLowerCase());
+  return asSent.get(textAt(name, 0, name.length)) ?? commands.get(name.toString('latin1').toLowerCase());
 }

@@ -1,3 +1,4 @@
+import { setText } from '@holdfast/protocol';
 import { MapReply, PairsReply, Push, type Reply, ReplyError, SetReply, Status, VerbatimText } from './reply.ts';
 
 export type ProtocolVersion = 2 | 3;
@@ -75,12 +76,14 @@ export class ReplyWriter {
 
   #head(sign: string, value: number | bigint): void {
     this.#reserve(headBytesMax);
-    this.#length += this.#buffer.write(`${sign}${value}\r\n`, this.#length, 'latin1');
+    this.#buffer[this.#length] = sign.charCodeAt(0);
+    this.#length = setText(this.#buffer, this.#length + 1, String(value));
+    this.#lineEnd();
   }
 
   #line(text: string): void {
     this.#reserve(text.length * 3 + 2);
-    this.#length += this.#buffer.write(text, this.#length);
+    this.#length = setText(this.#buffer, this.#length, text);
     this.#lineEnd();
   }
 

@@ -165,6 +165,10 @@ export class RequestReader {
 
   /** Where the line ends that begins here; undefined until that has come. */
   #lineEnd(refusal: string): number | undefined {
+    // Heads are short, and a loop over them costs less than a native call.
+    for (let at = this.#at, near = Math.min(at + 8, this.#bytes.length); at < near; at += 1) {
+      if (this.#bytes[at] === newline) return at;
+    }
     let end = this.#bytes.indexOf(newline, this.#at);
     if (end < 0 && this.#hasLaterLine) {
       this.#join();

@@ -3,7 +3,7 @@
  * databases than 0, and keys that no id can be, have a sign before them which no application types.
  */
 import { isUtf8 } from 'node:buffer';
-import { limits, utf8Bytes } from '@holdfast/protocol';
+import { limits, textAt, utf8Bytes } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 
 export const databasesMax = 16;
@@ -31,9 +31,9 @@ export function idOf(database: number, key: Buffer): string {
 }
 
 function nameOf(key: Buffer): string {
-  const [first = firstSign] = key;
+  const first = key[0] ?? firstSign;
   const isSign = first === firstSign || first === lastSign;
-  return !isSign && isUtf8(key) ? key.toString('utf8') : bytesSign + key.toString('latin1');
+  return (isSign ? undefined : textAt(key, 0, key.length)) ?? bytesSign + key.toString('latin1');
 }
 
 export function databaseOf(id: string): number {

@@ -1,6 +1,6 @@
 /** Strings of Redis as msgpack values, both ways: text as text, so that every tool shows it, and other bytes as bytes. */
 import { isUtf8 } from 'node:buffer';
-import { decodeStored, limits } from '@holdfast/protocol';
+import { decodeStored, limits, passingBytes } from '@holdfast/protocol';
 
 /** What msgpack puts before the longest string. Of bytes it does not count against the limit, of text it does. */
 const headBytesMax = 5;
@@ -9,7 +9,7 @@ export function encodeText(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
   const isText = length <= limits.valueBytesMax - headBytesMax && isUtf8(bytes);
   const head = isText ? textHead(length) : bytesHead(length);
-  const value = Buffer.allocUnsafe(head.length + length);
+  const value = passingBytes(head.length + length);
   value.set(head);
   value.set(bytes, head.length);
   return value;
@@ -33,12 +33,9 @@ function lengthOf4(length: number): readonly number[] {
 }
 
 /** The bytes of a value that is text or bytes, as a view; undefined for any other. */
-function textIn(value: Uint8Array): Buffer | undefined {
-  const token = value[0] ?? 0xc0;
-  const headBytes = headBytesOf(token);
-  return headBytes === undefined
-    ? undefined
-    : Buffer.from(value.buffer, value.byteOffset, value.length).subarray(headBytes);
+export function textIn(value: Uint8Array): Uint8Array | undefined {
+  const headBytes = headBytesOf(value[0] ?? 0xc0);
+  return headBytes === undefined ? undefined : value.subarray(headBytes);
 }
 
 function headBytesOf(token: number): number | undefined {
@@ -51,7 +48,7 @@ function headBytesOf(token: number): number | undefined {
 /** Any value as a string of Redis: what other programs stored as a number or an object is told as JSON has it. */
 export function decodeText(value: Uint8Array): Buffer {
   const text = textIn(value);
-  if (text !== undefined) return text;
+  if (text !== undefined) return Buffer.from(text.buffer, text.byteOffset, text.length);
   const decoded = decodeStored(value);
   if (decoded instanceof Uint8Array) return Buffer.from(decoded);
   const json = JSON.stringify(decoded, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part));

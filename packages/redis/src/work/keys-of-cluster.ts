@@ -13,12 +13,14 @@ import { type Task, Worker } from './worker.ts';
  * their way at most, and answers of transactions that the cluster keeps for it.
  */
 const clientsMax = 4;
+/** What one client sends in a turn shares a frame. */
+const usesInTurn = 64;
 /** Tasks that are open for all connections together: from then on each connection gets little at once. */
 const busyTasks = 8_192;
 const startTimeoutMs = 3_000;
 const pollMs = 50;
 
-type NodeOfKeys = Pick<Subject, 'openClient' | 'timeMs' | 'submitQuery'>;
+type NodeOfKeys = Pick<Subject, 'openClient' | 'soon' | 'timeMs' | 'submitQuery'>;
 
 /** The keys that the cluster holds, for all connections of this node. */
 export class KeysOfCluster {
@@ -35,7 +37,7 @@ export class KeysOfCluster {
     this.#node = node;
     this.#places = places;
     const worker = new Worker(() => this.#nextClient(), node);
-    this.#lanes = new Lanes((tasks, onDone) => {
+    this.#lanes = new Lanes(node.soon, (tasks, onDone) => {
       const done = () => {
         this.#open -= tasks.length;
         onDone();
@@ -108,8 +110,8 @@ export class KeysOfCluster {
   /** Each in its turn. @throws {RequestError} NOT_READY */
   #nextClient(): ClientApi {
     if (this.#clients.length < clientsMax) this.#clients.push(this.#node.openClient());
-    this.#turn = (this.#turn + 1) % this.#clients.length;
-    const client = this.#clients[this.#turn];
+    this.#turn = (this.#turn + 1) % (this.#clients.length * usesInTurn);
+    const client = this.#clients[Math.floor(this.#turn / usesInTurn)];
     if (client === undefined) throw new Error('there is no client for the keys');
     return client;
   }

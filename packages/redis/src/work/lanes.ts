@@ -16,10 +16,12 @@ export class Lanes<J extends Job> {
   /** By key, the first of them at work. */
   readonly #lanes = new Map<string, J[]>();
   readonly #work: (jobs: readonly J[], onDone: () => void) => void;
+  readonly #soon: (run: () => void) => void;
   #ready: J[] = [];
 
   /** @param work never fails, and calls `onDone` once, at once or later */
-  constructor(work: (jobs: readonly J[], onDone: () => void) => void) {
+  constructor(soon: (run: () => void) => void, work: (jobs: readonly J[], onDone: () => void) => void) {
+    this.#soon = soon;
     this.#work = work;
   }
 
@@ -36,8 +38,8 @@ export class Lanes<J extends Job> {
   }
 
   #makeReady(job: J): void {
-    // In a microtask: what else came with it may be for the same key.
-    if (this.#ready.length === 0) queueMicrotask(this.#begin);
+    // At the end of the turn: what else comes in it may be for the same key.
+    if (this.#ready.length === 0) this.#soon(this.#begin);
     this.#ready.push(job);
   }
 
@@ -51,7 +53,7 @@ export class Lanes<J extends Job> {
   };
 
   #withFollowers(job: J): readonly J[] {
-    const [id] = job.ids;
+    const id = job.ids[0];
     if (!job.isBatched || id === undefined) return [job];
     const lane = this.#lanes.get(id) ?? [job];
     let count = 1;
@@ -62,8 +64,10 @@ export class Lanes<J extends Job> {
   #leave(jobs: readonly J[]): void {
     for (const id of jobs[0]?.ids ?? []) {
       const lane = this.#lanes.get(id);
-      lane?.splice(0, jobs.length);
-      const next = lane?.[0];
+      const next = lane?.[jobs.length];
+      // Emptied in any case: a map that has grown old holds on to what was taken out of it.
+      if (jobs.length === 1) lane?.shift();
+      else lane?.splice(0, jobs.length);
       if (next === undefined) this.#lanes.delete(id);
       else if (--next.blockers === 0) this.#makeReady(next);
     }

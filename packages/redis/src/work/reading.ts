@@ -68,7 +68,7 @@ export class Reading implements ReplyTarget {
 }
 
 /** The node may use its memory for something else later. Small copies share a piece of memory, which costs least. */
-export function sessionOf({ metadata, data }: Session): Loaded {
+function sessionOf({ metadata, data }: Session): Loaded {
   return { metadata, data: Buffer.from(data) };
 }
 

@@ -4,14 +4,16 @@ import type { Subject } from '../subject.ts';
 import { commit } from './commit.ts';
 import { Keyspace, type Loaded, notLoaded } from './keyspace.ts';
 import type { Job } from './lanes.ts';
-import { PlainRead } from './plain-read.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
-import { Reading, timeoutMs } from './reading.ts';
+import { Reading } from './reading.ts';
+import { readString } from './string-read.ts';
 
 /** A command on some keys. */
 export interface Task extends Job {
   /** It changes nothing, whatever it finds. */
   readonly isRead: boolean;
+  /** Its reply is the string of its one key. */
+  readonly isGet?: boolean;
   /** What it needs of its keys at first: nothing, the metadata, or the data too. */
   readonly needs: 'nothing' | 'metadata' | 'data';
   /**
@@ -46,32 +48,18 @@ export class Worker {
 
   /** Never fails: that is an answer too. `onDone` is called when all have theirs. */
   do(tasks: readonly Task[], onDone: () => void): void {
-    const [first] = tasks;
-    const id = first?.ids[0];
-    const isPlain = first?.needs === 'data' && first.ids.length === 1 && tasks.every(({ isRead }) => isRead);
-    if (id === undefined || !isPlain) {
+    const id = tasks[0]?.ids[0];
+    if (id === undefined || !tasks.every(({ isGet }) => isGet)) {
       void this.#do(tasks).then(onDone);
       return;
     }
-    const slowly = () => void this.#do(tasks).then(onDone);
-    const read = new PlainRead((loaded) => {
-      if (this.#tell(tasks, new Keyspace(new Map([[id, loaded]]), this.#node.timeMs))) onDone();
-      else slowly();
-    }, slowly);
-    this.#node.submitQuery({ type: 'get', id, stale: false }, timeoutMs, read, 0);
-  }
-
-  /** Of reads. False: something else must be read for them, or is wrong. */
-  #tell(tasks: readonly Task[], keyspace: Keyspace): boolean {
-    let replies: readonly Reply[] | undefined;
-    try {
-      replies = runAll(tasks, keyspace);
-    } catch {
-      return false;
-    }
-    if (replies === undefined) return false;
-    for (const [i, task] of tasks.entries()) task.onSettled(replies[i] ?? null);
-    return true;
+    readString(this.#node, id, (text) => {
+      if (text === undefined) void this.#do(tasks).then(onDone);
+      else {
+        for (const task of tasks) task.onSettled(text);
+        onDone();
+      }
+    });
   }
 
   async #do(tasks: readonly Task[]): Promise<void> {
