@@ -8,7 +8,8 @@ import { type Command, Connections, shapeOf } from './load.ts';
 
 const clients = 64;
 const idleConnections = 5_000;
-const warmUpMs = 4_000;
+/** For the nodes: code that runs once for a batch is compiled only after thousands of them. */
+const warmUpMs = 32_000;
 const nodes = 3;
 
 interface Side {
@@ -118,7 +119,8 @@ async function main([seconds = '2', rounds = '5']: readonly string[]): Promise<v
     using connections = await Connections.open(side.address, 1);
     await connections.fill();
   }
-  for (const side of sides) for (const point of points) await measure(side, point, warmUpMs / points.length, 0);
+  for (const side of sides)
+    for (const point of points) await measure(side, point, side.waits ? 500 : warmUpMs / points.length, 0);
   for (const point of points) {
     const pipeline = point.pipeline === 1 ? '' : `, pipelines of ${point.pipeline}`;
     await compare(`${point.command}, ${clients} connections${pipeline}`, sides, point, options);

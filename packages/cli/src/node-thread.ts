@@ -1,5 +1,6 @@
 /** Runs a node in a thread of this process, whose memory is set up for it: from here one cannot choose that any more. */
 
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { type BackupStatus, type Failure, RequestError } from '@holdfast/protocol';
 import type { LogLevel, NodeSettings, StartedNode } from './io.ts';
@@ -10,6 +11,11 @@ import type { LogLevel, NodeSettings, StartedNode } from './io.ts';
  * searched, which costs a store a fifth more.
  */
 const YOUNG_GENERATION_MB = 24;
+/**
+ * Objects that last take some 20 MB. Left alone, V8 searches them all whenever those buffers come to 8 MB more: once a
+ * second under load, for a tenth of a node's time.
+ */
+const HEAP_GROWTH_PERCENT = 200;
 
 /** What crosses to the thread. Functions and signals do not: logs and stopping travel as messages. */
 export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal'>;
@@ -37,6 +43,7 @@ export interface ThreadError {
  * @throws {RequestError} as `startNode`
  */
 export function startNodeThread({ log, signal, ...settings }: NodeSettings): Promise<StartedNode> {
+  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
   const worker = new Worker(new URL('./node-thread-main.js', import.meta.url), {
     workerData: settings satisfies ThreadSettings,
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },

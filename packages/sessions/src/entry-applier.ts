@@ -4,6 +4,7 @@ import type { ClientTable } from './clients/client-table.ts';
 import { type CommandRunner, decodeOrFailure } from './commands/command-runner.ts';
 import type { Context } from './commands/context.ts';
 import type { EventLog } from './events/event-log.ts';
+import { hashId } from './hash.ts';
 import { beginMoving, dropAbandoned } from './restore/restore-commands.ts';
 import type { Restores } from './restore/restores.ts';
 import type { Applied, LogEntry, Reply } from './types.ts';
@@ -45,6 +46,7 @@ export class EntryApplier {
     const { header, commands } = decodeBatch(payload, versions.max);
     // All are decoded before one is run: an unknown command must not leave half an entry applied.
     const decoded = commands.map((command) => this.#decode(command));
+    context.records.prefetch(decoded.map((command) => ('type' in command && 'id' in command ? hashId(command.id) : 0)));
     const timeMs = Math.max(state.logTimeMs, header.timeMs);
     times.timeMs = timeMs;
     state.logTimeMs = timeMs;

@@ -21,6 +21,19 @@ export function murmur3(bytes: Uint8Array, length: number, seed: number): number
 
 /** Hash of an id. Its shard is this modulo the number of shards. */
 export function hashId(id: string): number {
+  // As `murmur3`, without a copy: most ids are ASCII.
+  let hash = 0;
+  let word = 0;
+  let bits = 0;
+  for (let i = 0; i < id.length; i++) {
+    const code = id.charCodeAt(i);
+    bits |= code;
+    word |= code << ((i & 3) << 3);
+    if ((i & 3) !== 3) continue;
+    hash = mix(hash, word);
+    word = 0;
+  }
+  if (bits < 0x80) return finish(hash ^ scramble(word) ^ id.length);
   const { bytes, length } = utf8OfId(id);
   return murmur3(bytes, length, 0);
 }

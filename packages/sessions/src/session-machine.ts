@@ -277,6 +277,11 @@ export class SessionMachine {
     return this.#records.look(id, hashId(id));
   }
 
+  /** These will be asked for next: that is quicker then. */
+  prefetch(ids: readonly string[]): void {
+    this.#records.prefetch(ids.map(hashId));
+  }
+
   /**
    * What happened to sessions from a place on, in order. Ask again from `next`; nothing is told twice or left out. The
    * log of events is bounded, and begins anew with a snapshot.

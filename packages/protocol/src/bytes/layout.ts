@@ -5,7 +5,7 @@ import { malformed } from './pack.ts';
 
 /** UTF-8 bytes of a text that has a length of one or two bytes before it. @throws {RequestError} TOO_LARGE */
 export function layoutBytes(what: string, text: string, sizeBytesMax: 0xff | 0xffff): number {
-  const sizeBytes = Buffer.byteLength(text, 'utf8');
+  const sizeBytes = text === '' ? 0 : Buffer.byteLength(text);
   if (sizeBytes > sizeBytesMax) throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
   return sizeBytes;
 }

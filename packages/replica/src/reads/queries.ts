@@ -46,6 +46,10 @@ export class Queries {
     this.#ports = ports;
   }
 
+  prepare(reads: readonly WaitingRead[]): void {
+    this.#ports.machine().prefetch(reads.map(({ query }) => (isSessionQuery(query) ? query.id : '')));
+  }
+
   /** @param nowMs the leader's log time, read after the query arrived */
   serve(read: WaitingRead, nowMs: number): void {
     const { query } = read;

@@ -30,6 +30,8 @@ export interface ReadRoundsPorts {
   readonly appliedIndex: () => number;
   /** Serves one read: everything up to its index is applied; `nowMs` is the leader's log time after the read began. */
   readonly serve: (read: WaitingRead, nowMs: number) => void;
+  /** These are served next. */
+  readonly prepare?: (reads: readonly WaitingRead[]) => void;
   readonly wake: () => void;
 }
 
@@ -97,6 +99,7 @@ export class ReadRounds {
       // A map that has grown old holds on to what was taken out of it, until all memory is searched.
       round.reads = [];
       this.#count -= reads.length;
+      this.#ports.prepare?.(reads);
       for (const read of reads) this.#ports.serve(read, confirmed.nowMs);
     }
   }

@@ -89,8 +89,11 @@ export function runExpire({ state, changes, times, endedBytesMax }: Context, com
 /** Counted reads are too many to be changes like others, and nobody but the counters need know. */
 export function runAccess({ state, records, times }: Context, command: AccessCommand): Reply {
   let counted = 0;
+  const hashes = command.accesses.map(({ id }) => hashId(id));
+  records.prefetch(hashes);
+  let next = 0;
   for (const { id, createdRevision, count, lastAccessedAt } of command.accesses) {
-    const record = records.get(id, hashId(id));
+    const record = records.get(id, hashes[next++] as number);
     if (record === undefined || record.createdRevision !== createdRevision || !isLive(record, times.timeMs)) continue;
     const last = Math.max(record.lastAccessedAt, lastAccessedAt);
     const total = Math.min(record.accessCount + count, Number.MAX_SAFE_INTEGER);

@@ -9,6 +9,7 @@ import { PlaceTable } from './place-table.ts';
 
 const at = { hash: 0, position: 4, born: 8, retired: 16, valueBytes: 24, keyBytes: 28, marks: 30 } as const;
 const headBytes = 32;
+const cacheLineBytes = 64;
 
 /** What is noted of an entry, as bits. */
 export const marks = {
@@ -93,6 +94,24 @@ export class Entries {
     this.#wantedKey = key;
     this.#wantedBytes = keyBytes;
     return this.#table.find(hash);
+  }
+
+  /**
+   * Brings entries into the processor's cache. A look-up waits for memory several times, one after the other, which is a
+   * fifth of a read. In a loop that does nothing else, the waits for many entries overlap.
+   * @param hashes are overwritten: what is read must be used, or the compiler leaves it out
+   */
+  prefetch(hashes: Uint32Array): void {
+    this.#table.guess(hashes);
+    for (let i = 0; i < hashes.length; i += 1) {
+      const place = hashes[i] as number;
+      if (place === 0) continue;
+      const { bytes, slotBytes } = this.#heap.slabOf(place);
+      const start = this.#heap.offsetOf(place);
+      const step = Math.min(cacheLineBytes, slotBytes >> 2);
+      const first = (bytes[start] as number) + (bytes[start + step] as number);
+      hashes[i] = first + (bytes[start + 2 * step] as number) + (bytes[start + 3 * step] as number);
+    }
   }
 
   /** An entry that is in no table yet; the caller writes its value. */

@@ -4,6 +4,7 @@ import type { Place } from './heap.ts';
 const segmentBits = 10;
 const segmentShift = 32 - segmentBits;
 const slotsMin = 8;
+const noSlots = new Uint32Array(2);
 
 interface Segment {
   /** Hash and place in turn; place 0 is an empty slot. Collisions go to the next slot that is free. */
@@ -30,6 +31,23 @@ export class PlaceTable {
       const place = slots[at + 1] as number;
       if (place === 0) return 0;
       if (slots[at] === hash && this.#isWanted(place)) return place;
+    }
+  }
+
+  /** Puts in the place of each hash the first place that has it, or 0. See `Entries.prefetch`. */
+  guess(hashes: Uint32Array): void {
+    let sum = 0;
+    for (let i = 0; i < hashes.length; i += 1) {
+      const hash = hashes[i] as number;
+      const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
+      sum |= slots[((hash << 1) & (slots.length - 1)) + 1] as number;
+    }
+    for (let i = 0; i < hashes.length; i += 1) {
+      const hash = hashes[i] as number;
+      const slots = sum === 0 ? noSlots : (this.#segments[hash >>> segmentShift]?.slots ?? noSlots);
+      let at = (hash << 1) & (slots.length - 1);
+      while (slots[at + 1] !== 0 && slots[at] !== hash) at = (at + 2) & (slots.length - 1);
+      hashes[i] = slots[at + 1] as number;
     }
   }
 

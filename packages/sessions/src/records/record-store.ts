@@ -25,6 +25,10 @@ export interface RecordStoreOptions {
   readonly knownIds: KnownIds;
 }
 
+const prefetchedMin = 4;
+/** More would push each other out of the cache. */
+const prefetched = new Uint32Array(1_024);
+
 /** When a session ends; its id is made only for who asks. */
 export interface ChangedExpiry {
   readonly expiresAt: number;
@@ -91,6 +95,14 @@ export class RecordStore {
     if (this.#entries.hasMark(place, marks.gone)) return undefined;
     this.#entries.mark(place, marks.used);
     return this.#recordAt(place, id, idHash);
+  }
+
+  /** Sessions with these hashes of ids will be looked up next. It changes nothing but how long that takes. */
+  prefetch(idHashes: readonly number[]): void {
+    if (idHashes.length < prefetchedMin) return;
+    const hashes = prefetched.subarray(0, idHashes.length);
+    for (let i = 0; i < hashes.length; i += 1) hashes[i] = idHashes[i] as number;
+    this.#entries.prefetch(hashes);
   }
 
   /** As `get`, between two entries of the log. Where nothing is written, too, reads must not fill memory without end. */

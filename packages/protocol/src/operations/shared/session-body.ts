@@ -5,7 +5,6 @@
  * lifetime in ms. Metadata alone has neither id nor data.
  */
 
-import { setFloat64 } from '../../bytes/in-place.ts';
 import { readInteger } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
 import type { Codec } from '../../bytes/parts.ts';
@@ -15,6 +14,9 @@ import type { Session, SessionMetadata } from './session.ts';
 const numbersAt = 7;
 const flags = { expires: 1, ttl: 2, user: 4, lifetime: 8 } as const;
 const layout: LabelledLayout = { format: 1, headBytes: 71, flagsMax: 15, userFlag: flags.user };
+/** The numbers are put together here, so that no body needs a view of its own. */
+const numberBytes = new Uint8Array(layout.headBytes - numbersAt);
+const numbers = new DataView(numberBytes.buffer);
 const noData = new Uint8Array(0);
 
 /** The answer of operations that give a session. */
@@ -63,13 +65,14 @@ function encode(id: string, metadata: SessionMetadata, data: Uint8Array): Uint8A
     (ttlMs === null ? 0 : flags.ttl) |
     (lifetimeMs === null ? 0 : flags.lifetime);
   const body = writeLabelled(layout, set, { id, user, tags, data });
-  setFloat64(body, numbersAt, metadata.createdAt);
-  setFloat64(body, numbersAt + 8, metadata.lastAccessedAt);
-  setFloat64(body, numbersAt + 16, expiresAt ?? 0);
-  setFloat64(body, numbersAt + 24, ttlMs ?? 0);
-  setFloat64(body, numbersAt + 32, metadata.sizeBytes);
-  setFloat64(body, numbersAt + 40, metadata.accessCount);
-  setFloat64(body, numbersAt + 48, metadata.revision);
-  setFloat64(body, numbersAt + 56, lifetimeMs ?? 0);
+  numbers.setFloat64(0, metadata.createdAt);
+  numbers.setFloat64(8, metadata.lastAccessedAt);
+  numbers.setFloat64(16, expiresAt ?? 0);
+  numbers.setFloat64(24, ttlMs ?? 0);
+  numbers.setFloat64(32, metadata.sizeBytes);
+  numbers.setFloat64(40, metadata.accessCount);
+  numbers.setFloat64(48, metadata.revision);
+  numbers.setFloat64(56, lifetimeMs ?? 0);
+  body.set(numberBytes, numbersAt);
   return body;
 }
