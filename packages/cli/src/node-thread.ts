@@ -11,11 +11,15 @@ import type { LogLevel, NodeSettings, StartedNode } from './io.ts';
  * searched, which costs a store a fifth more.
  */
 const YOUNG_GENERATION_MB = 24;
-/**
- * Objects that last take some 20 MB. Left alone, V8 searches them all whenever those buffers come to 8 MB more: once a
- * second under load, for a tenth of a node's time.
- */
-const HEAP_GROWTH_PERCENT = 200;
+const V8_FLAGS = [
+  // Objects that last take some 20 MB. Else they are all searched whenever those buffers come to 8 MB more: every second.
+  '--heap-growing-percent=200',
+  // A burst of requests that waited must not teach V8 that all requests live long.
+  '--no-allocation-site-pretenuring',
+  // So little survives that waking other threads costs more than they help.
+  '--no-parallel-scavenge',
+  '--no-concurrent-array-buffer-sweeping',
+];
 
 /** What crosses to the thread. Functions and signals do not: logs and stopping travel as messages. */
 export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal'>;
@@ -43,7 +47,7 @@ export interface ThreadError {
  * @throws {RequestError} as `startNode`
  */
 export function startNodeThread({ log, signal, ...settings }: NodeSettings): Promise<StartedNode> {
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
+  setFlagsFromString(V8_FLAGS.join(' '));
   const worker = new Worker(new URL('./node-thread-main.js', import.meta.url), {
     workerData: settings satisfies ThreadSettings,
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },

@@ -14,6 +14,7 @@ import {
   isSameProof,
   limits,
   nonceBytes,
+  PassingMap,
   problemOf,
   RequestError,
   requestHeadBytes,
@@ -73,7 +74,7 @@ export class Connection {
   refusals = 0;
   readonly #channel: Channel;
   readonly #events: ConnectionEvents;
-  readonly #underWay = new Map<number, OpenRequest>();
+  readonly #underWay = new PassingMap<number, OpenRequest>();
   #underWayBytes = 0;
   #lastNumber = 0;
   #lost = false;

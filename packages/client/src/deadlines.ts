@@ -5,7 +5,7 @@ import type { OpenRequest } from './open-request.ts';
 const checkMs = 250;
 
 export interface DeadlinesPorts {
-  readonly open: ReadonlySet<OpenRequest>;
+  readonly open: { readonly size: number; values(): Iterable<OpenRequest> };
   readonly onOverdue: (request: OpenRequest) => void;
   /** Now and then, while requests are open. */
   readonly onCheck: (nowMs: number) => void;
@@ -43,9 +43,9 @@ export class Deadlines {
     // A process that stood still, or had no processor, could not take its answers either.
     const lateMs = nowMs - this.#nextCheckMs;
     const stoodStill = lateMs > checkMs;
-    if (stoodStill) for (const request of open) request.extend(lateMs);
+    if (stoodStill) for (const request of open.values()) request.extend(lateMs);
     let nextMs = nowMs + checkMs;
-    for (const request of open) {
+    for (const request of open.values()) {
       if (request.deadlineMs <= nowMs) onOverdue(request);
       else nextMs = Math.min(nextMs, request.deadlineMs);
     }

@@ -1,4 +1,4 @@
-import { bornTooLateMs, type Failure, RequestError, type WireReply } from '@holdfast/protocol';
+import { bornTooLateMs, type Failure, PassingMap, RequestError, type WireReply } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import { ClusterTime } from './cluster-time.ts';
@@ -31,7 +31,7 @@ export class Dispatcher implements LinkEvents {
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
   readonly #time = new ClusterTime();
   #identity: Identity;
-  readonly #open = new Set<OpenRequest>();
+  readonly #open = new PassingMap<OpenRequest, OpenRequest>();
   readonly #deadlines = new Deadlines({
     open: this.#open,
     onOverdue: (request) => this.#fail(request, outcomeAtDeadline(request, this.#way)),
@@ -109,7 +109,7 @@ export class Dispatcher implements LinkEvents {
       request.reject(refusal);
       return;
     }
-    this.#open.add(request);
+    this.#open.set(request, request);
     this.#openBytes += request.body.length;
     if (signal !== undefined) this.#signals.add(request, signal);
     this.#deadlines.add(request);
@@ -195,7 +195,7 @@ export class Dispatcher implements LinkEvents {
       if (!request.isRepeat && this.#time.wantsAnswer(connection.heardAtMs)) {
         this.#time.hearAnswer(request.operation, answer, request.ageMs);
       }
-      request.answer(answer);
+      request.resolve(answer);
     } catch (error) {
       request.reject(error);
     }
@@ -300,7 +300,7 @@ export class Dispatcher implements LinkEvents {
 
   onRefused(failure: Failure, final: boolean): void {
     if (!final) return;
-    for (const request of [...this.#open])
+    for (const request of [...this.#open.values()])
       this.#fail(request, request.inDoubt ? outcomeUnknown(request, this.#way) : failure);
   }
 
@@ -358,7 +358,7 @@ export class Dispatcher implements LinkEvents {
   async close(): Promise<void> {
     this.#closed = true;
     this.#retries.stop();
-    for (const request of [...this.#open]) {
+    for (const request of [...this.#open.values()]) {
       this.#fail(
         request,
         mayHappen(request) ? outcomeUnknown(request, this.#way) : unreachable(this.#way, 'the client was closed'),

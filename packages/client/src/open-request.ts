@@ -9,7 +9,7 @@ export type ReadAnswer = (operation: Operation, body: Uint8Array) => unknown;
 export class OpenRequest {
   readonly operation: Operation;
   readonly operationCode: number;
-  body: Uint8Array;
+  readonly body: Uint8Array;
   readonly isWrite: boolean;
   /** The sessions it writes, or reads with all that this client wrote. */
   readonly ids: readonly string[];
@@ -72,23 +72,10 @@ export class OpenRequest {
     return monotonicMs() - this.deadlineMs + this.timeoutMs;
   }
 
-  /**
-   * Hands the answer over, and lets go of it and of the body. Maps that have grown old hold on to what was taken out of
-   * them: all that hangs on a request would stay until the whole memory is searched.
-   */
-  answer(answer: unknown): void {
-    this.resolve(answer);
-    this.resolve = ignore;
-    this.reject = ignore;
-    this.body = noBody;
-  }
-
   /** Time that did not count has passed: at most so much, and none from before the request. */
   extend(byMs: number): void {
     this.deadlineMs += Math.min(byMs, this.ageMs);
   }
 }
-
-const noBody = new Uint8Array(0);
 
 function ignore(): void {}

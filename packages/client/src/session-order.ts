@@ -1,3 +1,4 @@
+import { PassingMap } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
 
 /**
@@ -7,7 +8,7 @@ import type { OpenRequest } from './open-request.ts';
  */
 export class SessionOrder {
   /** Per session the open writes, the first of them at work. A lone one, the usual case, stands without a list. */
-  readonly #writes = new Map<string, OpenRequest | OpenRequest[]>();
+  readonly #writes = new PassingMap<string, OpenRequest | OpenRequest[]>();
   /** Reads by the last write before them: when that ends first, they wait for the one before it. */
   readonly #reads = new Map<OpenRequest, OpenRequest[]>();
 

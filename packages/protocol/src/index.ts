@@ -62,4 +62,5 @@ export type { Kind, Shape } from './operations/txn-part.ts';
 export { txnShapes } from './operations/txn-parts.ts';
 export * from './overview/judgement.ts';
 export type * from './overview/overview.ts';
+export { PassingMap } from './passing-map.ts';
 export * from './units.ts';

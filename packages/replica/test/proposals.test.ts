@@ -77,7 +77,7 @@ describe('proposals', () => {
       return proposed.length;
     };
     assert.deepEqual([8, 7, 1, 1].map(entriesAfter), [1, 1, 2, 2]);
-    nowMs += 5;
+    nowMs += 10;
     assert.deepEqual([0, 1].map(entriesAfter), [3, 3]);
     apply(0);
     apply(1);

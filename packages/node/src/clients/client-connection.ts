@@ -25,6 +25,7 @@ import {
   nonceBytes,
   type Operation,
   operationCodes,
+  PassingMap,
   type ProvenHandshake,
   problemOf,
   protocolVersion,
@@ -88,7 +89,7 @@ export class ClientConnection implements ReplyTarget {
   #bornMs = 0;
   #timer: Timer | undefined;
   /** By number. */
-  readonly #open = new Map<number, OpenRequest>();
+  readonly #open = new PassingMap<number, OpenRequest>();
   #openBytes = 0;
   #replies: TimedReply[] = [];
   #repliesBytes = 0;

@@ -1,3 +1,5 @@
+import { PassingMap } from '@holdfast/protocol';
+
 /** What is done with some keys. */
 export interface Job {
   /** Each once. */
@@ -14,7 +16,7 @@ export interface Job {
  */
 export class Lanes<J extends Job> {
   /** By key, the first of them at work. */
-  readonly #lanes = new Map<string, J[]>();
+  readonly #lanes = new PassingMap<string, J[]>();
   readonly #work: (jobs: readonly J[], onDone: () => void) => void;
   readonly #soon: (run: () => void) => void;
   #ready: J[] = [];
@@ -65,9 +67,7 @@ export class Lanes<J extends Job> {
     for (const id of jobs[0]?.ids ?? []) {
       const lane = this.#lanes.get(id);
       const next = lane?.[jobs.length];
-      // Emptied in any case: a map that has grown old holds on to what was taken out of it.
-      if (jobs.length === 1) lane?.shift();
-      else lane?.splice(0, jobs.length);
+      if (next !== undefined) lane?.splice(0, jobs.length);
       if (next === undefined) this.#lanes.delete(id);
       else if (--next.blockers === 0) this.#makeReady(next);
     }

@@ -19,7 +19,7 @@ const BYTES_MAX = 8 * 1_048_576;
 const BATCHES_IN_FLIGHT_MAX = 4;
 /** With so many commands under way the next batch is let grow, but for no longer than this and a tick. */
 const COMMANDS_OF_LOAD = 4;
-const GROW_MAX_MS = 5;
+const GROW_MAX_MS = 10;
 /** A proposal not applied for this long may have been lost on its way: it is proposed again. */
 const RESEND_AFTER_MS = 1_000;
 
