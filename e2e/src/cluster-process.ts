@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { freePort } from '../../bench/src/free-port.ts';
 import { endProcess, hasEnded } from './end-process.ts';
-import { freePort } from './free-port.ts';
 
 const command = fileURLToPath(new URL('../../packages/cli/bin/holdfast.js', import.meta.url));
 const READY_TIMEOUT_MS = 180_000;

@@ -1,8 +1,8 @@
 /** How fast the HTTP API is, beside the native client: the same stores and reads, as many at a time. */
 import { Agent, request } from 'node:http';
 import { Client } from '@holdfast/client';
+import { freePort } from '../../bench/src/free-port.ts';
 import { ClusterProcess } from './cluster-process.ts';
-import { freePort } from './free-port.ts';
 
 const AT_ONCE = 64;
 const SESSIONS = 1_000;

@@ -1,7 +1,9 @@
 /** `npm run bench:redis`: the Redis port of a node beside redis-server, both asked the same by the same client. */
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuUsOf } from '../cpu.ts';
-import { findProgram, freePorts, Scene } from '../processes.ts';
+import { freePorts } from '../free-port.ts';
+import { findProgram, Scene } from '../processes.ts';
 import { holdfast } from '../systems/holdfast.ts';
 import { redisWith } from '../systems/redis.ts';
 import { type Command, Connections, shapeOf } from './load.ts';
@@ -82,6 +84,8 @@ async function compareIdle(sides: readonly Side[], options: Options): Promise<vo
     for (const side of sides) {
       const before = memoryBytesOf(side);
       idle.push(await Connections.open(side.address, idleConnections));
+      // Until the server has accepted them all.
+      await sleep(1_000);
       const each = (memoryBytesOf(side) - before) / idleConnections;
       process.stdout.write(`${idleConnections} idle connections: ${side.name} ${(each / 1_024).toFixed(1)} KiB each\n`);
     }

@@ -1,5 +1,6 @@
 import { isLeader } from '../drivers/etcd.ts';
-import { freePorts, waitFor } from '../processes.ts';
+import { freePorts } from '../free-port.ts';
+import { waitFor } from '../processes.ts';
 import type { System } from './system.ts';
 
 export const etcd: System = {

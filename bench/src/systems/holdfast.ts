@@ -1,8 +1,9 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
+import { freePorts } from '../free-port.ts';
 import type { SystemName } from '../model.ts';
-import { freePorts, type Scene, waitFor } from '../processes.ts';
+import { type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';
 
 export function commandIn(clone: string): string {

@@ -1,7 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { connect } from 'nats';
 import { createBucket, leaderOf } from '../drivers/nats.ts';
-import { freePorts, waitFor } from '../processes.ts';
+import { freePorts } from '../free-port.ts';
+import { waitFor } from '../processes.ts';
 import type { System } from './system.ts';
 
 export const nats: System = {

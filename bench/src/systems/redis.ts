@@ -1,5 +1,6 @@
 import { Redis } from 'ioredis';
-import { freePorts, type Scene, waitFor } from '../processes.ts';
+import { freePorts } from '../free-port.ts';
+import { type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';
 
 export const redis = redisWith(2);

@@ -1,7 +1,7 @@
 // Applications of other languages keep their sessions in a cluster whose nodes are killed: main.ts [KILLS]
 import { setTimeout as sleep } from 'node:timers/promises';
+import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { applications, isThere } from './applications.ts';
 import { Balancer } from './balancer.ts';
 import { RunningApplication } from './running.ts';

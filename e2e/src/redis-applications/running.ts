@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { freePort } from '../../../bench/src/free-port.ts';
 import { endProcess, hasEnded } from '../end-process.ts';
-import { freePort } from '../free-port.ts';
 import { until } from '../waiting.ts';
 import type { Application } from './applications.ts';
 
