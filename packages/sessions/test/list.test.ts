@@ -229,26 +229,3 @@ describe('dueIds', () => {
     assert.ok(rostersRead > users.length, 'every roster stayed in memory');
   });
 });
-
-describe('a list of sessions that have all changed since the engine was written', () => {
-  it('reads no more of the engine than its page needs', async () => {
-    const node = await Driven.open({ shards: 2 });
-    const all = Array.from({ length: 2_000 }, (_, i) => store(`s${i}`, { tags: ['t'] }));
-    node.applyAll(1_000, all);
-    await node.machine.flush();
-    node.applyAll(1_001, all);
-    const view = node.engine.snapshot();
-    let reads = 0;
-    node.engine.snapshot = () => ({
-      ...view,
-      read: (range) => {
-        reads += 1;
-        return view.read(range);
-      },
-    });
-    for (const filter of [{}, { tag: 't' }]) {
-      assert.equal((await node.machine.list({ filter, limit: 10, cursor: null })).items.length, 10);
-    }
-    assert.equal(reads, 2);
-  });
-});

@@ -1,4 +1,4 @@
-import { compareBytes, textOf } from '../bytes.ts';
+import { compareBytes, prefixEnd, textOf } from '../bytes.ts';
 import { murmur3 } from '../hash.ts';
 import type { ChangesView } from '../memory/changes.ts';
 import { type Entries, marks } from '../memory/entries.ts';
@@ -50,15 +50,22 @@ export class ChangedRecords {
   }
 
   /** Those of a shard that are there and pass: a page of them, or all in any order. */
-  select(shard: number, passes: (record: StoredRecord) => boolean, page: Page | undefined): readonly ChangedRecord[] {
+  select(
+    shard: number,
+    prefix: Uint8Array,
+    passes: (record: StoredRecord) => boolean,
+    page: Page | undefined,
+  ): readonly ChangedRecord[] {
     const entries = this.#entries;
     const { after, limit = Number.POSITIVE_INFINITY } = page ?? {};
+    const end = prefixEnd(prefix);
     let found: ChangedRecord[] = [];
     /** What stands behind it is on no page any more: most of a large shard never becomes an object. */
     let last: Uint8Array | undefined;
     for (const places of this.#changes.lists[shard] ?? []) {
       for (const place of places) {
         if (place === 0 || entries.hasMark(place, marks.gone)) continue;
+        if (end.length > 0 && (entries.compareKey(place, prefix) < 0 || entries.compareKey(place, end) >= 0)) continue;
         if (after !== undefined && entries.compareKey(place, after) <= 0) continue;
         if (last !== undefined && entries.compareKey(place, last) > 0) continue;
         const id = entries.keyOf(place);

@@ -73,7 +73,11 @@ export class Lister {
     const { engine, records, shards, yieldTurn } = this.#options;
     const { hidesKeys } = engine;
     const scan = scanFor(filter, shards, hidesKeys);
-    const wanted = { passes: (head: SessionHead) => matches(head, filter, nowMs), order };
+    const wanted = {
+      passes: (head: SessionHead) => matches(head, filter, nowMs),
+      prefix: utf8Copy(filter.prefix ?? ''),
+      order,
+    };
     const ofUser = filter.user === undefined ? undefined : this.#sessionsOf(filter.user);
     const snapshot = engine.snapshot();
     const changed = ofUser === undefined ? records.openChanges() : records.openView();

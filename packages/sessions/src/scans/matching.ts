@@ -27,6 +27,8 @@ export interface StateView {
 /** Which sessions are wanted. */
 export interface Wanted {
   readonly passes: (head: SessionHead) => boolean;
+  /** UTF-8 with which all ids begin that pass. */
+  readonly prefix: Uint8Array;
   /** The order of a list: by shard, then by the bytes of the id, on every node alike. Undefined: any. */
   readonly order: { readonly after: Place | undefined; readonly limit: number } | undefined;
 }
@@ -93,9 +95,9 @@ export async function* named(
   }
 }
 
-function changedIn(changed: ChangedRecords, shard: number, { passes, order }: Wanted): readonly PlacedHead[] {
+function changedIn(changed: ChangedRecords, shard: number, { passes, prefix, order }: Wanted): readonly PlacedHead[] {
   const after = order?.after?.shard === shard ? order.after.id : undefined;
-  return changed.select(shard, passes, order && { after, limit: order.limit });
+  return changed.select(shard, prefix, passes, order && { after, limit: order.limit });
 }
 
 /** What the engine has and did not change since. */
@@ -105,7 +107,11 @@ async function* stored(
   { passes, order }: Wanted,
   yieldTurn: () => Promise<void>,
 ): AsyncGenerator<readonly Scanned[]> {
-  const slices = readSlices(snapshot, rangeBehind(scan, order?.after, hidesKeys), yieldTurn);
+  const slices = readSlices(
+    snapshot,
+    { ...rangeBehind(scan, order?.after, hidesKeys), nextWanted: scan.nextWanted },
+    yieldTurn,
+  );
   // Where the engine has an order of its own, all of a shard must be seen before the first of it is known.
   const sorting = hidesKeys ? order : undefined;
   if (!scan.isIndex) {

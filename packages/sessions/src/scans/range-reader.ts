@@ -14,7 +14,11 @@ export async function* readRange(
   for await (const pairs of readSlices(snapshot, range, yieldTurn)) yield* pairs;
 }
 
-type RangeBehind = KeyRange & { readonly after?: Uint8Array | undefined };
+type RangeBehind = KeyRange & {
+  readonly after?: Uint8Array | undefined;
+  /** Given the last key of a slice: nothing is wanted between it and the answer. */
+  readonly nextWanted?: ((key: Uint8Array) => Uint8Array) | undefined;
+};
 
 /** The slices themselves: for scans, where one turn of an async iterator per pair would cost more than the pair. */
 export async function* readSlices(
@@ -22,13 +26,14 @@ export async function* readSlices(
   range: RangeBehind,
   yieldTurn?: () => Promise<void>,
 ): AsyncGenerator<readonly EnginePair[]> {
-  let { after } = range;
+  let { from, after } = range;
   for (;;) {
-    const pairs = await readSlice(snapshot, { ...range, after });
+    const pairs = await readSlice(snapshot, { ...range, from, after });
     const last = pairs.at(-1);
     if (last === undefined) return;
     yield pairs;
     after = last.key;
+    from = range.nextWanted?.(after) ?? from;
     await yieldTurn?.();
   }
 }

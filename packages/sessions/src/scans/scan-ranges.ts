@@ -1,7 +1,16 @@
 /** Where in the engine the sessions of a filter are to be looked for. */
 import { type ListFilter, RequestError } from '@holdfast/protocol';
-import { prefixEnd, textOf } from '../bytes.ts';
-import { type KeyRange, sessionKey, sessionRange, tagKey, tagRange, userKey, userRange } from '../engine/keys.ts';
+import { compareBytes, prefixEnd, textOf } from '../bytes.ts';
+import {
+  type KeyRange,
+  sessionKey,
+  sessionKeyShard,
+  sessionRange,
+  tagKey,
+  tagRange,
+  userKey,
+  userRange,
+} from '../engine/keys.ts';
 import type { Place } from './scan-order.ts';
 
 /** A scan runs over the sessions themselves, or over the index of a user or a tag. */
@@ -12,6 +21,8 @@ export interface Scan {
   readonly lastShard: number;
   /** What the filter covers, from a shard on. */
   readonly rangeFrom: (shard: number) => KeyRange;
+  /** See `readSlices`. */
+  readonly nextWanted?: (key: Uint8Array) => Uint8Array;
   /** The key of a session in the scanned range. */
   readonly keyOf: (shard: number, id: string) => Uint8Array;
 }
@@ -33,10 +44,16 @@ export function scanFor({ user, tag, shard, prefix }: ListFilter, shards: number
     const rangeFrom = from((at) => tagRange(tag, at));
     return { ...covered, isIndex: true, rangeFrom, keyOf: (at, id) => tagKey(tag, at, id) };
   }
-  // Within one shard ids are in order, so a prefix narrows the range; over all shards it cannot.
-  const narrows = shard !== undefined && prefix !== undefined && prefix !== '' && !hidesKeys;
-  const rangeFrom = narrows ? () => prefixRange(sessionKey(shard, prefix)) : from(sessionRange);
-  return { ...covered, isIndex: false, rangeFrom, keyOf: sessionKey };
+  const all = { ...covered, isIndex: false, rangeFrom: from(sessionRange), keyOf: sessionKey };
+  if (prefix === undefined || prefix === '' || hidesKeys) return all;
+  // Within a shard ids are in order, so those with a prefix stand together.
+  const within = (at: number) => prefixRange(sessionKey(at, prefix));
+  if (shard !== undefined) return { ...all, rangeFrom: () => within(shard) };
+  const nextWanted = (key: Uint8Array) => {
+    const at = sessionKeyShard(key);
+    return within(compareBytes(key, within(at).to) < 0 ? at : at + 1).from;
+  };
+  return { ...all, nextWanted };
 }
 
 /** A cursor can only move the start forward: it never reaches what the filter does not cover. */
