@@ -1,4 +1,5 @@
 import type { ClusterStatus, Failure, Query } from '@holdfast/protocol';
+import { type ClientCommand, encodeCommandBody, operationCodes, type RequestIdentity } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import { bestHeir, type NodeLog, Replica, type ReplyTarget } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
@@ -297,6 +298,20 @@ export class Member {
   submitQuery(query: Query, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
     const { clock, meters } = this.#parts.environment;
     this.#reception.submitQuery(query, timeoutMs, new TimedReply(reply, query, clock, meters.requests), replyNumber);
+  }
+
+  /** The same for a write, which must be within the limits. */
+  submitWrite(
+    identity: RequestIdentity,
+    command: ClientCommand,
+    timeoutMs: number,
+    reply: ReplyTarget,
+    number: number,
+  ): void {
+    const { clock, meters } = this.#parts.environment;
+    const timed = new TimedReply(reply, command, clock, meters.requests);
+    const body = encodeCommandBody(command);
+    this.#reception.submitWrite(identity, operationCodes[command.type], body, timeoutMs, timed, number);
   }
 
   /** Serves a client of this process. */

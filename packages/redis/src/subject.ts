@@ -1,5 +1,5 @@
 import type { ClientApi } from '@holdfast/client';
-import type { Failure, Query } from '@holdfast/protocol';
+import type { ClientCommand, Failure, Query, RequestIdentity } from '@holdfast/protocol';
 
 /** Where answers to queries go. The number tells them apart. */
 export interface ReplyTarget {
@@ -38,6 +38,14 @@ export interface Subject {
   readonly soon: (run: () => void) => void;
   /** The cluster's time now. */
   readonly timeMs: number;
+  /** Hands a write that is within the limits to this node, without a client between. A refusal at once is certain. */
+  readonly submitWrite: (
+    identity: RequestIdentity,
+    command: ClientCommand,
+    timeoutMs: number,
+    reply: ReplyTarget,
+    replyNumber: number,
+  ) => void;
   /** Answers a query by this node alone, at once or later, without a client between. */
   readonly submitQuery: (query: Query, timeoutMs: number, reply: ReplyTarget, replyNumber: number) => void;
 }

@@ -27,7 +27,8 @@ class OneKey {
     this.current = { data: encodeText(Buffer.from(text)), revision };
   }
 
-  readonly node: Pick<Subject, 'timeMs' | 'submitQuery'> = {
+  readonly node: Pick<Subject, 'timeMs' | 'submitQuery' | 'submitWrite'> = {
+    submitWrite: (_, __, ___, reply, number) => reply.fail(number, { code: 'NOT_READY', problem: 'it starts' }),
     timeMs: 1_000,
     submitQuery: (query, _, reply, number) => {
       const isStale = 'stale' in query && query.stale;

@@ -1,8 +1,8 @@
 import type { RequestMeter } from '@holdfast/meters';
-import { type Failure, type Operation, operationCodes, type Query } from '@holdfast/protocol';
+import { type Failure, type Operation, operationCodes, type Request } from '@holdfast/protocol';
 import type { Clock, ReplyTarget } from '@holdfast/replica';
 
-/** Passes the reply to a query of this process on, and counts it among those of clients: it was made for one. */
+/** Passes the reply to a request of this process on, and counts it among those of clients: it was made for one. */
 export class TimedReply implements ReplyTarget {
   readonly #target: ReplyTarget;
   readonly #operationCode: number;
@@ -10,7 +10,7 @@ export class TimedReply implements ReplyTarget {
   readonly #requests: RequestMeter;
   readonly #askedAtMs: number;
 
-  constructor(target: ReplyTarget, { type }: Query, clock: Clock, requests: RequestMeter) {
+  constructor(target: ReplyTarget, { type }: Request, clock: Clock, requests: RequestMeter) {
     this.#target = target;
     this.#operationCode = operationCodes[type];
     this.#clock = clock;

@@ -35,6 +35,12 @@ export class RedisSubject implements Subject {
     else member.submitQuery(query, timeoutMs, reply, replyNumber);
   };
 
+  readonly submitWrite: Subject['submitWrite'] = (identity, command, timeoutMs, reply, replyNumber) => {
+    const { member } = this.#current;
+    if (member === undefined) reply.fail(replyNumber, starting().failure);
+    else member.submitWrite(identity, command, timeoutMs, reply, replyNumber);
+  };
+
   /** Writes go through this node, not to the leader: then it has seen what it answered, and need not ask to go on from it. */
   openClient(): Client {
     const { node } = this.#current;

@@ -35,6 +35,10 @@ export class Call implements Task {
     return this.command.name === 'get';
   }
 
+  get plainSet(): Task['plainSet'] {
+    return this.command.plainSet?.(this);
+  }
+
   get needs(): Task['needs'] {
     return this.command.needs ?? 'data';
   }

@@ -27,6 +27,8 @@ export interface KeyCommand extends Named {
   readonly needs?: 'nothing' | 'metadata' | 'data';
   /** @throws {ReplyError} before it has changed anything */
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
+  /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
+  readonly plainSet?: (call: Call) => Task['plainSet'];
   /** For more than can be read or written in one step; not within transactions. */
   readonly inParts?: {
     readonly isNeeded: (call: Call) => boolean;

@@ -55,6 +55,23 @@ function set(keyspace: Keyspace, call: Call): Reply {
   return isRefused ? null : ok;
 }
 
+function plainSet(call: Call): Call['plainSet'] {
+  if (call.args.length === 3) return { value: call.bytes(2), ttlMs: undefined };
+  const unit = call.args.length === 5 ? call.word(3) : '';
+  return unit === 'EX' || unit === 'PX'
+    ? plainSetFor(call.bytes(2), call.word(4), unit === 'EX' ? 1_000 : 1)
+    : undefined;
+}
+
+function plainSetex(call: Call): Call['plainSet'] {
+  return plainSetFor(call.bytes(3), call.word(2), 1_000);
+}
+
+/** Nine digits of seconds are within the limit of a time to live. */
+function plainSetFor(value: Buffer, time: string, unitMs: number): Call['plainSet'] {
+  return /^[1-9]\d{0,8}$/.test(time) ? { value, ttlMs: Number(time) * unitMs } : undefined;
+}
+
 function setWithTime(unit: TimeUnit): KeyCommand['run'] {
   return (keyspace, call) => {
     keyspace.set(call.key, call.bytes(3), positiveTimeIn(call, 2, unit, keyspace.nowMs));
@@ -148,8 +165,8 @@ function setnx(keyspace: Keyspace, call: Call): Reply {
 
 export const strings: readonly KeyCommand[] = [
   { kind: 'keys', name: 'get', arity: 2, isRead: true, run: get },
-  { kind: 'keys', name: 'set', arity: -3, needs: 'nothing', run: set },
-  { kind: 'keys', name: 'setex', arity: 4, needs: 'nothing', run: setWithTime(units.EX) },
+  { kind: 'keys', name: 'set', plainSet, arity: -3, needs: 'nothing', run: set },
+  { kind: 'keys', name: 'setex', plainSet: plainSetex, arity: 4, needs: 'nothing', run: setWithTime(units.EX) },
   { kind: 'keys', name: 'psetex', arity: 4, needs: 'nothing', run: setWithTime(units.PX) },
   { kind: 'keys', name: 'setnx', arity: 3, needs: 'metadata', run: setnx },
   { kind: 'keys', name: 'getset', arity: 3, run: getset },

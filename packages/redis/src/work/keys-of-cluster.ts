@@ -20,7 +20,7 @@ const busyTasks = 8_192;
 const startTimeoutMs = 3_000;
 const pollMs = 50;
 
-type NodeOfKeys = Pick<Subject, 'openClient' | 'soon' | 'timeMs' | 'submitQuery'>;
+type NodeOfKeys = Pick<Subject, 'openClient' | 'soon' | 'timeMs' | 'submitQuery' | 'submitWrite'>;
 
 /** The keys that the cluster holds, for all connections of this node. */
 export class KeysOfCluster {

@@ -7,6 +7,7 @@ import type { Job } from './lanes.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
 import { Reading } from './reading.ts';
 import { readString } from './string-read.ts';
+import { type PlainSet, StringWrites } from './string-writes.ts';
 
 /** A command on some keys. */
 export interface Task extends Job {
@@ -14,6 +15,8 @@ export interface Task extends Job {
   readonly isRead: boolean;
   /** Its reply is the string of its one key. */
   readonly isGet?: boolean;
+  /** It does nothing but this to its one key, and says OK. */
+  readonly plainSet?: PlainSet | undefined;
   /** What it needs of its keys at first: nothing, the metadata, or the data too. */
   readonly needs: 'nothing' | 'metadata' | 'data';
   /**
@@ -37,29 +40,32 @@ const pauseMsMax = 20;
  * the cluster always.
  */
 export class Worker {
+  readonly #strings: StringWrites;
   readonly #clients: () => ClientApi;
   readonly #node: Pick<Subject, 'timeMs' | 'submitQuery'>;
 
   /** @param clients the client for the next piece of work */
-  constructor(clients: () => ClientApi, node: Pick<Subject, 'timeMs' | 'submitQuery'>) {
+  constructor(clients: () => ClientApi, node: Pick<Subject, 'timeMs' | 'submitQuery' | 'submitWrite'>) {
     this.#clients = clients;
     this.#node = node;
+    this.#strings = new StringWrites(node);
   }
 
   /** Never fails: that is an answer too. `onDone` is called when all have theirs. */
   do(tasks: readonly Task[], onDone: () => void): void {
-    const id = tasks[0]?.ids[0];
-    if (id === undefined || !tasks.every(({ isGet }) => isGet)) {
-      void this.#do(tasks).then(onDone);
-      return;
-    }
-    readString(this.#node, id, (text) => {
-      if (text === undefined) void this.#do(tasks).then(onDone);
+    const end = (reply: Reply | undefined): void => {
+      if (reply === undefined) void this.#do(tasks).then(onDone);
       else {
-        for (const task of tasks) task.onSettled(text);
+        for (const task of tasks) task.onSettled(reply);
         onDone();
       }
-    });
+    };
+    // What is asked most takes a short way, and the long one only if that does not tell.
+    const id = tasks[0]?.ids[0] ?? '';
+    const plainSet = tasks.length === 1 ? tasks[0]?.plainSet : undefined;
+    if (plainSet !== undefined) this.#strings.write(id, plainSet, end);
+    else if (tasks.every(({ isGet }) => isGet)) readString(this.#node, id, end);
+    else end(undefined);
   }
 
   async #do(tasks: readonly Task[]): Promise<void> {
@@ -86,7 +92,9 @@ export class Worker {
       const replies = runAll(tasks, keyspace);
       if (replies === undefined) {
         const { missing } = keyspace;
-        await Promise.all([...missing].map(([id, withData]) => this.#load(loaded, [id], withData, isStale)));
+        // A write checks what it has read. Nothing checks for a read that its keys are of one moment.
+        if (isStale) await Promise.all([...missing].map(([id, withData]) => this.#load(loaded, [id], withData, true)));
+        else await this.#load(loaded, [...new Set([...loaded.keys(), ...missing.keys()])], true, false);
         continue;
       }
       if (areReads) return replies;
