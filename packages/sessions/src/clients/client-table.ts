@@ -106,7 +106,7 @@ export class ClientTable {
     if (overload !== undefined) return { ok: false, failure: { code: 'OVERLOADED', problem: overload } };
     const reply = execute();
     this.#keep(client, identity.sequence, reply);
-    this.#changed.add(name);
+    if (known === undefined) this.#changed.add(name);
     client.lastUsedMs = timeMs;
     if (client !== this.#newest) {
       // To the end of the map: the order of last use.

@@ -66,7 +66,7 @@ export class AppliedChanges implements SessionChanges {
     if (before !== undefined) state.counters.remove(before);
     state.counters.add(after);
     if (after.expiresAt !== null && after.expiresAt < times.earliestExpiryMs) times.earliestExpiryMs = after.expiresAt;
-    records.put(after);
+    records.put(after, before);
     rosters.move(after.id, before?.user ?? null, after.user);
 
     const metadata = metadataOf(after);

@@ -51,7 +51,7 @@ export class EventRing {
     const { countMax, dataBytesMax } = this.#bounds;
     let mayPushOut = Math.max(pushedOutBytes, 2 * (event.data?.length ?? 0));
     for (;;) {
-      const [oldest] = this.#pages;
+      const oldest = this.#pages[0];
       if (oldest === undefined) return;
       const isOverData =
         this.#dataBytes > dataBytesMax && mayPushOut > 0 && oldest.placeAt(oldest.dropped).revision < event.revision;

@@ -18,6 +18,8 @@ export interface Slab {
 
 interface OwnedSlab extends Slab {
   readonly slots: number;
+  /** That of its room. */
+  readonly open: number[];
   /** Slots in use. */
   used: number;
   /** The first slot that was given back; each such slot begins with the number of the next. */
@@ -97,7 +99,7 @@ export class Heap {
     const { slotBytes, slots } = slab;
     this.#usedBytes -= slotBytes;
     slab.used -= 1;
-    const open = this.#rooms.get(slotBytes)?.open ?? [];
+    const { open } = slab;
     // One that is empty stays: the next piece may come soon.
     if (slab.used === 0 && (slots === 1 || slab.isClosing || open.length > 1)) {
       this.#dropSlab(number, slab, open);
@@ -180,6 +182,7 @@ export class Heap {
       view: viewOf(bytes),
       slotBytes,
       slots,
+      open: this.#rooms.get(slotBytes)?.open ?? [],
       used: 0,
       firstFree: none,
       untouched: 0,

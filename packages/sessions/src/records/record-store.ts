@@ -111,10 +111,11 @@ export class RecordStore {
     return this.get(id, idHash);
   }
 
-  /** Puts a session in, or in the place of what has its id. */
-  put(record: SessionRecord): void {
+  /** Puts a session in, or in the place of what has its id. @param before what `get` gave in this entry */
+  put(record: SessionRecord, before?: SessionRecord): void {
     const { id, idHash, data } = record;
-    const old = this.#find(id, idHash);
+    const isFound = before instanceof StoredRecord && before.id === id && this.#entries.isCurrent(before.place);
+    const old = isFound ? before.place : this.#find(id, idHash);
     const place = this.#make(record);
     if (old === 0) {
       this.#known.setNone(place);
