@@ -232,8 +232,7 @@ export class LevelEngine implements Engine {
         if (count >= perTurn || valueBytes >= VALUE_BYTES_PER_TURN) {
           count = 0;
           valueBytes = 0;
-          await chained.endPart?.();
-          await this.#options.yieldTurn();
+          await (chained.endPart?.() ?? this.#options.yieldTurn());
         }
         if (isReserved(key)) throw new RangeError('keys that begin with ff ff ff ff are reserved');
         const storedKey = records.storedKey(key);

@@ -37,7 +37,7 @@ export interface LevelEncoding {
 export interface LevelBatch {
   put(key: Uint8Array, value: Uint8Array, options: LevelEncoding | undefined): unknown;
   del(key: Uint8Array, options: LevelEncoding | undefined): unknown;
-  /** What came since the last call is as much as one turn should do. Not in abstract-level. */
+  /** What came since the last call is as much as one turn should do; resolves in a later one. Not in abstract-level. */
   endPart?(): Promise<void>;
   write(options?: { readonly sync?: boolean }): Promise<void>;
 }

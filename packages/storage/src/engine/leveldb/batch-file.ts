@@ -20,6 +20,8 @@ export class BatchFileWriter {
   readonly #file: FileHandle;
   #sizeBytes = 0;
   #syncedBytes = 0;
+  /** Runs while the next parts are written. */
+  #syncing: Promise<void> = Promise.resolve();
   #sum = 0;
 
   private constructor(directory: string, file: FileHandle) {
@@ -43,12 +45,16 @@ export class BatchFileWriter {
     }
     this.#sizeBytes += HEAD_BYTES + part.length;
     if (this.#sizeBytes - this.#syncedBytes < SYNC_EVERY_BYTES) return;
-    await this.#file.datasync();
+    await this.#syncing;
+    this.#syncing = this.#file.datasync();
+    // Told to whoever waits for it next.
+    this.#syncing.catch(() => {});
     this.#syncedBytes = this.#sizeBytes;
   }
 
   /** Makes it durable. @returns its summary */
   async finish(): Promise<Uint8Array> {
+    await this.#syncing;
     await this.#file.datasync();
     await this.#file.close();
     await new NodeDisk().syncDirectory(this.#directory);

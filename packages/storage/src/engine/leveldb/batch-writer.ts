@@ -69,7 +69,11 @@ export class BatchWriter {
     return {
       put: (key, value) => writer.add(key, value),
       del: (key) => writer.add(key, undefined),
-      endPart,
+      endPart: async () => {
+        await endPart();
+        // No turn more than needed: all that changes while a batch is put together is in memory twice.
+        if (sizeBytes <= WHOLE_BYTES_MAX) await this.#yieldTurn();
+      },
       write: async ({ sync = false } = {}) => {
         await endPart();
         await this.#inTurn(() => (sizeBytes <= WHOLE_BYTES_MAX ? this.#write(parts, sync) : this.#writeLarge()));
