@@ -20,7 +20,7 @@ const alone = ['packages/{client,transport}'];
  * run at a time may have such ports.
  */
 const others = ['packages/!(simulation|cli|linearizability|protocol|raft|replica|sessions|storage|client|transport)'];
-/** The scenarios that have such nodes. All others start processes, at ports of their own: see `e2e/src/free-port.ts`. */
+/** The scenarios that have such nodes. All others start processes, at ports of their own: see `bench/src/free-port.ts`. */
 const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/test/${name}.test.ts`);
 
 /**

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Choice, idOf } from '../workload.ts';
 
-export const keys = 10_000;
+const keys = 10_000;
 const valueBytes = 512;
 const value = 'session data '.repeat(40).slice(0, valueBytes);
 /** Of a server that has stopped answering. */
