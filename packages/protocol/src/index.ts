@@ -3,7 +3,7 @@
 export * from './bytes/decode-value.ts';
 export * from './bytes/encode-value.ts';
 export * from './bytes/fields.ts';
-export { setText, textAt } from './bytes/in-place.ts';
+export { plainBytes, setText, textAt } from './bytes/in-place.ts';
 export * from './bytes/map-fields.ts';
 export * from './bytes/number-value.ts';
 export * from './bytes/pack.ts';

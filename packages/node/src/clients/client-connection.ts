@@ -27,6 +27,7 @@ import {
   operationCodes,
   PassingMap,
   type ProvenHandshake,
+  plainBytes,
   problemOf,
   protocolVersion,
   RequestError,
@@ -233,7 +234,7 @@ export class ClientConnection implements ReplyTarget {
       this.#checkProof(decodeProof(frame));
       return;
     }
-    const requests = decodeRequestFrame(frame);
+    const requests = decodeRequestFrame(plainBytes(frame));
     const receivedAtMs = this.#ports.clock.monotonicMs();
     for (const request of requests) {
       if (this.#open.has(request.number)) {

@@ -3,7 +3,6 @@
  * fixed head and its body. Bodies are not copied on decoding; small ones are gathered on encoding.
  */
 
-import { plainBytes } from '../bytes/in-place.ts';
 import { malformed } from '../bytes/pack.ts';
 import { passingBytes } from '../bytes/passing-bytes.ts';
 import { RequestError } from '../errors.ts';
@@ -69,8 +68,7 @@ export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array
  * Decodes a request frame; bodies are views on it. The numbers are checked for their ranges, the bodies not at all.
  * @throws {RequestError} VALIDATION, UPGRADE_REQUIRED
  */
-export function decodeRequestFrame(bytes: Uint8Array): WireRequest[] {
-  const frame = plainBytes(bytes);
+export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
   const view = openItems(frame, 'requests');
   const requests: WireRequest[] = [];
   let at = frameHeadBytes;
