@@ -194,3 +194,19 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.equal(target.outcome(2), 'NOT_READY');
   });
 });
+
+describe('a read that is asked again at the moment of its failure', () => {
+  it('is not lost', () => {
+    let nowMs = 0;
+    const ports = { nowMs: () => nowMs, readIndex: () => false, appliedIndex: () => 0, serve() {}, wake() {} };
+    const rounds = new ReadRounds(ports, 0);
+    const failed: number[] = [];
+    const ask = (number: number): void => {
+      const target = { reply() {}, fail: () => ask(failed.push(number)) };
+      rounds.submit({ query: { type: 'get', id: 's', stale: false }, deadlineMs: nowMs + 10, target, number });
+    };
+    ask(0);
+    for (nowMs = 10; nowMs <= 20; nowMs += 10) rounds.onTick();
+    assert.deepEqual(failed, [0, 1]);
+  });
+});

@@ -1,10 +1,12 @@
-import { type Failure, passingCopy, type Session } from '@holdfast/protocol';
+import { type Failure, passingCopy, RequestError, type Session } from '@holdfast/protocol';
+import type { Reply } from '../protocol/reply.ts';
 import type { ReplyTarget, Subject } from '../subject.ts';
 import { textIn } from '../values/text-value.ts';
+import { replyErrorOf } from './problems.ts';
 import { timeoutMs } from './reading.ts';
 
-/** Null: there is no such key. Undefined: it holds something else, or this node cannot tell now. */
-type OnRead = (text: Uint8Array | null | undefined) => void;
+/** Undefined: the key holds something else, or this node cannot tell now. */
+type OnRead = (reply: Reply | undefined) => void;
 
 /** `GET`, which is most of what is asked: the stored bytes are the reply, and nothing is worked out. */
 export function readString(node: Pick<Subject, 'submitQuery'>, id: string, onRead: OnRead): void {
@@ -24,7 +26,9 @@ class StringRead implements ReplyTarget {
     this.#onRead(text && passingCopy(text));
   }
 
-  fail(_: number, { code }: Failure): void {
-    this.#onRead(code === 'NOT_FOUND' ? null : undefined);
+  fail(_: number, failure: Failure): void {
+    // It has waited for a majority already.
+    if (failure.code === 'NO_QUORUM') this.#onRead(replyErrorOf(new RequestError(failure), true));
+    else this.#onRead(failure.code === 'NOT_FOUND' ? null : undefined);
   }
 }

@@ -117,7 +117,9 @@ export class ReadRounds {
       const failure: Failure = round.confirmed === undefined ? unconfirmed : behind;
       round.reads = this.#expire(round.reads, nowMs, failure);
     }
-    this.#waiting = this.#expire(this.#waiting, nowMs, unconfirmed);
+    // Who is told of a failure may ask again at once.
+    const left = this.#expire(this.#waiting.splice(0), nowMs, unconfirmed);
+    this.#waiting = left.concat(this.#waiting);
     if (this.#waiting.length > 0) this.#ports.wake();
   }
 
