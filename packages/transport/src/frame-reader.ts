@@ -2,12 +2,13 @@ import { TransportError } from './errors.ts';
 
 /** Bytes of the big-endian length before every frame. */
 const headerBytes = 4;
-/** What a frame in several chunks is first given; it doubles as bytes arrive, so a lying length costs nothing. */
-const partialBytesMin = 262_144;
+/** Up to here the buffer of a frame in several chunks grows in leaps, so that most are copied once; then it doubles. */
+const leapBytesMax = 262_144;
+const leapFactor = 16;
 
 /**
  * Cuts a stream of chunks into length-prefixed frames. A frame that lies in one chunk is a view of it; another is put
- * together in a buffer that never holds more than twice what has arrived.
+ * together in a buffer that grows with what has arrived, so a lying length costs nothing.
  */
 export class FrameReader {
   /** Of frames whose length has not been read yet. */
@@ -97,7 +98,7 @@ export class FrameReader {
   #grow(needed: number): Buffer {
     const current = this.#partial;
     if (current !== undefined && current.length >= needed) return current;
-    const larger = Math.max(partialBytesMin, needed, (current?.length ?? 0) * 2);
+    const larger = Math.max(Math.min(leapBytesMax, needed * leapFactor), needed, (current?.length ?? 0) * 2);
     const grown = Buffer.allocUnsafeSlow(Math.min(this.#length, larger));
     current?.copy(grown, 0, 0, this.#partialRead);
     this.#partial = grown;

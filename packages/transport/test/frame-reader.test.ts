@@ -88,7 +88,8 @@ describe('frames', () => {
   });
 
   it('of a lying length take no memory before their bytes come', () => {
-    const readers = Array.from({ length: 200 }, () => new FrameReader(64 * 1_048_576));
+    // So many that garbage of other tests, if it is collected meanwhile, cannot hide what they take.
+    const readers = Array.from({ length: 5_000 }, () => new FrameReader(64 * 1_048_576));
     const before = process.memoryUsage().arrayBuffers;
     for (const reader of readers) read(reader, [Buffer.from([3, 0, 0, 0]), Buffer.alloc(10)]);
     assert.ok(process.memoryUsage().arrayBuffers - before < 32 * 1_048_576);
