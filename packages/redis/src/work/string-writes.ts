@@ -1,5 +1,14 @@
 import { randomBytes } from 'node:crypto';
-import { clientIdBytes, type Failure, limits, PassingMap, RequestError, storeCommand } from '@holdfast/protocol';
+import {
+  type ClientCommand,
+  clientIdBytes,
+  type Failure,
+  limits,
+  PassingMap,
+  RequestError,
+  type RequestIdentity,
+  storeCommand,
+} from '@holdfast/protocol';
 import { ok, type Reply } from '../protocol/reply.ts';
 import type { ReplyTarget, Subject } from '../subject.ts';
 import { encodeText } from '../values/text-value.ts';
@@ -15,6 +24,16 @@ export interface PlainSet {
 /** Undefined: nothing was written, and a client must do it, which waits for a node and knows every refusal. */
 type OnWritten = (reply: Reply | undefined) => void;
 
+interface OpenWrite {
+  readonly identity: RequestIdentity;
+  readonly command: ClientCommand;
+  readonly onWritten: OnWritten;
+  /** Once the cluster had no room for it: until when it is handed over again. */
+  againUntilMs: number | undefined;
+}
+
+const againAfterMs = 50;
+
 /**
  * `SET` without a condition, which is most of what is written, handed to the node without a client between. The node
  * proposes it again by itself after an election; the numbers given here let the cluster apply it once.
@@ -22,7 +41,7 @@ type OnWritten = (reply: Reply | undefined) => void;
 export class StringWrites implements ReplyTarget {
   readonly #node: Pick<Subject, 'timeMs' | 'submitWrite'>;
   /** By sequence, which goes on under every new id. */
-  readonly #open = new PassingMap<number, OnWritten>();
+  readonly #open = new PassingMap<number, OpenWrite>();
   #writer: { readonly clientId: Uint8Array; readonly bornMs: number } | undefined;
   #next = 1;
   #lowest = 1;
@@ -41,15 +60,10 @@ export class StringWrites implements ReplyTarget {
     const { clientId, bornMs } = this.#writer;
     const sequence = this.#next++;
     const command = storeCommand(id, encodeText(value), ttlMs === undefined ? {} : { ttlMs });
-    this.#open.set(sequence, onWritten);
+    const identity = { clientId, bornMs, sequence, lowestUnanswered: this.#lowest };
+    this.#open.set(sequence, { identity, command, onWritten, againUntilMs: undefined });
     this.#isSubmitting = true;
-    this.#node.submitWrite(
-      { clientId, bornMs, sequence, lowestUnanswered: this.#lowest },
-      command,
-      timeoutMs,
-      this,
-      sequence,
-    );
+    this.#node.submitWrite(identity, command, timeoutMs, this, sequence);
     this.#isSubmitting = false;
   }
 
@@ -65,15 +79,28 @@ export class StringWrites implements ReplyTarget {
       this.#settle(sequence, undefined);
       return;
     }
+    const write = this.#open.get(sequence);
+    if (write === undefined || (failure.code === 'OVERLOADED' && this.#tryLater(write))) return;
     // What was proposed may stand in the log twice, and find room the second time.
-    const told: Failure = failure.code === 'NO_QUORUM' ? failure : { code: 'OUTCOME_UNKNOWN', requestId: '' };
+    const isCertain = failure.code === 'NO_QUORUM' && write.againUntilMs === undefined;
+    const told: Failure = isCertain ? failure : { code: 'OUTCOME_UNKNOWN', requestId: '' };
     this.#settle(sequence, replyErrorOf(new RequestError(told), false));
   }
 
+  /** Under the same number, so that it is applied once. False when its time is over. */
+  #tryLater(write: OpenWrite): boolean {
+    const { identity, command } = write;
+    write.againUntilMs ??= performance.now() + timeoutMs;
+    const leftMs = write.againUntilMs - performance.now() - againAfterMs;
+    if (leftMs <= 0) return false;
+    setTimeout(() => this.#node.submitWrite(identity, command, leftMs, this, identity.sequence), againAfterMs);
+    return true;
+  }
+
   #settle(sequence: number, reply: Reply | undefined): void {
-    const onWritten = this.#open.get(sequence);
+    const write = this.#open.get(sequence);
     this.#open.delete(sequence);
     while (this.#lowest < this.#next && !this.#open.has(this.#lowest)) this.#lowest += 1;
-    onWritten?.(reply);
+    write?.onWritten(reply);
   }
 }
