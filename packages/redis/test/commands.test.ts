@@ -78,6 +78,26 @@ describe('a command of Redis', () => {
     assert.equal(await wire.ask(`EVAL "return {ok='a'..string.char(13,10)..'b'}" 0\r\n`, 'b\r\n'), '+a  b\r\n');
   });
 
+  it('TTL rounds to the nearest second', async () => {
+    const replies = await say('MULTI', 'SET near v PX 100499', 'TTL near', 'PEXPIRE near 100500', 'TTL near', 'EXEC');
+    assert.match(replies, /\+OK :100 :1 :101$/);
+  });
+
+  it('GET is one read, also of what is not stored as a string', async () => {
+    const client = server.node.client();
+    await client.store('number', 42);
+    assert.equal(await say('GET number'), '$2 42');
+    assert.equal((await client.meta('number'))?.accessCount, 1);
+  });
+
+  it('EVAL is refused once it looks at too many keys that it has not named', async () => {
+    const script = `"for i = 1, tonumber(ARGV[1]) do redis.call('GET', 'unnamed:' .. i) end return 1"`;
+    for (const name of ['EVAL', 'EVAL_RO']) {
+      assert.equal(await say(`${name} ${script} 1 named 128`), ':1');
+      assert.match(await say(`${name} ${script} 1 named 129`), /^-ERR .* more than 128 keys .* KEYS/);
+    }
+  });
+
   it('EVAL knows the time of the cluster', async () => {
     const seconds = Number((await say(`EVAL "return tonumber(redis.call('TIME')[1])" 0`)).slice(1));
     assert.ok(Math.abs(seconds - Date.now() / 1_000) < 60, `${seconds}`);

@@ -21,6 +21,7 @@ class OneKey {
   current: Stored | undefined;
   old: Stored | undefined;
   failure: Failure | undefined;
+  isBehind = false;
   readonly asked: string[] = [];
 
   set(text: string, revision: number): void {
@@ -34,7 +35,8 @@ class OneKey {
       const isStale = 'stale' in query && query.stale;
       this.asked.push(isStale ? 'old' : 'newest');
       const found = isStale ? this.old : this.current;
-      if (found === undefined) reply.fail(number, { code: 'NOT_FOUND', id: 'key' });
+      if (this.isBehind) reply.fail(number, { code: 'NOT_READY', problem: 'too far behind' });
+      else if (found === undefined) reply.fail(number, { code: 'NOT_FOUND', id: 'key' });
       else {
         const metadata = { revision: found.revision, expiresAt: null } as SessionMetadata;
         reply.reply(number, query.type, query.type === 'get' ? { id: 'key', data: found.data, metadata } : metadata);
@@ -43,6 +45,10 @@ class OneKey {
   };
 
   readonly client = {
+    getRaw: async () => {
+      this.asked.push('others');
+      return this.current;
+    },
     execute: async (command: StoreCommand) => {
       this.asked.push('write');
       checkCommand(command);
@@ -71,7 +77,7 @@ async function run(key: OneKey, ...commands: readonly string[]): Promise<unknown
   });
   await new Promise<void>((resolve) => new Worker(() => key.client, key.node).do(calls, resolve));
   return replies.map((reply) => {
-    if (reply instanceof Uint8Array) return String(reply);
+    if (reply instanceof Uint8Array) return String(Buffer.from(reply));
     if (reply instanceof Status) return reply.text;
     return reply instanceof ReplyError ? reply.message : reply;
   });
@@ -116,6 +122,13 @@ describe('a command on a key', () => {
     const [written, read] = await run(key, 'set key 1', 'get key');
     assert.match(String(written), /^ERR outcome unknown/);
     assert.match(String(read), /^LOADING/);
+  });
+
+  it('asks the others when this node is behind, without waiting for it a second time', async () => {
+    key.set('word', 3);
+    key.isBehind = true;
+    assert.deepEqual(await run(key, 'get key'), ['word']);
+    assert.deepEqual(key.asked, ['newest', 'others']);
   });
 
   it('is told alone what is wrong with it', async () => {

@@ -73,6 +73,6 @@ function sessionOf({ metadata, data }: Session): Loaded {
 }
 
 /** Others may be able to answer, or this node a little later. */
-function isOfNode({ code }: Failure): boolean {
+export function isOfNode({ code }: Failure): boolean {
   return code === 'NOT_READY' || code === 'OVERLOADED';
 }

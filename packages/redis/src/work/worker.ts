@@ -1,4 +1,6 @@
+import { setImmediate } from 'node:timers/promises';
 import type { ClientApi } from '@holdfast/client';
+import { limits } from '@holdfast/protocol';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Subject } from '../subject.ts';
 import { commit } from './commit.ts';
@@ -6,7 +8,7 @@ import { Keyspace, type Loaded, notLoaded } from './keyspace.ts';
 import type { Job } from './lanes.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
 import { Reading } from './reading.ts';
-import { readString } from './string-read.ts';
+import { StringRead } from './string-read.ts';
 import { type PlainSet, StringWrites } from './string-writes.ts';
 
 /** A command on some keys. */
@@ -33,6 +35,9 @@ const conflictsBeforePause = 3;
 /** Clients wait no longer. */
 const giveUpAfterMs = 5_000;
 const pauseMsMax = 20;
+/** A script is run anew for each key that it looks at without having named it. */
+const unnamedKeysMax = limits.txnOperationsMax;
+const tooManyUnnamed = `ERR the script looks at more than ${unnamedKeysMax} keys that it has not named: pass them as KEYS`;
 
 /**
  * Carries out what was asked for the same keys. It is worked out on what this node has, and written if that still holds:
@@ -64,7 +69,7 @@ export class Worker {
     const id = tasks[0]?.ids[0] ?? '';
     const plainSet = tasks.length === 1 ? tasks[0]?.plainSet : undefined;
     if (plainSet !== undefined) this.#strings.write(id, plainSet, end);
-    else if (tasks.every(({ isGet }) => isGet)) readString(this.#node, id, end);
+    else if (tasks.every(({ isGet }) => isGet)) new StringRead(id, this.#clients, end).begin(this.#node);
     else end(undefined);
   }
 
@@ -92,9 +97,14 @@ export class Worker {
       const replies = runAll(tasks, keyspace);
       if (replies === undefined) {
         const { missing } = keyspace;
+        const ids = [...new Set([...loaded.keys(), ...missing.keys()])];
+        const unnamed = ids.length - (first?.ids.length ?? 0);
+        if (unnamed > unnamedKeysMax) throw new ReplyError(tooManyUnnamed);
+        // What this node has is read without waiting: all runs together would hold up its heartbeats.
+        if (unnamed > 0) await setImmediate();
         // A write checks what it has read. Nothing checks for a read that its keys are of one moment.
         if (isStale) await Promise.all([...missing].map(([id, withData]) => this.#load(loaded, [id], withData, true)));
-        else await this.#load(loaded, [...new Set([...loaded.keys(), ...missing.keys()])], true, false);
+        else await this.#load(loaded, ids, true, false);
         continue;
       }
       if (areReads) return replies;
