@@ -40,7 +40,9 @@ async function finished({ path, text }) {
   // The bundle names each source file in a comment, before what comes from it.
   const restored = text.split(/^(?=\/\/ \S+$)/m).map(withConstants);
   const options = { minifySyntax: true, minifyWhitespace: true, target: 'node20.19', logLevel: 'error' };
-  const { code } = await transform(restored.join(''), options);
+  // A variable that was taken for a constant must stop the build, not a node.
+  const logOverride = { 'assign-to-constant': 'error' };
+  const { code } = await transform(restored.join(''), { ...options, logOverride });
   return { path, contents: Buffer.from(code) };
 }
 
