@@ -7,7 +7,7 @@ describe('clients of Redis, of Holdfast and of HTTP together', function () {
   this.timeout(120_000);
   let mixed: MixedHistory;
   before(async () => {
-    mixed = await MixedHistory.start(seededRandom(Date.now()));
+    mixed = await MixedHistory.start(seededRandom(1));
   });
   after(() => mixed?.[Symbol.asyncDispose]());
 

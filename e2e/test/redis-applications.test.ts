@@ -1,7 +1,6 @@
 /** An application that knows only Redis. `npm run prove:redis-applications` takes more of them, and processes. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { RedisStore } from 'connect-redis';
 import { MemoryStore } from 'express-session';
 import { startRedisNode } from '../../packages/redis/test/redis-node.ts';
@@ -30,10 +29,14 @@ describe('Express with connect-redis', function () {
     const visitors = ['ada', 'bob'].map((name) => new Visitor(origin, name, LIFETIME_MS));
     const end = new AbortController();
     const visits = Promise.all(visitors.map((visitor) => visitor.visit(end.signal)));
-    await sleep(500);
+    await until('everybody has a session', async () => visitors.every(({ changes }) => changes > 0));
     // The balancer gave the client's only connection to this one.
     await third.node.stop();
-    await until('everybody has logged out once', async () => visitors.every(({ logouts }) => logouts > 0));
+    const goingOn = visitors.map((visitor) => {
+      const { logouts } = visitor;
+      return until('a logout without that node', async () => visitor.logouts > logouts);
+    });
+    await Promise.all(goingOn);
     end.abort();
     await visits;
     await Promise.all(visitors.map((visitor) => visitor.leave()));

@@ -33,7 +33,10 @@ export class Visitor {
   #written = 0;
   /** What the session may hold: the last acknowledged value, or one since then whose outcome is unknown. */
   #possible = new Set<string | undefined>();
+  /** The time of the session runs from here at the earliest. */
   #usedAtMs = 0;
+  /** When the last login or change was asked for that was acknowledged. */
+  #changedAtMs = 0;
 
   constructor(origin: string, user: string, lifetimeMs: number) {
     this.#origin = origin;
@@ -67,8 +70,9 @@ export class Visitor {
 
   async #logIn(): Promise<void> {
     this.#browser = new Browser(this.#origin);
+    this.#changedAtMs = performance.now();
+    this.#usedAtMs = this.#changedAtMs;
     await this.#served(this.#browser, `/login/${this.#user}`);
-    this.#usedAtMs = performance.now();
     this.#possible = new Set([undefined]);
   }
 
@@ -81,7 +85,9 @@ export class Visitor {
       this.#possible.add(value);
       return;
     }
-    this.#usedAtMs = askedAtMs;
+    this.#changedAtMs = askedAtMs;
+    // Else the session may have ended before the change came: the next look tells.
+    if (performance.now() - this.#usedAtMs < this.#lifetimeMs) this.#usedAtMs = askedAtMs;
     this.#possible = new Set([value]);
     this.changes += 1;
   }
@@ -94,6 +100,7 @@ export class Visitor {
       await this.#logIn();
       return;
     }
+    this.#usedAtMs = this.#changedAtMs;
     const wrong = values.filter((value) => !this.#possible.has(value ?? undefined));
     if (wrong.length > 0) {
       const possible = [...this.#possible].join(' or ');

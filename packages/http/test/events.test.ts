@@ -1,6 +1,5 @@
 /** The stream of events over HTTP, through a whole node. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { useHttpNode } from './http-node.ts';
 
 interface Told {
@@ -12,29 +11,29 @@ interface Told {
 describe('events over HTTP', () => {
   const http = useHttpNode();
 
+  /** Resolves when the answer has begun. */
+  async function open(path: string, headers: Record<string, string>): Promise<AsyncIterable<string>> {
+    const { status, body } = await fetch(`http://${http.address}${path}`, { headers });
+    assert.equal(status, 200);
+    assert.ok(body);
+    return body.pipeThrough(new TextDecoderStream());
+  }
+
   /** What a stream tells, part by part, until the test has enough. */
-  async function* parts(path: string, separator: string, headers: Record<string, string>): AsyncGenerator<string> {
-    const stop = new AbortController();
-    try {
-      const { status, body } = await fetch(`http://${http.address}${path}`, { headers, signal: stop.signal });
-      assert.equal(status, 200);
-      assert.ok(body);
-      let text = '';
-      for await (const chunk of body.pipeThrough(new TextDecoderStream())) {
-        text += chunk;
-        for (let end = text.indexOf(separator); end >= 0; end = text.indexOf(separator)) {
-          yield text.slice(0, end);
-          text = text.slice(end + separator.length);
-        }
+  async function* parts(stream: AsyncIterable<string>, separator: string): AsyncGenerator<string> {
+    let text = '';
+    for await (const chunk of stream) {
+      text += chunk;
+      for (let end = text.indexOf(separator); end >= 0; end = text.indexOf(separator)) {
+        yield text.slice(0, end);
+        text = text.slice(end + separator.length);
       }
-    } finally {
-      stop.abort();
     }
   }
 
   /** As `EventSource` reads them. */
   async function* events(path: string, headers: Record<string, string> = {}): AsyncGenerator<Told> {
-    for await (const part of parts(path, '\n\n', { accept: 'text/event-stream', ...headers })) {
+    for await (const part of parts(await open(path, { accept: 'text/event-stream', ...headers }), '\n\n')) {
       const fields = Object.fromEntries(part.split('\n').map((line) => line.split(/: (.*)/, 2)));
       yield { ...fields, ...(fields.data !== undefined && { data: JSON.parse(fields.data) }) };
     }
@@ -68,12 +67,10 @@ describe('events over HTTP', () => {
   });
 
   it('come as a JSON object a line to those who ask for that', async () => {
-    const lines = parts('/v1/events?id=e3', '\n', { accept: 'application/x-ndjson' });
-    const first = lines.next();
     // The answer begins at once, though there is nothing to tell.
-    await sleep(100);
+    const lines = parts(await open('/v1/events?id=e3', { accept: 'application/x-ndjson' }), '\n');
     await http.ask('PUT /v1/sessions/e3', {});
-    assert.equal(JSON.parse((await first).value ?? '').id, 'e3');
+    assert.equal(JSON.parse((await lines.next()).value ?? '').id, 'e3');
     await lines.return(undefined);
   });
 

@@ -1,7 +1,7 @@
 /** The port with a certificate, over real TLS. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -31,9 +31,15 @@ describe('the HTTP port with a certificate', () => {
   const certificateFile = () => join(directory, 'cert.pem');
   const keyFile = () => join(directory, 'key.pem');
 
+  /** In one step: on a slow disk the port would find the file empty twice, and warn of that. */
+  async function replace(file: string, text: string): Promise<void> {
+    await writeFile(`${file}.new`, text);
+    await rename(`${file}.new`, file);
+  }
+
   async function write({ cert, key }: { readonly cert: string; readonly key: string }): Promise<string> {
-    await writeFile(keyFile(), key);
-    await writeFile(certificateFile(), cert);
+    await replace(keyFile(), key);
+    await replace(certificateFile(), cert);
     return cert;
   }
 
@@ -79,7 +85,7 @@ describe('the HTTP port with a certificate', () => {
     const old = await write(ownCertificate(name));
     await open();
     const { cert } = ownCertificate(name);
-    await writeFile(certificateFile(), cert);
+    await replace(certificateFile(), cert);
     while (warnings.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
     assert.match(warnings[0] ?? '', /does not belong to the certificate/);
     assert.equal(await ask(old), 200);

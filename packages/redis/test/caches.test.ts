@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { AgeHistogram } from '../src/caches/age-histogram.ts';
+import { prefixOf } from '../src/values/ids.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
 describe('a database that is a cache', function () {
@@ -34,10 +35,13 @@ describe('a database that is a cache', function () {
     const value = 'x'.repeat(1_000);
     await cache.mset(...Array.from({ length: 50 }, (_, i) => [`old:${i}`, value]).flat());
     await sessions.mset(...Array.from({ length: 150 }, (_, i) => [`sess:${i}`, value]).flat());
-    await sleep(400);
+    // Ages are told apart to a tenth: this difference shows even if the cache is looked through ten seconds late.
+    await sleep(1_500);
     await cache.get('old:7');
     // Reads are counted once a second.
-    await sleep(1_500);
+    const client = server.node.client();
+    const filter = { prefix: `${prefixOf(1)}old:7` };
+    await until(async () => (await client.list(filter)).items[0]?.metadata.accessCount === 1);
     await cache.mset(...Array.from({ length: 60 }, (_, i) => [`new:${i}`, value]).flat());
     await until(async () => (await cache.dbsize()) <= 99);
     assert.equal((await cache.keys('new:*')).length, 60);

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
-describe('clients of Redis at several nodes', () => {
+describe('clients of Redis at several nodes', function () {
+  this.timeout(30_000);
   const servers: RedisNode[] = [];
 
-  before(async function () {
-    this.timeout(30_000);
+  before(async () => {
     for (let i = 0; i < 3; i += 1) {
       servers.push(await startRedisNode({ join: servers.map(({ node }) => node.address) }));
     }

@@ -1,35 +1,26 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { Redis } from 'ioredis';
 import { commandsBy } from './random-commands.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
-
-const isInstalled = spawnSync('redis-server', ['--version']).status === 0;
+import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
 
 /** What redis-server answers is right: random commands are given to both. */
-describe('the replies of the Redis port', () => {
+describe('the replies of the Redis port', function () {
+  this.timeout(40_000);
   let server: RedisNode;
-  let theirs: ChildProcess | undefined;
+  let theirs: RedisServer;
   let clients: readonly Redis[] = [];
 
   before(async function () {
-    if (!isInstalled) this.skip();
+    if (!isRedisInstalled) this.skip();
     server = await startRedisNode();
-    const port = await freePort();
-    theirs = spawn('redis-server', ['--port', String(port), '--save', '', '--bind', '127.0.0.1'], { stdio: 'ignore' });
-    clients = [server.port, port].map((each) => new Redis(each, '127.0.0.1', { retryStrategy: () => 50 }));
-    for (const client of clients) client.on('error', () => {});
-    await Promise.all(clients.map((client) => client.ping()));
+    theirs = await startRedisServer();
+    clients = [new Redis(server.port, server.host), theirs.redis];
   });
 
   after(async () => {
     for (const client of clients) client.disconnect();
-    if (theirs !== undefined) {
-      theirs.kill();
-      await once(theirs, 'exit');
-    }
+    await theirs?.[Symbol.asyncDispose]();
     await server?.[Symbol.asyncDispose]();
   });
 
@@ -41,7 +32,10 @@ describe('the replies of the Redis port', () => {
       for (let from = 0; from < commands.length; from += 50) {
         const piece = commands.slice(from, from + 50);
         const [ours = [], expected = []] = await Promise.all(clients.map((client) => replies(client, piece)));
-        for (const [i, command] of piece.entries()) assert.deepEqual([command, ours[i]], [command, expected[i]]);
+        for (const [i, command] of piece.entries()) {
+          const told = (reply: unknown) => [command, timeless(reply, commands, from + i)];
+          assert.deepEqual(told(ours[i]), told(expected[i]));
+        }
       }
     });
   }
@@ -61,10 +55,14 @@ function plain(reply: unknown): unknown {
   return reply instanceof Uint8Array ? Buffer.from(reply).toString('latin1') : reply;
 }
 
-async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as { port: number };
-  probe.close();
-  return port;
+/**
+ * The reply to the command at a place, with the time to live as it was given: the two servers are not asked at the same
+ * moment. Times are given in hundreds of seconds, and a test ends long before one hundred has passed.
+ */
+function timeless(reply: unknown, commands: readonly (readonly string[])[], at: number): unknown {
+  const name = commands[at]?.[0];
+  if (name === 'EXEC' && Array.isArray(reply)) {
+    return reply.map((each, i) => timeless(each, commands, at - reply.length + i));
+  }
+  return name === 'TTL' && typeof reply === 'number' && reply > 0 ? Math.ceil(reply / 100) * 100 : reply;
 }

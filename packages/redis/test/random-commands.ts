@@ -1,4 +1,4 @@
-/** Random commands whose replies do not depend on the time, nor on an order that Redis does not promise. */
+/** Random commands whose replies do not depend on the time, but for TTL, nor on an order that Redis does not promise. */
 
 type Random = (below: number) => number;
 

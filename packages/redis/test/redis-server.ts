@@ -1,8 +1,8 @@
 /** A real redis-server, of Debian's package of that name. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { Redis } from 'ioredis';
+import { freePort } from '../../../bench/src/free-port.ts';
 
 export const isRedisInstalled = spawnSync('redis-server', ['--version']).status === 0;
 
@@ -15,9 +15,11 @@ export async function startRedisServer(...flags: readonly string[]): Promise<Red
   const port = await freePort();
   const all = ['--port', String(port), '--save', '', '--bind', '127.0.0.1', ...flags];
   const server: ChildProcess = spawn('redis-server', all, { stdio: 'ignore' });
-  const redis = new Redis(port, '127.0.0.1', { retryStrategy: () => 20 });
+  // It is waited for as long as it lives, however slowly it starts.
+  const retryStrategy = () => (server.exitCode === null && server.signalCode === null ? 20 : null);
+  const redis = new Redis(port, '127.0.0.1', { retryStrategy, maxRetriesPerRequest: null });
   redis.on('error', () => {});
-  await redis.ping().catch(() => {});
+  await redis.ping();
   return {
     port,
     redis,
@@ -27,13 +29,4 @@ export async function startRedisServer(...flags: readonly string[]): Promise<Red
       if (server.exitCode === null) await once(server, 'exit');
     },
   };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as { port: number };
-  server.close();
-  await once(server, 'close');
-  return port;
 }
