@@ -26,6 +26,11 @@ export interface RaftConfig {
    * `electionTicks`. Default `readIndex`.
    */
   readonly readPolicy?: 'readIndex' | 'lease';
+  /**
+   * A voter that makes a majority together with the leader, as one of three does, gets its read index without a round
+   * of heartbeats. As safe as a round, and no clock is trusted. Default false.
+   */
+  readonly askerConfirmsRead?: boolean;
   /** Entries of one append, bytes. Default 1 MiB. */
   readonly messageBytesMax?: number;
   /** Appends on their way to one peer. Default 256, and 4 MiB. */
@@ -55,6 +60,7 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     checkQuorum: true,
     stepDownOnRemoval: true,
     readPolicy: 'readIndex',
+    askerConfirmsRead: false,
     messageBytesMax: MIB,
     inflightMessagesMax: 256,
     inflightBytesMax: 4 * MIB,

@@ -13,12 +13,21 @@ export function requestRead(core: Core, request: ReadRequest): void {
   }
   const isLeased = core.lease.isHeld && core.leadTransferee === NONE;
   const isAlone = core.tracker.isSingleton && core.tracker.isVoter(core.id);
-  if (isAlone || isLeased) {
+  if (isAlone || isLeased || isConfirmedByAsker(core, request)) {
     answerRead(core, request, core.log.committed);
     return;
   }
   if (!core.reads.open(request, core.log.committed, core.lease.nowTicks)) return;
   askForConfirmation(core);
+}
+
+/**
+ * A round shows that a majority was in no later term at some moment after the read began. The leader is in none now. Who
+ * asked takes the answer only if it is in none when that arrives, by the rule of terms. So where the two are a majority,
+ * a round would add nothing.
+ */
+function isConfirmedByAsker(core: Core, { from }: ReadRequest): boolean {
+  return core.config.askerConfirmsRead && core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;
 }
 
 /**

@@ -88,3 +88,50 @@ describe('a read round', () => {
     assert.deepEqual(sent, [2, 3, 4]);
   });
 });
+
+describe('a read that its asker confirms', () => {
+  /** How many reads of a node are answered while it reaches the leader, and no heartbeat arrives anywhere. */
+  function answered(cluster: Cluster, id: number): number {
+    cluster.isDelivered = ({ type }) => type === 'MsgReadIndex' || type === 'MsgReadIndexResp';
+    cluster.node(id).raw.readIndex(7);
+    cluster.settle();
+    return cluster.node(id).reads.length;
+  }
+
+  it('needs no heartbeat where the asker and the leader are a majority', () => {
+    for (const voters of [2, 3]) assert.equal(answered(led({ voters, askerConfirmsRead: true }), 2), 1);
+    assert.equal(answered(led(), 2), 0, 'only where it is switched on');
+  });
+
+  it('needs a round for the leader itself, for a learner, and among more voters', () => {
+    assert.equal(answered(led({ askerConfirmsRead: true }), 1), 0);
+    assert.equal(answered(led({ learners: 1, askerConfirmsRead: true }), 4), 0);
+    for (const voters of [4, 5]) assert.equal(answered(led({ voters, askerConfirmsRead: true }), 2), 0);
+  });
+
+  it('needs a majority of both halves of a joint configuration', () => {
+    const cluster = led({ learners: 1, askerConfirmsRead: true });
+    cluster.node(1).raw.proposeConfChange({
+      transition: 'jointExplicit',
+      changes: [
+        { type: 'ConfChangeAddNode', nodeId: 4 },
+        { type: 'ConfChangeRemoveNode', nodeId: 3 },
+      ],
+      context: new Uint8Array(0),
+    });
+    cluster.settle();
+    assert.deepEqual([answered(cluster, 2), answered(cluster, 3), answered(cluster, 4)], [1, 0, 0]);
+  });
+
+  it('is not taken from a leader that the asker has helped to replace', () => {
+    const cluster = led({ askerConfirmsRead: true, checkQuorum: false });
+    cluster.isolate(1);
+    cluster.elect(3);
+    cluster.heal();
+    cluster.inject('MsgReadIndex', 1, { from: 2, context: 7 });
+    cluster.work(1);
+    assert.equal(cluster.sent('MsgReadIndexResp').length, 1);
+    cluster.settle();
+    assert.deepEqual(cluster.node(2).reads, []);
+  });
+});

@@ -21,6 +21,7 @@ export function raftConfig(
     applied: stored.machine.appliedIndex,
     random: environment.random,
     readPolicy: leaseReads === true ? 'lease' : 'readIndex',
+    askerConfirmsRead: true,
     ...(uncommittedBytesMax === undefined ? {} : { uncommittedBytesMax }),
     ...(unappliedBytesMax === undefined ? {} : { applyingBytesMax: unappliedBytesMax }),
   };

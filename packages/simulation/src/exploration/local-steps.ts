@@ -173,6 +173,7 @@ export class LocalSteps {
       random: () => 0,
       preVote: product,
       checkQuorum: product,
+      askerConfirmsRead: true,
       ...(paged ? { messageBytesMax: ONE_ENTRY } : {}),
     };
     return new RawNode(config, saved);

@@ -9,11 +9,24 @@ export const readBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/raft/src/read-index.ts',
-        find: 'if (isAlone || isLeased) {',
-        replace: 'if (isAlone || isLeased || core.config.checkQuorum) {',
+        find: 'if (isAlone || isLeased ||',
+        replace: 'if (isAlone || isLeased || core.config.checkQuorum ||',
       },
     ],
     options: { faults: ['isolation', 'unnoticed'] },
+    foundBy: ['linearizability'],
+  },
+  {
+    name: 'ReadIndex confirmed by whoever asks',
+    source: 'Raft thesis §6.4',
+    breaks: 'a leader that was deposed answers a follower that is cut off with it, although the two are no majority',
+    patches: [
+      {
+        file: 'packages/raft/src/read-index.ts',
+        find: 'core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;',
+        replace: 'from !== core.id;',
+      },
+    ],
     foundBy: ['linearizability'],
   },
   {
