@@ -64,6 +64,34 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(numbers(), [1, 2]);
   });
 
+  describe('behind one that several reads share', () => {
+    beforeEach(() => {
+      for (const number of [1, 2, 3]) submit(number);
+      rounds.flush();
+      submit(4);
+      rounds.flush();
+      assert.equal(asked.length, 1);
+    });
+
+    it('wait until that is confirmed', () => {
+      rounds.onReadState(first + 1, 99, 42);
+      rounds.flush();
+      assert.equal(asked.length, 2);
+    });
+
+    it('do not wait once they are large', () => {
+      for (let number = 5; number < 36; number += 1) submit(number);
+      rounds.flush();
+      assert.equal(asked.length, 2);
+    });
+
+    it('do not wait for one that is slow or lost', () => {
+      nowMs += 10;
+      rounds.flush();
+      assert.equal(asked.length, 2);
+    });
+  });
+
   it('wait until their index is applied', () => {
     submit(1);
     rounds.flush();

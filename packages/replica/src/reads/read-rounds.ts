@@ -5,6 +5,13 @@ import type { ReplyTarget } from '../request-sink.ts';
 const READS_MAX = 16_384;
 /** Rounds asked and not yet confirmed at most. Reads that arrive meanwhile share the next one. */
 const ROUNDS_IN_FLIGHT_MAX = 2;
+/**
+ * A round costs the cluster as much as some thirty reads. Behind one that several share, the next waits to be that
+ * large, but for no longer than this and a tick.
+ */
+const READS_OF_LOAD = 3;
+const READS_WORTH_A_ROUND = 32;
+const GROW_MAX_MS = 10;
 /** A round not confirmed for this long is asked again, under a new id. */
 const RETRY_AFTER_MS = 1_000;
 
@@ -69,7 +76,7 @@ export class ReadRounds {
 
   /** Called at the end of a turn: asks for the reads that wait. */
   flush(): void {
-    if (this.#waiting.length === 0 || this.#unconfirmed() >= ROUNDS_IN_FLIGHT_MAX) return;
+    if (this.#waiting.length === 0 || this.#unconfirmed() >= ROUNDS_IN_FLIGHT_MAX || this.#mayGrow()) return;
     const reads = this.#waiting;
     this.#context += 1;
     // Registered first: a single voter is confirmed within the call.
@@ -129,6 +136,15 @@ export class ReadRounds {
     this.#rounds.clear();
     this.#count = 0;
     for (const read of reads) read.target.fail(read.number, failure);
+  }
+
+  #mayGrow(): boolean {
+    if (this.#waiting.length >= READS_WORTH_A_ROUND) return false;
+    for (const { confirmed, reads, askedAtMs } of this.#rounds.values()) {
+      if (confirmed !== undefined) continue;
+      return reads.length >= READS_OF_LOAD && this.#ports.nowMs() - askedAtMs < GROW_MAX_MS;
+    }
+    return false;
   }
 
   #unconfirmed(): number {
