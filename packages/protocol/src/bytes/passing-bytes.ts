@@ -7,6 +7,8 @@ let used = poolBytes;
 /** Zeros, for what is sent or copied soon. Small pieces share their memory: each allocation costs a microsecond. */
 export function passingBytes(sizeBytes: number): Uint8Array {
   if (sizeBytes > poolBytes / 4) return new Uint8Array(sizeBytes);
+  // One such size would make the pieces of all others overlap.
+  if (sizeBytes >>> 0 !== sizeBytes) throw new RangeError(`${sizeBytes} is no number of bytes`);
   if (used + sizeBytes >= poolBytes) {
     pool = new ArrayBuffer(poolBytes);
     // Who passes a piece on to another thread must not take the others along.
