@@ -50,7 +50,8 @@ export {
   txnCommand,
 } from './operations/sessions/txn.ts';
 export { type EventFilter, type EventPage, eventTypes, type SessionEvent } from './operations/sessions/watch.ts';
-export type { Access, AccessCommand } from './operations/shared/access-body.ts';
+export type { AccessCommand } from './operations/shared/access-body.ts';
+export { type Access, type AccessRow, AccessRows } from './operations/shared/access-rows.ts';
 export * from './operations/shared/backup-status.ts';
 export * from './operations/shared/event-place.ts';
 export { type FieldChanges, type FieldValue, fitsOneCommand } from './operations/shared/field-changes.ts';

@@ -1,6 +1,8 @@
 /** Random requests within the limits, for property tests. */
+
 import fc from 'fast-check';
 import {
+  AccessRows,
   type BatchCommand,
   type Command,
   encodeValue,
@@ -109,7 +111,9 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   ),
   fc.record({
     type: fc.constant('access' as const),
-    accesses: fc.array(fc.record({ id, createdRevision: count, count, lastAccessedAt: count }), { minLength: 1 }),
+    accesses: fc
+      .array(fc.record({ id, createdRevision: count, count, lastAccessedAt: count }), { minLength: 1 })
+      .map(AccessRows.of),
   }),
   fc.record({ type: fc.constant('allocate-member' as const), peerId: id, nonce: id, name: id, address: id }),
   fc.record(

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import {
+  type Access,
+  AccessRows,
   type Command,
   decodeAnswer,
   decodeCommandBody,
@@ -26,7 +28,10 @@ interface Encoded {
 
 const encoded: Encoded = JSON.parse(
   readFileSync(new URL('fixtures/first-release.json', import.meta.url), 'utf8'),
-  (_name, value: unknown) => (isBytes(value) ? Buffer.from(value.hex, 'hex') : value),
+  (name, value: unknown) => {
+    if (name === 'accesses') return AccessRows.of(value as Access[]);
+    return isBytes(value) ? Buffer.from(value.hex, 'hex') : value;
+  },
 );
 
 function isBytes(value: unknown): value is { readonly hex: string } {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
+  AccessRows,
   decodeAnswer,
   decodeArray,
   decodeBatch,
@@ -85,7 +86,10 @@ const decoders: readonly (readonly [string, (bytes: Uint8Array) => unknown, Uint
   [
     'access',
     (bytes) => decodeCommandBody(operationCodes.access, bytes),
-    encodeCommandBody({ type: 'access', accesses: [{ id: 'a', createdRevision: 1, count: 2, lastAccessedAt: 3 }] }),
+    encodeCommandBody({
+      type: 'access',
+      accesses: AccessRows.of([{ id: 'a', createdRevision: 1, count: 2, lastAccessedAt: 3 }]),
+    }),
   ],
   ['delete', (bytes) => decodeCommandBody(operationCodes.delete, bytes), encodeArray(['a', 'b'])],
   [

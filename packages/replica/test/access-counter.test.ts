@@ -53,7 +53,7 @@ describe('the access counter', () => {
   });
 
   const accesses = (n: number) =>
-    runs[n]?.command.accesses.map(({ id, createdRevision, count, lastAccessedAt }) => ({
+    [...(runs[n]?.command.accesses ?? [])].map(({ id, createdRevision, count, lastAccessedAt }) => ({
       id,
       createdRevision,
       count,

@@ -5,18 +5,17 @@ import type { FieldRevision } from './types.ts';
 /** A checksum of bytes that goes on from another, the seed; see `SessionMachineOptions.hashBytes`. */
 export type HashBytes = (bytes: Uint8Array, seed: number) => number;
 
-/** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `bytes` up to `length`. */
-export function murmur3(bytes: Uint8Array, length: number, seed: number): number {
+/** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `length` bytes. */
+export function murmur3(bytes: Uint8Array, length: number, seed: number, from = 0): number {
   let hash = seed | 0;
-  const blocksEnd = length & ~3;
-  for (let i = 0; i < blocksEnd; i += 4) {
+  const blocksEnd = from + (length & ~3);
+  for (let i = from; i < blocksEnd; i += 4) {
     const word = at(bytes, i) | (at(bytes, i + 1) << 8) | (at(bytes, i + 2) << 16) | (at(bytes, i + 3) << 24);
     hash = mix(hash, word);
   }
   let tail = 0;
-  for (let i = length - 1; i >= blocksEnd; i--) tail = (tail << 8) | at(bytes, i);
-  if (blocksEnd < length) hash ^= scramble(tail);
-  return finish(hash ^ length);
+  for (let i = from + length - 1; i >= blocksEnd; i--) tail = (tail << 8) | at(bytes, i);
+  return finish(hash ^ scramble(tail) ^ length);
 }
 
 /** Hash of an id. Its shard is this modulo the number of shards. */

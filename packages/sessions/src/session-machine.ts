@@ -240,8 +240,11 @@ export class SessionMachine {
 
   /** Bytes of changes that the engine does not have yet. */
   get dirtyBytes(): number {
-    const sessionBytes = this.#records.dirtyBytes + this.#rosters.dirtyBytes;
-    return sessionBytes + this.#staging.dirtyBytes + this.#tombstones.dirtyBytes;
+    return this.#records.dirtyBytes + this.dirtyRosterBytes + this.#staging.dirtyBytes + this.#tombstones.dirtyBytes;
+  }
+
+  get dirtyRosterBytes(): number {
+    return this.#rosters.dirtyBytes;
   }
 
   /** What sessions take in memory, those included that the engine has too, and how much they may take. */

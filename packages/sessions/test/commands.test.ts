@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { encodeArray, encodeBatch, RequestError, type SessionMetadata } from '@holdfast/protocol';
+import { AccessRows, encodeArray, encodeBatch, RequestError, type SessionMetadata } from '@holdfast/protocol';
 import { Driven, store } from './harness.ts';
 
 describe('store', () => {
@@ -24,7 +24,7 @@ describe('store', () => {
   it('keeps creation and counted reads on replacement, and drops ttl, user and tags that are not given', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a', { ttlMs: 5_000, user: 'u', tags: ['x'] }));
-    const accesses = [{ id: 'a', createdRevision: 1, count: 3, lastAccessedAt: 1_500 }];
+    const accesses = AccessRows.of([{ id: 'a', createdRevision: 1, count: 3, lastAccessedAt: 1_500 }]);
     node.done(2_000, { type: 'access', accesses });
     const metadata = node.done<SessionMetadata>(3_000, store('a'));
     assert.equal(metadata.createdAt, 1_000);
@@ -155,7 +155,7 @@ describe('access', () => {
     node.done(1_100, { type: 'delete', ids: ['a'] });
     node.done(1_200, store('a'));
     const stale = { id: 'a', createdRevision: 1, count: 5, lastAccessedAt: 1_050 };
-    assert.deepEqual(node.done(1_300, { type: 'access', accesses: [stale] }), { counted: 0 });
+    assert.deepEqual(node.done(1_300, { type: 'access', accesses: AccessRows.of([stale]) }), { counted: 0 });
     assert.equal(node.machine.get('a')?.accessCount, 0);
   });
 
@@ -163,7 +163,10 @@ describe('access', () => {
     const node = await Driven.open();
     const before = node.done<SessionMetadata>(1_000, store('a', { ttlMs: 100_000 }));
     const access = { id: 'a', createdRevision: 1, count: 2, lastAccessedAt: 900 };
-    node.done(1_300, { type: 'access', accesses: [access, { ...access, lastAccessedAt: 1_200 }, access] });
+    node.done(1_300, {
+      type: 'access',
+      accesses: AccessRows.of([access, { ...access, lastAccessedAt: 1_200 }, access]),
+    });
     const after = node.machine.get('a') ?? assert.fail();
     assert.equal(after.accessCount, 6);
     assert.equal(after.lastAccessedAt, 1_200);
@@ -175,7 +178,7 @@ describe('access', () => {
     const node = await Driven.open();
     node.done(1_000, store('a', { ttlMs: 100 }));
     const access = { id: 'a', createdRevision: 1, count: 1, lastAccessedAt: 1_050 };
-    assert.deepEqual(node.done(1_100, { type: 'access', accesses: [access] }), { counted: 0 });
+    assert.deepEqual(node.done(1_100, { type: 'access', accesses: AccessRows.of([access]) }), { counted: 0 });
   });
 });
 

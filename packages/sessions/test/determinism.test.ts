@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Answers } from '@holdfast/protocol';
+import { AccessRows } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { type Applied, type LogEntry, type Reply, SessionMachine } from '../src/index.ts';
 import { plain } from '../src/records/session-record.ts';
@@ -129,9 +130,11 @@ describe('the machine', () => {
     machine.apply(log.add(1_000, [store('a', { ttlMs: 50 })]));
     const seen = new Set([machine.shardHashes().join()]);
     const access = { id: 'a', createdRevision: 1, count: 1, lastAccessedAt: 1_000 };
-    machine.apply(log.add(1_000, [{ type: 'access', accesses: [access] }]));
+    machine.apply(log.add(1_000, [{ type: 'access', accesses: AccessRows.of([access]) }]));
     seen.add(machine.shardHashes().join());
-    machine.apply(log.add(1_001, [{ type: 'access', accesses: [{ ...access, count: 0, lastAccessedAt: 1_001 }] }]));
+    machine.apply(
+      log.add(1_001, [{ type: 'access', accesses: AccessRows.of([{ ...access, count: 0, lastAccessedAt: 1_001 }]) }]),
+    );
     seen.add(machine.shardHashes().join());
     machine.apply(log.add(1_001, [{ type: 'touch', id: 'a', ttlMs: null }]));
     seen.add(machine.shardHashes().join());

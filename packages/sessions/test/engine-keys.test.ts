@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AccessRows } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { dataKey, rosterKey, sessionKey, tagKey, userKey } from '../src/engine/keys.ts';
 import { type SessionMachine, shardOf } from '../src/index.ts';
@@ -83,7 +84,7 @@ describe('the keys in the engine', () => {
           else if (what === 'move') node.apply(timeMs, { type: 'regenerate', id, newId: to });
           else {
             const { createdRevision = 0 } = machine.get(id) ?? {};
-            const accesses = [{ id, createdRevision, count: 1, lastAccessedAt: timeMs }];
+            const accesses = AccessRows.of([{ id, createdRevision, count: 1, lastAccessedAt: timeMs }]);
             node.apply(timeMs, { type: 'access', accesses });
           }
         };

@@ -12,7 +12,7 @@ class Shown {
   readonly views: { readonly view: View; readonly seen: ReadonlyMap<Place, string> }[] = [];
 
   constructor(memoryBytes: number, onMoved: (from: Place, to: Place) => void = () => {}) {
-    this.entries = new Entries({ memoryBytes, onMoved });
+    this.entries = new Entries({ memoryBytes, changedBytes: () => 0, onMoved });
   }
 
   find(key: string): Place {

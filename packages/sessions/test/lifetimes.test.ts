@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Session, SessionMetadata } from '@holdfast/protocol';
+import { AccessRows } from '@holdfast/protocol';
 import { audit, Driven, store } from './harness.ts';
 
 describe('an absolute lifetime', () => {
@@ -41,7 +42,7 @@ describe('regenerate', () => {
     node.done(1_000, store('a', { ttlMs: 500, user: 'u', tags: ['t'] }));
     node.done(1_000, {
       type: 'access',
-      accesses: [{ id: 'a', createdRevision: 1, count: 2, lastAccessedAt: 1_000 }],
+      accesses: AccessRows.of([{ id: 'a', createdRevision: 1, count: 2, lastAccessedAt: 1_000 }]),
     });
     const metadata = node.done<SessionMetadata>(1_100, { type: 'regenerate', id: 'a', newId: 'b' });
     assert.equal(node.machine.get('a'), undefined);
@@ -50,7 +51,7 @@ describe('regenerate', () => {
     assert.equal(node.machine.revision, 3, 'one revision for both');
     // Reads of the old session that arrive late are not counted on the new one.
     const late = { id: 'b', createdRevision: 1, count: 5, lastAccessedAt: 1_100 };
-    node.done(1_200, { type: 'access', accesses: [late] });
+    node.done(1_200, { type: 'access', accesses: AccessRows.of([late]) });
     assert.equal(node.machine.get('b')?.accessCount, 2);
     assert.equal(await node.machine.count({ user: 'u' }), 1);
     await audit(node.machine);

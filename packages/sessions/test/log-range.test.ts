@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decodeBatch, encodeBatch } from '@holdfast/protocol';
+import { AccessRows, decodeBatch, encodeBatch } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { type LogEntry, logRangeChunks, readLogRange, SessionMachine } from '../src/index.ts';
 import { Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
@@ -33,7 +33,7 @@ async function busyNode(): Promise<{ node: Driven; facts: SessionMachine['facts'
     node.applyAll(timeMs, [
       store(id, { data: new Uint8Array(i * 40).fill(i), user: `u${i % 3}`, ttlMs: i % 5 ? null : 50 }),
       { type: 'touch', id: `s${i % 7}`, ttlMs: null },
-      { type: 'access', accesses: [{ id, createdRevision: 1, count: 1, lastAccessedAt: timeMs }] },
+      { type: 'access', accesses: AccessRows.of([{ id, createdRevision: 1, count: 1, lastAccessedAt: timeMs }]) },
       { type: 'expire', ids: [`s${(i + 12) % 17}`] },
       { type: 'delete', ids: [`s${(i * 5) % 17}`] },
     ]);

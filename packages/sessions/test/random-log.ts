@@ -1,4 +1,11 @@
-import { type Command, encodeValue, type Guard, type RequestIdentity, type RequestOf } from '@holdfast/protocol';
+import {
+  AccessRows,
+  type Command,
+  encodeValue,
+  type Guard,
+  type RequestIdentity,
+  type RequestOf,
+} from '@holdfast/protocol';
 import fc from 'fast-check';
 import { LogMaker, type Request, store } from './harness.ts';
 
@@ -118,15 +125,17 @@ const command: fc.Arbitrary<Command> = fc.oneof(
     weight: 2,
     arbitrary: fc.record({
       type: fc.constant('access' as const),
-      accesses: fc.array(
-        fc.record({
-          id,
-          createdRevision: fc.integer({ min: 1, max: 12 }),
-          count: fc.nat(5),
-          lastAccessedAt: fc.nat(10_000),
-        }),
-        { minLength: 1, maxLength: 4 },
-      ),
+      accesses: fc
+        .array(
+          fc.record({
+            id,
+            createdRevision: fc.integer({ min: 1, max: 12 }),
+            count: fc.nat(5),
+            lastAccessedAt: fc.nat(10_000),
+          }),
+          { minLength: 1, maxLength: 4 },
+        )
+        .map(AccessRows.of),
     }),
   },
   { weight: 1, arbitrary: fc.constant({ type: 'mark' as const }) },

@@ -1,4 +1,4 @@
-import { limits, RequestError, type RequestIdentity } from '@holdfast/protocol';
+import { type AccessRow, type AccessRows, limits, RequestError, type RequestIdentity } from '@holdfast/protocol';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { type CountedSession, ReadCounts } from './read-counts.ts';
@@ -34,8 +34,8 @@ export class AccessCounter {
   #counts = new ReadCounts();
   /** Being replicated; still shown by {@link pending} until applied. */
   #flushing = new ReadCounts();
-  /** So many of those the records have. */
-  #appliedRows = 0;
+  /** The records have the rows before this one. */
+  #unapplied: AccessRow = 0;
   #flush: Promise<void> | undefined;
   #timer: Timer | undefined;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
@@ -93,7 +93,7 @@ export class AccessCounter {
 
   #together(session: CountedSession, row: number): UncountedReads {
     const found = this.#flushing.find(session);
-    const flushingRow = found < this.#appliedRows ? -1 : found;
+    const flushingRow = found < this.#unapplied ? -1 : found;
     return {
       count: this.#counts.countAt(row) + this.#flushing.countAt(flushingRow),
       lastAccessedAt: Math.max(this.#counts.lastAccessedAt(row), this.#flushing.lastAccessedAt(flushingRow)),
@@ -122,14 +122,16 @@ export class AccessCounter {
     const { clock, onError } = this.#ports;
     if (this.#counts.size === 0) return;
     [this.#flushing, this.#counts] = [this.#counts, this.#flushing];
-    this.#appliedRows = 0;
+    this.#unapplied = 0;
     this.#flushedAtMs = clock.monotonicMs();
     // Evenly over the interval: applied one after the other, many of them would hold up every node at once.
     const commands = Math.ceil(this.#flushing.size / limits.idsPerCommandMax);
     const pauseMs = Math.floor(FLUSH_INTERVAL_MS / commands);
     try {
-      for (let from = 0; from < this.#flushing.size; from += limits.idsPerCommandMax) {
-        await this.#replicate(from);
+      for (let row = 0; row < this.#flushing.rows.end; ) {
+        const accesses = this.#flushing.rows.part(row, limits.idsPerCommandMax);
+        row += accesses.end;
+        await this.#replicate(accesses, row);
         if (commands > 1) await this.#pause(pauseMs);
       }
     } catch (error) {
@@ -150,16 +152,16 @@ export class AccessCounter {
     });
   }
 
-  async #replicate(from: number): Promise<void> {
+  async #replicate(accesses: AccessRows, next: AccessRow): Promise<void> {
     const run = () =>
       this.#ports.commands.run(
-        { type: 'access', accesses: this.#flushing.accesses(from, limits.idsPerCommandMax) },
+        { type: 'access', accesses },
         {
           timeoutMs: COMMAND_TIMEOUT_MS,
           identity: this.#nextIdentity(),
           // The records show them from now on.
           onApplied: () => {
-            this.#appliedRows = from + limits.idsPerCommandMax;
+            this.#unapplied = next;
           },
         },
       );

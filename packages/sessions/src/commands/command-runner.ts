@@ -13,12 +13,13 @@ import { runBackupHold, runBackupRelease } from '../restore/backup-holds.ts';
 import { runRestoreBegin, runRestoreChunk, runRestoreCommit, runRestoreDrop } from '../restore/restore-commands.ts';
 import type { Reply } from '../types.ts';
 import { upgradeRequired } from '../versions.ts';
+import { runAccess } from './access-command.ts';
 import { type Context, refused } from './context.ts';
 import { runIncrement, runPatch, runSave } from './field-commands.ts';
 import { runRegenerate, runTake } from './move-commands.ts';
 import { runPersist } from './persist-command.ts';
 import type { AppliedChanges } from './session-changes.ts';
-import { runAccess, runDelete, runExpire, runStore, runTouch } from './session-commands.ts';
+import { runDelete, runExpire, runStore, runTouch } from './session-commands.ts';
 import { runTxn } from './txn.ts';
 import { runDeleteByUser, runDeleteUnchanged } from './user-commands.ts';
 

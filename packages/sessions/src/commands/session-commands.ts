@@ -1,5 +1,5 @@
 /** What commands on whole sessions do. Pure: everything comes from the context and the command. */
-import type { AccessCommand, ExpireCommand, RequestOf, SystemAnswers } from '@holdfast/protocol';
+import type { ExpireCommand, RequestOf, SystemAnswers } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
 import { expiryAfterTouch, expiryFrom, isLive, revise, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
@@ -84,24 +84,4 @@ export function runExpire({ state, changes, times, endedBytesMax }: Context, com
   if (command.endsCleanup === true) state.expiredAtCleanup = state.expiredTotal;
   const answer: SystemAnswers['expire'] = { removed, removedSinceLastCleanup, left };
   return { ok: true, operation: 'expire', answer };
-}
-
-/** Counted reads are too many to be changes like others, and nobody but the counters need know. */
-export function runAccess({ state, records, times }: Context, command: AccessCommand): Reply {
-  let counted = 0;
-  const hashes = command.accesses.map(({ id }) => hashId(id));
-  records.prefetch(hashes);
-  let next = 0;
-  for (const { id, createdRevision, count, lastAccessedAt } of command.accesses) {
-    const record = records.get(id, hashes[next++] as number);
-    if (record === undefined || record.createdRevision !== createdRevision || !isLive(record, times.timeMs)) continue;
-    const last = Math.max(record.lastAccessedAt, lastAccessedAt);
-    const total = Math.min(record.accessCount + count, Number.MAX_SAFE_INTEGER);
-    state.counters.accessed(record, last, total);
-    records.countAccess(record, last, total);
-    counted += 1;
-  }
-  if (counted > 0) state.revision += 1;
-  const answer: SystemAnswers['access'] = { counted };
-  return { ok: true, operation: 'access', answer };
 }

@@ -34,7 +34,11 @@ export class Changes {
    * @param lists how many: an entry stands in the one of its hash modulo that
    */
   constructor(memoryBytes: number, lists: number) {
-    this.entries = new Entries({ memoryBytes, onMoved: (from, to) => this.#moved(from, to) });
+    this.entries = new Entries({
+      memoryBytes,
+      changedBytes: () => this.#freshBytes + this.#writingBytes,
+      onMoved: (from, to) => this.#moved(from, to),
+    });
     this.#fresh = emptyLists(lists);
   }
 

@@ -1,14 +1,15 @@
 /**
  * Keys with values, both bytes, in a heap of our own. An entry is never changed but made anew in another place, so that
- * a view goes on seeing what it began with. An entry is: u32 hash, u32 position among the changes, f64 born, f64 retired,
- * u32 bytes of the value, u16 bytes of the key, u8 marks, u8 zero, key, value.
+ * a view goes on seeing what it began with. An entry is: u32 hash, u32 position among the changes, f64 moment, u32 bytes of
+ * the value, u16 bytes of the key, u8 marks, u8 zero, key, value. The moment is that of its birth; once it is retired, that
+ * of its retirement, below zero; and 0 in a free slot.
  */
 import { Heap, type Place, type Slab } from './heap.ts';
 import { PlaceList } from './place-list.ts';
 import { PlaceTable } from './place-table.ts';
 
-const at = { hash: 0, position: 4, born: 8, retired: 16, valueBytes: 24, keyBytes: 28, marks: 30 } as const;
-const headBytes = 32;
+const at = { hash: 0, position: 4, moment: 8, valueBytes: 16, keyBytes: 20, marks: 22 } as const;
+const headBytes = 24;
 const cacheLineBytes = 64;
 
 /** What is noted of an entry, as bits. */
@@ -45,6 +46,8 @@ const spareBytes = 32 * 1_048_576;
 export interface EntriesOptions {
   /** Beyond it, entries that the engine has are let go. */
   readonly memoryBytes: number;
+  /** What those take that it does not have. */
+  readonly changedBytes: () => number;
   /** An entry has another place now. */
   readonly onMoved: (from: Place, to: Place) => void;
 }
@@ -52,9 +55,12 @@ export interface EntriesOptions {
 export class Entries {
   readonly #options: EntriesOptions;
   readonly #heap = new Heap();
-  readonly #table = new PlaceTable((place) => this.compareKey(place, this.#wantedKey, this.#wantedBytes) === 0);
+  readonly #table = new PlaceTable(
+    (place) => this.compareKey(place, this.#wantedKey, this.#wantedBytes, this.#wantedFrom) === 0,
+  );
   #wantedKey: Uint8Array = new Uint8Array(0);
   #wantedBytes = 0;
+  #wantedFrom = 0;
   #now: Moment = 1;
   /** Open views, oldest first. */
   #views: readonly View[] = [];
@@ -89,9 +95,10 @@ export class Entries {
     return this.#made > 0;
   }
 
-  /** @param key its first `keyBytes` bytes count. @returns 0 when there is none */
-  find(hash: number, key: Uint8Array, keyBytes: number): Place {
+  /** @param key `keyBytes` of its bytes count. @returns 0 when there is none */
+  find(hash: number, key: Uint8Array, keyBytes: number, keyFrom = 0): Place {
     this.#wantedKey = key;
+    this.#wantedFrom = keyFrom;
     this.#wantedBytes = keyBytes;
     return this.#table.find(hash);
   }
@@ -106,10 +113,10 @@ export class Entries {
     for (let i = 0; i < hashes.length; i += 1) {
       const place = hashes[i] as number;
       if (place === 0) continue;
-      const { bytes, slotBytes } = this.#heap.slabOf(place);
+      const { bytes, view, slotBytes } = this.#heap.slabOf(place);
       const start = this.#heap.offsetOf(place);
       const step = Math.min(cacheLineBytes, slotBytes >> 2);
-      const first = (bytes[start] as number) + (bytes[start + step] as number);
+      const first = view.getUint8(start) + (bytes[start + step] as number);
       hashes[i] = first + (bytes[start + 2 * step] as number) + (bytes[start + 3 * step] as number);
     }
   }
@@ -120,8 +127,7 @@ export class Entries {
     const { bytes, view } = this.#heap.slabOf(place);
     const start = this.#heap.offsetOf(place);
     view.setUint32(start + at.hash, hash);
-    view.setFloat64(start + at.born, this.#now);
-    view.setFloat64(start + at.retired, 0);
+    view.setFloat64(start + at.moment, this.#now);
     view.setUint32(start + at.valueBytes, valueBytes);
     view.setUint16(start + at.keyBytes, keyBytes);
     view.setUint16(start + at.marks, marks.used << 8);
@@ -153,16 +159,16 @@ export class Entries {
 
   /** Nobody finds it any more. It stays as it is until the end of the turn, and for views that may see it. */
   retire(place: Place): void {
-    this.#heap.slabOf(place).view.setFloat64(this.#heap.offsetOf(place) + at.retired, this.#now);
     this.#currentBytes -= this.sizeOf(place);
     if (this.isSeen(place)) this.#seen.push(place);
     else this.#passing.push(place);
+    this.#setMoment(place, -this.#now);
   }
 
   /** An open view sees it, so it must not be changed in place. */
   isSeen(place: Place): boolean {
     const youngest = this.#views.at(-1);
-    return youngest !== undefined && this.#momentAt(place, at.born) < youngest.at;
+    return youngest !== undefined && this.#momentOf(place) < youngest.at;
   }
 
   /** What is there now stays readable until `closeView`. */
@@ -178,7 +184,7 @@ export class Entries {
   }
 
   isCurrent(place: Place): boolean {
-    return this.#momentAt(place, at.retired) === 0;
+    return this.#momentOf(place) > 0;
   }
 
   hashOf(place: Place): number {
@@ -229,12 +235,12 @@ export class Entries {
   }
 
   /** Below 0 when the key of the entry stands before this one, byte by byte. */
-  compareKey(place: Place, key: Uint8Array, keyBytes = key.length): number {
+  compareKey(place: Place, key: Uint8Array, keyBytes = key.length, keyFrom = 0): number {
     const { bytes, view } = this.#heap.slabOf(place);
     const start = this.#heap.offsetOf(place);
     const ownBytes = view.getUint16(start + at.keyBytes);
     for (let i = 0, end = Math.min(ownBytes, keyBytes); i < end; i += 1) {
-      const difference = (bytes[start + headBytes + i] as number) - (key[i] as number);
+      const difference = (bytes[start + headBytes + i] as number) - (key[keyFrom + i] as number);
       if (difference !== 0) return difference;
     }
     return ownBytes - keyBytes;
@@ -267,7 +273,7 @@ export class Entries {
    */
   tidy(): void {
     this.#giveBack(freedPerTurn + stepsPerPlace * this.#made);
-    if (this.#isFull) {
+    if (this.#isFull() && this.#currentBytes > this.#options.changedBytes()) {
       const steps = clockStepsPerTurn + stepsPerPlace * this.#made;
       this.#clock = this.#table.walk(this.#clock, steps, (place) => this.#letGo(place));
     }
@@ -287,19 +293,19 @@ export class Entries {
     let unseen = 0;
     for (const end = Math.min(left, this.#seen.length); unseen < end; unseen += 1) {
       const place = this.#seen.at(unseen);
-      if (this.#momentAt(place, at.retired) >= oldest) break;
+      if (-this.#momentOf(place) >= oldest) break;
       this.#free(place);
     }
     this.#seen.dropFirst(unseen);
   }
 
   /** What was given up does not count: it goes by itself, once nobody reads it. */
-  get #isFull(): boolean {
+  #isFull(): boolean {
     return this.#currentBytes > this.#options.memoryBytes;
   }
 
   #letGo(place: Place): void {
-    if (!this.#isFull || this.hasMark(place, marks.changed)) return;
+    if (!this.#isFull() || this.hasMark(place, marks.changed)) return;
     if (this.hasMark(place, marks.used)) this.mark(place, marks.used, false);
     else this.remove(place);
   }
@@ -307,7 +313,7 @@ export class Entries {
   /** Slots that are free, or will be soon, and what is in no table stay where they are. */
   #move(from: Place): void {
     if (!this.#heap.isClosing(from)) return;
-    if (this.#momentAt(from, at.born) === 0 || !this.isCurrent(from) || this.hasMark(from, marks.loose)) return;
+    if (!this.isCurrent(from) || this.hasMark(from, marks.loose)) return;
     const size = headBytes + this.keyBytesOf(from) + this.valueBytesOf(from);
     const to = this.#heap.allocate(size);
     const start = this.#heap.offsetOf(from);
@@ -319,7 +325,7 @@ export class Entries {
   }
 
   #free(place: Place): void {
-    this.#heap.slabOf(place).view.setFloat64(this.#heap.offsetOf(place) + at.born, 0);
+    this.#setMoment(place, 0);
     this.#heap.free(place);
   }
 
@@ -327,7 +333,11 @@ export class Entries {
     return this.#heap.slabOf(place).view.getUint32(this.#heap.offsetOf(place) + offset);
   }
 
-  #momentAt(place: Place, offset: number): Moment {
-    return this.#heap.slabOf(place).view.getFloat64(this.#heap.offsetOf(place) + offset);
+  #momentOf(place: Place): Moment {
+    return this.#heap.slabOf(place).view.getFloat64(this.#heap.offsetOf(place) + at.moment);
+  }
+
+  #setMoment(place: Place, moment: Moment): void {
+    this.#heap.slabOf(place).view.setFloat64(this.#heap.offsetOf(place) + at.moment, moment);
   }
 }

@@ -15,14 +15,12 @@ export interface WriteBehindOptions {
 export class WriteBehind {
   readonly #options: WriteBehindOptions;
   #changes: Changes;
+  #entries: Entries;
 
   constructor(options: WriteBehindOptions) {
     this.#options = options;
     this.#changes = new Changes(options.memoryBytes, 1);
-  }
-
-  get #entries(): Entries {
-    return this.#changes.entries;
+    this.#entries = this.#changes.entries;
   }
 
   /** Memory held by changes that the engine does not have yet. */
@@ -80,6 +78,7 @@ export class WriteBehind {
   reset(): void {
     if (this.#changes.isWriting) throw new Error('changes are being written');
     this.#changes = new Changes(this.#options.memoryBytes, 1);
+    this.#entries = this.#changes.entries;
   }
 
   *#writes(runs: Iterable<Uint32Array>): Generator<EngineWrite> {

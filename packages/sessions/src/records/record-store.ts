@@ -46,6 +46,7 @@ export class RecordStore {
   readonly #knownIds: KnownIds;
   readonly #memoryBytes: number;
   #changes: Changes;
+  #entries: Entries;
   #writesDone = 0;
   #known: EngineKnowledge;
   /** By id: keys of the expiry index whose sessions are gone for long. */
@@ -58,11 +59,8 @@ export class RecordStore {
     this.#knownIds = knownIds;
     this.#memoryBytes = memoryBytes;
     this.#changes = new Changes(memoryBytes, shards);
+    this.#entries = this.#changes.entries;
     this.#known = new EngineKnowledge(this.#entries);
-  }
-
-  get #entries(): Entries {
-    return this.#changes.entries;
   }
 
   /** How often the engine was written since the start. */
@@ -92,6 +90,16 @@ export class RecordStore {
   get(id: string, idHash: number): StoredRecord | undefined {
     const place = this.#find(id, idHash);
     if (place === 0) return this.#knownIds.isUnknown(idHash) ? undefined : this.#read(id, idHash);
+    return this.#use(place, id, idHash);
+  }
+
+  /** As `get`, by an id that stands among other bytes. The record may not tell its id: no text is made of it. */
+  getByBytes(bytes: Uint8Array, from: number, to: number, idHash: number): StoredRecord | undefined {
+    const place = this.#entries.find(idHash, bytes, to - from, from);
+    return place === 0 ? this.get(textOf(bytes, from, to), idHash) : this.#use(place, '', idHash);
+  }
+
+  #use(place: Place, id: string, idHash: number): StoredRecord | undefined {
     if (this.#entries.hasMark(place, marks.gone)) return undefined;
     this.#entries.mark(place, marks.used);
     return this.#recordAt(place, id, idHash);
@@ -165,15 +173,17 @@ export class RecordStore {
   }
 
   /** The place of a session that may be changed where it is: no view sees it, and the engine does not have it yet. */
-  #owned({ place, id, idHash }: StoredRecord): Place {
+  #owned({ place, idHash }: StoredRecord): Place {
     const entries = this.#entries;
-    if (this.#changes.isFresh(place) && !entries.isSeen(place)) return place;
-    const { bytes, length } = utf8OfId(id);
-    const sizeBytes = entries.valueBytesOf(place);
-    const owned = entries.make(idHash, bytes, length, sizeBytes);
-    const from = entries.valueAt(place);
-    const value = entries.slabOf(place).bytes.subarray(from, from + sizeBytes);
-    entries.slabOf(owned).bytes.set(value, entries.valueAt(owned));
+    const isSeen = entries.isSeen(place);
+    if (!isSeen && this.#changes.isFresh(place)) return place;
+    if (!isSeen && !entries.hasMark(place, marks.changed)) {
+      this.#known.inherit(place, place, true, true);
+      this.#changes.add(place);
+      return place;
+    }
+    const owned = entries.make(idHash, entries.keyOf(place), entries.keyBytesOf(place), entries.valueBytesOf(place));
+    entries.slabOf(owned).bytes.set(entries.valueOf(place), entries.valueAt(owned));
     this.#replace(place, owned, true);
     return owned;
   }
@@ -182,6 +192,7 @@ export class RecordStore {
   reset(): void {
     if (this.#changes.isWriting) throw new Error('changes are being written');
     this.#changes = new Changes(this.#memoryBytes, this.#shards);
+    this.#entries = this.#changes.entries;
     this.#known = new EngineKnowledge(this.#entries);
     this.#unindexed.clear();
   }

@@ -108,23 +108,24 @@ export class StoredRecord implements SessionRecord {
 
   /** A view: who keeps it makes a copy. */
   get data(): Uint8Array {
-    const start = this.#head + this.#headBytes;
+    const start = this.#head + this.#headBytes();
     return this.#slab.bytes.subarray(start, start + this.sizeBytes);
   }
 
   /** What the engine gets under the key of the session; a view. */
   get value(): Uint8Array {
-    const end = this.#head + this.#headBytes + (isApart(this) ? 0 : this.sizeBytes);
+    const end = this.#head + this.#headBytes() + (isApart(this) ? 0 : this.sizeBytes);
     return this.#slab.bytes.subarray(this.#head, end);
   }
 
   /** Whether these bytes are its data, and not only equal to it. */
   isData(data: Uint8Array): boolean {
     const { buffer, byteOffset } = this.#slab.bytes;
-    return data.buffer === buffer && data.byteOffset === byteOffset + this.#head + this.#headBytes;
+    return data.buffer === buffer && data.byteOffset === byteOffset + this.#head + this.#headBytes();
   }
 
-  get #headBytes(): number {
+  /** No getter: a private one leaves compiled code at every use in Node.js 20. */
+  #headBytes(): number {
     return this.#slab.view.getUint32(this.#start + at.headBytes);
   }
 

@@ -1,0 +1,153 @@
+import { plainBytes, setText } from '../../bytes/in-place.ts';
+import { readText } from '../../bytes/layout.ts';
+import { malformed } from '../../bytes/pack.ts';
+
+/** Reads of a session. They count only while it is still the one created at `createdRevision`. */
+export interface Access {
+  readonly id: string;
+  readonly createdRevision: number;
+  readonly count: number;
+  readonly lastAccessedAt: number;
+}
+
+/** The byte at which a row begins. The first is 0. */
+export type AccessRow = number;
+
+/** A row is u16 bytes of the id, three f64, the id. */
+const at = { idBytes: 0, createdRevision: 2, count: 10, lastAccessedAt: 18, id: 26 } as const;
+const what = 'the access command';
+
+/**
+ * Accesses as the log has them. A busy node counts tens of thousands of reads a second, and every node applies them: they
+ * are gathered, sent and read in these same bytes.
+ */
+export class AccessRows {
+  /** Those up to `end` count. */
+  bytes: Uint8Array;
+  end: number;
+  /** How many rows. */
+  length: number;
+  #view: DataView;
+
+  private constructor(bytes: Uint8Array, length: number) {
+    this.bytes = bytes;
+    this.end = bytes.length;
+    this.length = length;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  static of(accesses: readonly Access[]): AccessRows {
+    const rows = new AccessRows(new Uint8Array(0), 0);
+    for (const { id, createdRevision, count, lastAccessedAt } of accesses) {
+      rows.set(rows.add(id, createdRevision), count, lastAccessedAt);
+    }
+    return rows.part(0, rows.length);
+  }
+
+  /** A view of so many rows. @throws {RequestError} VALIDATION */
+  static read(bytes: Uint8Array, length: number): AccessRows {
+    const rows = new AccessRows(plainBytes(bytes), length);
+    let row = 0;
+    for (let left = length; left > 0; left -= 1) {
+      rows.#check(row);
+      row = rows.after(row);
+    }
+    if (row !== rows.end) throw malformed(what, 'it goes on behind its end');
+    return rows;
+  }
+
+  /** Where the id of a row ends, and the next row begins. */
+  after(row: AccessRow): AccessRow {
+    return row + at.id + this.#view.getUint16(row + at.idBytes);
+  }
+
+  idFrom(row: AccessRow): number {
+    return row + at.id;
+  }
+
+  id(row: AccessRow): string {
+    return readText(this.bytes, row + at.id, this.after(row), what);
+  }
+
+  createdRevision(row: AccessRow): number {
+    return this.#view.getFloat64(row + at.createdRevision);
+  }
+
+  count(row: AccessRow): number {
+    return this.#view.getFloat64(row + at.count);
+  }
+
+  lastAccessedAt(row: AccessRow): number {
+    return this.#view.getFloat64(row + at.lastAccessedAt);
+  }
+
+  /** A row without reads. @param id within the limit of ids */
+  add(id: string, createdRevision: number): AccessRow {
+    const row = this.end;
+    this.#makeRoom(row + at.id + 3 * id.length);
+    this.end = setText(this.bytes, row + at.id, id);
+    this.length += 1;
+    this.#view.setUint16(row + at.idBytes, this.end - row - at.id);
+    this.#view.setFloat64(row + at.createdRevision, createdRevision);
+    this.set(row, 0, 0);
+    return row;
+  }
+
+  set(row: AccessRow, count: number, lastAccessedAt: number): void {
+    this.#view.setFloat64(row + at.count, count);
+    this.#view.setFloat64(row + at.lastAccessedAt, lastAccessedAt);
+  }
+
+  /** A copy of up to so many rows. */
+  part(from: AccessRow, lengthMax: number): AccessRows {
+    let end = from;
+    let length = 0;
+    for (; length < lengthMax && end < this.end; length += 1) end = this.after(end);
+    return new AccessRows(this.bytes.slice(from, end), length);
+  }
+
+  /** Keeps its memory for the next. */
+  clear(): void {
+    this.end = 0;
+    this.length = 0;
+  }
+
+  *[Symbol.iterator](): Generator<Access> {
+    for (let row = 0; row < this.end; row = this.after(row)) {
+      yield {
+        id: this.id(row),
+        createdRevision: this.createdRevision(row),
+        count: this.count(row),
+        lastAccessedAt: this.lastAccessedAt(row),
+      };
+    }
+  }
+
+  #check(row: AccessRow): void {
+    if (row + at.id > this.end || this.after(row) > this.end) throw malformed(what, 'it ends too early');
+    if (!this.#isAscii(row + at.id, this.after(row))) this.id(row);
+    checkWhole(this.createdRevision(row), 'createdRevision');
+    checkWhole(this.count(row), 'count');
+    checkWhole(this.lastAccessedAt(row), 'lastAccessedAt');
+  }
+
+  #isAscii(from: number, to: number): boolean {
+    let bits = 0;
+    let next = from;
+    for (; next + 4 <= to; next += 4) bits |= this.#view.getInt32(next, true);
+    for (; next < to; next += 1) bits |= this.#view.getUint8(next);
+    return (bits & 0x80808080) === 0;
+  }
+
+  #makeRoom(sizeBytes: number): void {
+    if (sizeBytes <= this.bytes.length) return;
+    const bytes = new Uint8Array(2 * sizeBytes);
+    bytes.set(this.bytes);
+    this.bytes = bytes;
+    this.#view = new DataView(bytes.buffer);
+  }
+}
+
+function checkWhole(value: number, name: string): void {
+  if (!Number.isSafeInteger(value)) throw malformed(what, `${name} is not a whole number`);
+}

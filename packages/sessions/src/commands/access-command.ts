@@ -1,0 +1,45 @@
+/** Counted reads are too many to be changes like others, and nobody but the counters need know. */
+import type { AccessCommand, AccessRow, AccessRows, SystemAnswers } from '@holdfast/protocol';
+import { murmur3 } from '../hash.ts';
+import { isLive } from '../records/session-record.ts';
+import type { Reply } from '../types.ts';
+import type { Context } from './context.ts';
+
+/** Sessions that are fetched from memory together, and are still in the processor's nearest cache at their turn. */
+const groupLength = 32;
+
+export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
+  let counted = 0;
+  for (let row = 0; row < accesses.end; ) {
+    const idHashes = hashesOfGroup(accesses, row);
+    context.records.prefetch(idHashes);
+    for (const idHash of idHashes) {
+      if (count(context, accesses, row, idHash)) counted += 1;
+      row = accesses.after(row);
+    }
+  }
+  if (counted > 0) context.state.revision += 1;
+  const answer: SystemAnswers['access'] = { counted };
+  return { ok: true, operation: 'access', answer };
+}
+
+function hashesOfGroup(accesses: AccessRows, first: AccessRow): number[] {
+  const hashes: number[] = [];
+  for (let row = first; row < accesses.end && hashes.length < groupLength; row = accesses.after(row)) {
+    const from = accesses.idFrom(row);
+    hashes.push(murmur3(accesses.bytes, accesses.after(row) - from, 0, from));
+  }
+  return hashes;
+}
+
+/** False: the session that was read is gone. */
+function count({ state, records, times }: Context, accesses: AccessRows, row: AccessRow, idHash: number): boolean {
+  const record = records.getByBytes(accesses.bytes, accesses.idFrom(row), accesses.after(row), idHash);
+  if (record === undefined || record.createdRevision !== accesses.createdRevision(row)) return false;
+  if (!isLive(record, times.timeMs)) return false;
+  const lastAccessedAt = Math.max(record.lastAccessedAt, accesses.lastAccessedAt(row));
+  const accessCount = Math.min(record.accessCount + accesses.count(row), Number.MAX_SAFE_INTEGER);
+  state.counters.accessed(record, lastAccessedAt, accessCount);
+  records.countAccess(record, lastAccessedAt, accessCount);
+  return true;
+}
