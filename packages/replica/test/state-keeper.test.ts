@@ -121,6 +121,28 @@ describe('the state keeper', () => {
     assert.deepEqual([await flushesAt(0.85 * MEBIBYTE), await flushesAt(0.86 * MEBIBYTE)], [false, true]);
   });
 
+  it('flushes for many changed lists of users, however few sessions have changed', async () => {
+    await write(100);
+    await keeper.exclusively(settled);
+    assert.ok(machine.flushedIndex < machine.appliedIndex);
+    Object.defineProperty(machine, 'dirtyRosterBytes', { get: () => 16 * MEBIBYTE });
+    keeper.onApplied();
+    await keeper.exclusively(settled);
+    assert.equal(machine.flushedIndex, machine.appliedIndex);
+  });
+
+  it('lets the log grow with the changes that a checkpoint would have to write', async () => {
+    Object.defineProperty(machine, 'dirtyBytes', { get: () => 130 * MEBIBYTE });
+    const checkpointsAfter = async (moreBytes: number) => {
+      await fill(moreBytes);
+      await clock.pass(500);
+      await keeper.exclusively(settled);
+      return created;
+    };
+    assert.equal(await checkpointsAfter(8 * MEBIBYTE), 0);
+    assert.equal(await checkpointsAfter(8 * MEBIBYTE), 1);
+  });
+
   it('does not flush once more for the changes that it is writing', async () => {
     let flushes = 0;
     Object.defineProperty(machine, 'dirtyBytes', { get: () => (flushes === 0 ? 2 * MEBIBYTE : 10) });

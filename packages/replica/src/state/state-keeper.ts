@@ -14,7 +14,12 @@ const FLUSH_SHARE_OF_MEMORY = 0.85;
 const FLUSH_DIRTY_BYTES_MIN = 64 * 1_048_576;
 /** A list looks through the changes of a shard in one go. */
 const DIRTY_BYTES_PER_SHARD_MAX = 16 * 1_048_576;
-/** More changes than these wait only where the disk has ample room, and let the log grow by twice what they are more. */
+/** The lists of users' sessions lie outside the budget, and sessions cannot use the memory that they have taken once. */
+const DIRTY_ROSTER_BYTES_MAX = 16 * 1_048_576;
+/**
+ * More changes than these wait only where the disk has ample room. What they are more counts like log that must be kept:
+ * so about as many stores share the write of a session, however many sessions there are (Raft thesis §5.1.2).
+ */
 const MANY_DIRTY_BYTES = 128 * 1_048_576;
 const AMPLE_ROOM_BYTES = 2_048 * 1_048_576;
 /** Sooner by up to this share, at random: nodes that all write at one index would slow the cluster down. */
@@ -98,7 +103,9 @@ export class StateKeeper {
 
   /** Called after entries were applied. */
   onApplied(): void {
-    if (this.#ports.machine().dirtyBytes >= this.#sooner * this.#dirtyBytesMax) this.#queueFlush();
+    const { dirtyBytes, dirtyRosterBytes } = this.#ports.machine();
+    const share = Math.max(dirtyBytes / this.#dirtyBytesMax, dirtyRosterBytes / DIRTY_ROSTER_BYTES_MAX);
+    if (share >= this.#sooner) this.#queueFlush();
   }
 
   /** Far more changes wait for the engine than should: it does not keep up. */
@@ -199,10 +206,11 @@ export class StateKeeper {
 
   #isTrimDue(): boolean {
     const { clock, log, logKeepBytes, machine } = this.#ports;
-    const sizeBytes = log.sizeBytes() - 2 * Math.max(0, machine().dirtyBytes - MANY_DIRTY_BYTES);
+    const sizeBytes = log.sizeBytes();
+    const keptBytes = logKeepBytes + Math.max(0, machine().dirtyBytes - MANY_DIRTY_BYTES);
     // What could not be trimmed then is not tried again: the log must have grown since to be worth a checkpoint.
     const isOver = (factor: number) =>
-      sizeBytes > logKeepBytes * factor && sizeBytes - this.#leftBytes > logKeepBytes * (factor - 1);
+      sizeBytes > keptBytes * factor && sizeBytes - this.#leftBytes > keptBytes * (factor - 1);
     if (isOver(this.#sooner * TRIM_FACTOR)) return true;
     return isOver(TRIM_FACTOR_LATER) && clock.monotonicMs() - this.#trimmedAtMs >= TRIM_LATER_MS;
   }
