@@ -159,7 +159,7 @@ export class Dispatcher implements LinkEvents {
     });
   };
 
-  get #hasReady(): boolean {
+  #hasReady(): boolean {
     return !this.#readyWrites.isEmpty || !this.#readyReads.isEmpty;
   }
 
@@ -181,7 +181,7 @@ export class Dispatcher implements LinkEvents {
   }
 
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void {
-    if (this.#hasReady) this.#scheduleFlush();
+    if (this.#hasReady()) this.#scheduleFlush();
     if (!reply.ok) {
       this.#refused(connection, request, reply.failure);
       return;
@@ -295,7 +295,7 @@ export class Dispatcher implements LinkEvents {
     // What was under way goes before what has not been sent yet.
     this.#readyWrites.putFirst(requests.filter(({ settled, isWrite }) => !settled && isWrite));
     this.#readyReads.putFirst(requests.filter(({ settled, isWrite }) => !settled && !isWrite));
-    if (this.#hasReady) this.#scheduleFlush();
+    if (this.#hasReady()) this.#scheduleFlush();
   }
 
   onRefused(failure: Failure, final: boolean): void {

@@ -126,10 +126,10 @@ export class StreamChannel implements Channel {
     // Else the stream's close event follows when the far end has closed its half too. One that is slow to read what it
     // was sent must not lose it by a reset, so it keeps its half and we leave.
     if (this.#receiver.farEnded) this.#finish(undefined);
-    else if (!this.#isClosed) this.#farTimer = setTimeout(() => this.#finish(undefined), farCloseMs);
+    else if (!this.#isClosed()) this.#farTimer = setTimeout(() => this.#finish(undefined), farCloseMs);
   }
 
-  get #isClosed(): boolean {
+  #isClosed(): boolean {
     return this.#state === 'closed';
   }
 

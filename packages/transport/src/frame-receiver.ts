@@ -77,7 +77,7 @@ export class FrameReceiver {
     if (this.#stream.readStatus === 'paused') this.#resumeStream();
   }
 
-  get #held(): boolean {
+  #held(): boolean {
     return this.#paused || this.#onFrame === undefined;
   }
 
@@ -94,7 +94,7 @@ export class FrameReceiver {
     this.#delivering = true;
     try {
       this.#deliver();
-      if (this.#streamPaused && !this.#held) {
+      if (this.#streamPaused && !this.#held()) {
         // The stream hands out what it kept before it tells the far end to go on, and would forget a pause made in
         // between: `#delivering` makes `#receive` only take it in.
         this.#resumeStream();
@@ -103,14 +103,14 @@ export class FrameReceiver {
     } finally {
       this.#delivering = false;
     }
-    if (this.#held) this.#pauseStream();
+    if (this.#held()) this.#pauseStream();
     if (!this.#farEnded || !this.#readEnded || this.#reader.hasUnread || this.#stopped) return;
     if (this.#reader.isWithinFrame) this.#onError(new Error('the far end stopped within a frame'));
     else this.#onEnd();
   }
 
   #deliver(): void {
-    while (!this.#held && !this.#stopped) {
+    while (!this.#held() && !this.#stopped) {
       let frame: Uint8Array | undefined;
       try {
         frame = this.#reader.next();

@@ -30,13 +30,13 @@ export class LogTail {
   }
 
   push(entry: Entry): void {
-    if (this.#length === 0) this.#firstIndex = entry.index;
+    if (this.#length() === 0) this.#firstIndex = entry.index;
     this.#entries.push(entry);
     this.#bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
   }
 
   truncateFrom(index: LogIndex): void {
-    while (this.#length > 0 && this.#firstIndex + this.#length > index) {
+    while (this.#length() > 0 && this.#firstIndex + this.#length() > index) {
       const entry = this.#entries.pop();
       if (entry !== undefined) this.#bytes -= entry.data.length + ENTRY_OVERHEAD_BYTES;
     }
@@ -44,14 +44,14 @@ export class LogTail {
 
   /** Drops the oldest entries while there is too much, as long as `isWritten` says that they can be read back. */
   trim(isWritten: (index: LogIndex) => boolean): void {
-    while (this.#bytes > this.#bytesMax && this.#length > 0 && isWritten(this.#firstIndex)) this.#shift();
+    while (this.#bytes > this.#bytesMax && this.#length() > 0 && isWritten(this.#firstIndex)) this.#shift();
   }
 
   dropThrough(index: LogIndex): void {
-    while (this.#length > 0 && this.#firstIndex <= index) this.#shift();
+    while (this.#length() > 0 && this.#firstIndex <= index) this.#shift();
   }
 
-  get #length(): number {
+  #length(): number {
     return this.#entries.length - this.#start;
   }
 
