@@ -7,6 +7,7 @@ import { proveExpiries } from './proofs/expiries.ts';
 import { proveFailover } from './proofs/failover.ts';
 import { proveFootprint } from './proofs/footprint.ts';
 import { proveFounding } from './proofs/founding.ts';
+import { proveGrowth } from './proofs/growth.ts';
 import { proveHttpApi } from './proofs/http-api.ts';
 import { proveIncrements } from './proofs/increments.ts';
 import { proveJoin } from './proofs/join.ts';
@@ -42,6 +43,7 @@ const proofs: Record<string, Proof> = {
   backup: { run: proveBackup, size: 5_000 },
   secrecy: { run: proveSecrecy, size: 10_000 },
   footprint: { run: proveFootprint, size: 100_000 },
+  growth: { run: proveGrowth, size: 1_000_000 },
   million: { run: proveMillion, size: 1_000_000 },
   'power-cuts': { run: provePowerCuts, size: 50 },
   outage: { run: proveOutage, size: 10 },

@@ -1,20 +1,56 @@
-import { footprint } from '../footprint.ts';
-import { mebibytes, print } from './telling.ts';
+/** What nodes take for sessions, and how long a list takes while the engine has none of them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { userOf } from '../../../bench/src/workload.ts';
+import { LoadedCluster, type LoadKind } from '../loaded-cluster.ts';
+import { print } from './telling.ts';
+
+const SESSIONS_OF_USER = 4;
 
 export async function proveFootprint(sessions: number): Promise<boolean> {
-  // Enough for the engine to be written meanwhile.
-  const stores = Math.max(500_000, 2 * sessions);
-  const { loads, listMs, longestGetMs } = await footprint(sessions, stores, 500_000);
-  for (const { what, memory, cpuUs, longestMs } of loads) {
-    print(`${what}: ${cpuUs.toFixed(1)} µs of processor time each; the longest took ${longestMs.toFixed(0)} ms`);
-    for (const { nowBytes, fileBytes, peakBytes } of memory) {
-      print(
-        `  ${mebibytes(nowBytes)} in memory, ${mebibytes(fileBytes)} of them files; at most ${mebibytes(peakBytes)}`,
-      );
-    }
-  }
-  print(
-    `list by user: ${listMs.map((ms) => ms.toFixed(1)).join(' ')} ms; longest get meanwhile ${longestGetMs.toFixed(1)} ms`,
-  );
+  await using nodes = await LoadedCluster.start(sessions);
+  await load(nodes, 'fill', sessions);
+  const listMs = await listByUser(nodes, sessions);
+  await load(nodes, 'store', 500_000);
+  await load(nodes, 'get', 500_000);
   return (listMs.toSorted((a, b) => a - b)[listMs.length >> 1] ?? Number.NaN) <= 20;
+}
+
+export async function printMemory(nodes: LoadedCluster): Promise<void> {
+  const megabytes = (sizeBytes: number) => `${Math.round(sizeBytes / 1e6)} MB`;
+  for (const { nowBytes, fileBytes, peakBytes } of await nodes.memory()) {
+    print(`  ${megabytes(nowBytes)} in memory, ${megabytes(fileBytes)} of them files; at most ${megabytes(peakBytes)}`);
+  }
+}
+
+async function load(nodes: LoadedCluster, kind: LoadKind, count: number): Promise<void> {
+  const beforeUs = nodes.cpuUs();
+  const longestMs = await nodes.load(kind, count);
+  const cpuUs = (nodes.cpuUs() - beforeUs) / count;
+  print(`${kind} ${count}: ${cpuUs.toFixed(1)} µs of processor time each; the longest took ${longestMs.toFixed(0)} ms`);
+  await printMemory(nodes);
+}
+
+/** Ten lists one after the other, with gets beside them. */
+async function listByUser(nodes: LoadedCluster, sessions: number): Promise<number[]> {
+  let isListing = true;
+  let longestGetMs = 0;
+  const getting = (async () => {
+    while (isListing) {
+      longestGetMs = Math.max(longestGetMs, await nodes.load('get', 1));
+      await sleep(1);
+    }
+  })();
+  const listMs: number[] = [];
+  for (let i = 0; i < 10; i += 1) {
+    const beganMs = performance.now();
+    const { items } = await nodes.client.list({ user: userOf((i * sessions) / 10) });
+    if (items.length !== SESSIONS_OF_USER)
+      throw new Error(`${items.length} sessions of a user who has ${SESSIONS_OF_USER}`);
+    listMs.push(performance.now() - beganMs);
+  }
+  isListing = false;
+  await getting;
+  const told = listMs.map((ms) => ms.toFixed(1)).join(' ');
+  print(`list by user: ${told} ms; longest get meanwhile ${longestGetMs.toFixed(1)} ms`);
+  return listMs;
 }

@@ -1,0 +1,88 @@
+import { readFile } from 'node:fs/promises';
+import { Client } from '@holdfast/client';
+import { cpuUsOf } from '../../bench/src/cpu.ts';
+import { Choice, idsOf, sampleValue, userOf } from '../../bench/src/workload.ts';
+import { ClusterProcess } from './cluster-process.ts';
+
+const IN_FLIGHT = 256;
+
+/** Resident memory of a node. */
+export interface Memory {
+  readonly nowBytes: number;
+  /** Of that, pages of files: the program, and tables of the engine. The system takes them back when it needs them. */
+  readonly fileBytes: number;
+  readonly peakBytes: number;
+}
+
+/** `fill` stores one session after the other; the others choose at random. */
+export type LoadKind = 'fill' | 'store' | 'get';
+
+/** Three nodes with the sessions of the benchmark, and what they take. */
+export class LoadedCluster implements AsyncDisposable {
+  readonly cluster: ClusterProcess;
+  readonly client: Client;
+  readonly #ids: readonly string[];
+  readonly #data = sampleValue(0);
+  readonly #choice = new Choice(1);
+
+  private constructor(cluster: ClusterProcess, sessions: number) {
+    this.cluster = cluster;
+    this.client = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
+    this.#ids = idsOf(sessions);
+  }
+
+  static async start(sessions: number): Promise<LoadedCluster> {
+    return new LoadedCluster(await ClusterProcess.start(3, ['--http', '127.0.0.1:0']), sessions);
+  }
+
+  /** @returns how many ms the longest operation took */
+  async load(kind: LoadKind, count = this.#ids.length): Promise<number> {
+    let done = 0;
+    let longestMs = 0;
+    const work = async (): Promise<void> => {
+      while (done < count) {
+        const i = kind === 'fill' ? done : this.#choice.index(this.#ids.length);
+        const id = this.#ids[i] ?? '';
+        const beganMs = performance.now();
+        done += 1;
+        if (kind === 'get') await this.client.getRaw(id);
+        else await this.client.store(id, this.#data, { ttlMs: 86_400_000, user: userOf(i) });
+        longestMs = Math.max(longestMs, performance.now() - beganMs);
+      }
+    };
+    await Promise.all(Array.from({ length: Math.min(count, IN_FLIGHT) }, work));
+    return longestMs;
+  }
+
+  /** Processor time of all nodes since they began. */
+  cpuUs(): number {
+    return cpuUsOf(this.cluster.nodes.map(({ pid }) => pid ?? 0)) ?? Number.NaN;
+  }
+
+  memory(): Promise<Memory[]> {
+    return Promise.all(this.cluster.nodes.map(({ pid }) => memoryOf(pid ?? 0)));
+  }
+
+  /** How often each node has written its engine. */
+  engineWrites(): Promise<number[]> {
+    return Promise.all(this.cluster.nodes.map(({ dashboard }) => engineWritesAt(dashboard)));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.client.close();
+    await this.cluster[Symbol.asyncDispose]();
+  }
+}
+
+async function memoryOf(pid: number): Promise<Memory> {
+  const status = await readFile(`/proc/${pid}/status`, 'utf8');
+  const bytesOf = (name: string) => Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)?.[1]) * 1_024;
+  return { nowBytes: bytesOf('VmRSS'), fileBytes: bytesOf('RssFile'), peakBytes: bytesOf('VmHWM') };
+}
+
+async function engineWritesAt(url: string): Promise<number> {
+  const metrics = await (await fetch(new URL('/metrics', url))).text();
+  const [, count] = /^holdfast_engine_write_duration_seconds_count\S* (\d+)/m.exec(metrics) ?? [];
+  if (count === undefined) throw new Error(`the metrics at ${url} tell of no writes of the engine`);
+  return Number(count);
+}
