@@ -11,8 +11,16 @@ import { BatchWriter } from './batch-writer.ts';
 import { FrozenView, FrozenViews, type Leveldb } from './frozen-views.ts';
 import { checkTables } from './level-tables.ts';
 
-/** LevelDB's table cache and memtable. Values are not compressed here: the CPU is scarcer than the disk. */
-const OPTIONS = { cacheSize: 8 * 1_048_576, writeBufferSize: 8 * 1_048_576, compression: false } as const;
+/**
+ * LevelDB's table cache, its memtable, and its blocks, each of which it writes with a call of the system. Values are not
+ * compressed here: the CPU is scarcer than the disk.
+ */
+const OPTIONS = {
+  cacheSize: 8 * 1_048_576,
+  writeBufferSize: 8 * 1_048_576,
+  blockSize: 16_384,
+  compression: false,
+} as const;
 
 /** The database of the backend `disk`: LevelDB, with views that are safe and batches of any size. */
 export class DiskDatabase implements LevelDatabase {
