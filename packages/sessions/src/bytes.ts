@@ -6,12 +6,16 @@ import { setText, textAt } from '@holdfast/protocol';
 class LastText {
   /** Ids and users are at most 512 bytes; it grows for longer text. */
   bytes = new Uint8Array(4_096);
+  view = viewOf(this.bytes);
   length = 0;
   #text = '';
 
   of(text: string): Utf8 {
     if (text === this.#text) return this;
-    if (text.length * 3 > this.bytes.length) this.bytes = new Uint8Array(text.length * 3);
+    if (text.length * 3 > this.bytes.length) {
+      this.bytes = new Uint8Array(text.length * 3);
+      this.view = viewOf(this.bytes);
+    }
     this.length = setText(this.bytes, 0, text);
     this.#text = text;
     return this;
@@ -20,6 +24,7 @@ class LastText {
 
 interface Utf8 {
   readonly bytes: Uint8Array;
+  readonly view: DataView;
   readonly length: number;
 }
 

@@ -17,7 +17,7 @@ class Shown {
 
   find(key: string): Place {
     const bytes = utf8Copy(key);
-    return this.entries.find(hashId(key), bytes, bytes.length);
+    return this.entries.find(hashId(key), new DataView(bytes.buffer, bytes.byteOffset), bytes.length);
   }
 
   valueAt(place: Place): string {

@@ -34,7 +34,7 @@ function hashesOfGroup(accesses: AccessRows, first: AccessRow): number[] {
 
 /** False: the session that was read is gone. */
 function count({ state, records, times }: Context, accesses: AccessRows, row: AccessRow, idHash: number): boolean {
-  const record = records.getByBytes(accesses.bytes, accesses.idFrom(row), accesses.after(row), idHash);
+  const record = records.getByBytes(accesses, accesses.idFrom(row), accesses.after(row), idHash);
   if (record === undefined || record.createdRevision !== accesses.createdRevision(row)) return false;
   if (!isLive(record, times.timeMs)) return false;
   const lastAccessedAt = Math.max(record.lastAccessedAt, accesses.lastAccessedAt(row));

@@ -55,10 +55,8 @@ export interface EntriesOptions {
 export class Entries {
   readonly #options: EntriesOptions;
   readonly #heap = new Heap();
-  readonly #table = new PlaceTable(
-    (place) => this.compareKey(place, this.#wantedKey, this.#wantedBytes, this.#wantedFrom) === 0,
-  );
-  #wantedKey: Uint8Array = new Uint8Array(0);
+  readonly #table = new PlaceTable((place) => this.#hasWantedKey(place));
+  #wantedKey: DataView = new DataView(new ArrayBuffer(0));
   #wantedBytes = 0;
   #wantedFrom = 0;
   #now: Moment = 1;
@@ -96,11 +94,25 @@ export class Entries {
   }
 
   /** @param key `keyBytes` of its bytes count. @returns 0 when there is none */
-  find(hash: number, key: Uint8Array, keyBytes: number, keyFrom = 0): Place {
+  find(hash: number, key: DataView, keyBytes: number, keyFrom = 0): Place {
     this.#wantedKey = key;
     this.#wantedFrom = keyFrom;
     this.#wantedBytes = keyBytes;
     return this.#table.find(hash);
+  }
+
+  /** Four bytes at a time: byte by byte this is a third of a look-up. */
+  #hasWantedKey(place: Place): boolean {
+    const length = this.#wantedBytes;
+    if (this.keyBytesOf(place) !== length) return false;
+    const { view } = this.#heap.slabOf(place);
+    const start = this.#heap.offsetOf(place) + headBytes;
+    const key = this.#wantedKey;
+    const from = this.#wantedFrom;
+    let i = 0;
+    for (; i + 4 <= length; i += 4) if (view.getInt32(start + i, true) !== key.getInt32(from + i, true)) return false;
+    for (; i < length; i += 1) if (view.getUint8(start + i) !== key.getUint8(from + i)) return false;
+    return true;
   }
 
   /**
@@ -235,15 +247,15 @@ export class Entries {
   }
 
   /** Below 0 when the key of the entry stands before this one, byte by byte. */
-  compareKey(place: Place, key: Uint8Array, keyBytes = key.length, keyFrom = 0): number {
+  compareKey(place: Place, key: Uint8Array): number {
     const { bytes, view } = this.#heap.slabOf(place);
     const start = this.#heap.offsetOf(place);
     const ownBytes = view.getUint16(start + at.keyBytes);
-    for (let i = 0, end = Math.min(ownBytes, keyBytes); i < end; i += 1) {
-      const difference = (bytes[start + headBytes + i] as number) - (key[keyFrom + i] as number);
+    for (let i = 0, end = Math.min(ownBytes, key.length); i < end; i += 1) {
+      const difference = (bytes[start + headBytes + i] as number) - (key[i] as number);
       if (difference !== 0) return difference;
     }
-    return ownBytes - keyBytes;
+    return ownBytes - key.length;
   }
 
   /** Four bytes of the key as a number; zeros stand behind its end. */

@@ -35,8 +35,8 @@ export class WriteBehind {
 
   /** Good until the next `tidy`. */
   get(name: string, hash: number): Uint8Array | undefined {
-    const { bytes, length } = utf8(name);
-    const place = this.#entries.find(hash, bytes, length);
+    const { view, length } = utf8(name);
+    const place = this.#entries.find(hash, view, length);
     if (place !== 0) {
       this.#entries.mark(place, marks.used);
       return this.#entries.hasMark(place, marks.gone) ? undefined : this.#entries.valueOf(place);
@@ -51,8 +51,8 @@ export class WriteBehind {
   set(name: string, hash: number, value: Uint8Array | undefined): void {
     const by = this.#make(name, hash, value ?? nothing);
     if (value === undefined) this.#entries.mark(by, marks.gone);
-    const { bytes, length } = utf8(name);
-    const place = this.#entries.find(hash, bytes, length);
+    const { view, length } = utf8(name);
+    const place = this.#entries.find(hash, view, length);
     if (place === 0) {
       this.#entries.add(by);
       this.#changes.add(by);

@@ -6,7 +6,7 @@ import { dataKey, expiryKey, sessionKey, sessionKeyOfBytes } from '../engine/key
 import type { HashBytes } from '../hash.ts';
 import { Changes } from '../memory/changes.ts';
 import { type Entries, marks } from '../memory/entries.ts';
-import type { Place } from '../memory/heap.ts';
+import type { Place, Slab } from '../memory/heap.ts';
 import { PlaceList } from '../memory/place-list.ts';
 import type { SessionRecord } from '../types.ts';
 import { ChangedRecords } from './changed-records.ts';
@@ -94,8 +94,13 @@ export class RecordStore {
   }
 
   /** As `get`, by an id that stands among other bytes. The record may not tell its id: no text is made of it. */
-  getByBytes(bytes: Uint8Array, from: number, to: number, idHash: number): StoredRecord | undefined {
-    const place = this.#entries.find(idHash, bytes, to - from, from);
+  getByBytes(
+    { bytes, view }: Pick<Slab, 'bytes' | 'view'>,
+    from: number,
+    to: number,
+    idHash: number,
+  ): StoredRecord | undefined {
+    const place = this.#entries.find(idHash, view, to - from, from);
     return place === 0 ? this.get(textOf(bytes, from, to), idHash) : this.#use(place, '', idHash);
   }
 
@@ -291,8 +296,8 @@ export class RecordStore {
   }
 
   #find(id: string, idHash: number): Place {
-    const { bytes, length } = utf8OfId(id);
-    return this.#entries.find(idHash, bytes, length);
+    const { view, length } = utf8OfId(id);
+    return this.#entries.find(idHash, view, length);
   }
 
   /** An entry for a session, in no table yet. */

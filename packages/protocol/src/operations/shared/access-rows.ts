@@ -24,16 +24,16 @@ const what = 'the access command';
 export class AccessRows {
   /** Those up to `end` count. */
   bytes: Uint8Array;
+  view: DataView;
   end: number;
   /** How many rows. */
   length: number;
-  #view: DataView;
 
   private constructor(bytes: Uint8Array, length: number) {
     this.bytes = bytes;
     this.end = bytes.length;
     this.length = length;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   static of(accesses: readonly Access[]): AccessRows {
@@ -58,7 +58,7 @@ export class AccessRows {
 
   /** Where the id of a row ends, and the next row begins. */
   after(row: AccessRow): AccessRow {
-    return row + at.id + this.#view.getUint16(row + at.idBytes);
+    return row + at.id + this.view.getUint16(row + at.idBytes);
   }
 
   idFrom(row: AccessRow): number {
@@ -70,15 +70,15 @@ export class AccessRows {
   }
 
   createdRevision(row: AccessRow): number {
-    return this.#view.getFloat64(row + at.createdRevision);
+    return this.view.getFloat64(row + at.createdRevision);
   }
 
   count(row: AccessRow): number {
-    return this.#view.getFloat64(row + at.count);
+    return this.view.getFloat64(row + at.count);
   }
 
   lastAccessedAt(row: AccessRow): number {
-    return this.#view.getFloat64(row + at.lastAccessedAt);
+    return this.view.getFloat64(row + at.lastAccessedAt);
   }
 
   /** A row without reads. @param id within the limit of ids */
@@ -87,15 +87,15 @@ export class AccessRows {
     this.#makeRoom(row + at.id + 3 * id.length);
     this.end = setText(this.bytes, row + at.id, id);
     this.length += 1;
-    this.#view.setUint16(row + at.idBytes, this.end - row - at.id);
-    this.#view.setFloat64(row + at.createdRevision, createdRevision);
+    this.view.setUint16(row + at.idBytes, this.end - row - at.id);
+    this.view.setFloat64(row + at.createdRevision, createdRevision);
     this.set(row, 0, 0);
     return row;
   }
 
   set(row: AccessRow, count: number, lastAccessedAt: number): void {
-    this.#view.setFloat64(row + at.count, count);
-    this.#view.setFloat64(row + at.lastAccessedAt, lastAccessedAt);
+    this.view.setFloat64(row + at.count, count);
+    this.view.setFloat64(row + at.lastAccessedAt, lastAccessedAt);
   }
 
   /** A copy of up to so many rows. */
@@ -134,8 +134,8 @@ export class AccessRows {
   #isAscii(from: number, to: number): boolean {
     let bits = 0;
     let next = from;
-    for (; next + 4 <= to; next += 4) bits |= this.#view.getInt32(next, true);
-    for (; next < to; next += 1) bits |= this.#view.getUint8(next);
+    for (; next + 4 <= to; next += 4) bits |= this.view.getInt32(next, true);
+    for (; next < to; next += 1) bits |= this.view.getUint8(next);
     return (bits & 0x80808080) === 0;
   }
 
@@ -144,7 +144,7 @@ export class AccessRows {
     const bytes = new Uint8Array(2 * sizeBytes);
     bytes.set(this.bytes);
     this.bytes = bytes;
-    this.#view = new DataView(bytes.buffer);
+    this.view = new DataView(bytes.buffer);
   }
 }
 
