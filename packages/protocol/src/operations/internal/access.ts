@@ -9,7 +9,7 @@ export const access = systemWrite({
   since: 1,
   request: { encode: encodeAccessBody, decode: decodeAccessBody },
   check({ accesses }: AccessCommand) {
-    checkHowMany(accesses.length, 'the access command', 'access');
+    checkHowMany(accesses.length, 'the access command', 'access', 0xffff);
     for (const { id, createdRevision, count, lastAccessedAt } of accesses) {
       checkId(id);
       checkCount(createdRevision, 'the creation revision');
