@@ -10,6 +10,9 @@ import type { Restores } from './restore/restores.ts';
 import type { Applied, LogEntry, Reply } from './types.ts';
 import { refuseAbove } from './versions.ts';
 
+/** Commands whose sessions are fetched from memory together. Those of more would leave the cache before their turn. */
+const groupLength = 16;
+
 interface ApplierParts {
   readonly context: Context;
   readonly runner: CommandRunner;
@@ -46,7 +49,6 @@ export class EntryApplier {
     const { header, commands } = decodeBatch(payload, versions.max);
     // All are decoded before one is run: an unknown command must not leave half an entry applied.
     const decoded = commands.map((command) => this.#decode(command));
-    context.records.prefetch(decoded.map((command) => ('type' in command && 'id' in command ? hashId(command.id) : 0)));
     const timeMs = Math.max(state.logTimeMs, header.timeMs);
     times.timeMs = timeMs;
     state.logTimeMs = timeMs;
@@ -56,7 +58,9 @@ export class EntryApplier {
     const replies: Reply[] = [];
     for (const { identity } of commands) {
       if (state.revision >= revisionMax) break;
-      const command = decoded[replies.length];
+      const next = replies.length;
+      if (next % groupLength === 0) context.records.prefetch(decoded.slice(next, next + groupLength).map(idHashOf));
+      const command = decoded[next];
       if (command === undefined) throw new Error('a command was lost in decoding');
       replies.push(
         identity === undefined
@@ -95,4 +99,8 @@ export class EntryApplier {
     state.appliedIndex = index;
     state.appliedTerm = term;
   }
+}
+
+function idHashOf(command: Command | Failure): number {
+  return 'type' in command && 'id' in command ? hashId(command.id) : 0;
 }

@@ -5,16 +5,16 @@ import type { FieldRevision } from './types.ts';
 /** A checksum of bytes that goes on from another, the seed; see `SessionMachineOptions.hashBytes`. */
 export type HashBytes = (bytes: Uint8Array, seed: number) => number;
 
-/** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `length` bytes. */
-export function murmur3(bytes: Uint8Array, length: number, seed: number, from = 0): number {
+/** MurmurHash3, x86, 32 bits (Austin Appleby, public domain), over `bytes` up to `length`. */
+export function murmur3(bytes: Uint8Array, length: number, seed: number): number {
   let hash = seed | 0;
-  const blocksEnd = from + (length & ~3);
-  for (let i = from; i < blocksEnd; i += 4) {
+  const blocksEnd = length & ~3;
+  for (let i = 0; i < blocksEnd; i += 4) {
     const word = at(bytes, i) | (at(bytes, i + 1) << 8) | (at(bytes, i + 2) << 16) | (at(bytes, i + 3) << 24);
     hash = mix(hash, word);
   }
   let tail = 0;
-  for (let i = from + length - 1; i >= blocksEnd; i--) tail = (tail << 8) | at(bytes, i);
+  for (let i = length - 1; i >= blocksEnd; i--) tail = (tail << 8) | at(bytes, i);
   return finish(hash ^ scramble(tail) ^ length);
 }
 
@@ -35,6 +35,16 @@ export function hashId(id: string): number {
   if (bits < 0x80) return finish(hash ^ scramble(word) ^ id.length);
   const { bytes, length } = utf8OfId(id);
   return murmur3(bytes, length, 0);
+}
+
+/** The same of an id that stands among other bytes. */
+export function hashIdAt(view: DataView, from: number, to: number): number {
+  let hash = 0;
+  let next = from;
+  for (; next + 4 <= to; next += 4) hash = mix(hash, view.getInt32(next, true));
+  let tail = 0;
+  for (let i = to - 1; i >= next; i--) tail = (tail << 8) | view.getUint8(i);
+  return finish(hash ^ scramble(tail) ^ (to - from));
 }
 
 /** The shard of an id: stable for the life of a cluster. */

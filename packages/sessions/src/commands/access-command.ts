@@ -1,6 +1,6 @@
 /** Counted reads are too many to be changes like others, and nobody but the counters need know. */
 import type { AccessCommand, AccessRow, AccessRows, SystemAnswers } from '@holdfast/protocol';
-import { murmur3 } from '../hash.ts';
+import { hashIdAt } from '../hash.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import type { Context } from './context.ts';
@@ -26,8 +26,7 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
 function hashesOfGroup(accesses: AccessRows, first: AccessRow): number[] {
   const hashes: number[] = [];
   for (let row = first; row < accesses.end && hashes.length < groupLength; row = accesses.after(row)) {
-    const from = accesses.idFrom(row);
-    hashes.push(murmur3(accesses.bytes, accesses.after(row) - from, 0, from));
+    hashes.push(hashIdAt(accesses.view, accesses.idFrom(row), accesses.after(row)));
   }
   return hashes;
 }

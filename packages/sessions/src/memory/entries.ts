@@ -125,11 +125,11 @@ export class Entries {
     for (let i = 0; i < hashes.length; i += 1) {
       const place = hashes[i] as number;
       if (place === 0) continue;
-      const { bytes, view, slotBytes } = this.#heap.slabOf(place);
+      const { view, slotBytes } = this.#heap.slabOf(place);
       const start = this.#heap.offsetOf(place);
       const step = Math.min(cacheLineBytes, slotBytes >> 2);
-      const first = view.getUint8(start) + (bytes[start + step] as number);
-      hashes[i] = first + (bytes[start + 2 * step] as number) + (bytes[start + 3 * step] as number);
+      const first = view.getUint8(start) + view.getUint8(start + step);
+      hashes[i] = first + view.getUint8(start + 2 * step) + view.getUint8(start + 3 * step);
     }
   }
 
@@ -213,14 +213,16 @@ export class Entries {
   }
 
   hasMark(place: Place, mark: number): boolean {
-    return ((this.#heap.slabOf(place).bytes[this.#heap.offsetOf(place) + at.marks] as number) & mark) !== 0;
+    return (this.#heap.slabOf(place).view.getUint8(this.#heap.offsetOf(place) + at.marks) & mark) !== 0;
   }
 
   mark(place: Place, mark: number, isSet = true): void {
-    const { bytes } = this.#heap.slabOf(place);
+    const { view } = this.#heap.slabOf(place);
     const offset = this.#heap.offsetOf(place) + at.marks;
-    const before = bytes[offset] as number;
-    bytes[offset] = isSet ? before | mark : before & ~mark;
+    const before = view.getUint8(offset);
+    const after = isSet ? before | mark : before & ~mark;
+    // What is only read need not be written back to memory.
+    if (after !== before) view.setUint8(offset, after);
   }
 
   slabOf(place: Place): Slab {

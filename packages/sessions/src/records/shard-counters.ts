@@ -32,8 +32,9 @@ export class ShardCounters {
 
   /** The same session with other reads. */
   accessed(record: SessionHead, lastAccessedAt: number, accessCount: number): void {
-    this.#countAccess(record, record.lastAccessedAt, record.accessCount, -1);
-    this.#countAccess(record, lastAccessedAt, accessCount, 1);
+    const { shard, idHash } = record;
+    this.#countAccess(shard, idHash | 0, fold(record.lastAccessedAt), fold(record.accessCount), -1);
+    this.#countAccess(shard, idHash | 0, fold(lastAccessedAt), fold(accessCount), 1);
   }
 
   #count(record: SessionHead, sign: 1 | -1): void {
@@ -55,12 +56,15 @@ export class ShardCounters {
     if (record.lifetimeMs !== null) even = mix(even, fold(record.lifetimeMs));
     this.#lane1[shard] = (this.#lane1[shard] ?? 0) + sign * finish(even + Math.imul(odd, 0x85ebca77));
     this.#lane2[shard] = (this.#lane2[shard] ?? 0) + sign * finish(odd ^ Math.imul(even, 0xc2b2ae3d));
-    this.#countAccess(record, record.lastAccessedAt, record.accessCount, sign);
+    this.#countAccess(shard, record.idHash | 0, fold(record.lastAccessedAt), fold(record.accessCount), sign);
   }
 
-  /** Counted reads have a summand of their own: they change far more often than anything else. */
-  #countAccess({ shard, idHash }: SessionHead, lastAccessedAt: number, accessCount: number, sign: 1 | -1): void {
-    const hash = mix(mix(mix(0x517cc1b7, idHash), fold(lastAccessedAt)), fold(accessCount));
+  /**
+   * Counted reads have a summand of their own: they change far more often than anything else. All numbers are words of
+   * 32 bits, since larger ones are passed as objects.
+   */
+  #countAccess(shard: number, idHash: number, time: number, count: number, sign: 1 | -1): void {
+    const hash = mix(mix(mix(0x517cc1b7, idHash), time), count);
     this.#lane1[shard] = (this.#lane1[shard] ?? 0) + sign * finish(hash);
     this.#lane2[shard] = (this.#lane2[shard] ?? 0) + sign * finish(Math.imul(hash, 0x27d4eb2f) ^ idHash);
   }

@@ -130,7 +130,7 @@ export class StoredRecord implements SessionRecord {
   }
 
   #has(flag: number): boolean {
-    return ((this.#slab.bytes[this.#head + headAt.flags] as number) & flag) !== 0;
+    return (this.#slab.view.getUint8(this.#head + headAt.flags) & flag) !== 0;
   }
 }
 

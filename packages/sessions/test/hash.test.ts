@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { viewOf } from '../src/bytes.ts';
+import { hashId, hashIdAt, murmur3 } from '../src/hash.ts';
+
+describe('the hash of an id', () => {
+  it('is the same of its text, of its bytes, and of those among others', () => {
+    const ids = fc.oneof(fc.string({ maxLength: 40 }), fc.string({ unit: 'binary' }));
+    fc.assert(
+      fc.property(ids, fc.nat(7), (id, from) => {
+        const bytes = Buffer.from(id);
+        const among = viewOf(Buffer.concat([Buffer.alloc(from, 1), bytes, Buffer.alloc(3, 1)]));
+        const hash = murmur3(bytes, bytes.length, 0);
+        assert.deepEqual([hashId(id), hashIdAt(among, from, from + bytes.length)], [hash, hash]);
+      }),
+    );
+  });
+});
