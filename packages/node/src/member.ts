@@ -124,6 +124,7 @@ export class Member {
       happenings,
       selfNodeId: nodeId,
       raft,
+      appliedIndex: () => machine().appliedIndex,
       voters: () => machine().conf.voters,
       directory,
       isLinkUp,

@@ -1,10 +1,11 @@
-import { NONE, type NodeId } from '@holdfast/raft';
+import { type LogIndex, NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, NodeLog, Timer } from '@holdfast/replica';
 import type { Happenings } from '../overview/happenings.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
 /** An election takes less. */
 const LOST_AFTER_MS = 3_000;
+const PROGRESS_EVERY_MS = 10_000;
 const HELP = 'start them; if addresses have changed, start any node with --join HOST:PORT of another that runs';
 
 export interface MajorityWatchPorts {
@@ -12,9 +13,10 @@ export interface MajorityWatchPorts {
   readonly log: NodeLog;
   readonly happenings: Pick<Happenings, 'tell'>;
   readonly selfNodeId: NodeId;
-  readonly raft: { readonly lead: NodeId };
+  readonly raft: { readonly lead: NodeId; readonly commitIndex: LogIndex };
+  readonly appliedIndex: () => LogIndex;
   readonly voters: () => readonly NodeId[];
-  readonly directory: MemberDirectory;
+  readonly directory: Pick<MemberDirectory, 'get'>;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
   /** The cluster of the node that answers there, if it is another one. */
   readonly otherClusterAt: (address: string) => string | undefined;
@@ -28,6 +30,7 @@ export interface MajorityWatchPorts {
 export class MajorityWatch {
   readonly #ports: MajorityWatchPorts;
   #told = '';
+  #progressToldAtMs = Number.NEGATIVE_INFINITY;
   #isServing = false;
   #timer: Timer | undefined;
   #lostAtMs = 0;
@@ -39,7 +42,12 @@ export class MajorityWatch {
 
   /** The start takes long. Told again only when something else is missing. */
   tellStart(): void {
-    const { length } = this.#ports.voters();
+    const { raft, appliedIndex, voters } = this.#ports;
+    const { length } = voters();
+    if (length > 0 && raft.lead !== NONE && raft.commitIndex > appliedIndex()) {
+      this.#tellProgress(raft.commitIndex - appliedIndex());
+      return;
+    }
     const waiting =
       length > 0
         ? `waiting for a majority of ${length} voters; ${this.#reason()}`
@@ -69,6 +77,15 @@ export class MajorityWatch {
 
   close(): void {
     this.#timer?.cancel();
+  }
+
+  /** After a crash under heavy load that takes minutes, and another start would only begin it anew. */
+  #tellProgress(entriesLeft: number): void {
+    const { clock, log } = this.#ports;
+    if (clock.monotonicMs() - this.#progressToldAtMs < PROGRESS_EVERY_MS) return;
+    this.#progressToldAtMs = clock.monotonicMs();
+    this.#told = `applying the log: ${entriesLeft} entries are left; let it run, it is ready afterwards`;
+    log('warn', this.#told);
   }
 
   #tellLoss(): void {

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { NONE } from '@holdfast/raft';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { MajorityWatch } from '../src/members/majority-watch.ts';
+
+describe('a start that takes long', () => {
+  it('tells every ten seconds how much of the log is left, and of a majority only while none is there', async () => {
+    const clock = new ManualClock();
+    const raft = { lead: NONE, commitIndex: 30_000 };
+    const told: string[] = [];
+    let appliedIndex = 0;
+    const watch = new MajorityWatch({
+      clock,
+      log: (_level, message) => told.push(message.split(';')[0] ?? ''),
+      happenings: { tell: () => {} },
+      selfNodeId: 1,
+      raft,
+      appliedIndex: () => appliedIndex,
+      voters: () => [1, 2, 3],
+      directory: { get: () => undefined },
+      isLinkUp: (nodeId) => nodeId === raft.lead,
+      otherClusterAt: () => undefined,
+    });
+    watch.tellStart();
+    raft.lead = 2;
+    for (; appliedIndex < raft.commitIndex; appliedIndex += 2_000) {
+      watch.tellStart();
+      await clock.pass(1_000);
+    }
+    assert.deepEqual(told, [
+      'waiting for a majority of 3 voters',
+      'applying the log: 30000 entries are left',
+      'applying the log: 10000 entries are left',
+    ]);
+  });
+});
