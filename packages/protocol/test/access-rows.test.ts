@@ -11,8 +11,8 @@ const accesses = ['a', 'straße', '🙂'.repeat(100), 'abcd'].map((id, i) => ({
 describe('rows of accesses', () => {
   it('tell what was put in, whole and in parts', () => {
     const rows = AccessRows.read(AccessRows.of(accesses).bytes, accesses.length);
-    const first = rows.part(0, 100);
-    assert.deepEqual([[...first], [...rows.part(first.end, 100)]], [accesses.slice(0, 3), accesses.slice(3)]);
+    const first = rows.part(0, 3);
+    assert.deepEqual([[...first], [...rows.part(first.end, 3)]], [accesses.slice(0, 3), accesses.slice(3)]);
   });
 
   it('are refused with a byte of an id that is no UTF-8, wherever it stands', () => {

@@ -19,9 +19,6 @@ function session(id: string, createdRevision: number) {
   return { id, idHash: crc32(id.slice(1)), createdRevision };
 }
 
-/** An id whose row takes 64 bytes. */
-const idOfRow64 = (i: number) => `${i}`.padStart(38);
-
 describe('the access counter', () => {
   let clock: ManualClock;
   let runs: Run[];
@@ -130,39 +127,22 @@ describe('the access counter', () => {
     );
   });
 
-  it('sends commands of 64 KiB, each under its own sequence, spread over the second', async () => {
-    for (let i = 0; i < 2_500; i += 1) counter.count(session(idOfRow64(i), 1), 1);
+  it('sends 1,000 sessions a command, each under its own sequence, spread over the second', async () => {
+    for (let i = 0; i < 2_500; i += 1) counter.count(session(`s${i}`, 1), 1);
     await clock.pass(0);
     for (let n = 0; n < 3; n += 1) {
       assert.equal(runs.length, n + 1);
-      assert.equal(accesses(n)?.length, n < 2 ? 1_024 : 452);
+      assert.equal(accesses(n)?.length, n < 2 ? 1_000 : 500);
       assert.deepEqual([runs[n]?.identity.sequence, runs[n]?.identity.lowestUnanswered], [n + 1, n + 1]);
       runs[n]?.apply();
-      assert.deepEqual([pending(idOfRow64(1_023), 1).count, pending(idOfRow64(1_024), 1).count], [0, n === 0 ? 1 : 0]);
+      assert.deepEqual([pending('s999', 1).count, pending('s1000', 1).count], [0, n === 0 ? 1 : 0]);
       await clock.pass(332);
       assert.equal(runs.length, n + 1);
       await clock.pass(1);
     }
-    assert.equal(pending(idOfRow64(2_499), 1).count, 0);
+    assert.equal(counter.pending(session('s0', 1)).count, 0);
     assert.equal(identities, 1);
   });
-
-  for (const [idBytes, commands] of [
-    [38, 8],
-    [486, 16],
-  ] as const) {
-    it(`sends many counts in few commands, none much over half a MiB: ids of ${idBytes} bytes`, async () => {
-      for (let i = 0; i < 16_384; i += 1)
-        counter.count({ id: `${i}`.padStart(idBytes), idHash: i, createdRevision: 1 }, 1);
-      await clock.pass(0);
-      for (const run of runs) {
-        assert.equal(run.command.accesses.length, 16_384 / commands);
-        run.apply();
-        await clock.pass(Math.floor(1_000 / commands));
-      }
-      assert.equal(runs.length, commands);
-    });
-  }
 
   it('tries once more under a new identity when the cluster has forgotten the old one', async () => {
     counter.count(session('s', 5), 1);

@@ -1,4 +1,4 @@
-import { type AccessRow, type AccessRows, RequestError, type RequestIdentity } from '@holdfast/protocol';
+import { type AccessRow, type AccessRows, limits, RequestError, type RequestIdentity } from '@holdfast/protocol';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { type CountedSession, ReadCounts } from './read-counts.ts';
@@ -6,13 +6,6 @@ import { type CountedSession, ReadCounts } from './read-counts.ts';
 const FLUSH_INTERVAL_MS = 1_000;
 /** Sessions with uncounted reads at most; reaching it flushes early, and reads of others are not counted until then. */
 const SESSIONS_MAX = 131_072;
-/**
- * Counts go in commands spread over the interval, since a large one holds up every node at once. But not in many: an entry
- * of the log costs the cluster as much as several hundred counts in it.
- */
-const COMMANDS_OF_LOAD = 8;
-const COMMAND_BYTES_MIN = 65_536;
-const COMMAND_BYTES_MAX = 524_288;
 const COMMAND_TIMEOUT_MS = 10_000;
 /** Counts are not worth a longer stop, as where all nodes stop at once and nobody is left to commit them. */
 const STOP_MAX_MS = 2_000;
@@ -131,13 +124,13 @@ export class AccessCounter {
     [this.#flushing, this.#counts] = [this.#counts, this.#flushing];
     this.#unapplied = 0;
     this.#flushedAtMs = clock.monotonicMs();
-    const { rows } = this.#flushing;
-    const commandBytes = Math.min(Math.max(COMMAND_BYTES_MIN, rows.end / COMMANDS_OF_LOAD), COMMAND_BYTES_MAX);
-    const commands = Math.ceil(rows.end / commandBytes);
+    // Evenly over the interval: applied one after the other, many of them would hold up every node at once.
+    // Larger commands would cost less, but a node that must read their sessions from disk would miss heartbeats.
+    const commands = Math.ceil(this.#flushing.size / limits.idsPerCommandMax);
     const pauseMs = Math.floor(FLUSH_INTERVAL_MS / commands);
     try {
-      for (let row = 0; row < rows.end; ) {
-        const accesses = rows.part(row, commandBytes);
+      for (let row = 0; row < this.#flushing.rows.end; ) {
+        const accesses = this.#flushing.rows.part(row, limits.idsPerCommandMax);
         row += accesses.end;
         await this.#replicate(accesses, row);
         if (commands > 1) await this.#pause(pauseMs);

@@ -9,7 +9,7 @@ export const access = systemWrite({
   since: 1,
   request: { encode: encodeAccessBody, decode: decodeAccessBody },
   check({ accesses }: AccessCommand) {
-    checkHowMany(accesses.length, 'the access command', 'access', 0xffff);
+    checkHowMany(accesses.length, 'the access command', 'access');
     for (const { id, createdRevision, count, lastAccessedAt } of accesses) {
       checkId(id);
       checkCount(createdRevision, 'the creation revision');

@@ -41,7 +41,7 @@ export class AccessRows {
     for (const { id, createdRevision, count, lastAccessedAt } of accesses) {
       rows.set(rows.add(id, createdRevision), count, lastAccessedAt);
     }
-    return rows.part(0, rows.end);
+    return rows.part(0, rows.length);
   }
 
   /** A view of so many rows. @throws {RequestError} VALIDATION */
@@ -98,12 +98,12 @@ export class AccessRows {
     this.view.setFloat64(row + at.lastAccessedAt, lastAccessedAt);
   }
 
-  /** A view of the rows that begin within so many bytes. */
-  part(from: AccessRow, sizeBytes: number): AccessRows {
+  /** A copy of up to so many rows. */
+  part(from: AccessRow, lengthMax: number): AccessRows {
     let end = from;
     let length = 0;
-    for (; end < Math.min(from + sizeBytes, this.end); length += 1) end = this.after(end);
-    return new AccessRows(this.bytes.subarray(from, end), length);
+    for (; length < lengthMax && end < this.end; length += 1) end = this.after(end);
+    return new AccessRows(this.bytes.slice(from, end), length);
   }
 
   /** Keeps its memory for the next. */
