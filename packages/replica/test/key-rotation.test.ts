@@ -56,6 +56,7 @@ describe('the rotation of keys', () => {
       machine: () => machine,
       logKeepBytes: 1_048_576,
       backupLogBytesMax: 1_048_576,
+      hasSpareRoomFor: () => true,
       hasRoomFor: () => true,
       isStateWhole: () => true,
       report: () => {},

@@ -20,6 +20,7 @@ describe('the state keeper', () => {
   let keeper: StateKeeper;
   let created: number;
   let hasRoom: boolean;
+  let isNearReserve: boolean;
   let draw: number;
   let isWhole: boolean;
   let fatal: unknown[];
@@ -38,6 +39,7 @@ describe('the state keeper', () => {
       return create(meta, metaBytes);
     };
     fatal = [];
+    isNearReserve = false;
     draw = 0.5;
     hasRoom = true;
     isWhole = true;
@@ -51,6 +53,7 @@ describe('the state keeper', () => {
       logKeepBytes: MEBIBYTE,
       backupLogBytesMax: 32 * MEBIBYTE,
       hasRoomFor: () => hasRoom,
+      hasSpareRoomFor: () => hasRoom && !isNearReserve,
       isStateWhole: () => isWhole,
       report: () => {},
       meters: new Meters(() => clock.monotonicMs()),
@@ -121,14 +124,33 @@ describe('the state keeper', () => {
     assert.deepEqual([await flushesAt(0.85 * MEBIBYTE), await flushesAt(0.86 * MEBIBYTE)], [false, true]);
   });
 
-  it('flushes for many changed lists of users, however few sessions have changed', async () => {
+  it('flushes for many changed lists of users, but not again and again', async () => {
+    Object.defineProperties(machine, { dirtyRosterBytes: { value: 16 * MEBIBYTE }, dirtyBytes: { value: 1 } });
+    for (const _round of [1, 2]) {
+      await write(100);
+      await clock.pass(29_000);
+      await keeper.exclusively(settled);
+      assert.ok(machine.flushedIndex < machine.appliedIndex);
+      await clock.pass(1_500);
+      await keeper.exclusively(settled);
+      assert.equal(machine.flushedIndex, machine.appliedIndex);
+    }
+  });
+
+  it('lets many changes wait only while the disk is far from its reserve', async () => {
+    Object.defineProperty(engine, 'kind', { value: 'disk' });
+    Object.defineProperties(machine, {
+      dirtyBytes: { value: 200 * MEBIBYTE },
+      shards: { value: 64 },
+      memory: { value: { budgetBytes: 1_024 * MEBIBYTE } },
+    });
     await write(100);
-    await keeper.exclusively(settled);
-    assert.ok(machine.flushedIndex < machine.appliedIndex);
-    Object.defineProperty(machine, 'dirtyRosterBytes', { get: () => 16 * MEBIBYTE });
-    keeper.onApplied();
-    await keeper.exclusively(settled);
-    assert.equal(machine.flushedIndex, machine.appliedIndex);
+    for (const isNear of [false, true]) {
+      isNearReserve = isNear;
+      await clock.pass(1_000);
+      await keeper.exclusively(settled);
+      assert.equal(machine.flushedIndex === machine.appliedIndex, isNear);
+    }
   });
 
   it('lets the log grow with the changes that a checkpoint would have to write', async () => {

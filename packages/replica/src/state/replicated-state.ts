@@ -81,6 +81,7 @@ export class ReplicatedState {
       ...settings,
       machine,
       hasRoomFor: (sizeBytes) => this.#space.hasRoomFor(sizeBytes),
+      hasSpareRoomFor: (sizeBytes) => this.#space.hasSpareRoomFor(sizeBytes),
       isStateWhole: () => this.verification.isWhole,
       onFatal,
     });

@@ -16,6 +16,8 @@ const FLUSH_DIRTY_BYTES_MIN = 64 * 1_048_576;
 const DIRTY_BYTES_PER_SHARD_MAX = 16 * 1_048_576;
 /** The lists of users' sessions lie outside the budget, and sessions cannot use the memory that they have taken once. */
 const DIRTY_ROSTER_BYTES_MAX = 16 * 1_048_576;
+/** Where users have hundreds of sessions, a few logins change that much. */
+const ROSTER_FLUSH_INTERVAL_MS = 30_000;
 /**
  * More changes than these wait only where the disk has ample room. What they are more counts like log that must be kept:
  * so about as many stores share the write of a session, however many sessions there are (Raft thesis §5.1.2).
@@ -51,6 +53,8 @@ export interface StateKeeperPorts {
   readonly backupLogBytesMax: number;
   /** Whether the disk has that much room left. */
   readonly hasRoomFor: (sizeBytes: number) => boolean;
+  /** The same, beyond its reserve. */
+  readonly hasSpareRoomFor: (sizeBytes: number) => boolean;
   /** Whether the state may be built on: if not, log and snapshot files are what it would be built from again. */
   readonly isStateWhole: () => boolean;
   readonly report: NodeLog;
@@ -103,9 +107,7 @@ export class StateKeeper {
 
   /** Called after entries were applied. */
   onApplied(): void {
-    const { dirtyBytes, dirtyRosterBytes } = this.#ports.machine();
-    const share = Math.max(dirtyBytes / this.#dirtyBytesMax, dirtyRosterBytes / DIRTY_ROSTER_BYTES_MAX);
-    if (share >= this.#sooner) this.#queueFlush();
+    if (this.#ports.machine().dirtyBytes >= this.#sooner * this.#dirtyBytesMax) this.#queueFlush();
   }
 
   /** Far more changes wait for the engine than should: it does not keep up. */
@@ -183,11 +185,13 @@ export class StateKeeper {
   }
 
   #look(): void {
-    const { clock, machine, log, hasRoomFor } = this.#ports;
+    const { clock, machine, log, hasSpareRoomFor } = this.#ports;
     if (log.noSpace !== undefined) void log.makeSpare();
     this.onApplied();
-    if (machine().dirtyBytes > 0 && clock.monotonicMs() - this.#flushedAtMs >= FLUSH_INTERVAL_MS) this.#queueFlush();
-    if (machine().dirtyBytes > MANY_DIRTY_BYTES && !hasRoomFor(2 * this.owedBytes + AMPLE_ROOM_BYTES))
+    const hasManyRosters = machine().dirtyRosterBytes >= this.#sooner * DIRTY_ROSTER_BYTES_MAX;
+    const intervalMs = hasManyRosters ? ROSTER_FLUSH_INTERVAL_MS : FLUSH_INTERVAL_MS;
+    if (machine().dirtyBytes > 0 && clock.monotonicMs() - this.#flushedAtMs >= intervalMs) this.#queueFlush();
+    if (machine().dirtyBytes > MANY_DIRTY_BYTES && !hasSpareRoomFor(2 * this.owedBytes + AMPLE_ROOM_BYTES))
       this.#queueFlush();
     if (this.#isTrimDue()) this.#queueCheckpoint();
   }
