@@ -173,7 +173,7 @@ export class LocalSteps {
       random: () => 0,
       preVote: product,
       checkQuorum: product,
-      askerConfirmsRead: true,
+      askerConfirmsRead: product,
       ...(paged ? { messageBytesMax: ONE_ENTRY } : {}),
     };
     return new RawNode(config, saved);

@@ -18,7 +18,7 @@ export interface Scope {
   readonly heartbeats: number;
   /** Linearizable reads, asked of any node. */
   readonly reads: number;
-  /** Pre-vote and check-quorum, as in the product, and followers that forget their leader. Default: the bare algorithm. */
+  /** Pre-vote, check-quorum and reads as in the product; followers forget their leader. Default: the bare algorithm. */
   readonly product: boolean;
   /** Appends carry one entry each, so that a peer may have any part of a log. */
   readonly paged: boolean;

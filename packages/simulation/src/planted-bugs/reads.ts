@@ -27,6 +27,15 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'from !== core.id;',
       },
     ],
+    // A leader without a majority otherwise steps down about when the next one is elected.
+    setting: [
+      {
+        file: 'packages/raft/src/step.ts',
+        find: 'if (core.electionElapsed >= core.config.electionTicks) {',
+        replace: 'if (core.electionElapsed >= 4 * core.config.electionTicks) {',
+      },
+    ],
+    options: { faults: ['partition', 'unnoticed'] },
     foundBy: ['linearizability'],
   },
   {
