@@ -4,7 +4,7 @@ import { broadcastHeartbeat, sendHeartbeat } from './heartbeat.ts';
 import type { ReadRequest } from './read-requests.ts';
 import { type LogIndex, NONE } from './types.ts';
 
-/** Takes a read; it is answered once a majority has confirmed that this node still leads. */
+/** Takes a read; it is answered once a majority, which may include who asked, confirms that this node still leads. */
 export function requestRead(core: Core, request: ReadRequest): void {
   if (!core.hasCommittedInTerm) {
     // Before that, a new leader does not know how far its predecessor had committed.

@@ -5,13 +5,11 @@ import { type CommandRunner, decodeOrFailure } from './commands/command-runner.t
 import type { Context } from './commands/context.ts';
 import type { EventLog } from './events/event-log.ts';
 import { hashId } from './hash.ts';
+import { groupLength } from './records/record-store.ts';
 import { beginMoving, dropAbandoned } from './restore/restore-commands.ts';
 import type { Restores } from './restore/restores.ts';
 import type { Applied, LogEntry, Reply } from './types.ts';
 import { refuseAbove } from './versions.ts';
-
-/** Commands whose sessions are fetched from memory together. Those of more would leave the cache before their turn. */
-const groupLength = 16;
 
 interface ApplierParts {
   readonly context: Context;

@@ -1,12 +1,10 @@
 /** Counted reads are too many to be changes like others, and nobody but the counters need know. */
 import type { AccessCommand, AccessRow, AccessRows, SystemAnswers } from '@holdfast/protocol';
 import { hashIdAt } from '../hash.ts';
+import { groupLength } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import type { Context } from './context.ts';
-
-/** Sessions that are fetched from memory together, and are still in the processor's nearest cache at their turn. */
-const groupLength = 32;
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
   let counted = 0;

@@ -1,6 +1,6 @@
 /**
- * Keys with values, both bytes, in a heap of our own. An entry is never changed but made anew in another place, so that
- * a view goes on seeing what it began with. An entry is: u32 hash, u32 position among the changes, f64 moment, u32 bytes of
+ * Keys with values, both bytes, in a heap of our own. What a view sees is never changed but made anew elsewhere, so
+ * that it goes on seeing what it began with. An entry is: u32 hash, u32 position among the changes, f64 moment, u32 bytes of
  * the value, u16 bytes of the key, u8 marks, u8 zero, key, value. The moment is that of its birth; once it is retired, that
  * of its retirement, below zero; and 0 in a free slot.
  */

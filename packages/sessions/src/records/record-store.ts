@@ -26,6 +26,8 @@ export interface RecordStoreOptions {
 }
 
 const prefetchedMin = 4;
+/** Sessions that are best fetched together: more have left the processor's nearest cache before their turn. */
+export const groupLength = 24;
 /** More would push each other out of the cache. */
 const prefetched = new Uint32Array(1_024);
 
@@ -183,6 +185,7 @@ export class RecordStore {
     const isSeen = entries.isSeen(place);
     if (!isSeen && this.#changes.isFresh(place)) return place;
     if (!isSeen && !entries.hasMark(place, marks.changed)) {
+      // It becomes its own successor, of which the engine has all but what changes next.
       this.#known.inherit(place, place, true, true);
       this.#changes.add(place);
       return place;
