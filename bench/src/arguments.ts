@@ -16,6 +16,8 @@ export interface Options {
   readonly keys: number;
   /** How often all systems are measured, in turn. */
   readonly rounds: number;
+  /** All systems of a round run at once, and get their load in turns of a second. */
+  readonly inTurns: boolean;
   /** Where servers keep their data while they run; must be a real disk for fsync to mean something. */
   readonly directory: string | undefined;
   /** Another clone of Holdfast, built, that is measured as `other`. */
@@ -38,6 +40,7 @@ export const usage = `usage: npm run bench -- [options]
   --workloads LIST   of store,get,mix (mix = 90 % get, 10 % store; default all)
   --keys N           number of sessions (default 100000)
   --rounds N         measure all systems N times in turn and compare the medians (default 1)
+  --in-turns         run all systems of a round at once, and load them in turns of a second
   --peers            also run etcd, redis-server and nats-server where they are installed
   --encryption       also run Holdfast with encryption at rest
   --compression      also run Holdfast with every stored payload compressed
@@ -63,6 +66,7 @@ export function parseArguments(argv: readonly string[]): Options {
         workloads: { type: 'string' },
         keys: { type: 'string' },
         rounds: { type: 'string' },
+        'in-turns': { type: 'boolean' },
         peers: { type: 'boolean' },
         encryption: { type: 'boolean' },
         compression: { type: 'boolean' },
@@ -103,6 +107,7 @@ export function parseArguments(argv: readonly string[]): Options {
     workloads: names('--workloads', text('workloads') ?? workloads.join(','), workloads),
     keys: integer('--keys', text('keys') ?? '100000', 1, 10_000_000),
     rounds: integer('--rounds', text('rounds') ?? '1', 1, 100),
+    inTurns: values['in-turns'] === true,
     directory: text('directory'),
     otherClone: beside === undefined ? undefined : resolve(beside),
     jsonFile: text('json'),

@@ -10,6 +10,7 @@ import type { Measurement, SystemName } from './model.ts';
 import { findProgram, Scene } from './processes.ts';
 import { mediansOf, ratioLine, ratiosOf, tableHead, tableRow } from './report.ts';
 import type { System } from './systems/system.ts';
+import { type Contender, measureInTurns } from './turns.ts';
 
 /** Loads one system's part only. */
 async function systemOf(name: SystemName, { otherClone = '' }: Options): Promise<System> {
@@ -38,29 +39,49 @@ async function systemOf(name: SystemName, { otherClone = '' }: Options): Promise
 }
 
 /** What runs now, so that Ctrl-C leaves nothing behind. */
-let current: Scene | undefined;
+const scenes = new Set<Scene>();
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** Measures one system in a scene of its own; undefined when its program is missing. */
-async function run(system: System, options: Options, clientFile: string): Promise<Measurement[] | undefined> {
+/** Starts the systems that are installed, each in a scene of its own, and measures them once all run. */
+async function run(
+  [name, ...others]: readonly SystemName[],
+  options: Options,
+  started: readonly Contender[] = [],
+): Promise<Measurement[]> {
+  if (name === undefined) return measure(started, options);
+  const system = await systemOf(name, options);
   const program = system.program === undefined ? process.execPath : findProgram(system.program);
   if (program === undefined) {
-    print(`${system.name}: not installed, skipped`);
-    return undefined;
+    print(`${name}: not installed, skipped`);
+    return run(others, options, started);
   }
-  await using scene = await Scene.create(system.name, options.directory);
-  current = scene;
+  const clientFile = await buildClient(name === 'other' ? options.otherClone : undefined);
+  await using scene = await Scene.create(name, options.directory);
+  scenes.add(scene);
   const running = await system.start(scene, program);
-  print(`${running.name}: three nodes; an acknowledged write is ${running.durability}`);
+  print(`${name}: three nodes; an acknowledged write is ${running.durability}`);
   try {
-    return await measureSystem(running, scene, options, clientFile, (measurement) => print(tableRow(measurement)));
+    return await run(others, options, [...started, { system: running, scene, clientFile }]);
   } finally {
     await running.close?.();
-    current = undefined;
+    scenes.delete(scene);
   }
+}
+
+async function measure(contenders: readonly Contender[], options: Options): Promise<Measurement[]> {
+  const measurements: Measurement[] = [];
+  const note = (measurement: Measurement) => {
+    measurements.push(measurement);
+    print(tableRow(measurement));
+  };
+  if (options.inTurns) for await (const measurement of measureInTurns(contenders, options)) note(measurement);
+  else
+    for (const { system, scene, clientFile } of contenders)
+      await measureSystem(system, scene, options, clientFile, note);
+  return measurements;
 }
 
 async function main(): Promise<number> {
@@ -78,14 +99,13 @@ async function main(): Promise<number> {
   // In turn, not one after the other: the speed of a shared machine changes within minutes.
   for (let round = 1; round <= options.rounds; round += 1) {
     if (options.rounds > 1) print(`round ${round} of ${options.rounds}`);
-    for (const name of options.systems) {
+    for (const names of options.inTurns ? [options.systems] : options.systems.map((name) => [name])) {
       try {
-        const clientFile = await buildClient(name === 'other' ? options.otherClone : undefined);
-        measurements.push(...((await run(await systemOf(name, options), options, clientFile)) ?? []));
+        measurements.push(...(await run(names, options)));
       } catch (error) {
         const problem = error instanceof Error ? error.message : String(error);
-        failures.push({ system: name, problem });
-        process.stderr.write(`error: ${name}: ${problem}\n`);
+        for (const system of names) failures.push({ system, problem });
+        process.stderr.write(`error: ${names.join(', ')}: ${problem}\n`);
       }
     }
   }
@@ -111,7 +131,7 @@ for (const [signal, code] of [
   ['SIGTERM', 143],
 ] as const) {
   process.once(signal, () => {
-    void Promise.resolve(current?.[Symbol.asyncDispose]()).finally(() => process.exit(code));
+    void Promise.allSettled([...scenes].map((scene) => scene[Symbol.asyncDispose]())).finally(() => process.exit(code));
   });
 }
 

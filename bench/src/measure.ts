@@ -17,7 +17,7 @@ import type { RunningSystem } from './systems/system.ts';
 
 /** Time the client processes get to receive an order before the warm-up begins. */
 const startDelayMs = 100;
-const loadInFlight = 256;
+export const loadInFlight = 256;
 
 /** @param onMeasured called after each point, for progress */
 export async function measureSystem(
@@ -46,7 +46,7 @@ export async function measureSystem(
 }
 
 /** The pipelined client starts at the leader; separate clients spread over the nodes, the leader among them. */
-async function connectPool(system: RunningSystem, mode: Mode, clientFile: string): Promise<ClientPool> {
+export async function connectPool(system: RunningSystem, mode: Mode, clientFile: string): Promise<ClientPool> {
   const rotated = (first: number) => [...system.addresses.slice(first), ...system.addresses.slice(0, first)];
   if (mode === 'pipelined') {
     return ClientPool.connect(clientFile, system.name, [rotated(await system.leader())], 1);
