@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
-import type { Message } from '../src/types.ts';
+import type { ConfChange, Message } from '../src/types.ts';
 import { Cluster, led, PRODUCT, singleChange } from './cluster.ts';
+
+const fourForThree: ConfChange = {
+  transition: 'jointExplicit',
+  changes: [
+    { type: 'ConfChangeAddNode', nodeId: 4 },
+    { type: 'ConfChangeRemoveNode', nodeId: 3 },
+  ],
+  context: new Uint8Array(0),
+};
 
 /** A leader of `voters` that has answered one read, so that it knows who is quick; `silent` nodes answered nothing. */
 function leaderOf(voters: number, silent: readonly number[] = []): Cluster {
@@ -67,14 +76,7 @@ describe('a read round', () => {
 
   it('asks everybody while a configuration is joint', () => {
     const cluster = leaderOf(3);
-    cluster.node(1).raw.proposeConfChange({
-      transition: 'jointExplicit',
-      changes: [
-        { type: 'ConfChangeAddNode', nodeId: 4 },
-        { type: 'ConfChangeRemoveNode', nodeId: 3 },
-      ],
-      context: new Uint8Array(0),
-    });
+    cluster.node(1).raw.proposeConfChange(fourForThree);
     cluster.isDelivered = ({ to }) => to !== 4;
     cluster.settle();
     assert.deepEqual(cluster.node(1).raw.status().config.votersOutgoing.size, 3);
@@ -111,14 +113,7 @@ describe('a read that its asker confirms', () => {
 
   it('needs a majority of both halves of a joint configuration', () => {
     const cluster = led({ learners: 1, askerConfirmsRead: true });
-    cluster.node(1).raw.proposeConfChange({
-      transition: 'jointExplicit',
-      changes: [
-        { type: 'ConfChangeAddNode', nodeId: 4 },
-        { type: 'ConfChangeRemoveNode', nodeId: 3 },
-      ],
-      context: new Uint8Array(0),
-    });
+    cluster.node(1).raw.proposeConfChange(fourForThree);
     cluster.settle();
     assert.deepEqual([answered(cluster, 2), answered(cluster, 3), answered(cluster, 4)], [1, 0, 0]);
   });
