@@ -184,8 +184,20 @@ importers:
         specifier: 1.65.1
         version: 1.65.1
 
+  packages/api-json:
+    dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+
   packages/backup:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -199,6 +211,8 @@ importers:
       '@holdfast/node':
         specifier: workspace:*
         version: link:../node
+
+  packages/base: {}
 
   packages/better-auth:
     dependencies:
@@ -215,6 +229,15 @@ importers:
 
   packages/cli:
     dependencies:
+      '@holdfast/api-json':
+        specifier: workspace:*
+        version: link:../api-json
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
+      '@holdfast/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
       classic-level:
         specifier: 3.0.0
         version: 3.0.0
@@ -246,6 +269,9 @@ importers:
 
   packages/client:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -303,6 +329,15 @@ importers:
         specifier: 5.12.8
         version: 5.12.8
 
+  packages/frontend:
+    dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+
   packages/hono-session:
     dependencies:
       '@holdfast/session-store':
@@ -321,12 +356,21 @@ importers:
 
   packages/http:
     dependencies:
+      '@holdfast/api-json':
+        specifier: workspace:*
+        version: link:../api-json
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
-      '@holdfast/meters':
+      '@holdfast/frontend':
         specifier: workspace:*
-        version: link:../meters
+        version: link:../frontend
+      '@holdfast/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -409,23 +453,29 @@ importers:
         specifier: 4.10.2
         version: 4.10.2
 
-  packages/meters:
+  packages/monitoring:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
 
   packages/node:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
       '@holdfast/http':
         specifier: workspace:*
         version: link:../http
-      '@holdfast/meters':
+      '@holdfast/monitoring':
         specifier: workspace:*
-        version: link:../meters
+        version: link:../monitoring
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -450,6 +500,9 @@ importers:
 
   packages/protocol:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       msgpackr:
         specifier: 2.1.3
         version: 2.1.3
@@ -466,9 +519,15 @@ importers:
 
   packages/redis:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/frontend':
+        specifier: workspace:*
+        version: link:../frontend
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -494,9 +553,12 @@ importers:
 
   packages/replica:
     dependencies:
-      '@holdfast/meters':
+      '@holdfast/base':
         specifier: workspace:*
-        version: link:../meters
+        version: link:../base
+      '@holdfast/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -512,6 +574,9 @@ importers:
 
   packages/session-store:
     dependencies:
+      '@holdfast/api-json':
+        specifier: workspace:*
+        version: link:../api-json
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
@@ -537,12 +602,15 @@ importers:
 
   packages/simulation:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/linearizability':
         specifier: workspace:*
         version: link:../linearizability
-      '@holdfast/meters':
+      '@holdfast/monitoring':
         specifier: workspace:*
-        version: link:../meters
+        version: link:../monitoring
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol

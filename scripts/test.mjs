@@ -12,14 +12,19 @@ const countsPath = join(scratch, 'counts');
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 /** Neither sockets nor deadlines: these disturb nobody, and nobody them. */
-const pure = ['bench', 'packages/{cli,linearizability,protocol,raft,replica,sessions,storage}'];
+const pure = [
+  'bench',
+  'packages/{api-json,base,cli,linearizability,monitoring,protocol,raft,replica,sessions,storage}',
+];
 /** Deadlines of a few hundred ms: these need the machine for themselves. */
 const alone = ['packages/{client,transport}'];
 /**
  * Nodes in the process of the test, at ports that the system chooses. One that starts again needs its port, so only one
  * run at a time may have such ports.
  */
-const others = ['packages/!(simulation|cli|linearizability|protocol|raft|replica|sessions|storage|client|transport)'];
+const others = [
+  'packages/!(simulation|api-json|base|monitoring|cli|linearizability|protocol|raft|replica|sessions|storage|client|transport)',
+];
 /** The scenarios that have such nodes. All others start processes, at ports of their own: see `bench/src/free-port.ts`. */
 const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/test/${name}.test.ts`);
 

@@ -12,7 +12,7 @@ import type { Workload } from '../../bench/src/model.ts';
 import { Scene } from '../../bench/src/processes.ts';
 import { holdfast } from '../../bench/src/systems/holdfast.ts';
 import type { RunningSystem } from '../../bench/src/systems/system.ts';
-import { Meters } from '../../packages/meters/src/index.ts';
+import { Meters } from '../../packages/monitoring/src/index.ts';
 import { systemClock } from '../../packages/node/src/system-clock.ts';
 import { operationCodes } from '../../packages/protocol/src/index.ts';
 import { ClusterProcess } from './cluster-process.ts';

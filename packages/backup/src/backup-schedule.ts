@@ -1,6 +1,7 @@
 /** A node's backups by itself, beside its thread: they cost the node what any other reader does. */
 import { setTimeout } from 'node:timers/promises';
-import { type BackupStatus, formatTime, isStalled, problemOf, stalledMs } from '@holdfast/protocol';
+import { formatTime } from '@holdfast/base';
+import { type BackupStatus, isStalled, problemOf, stalledMs } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { graceMs, isBackupDue, isNotAhead } from './backup-duty.ts';
 import type { BackupSeries, TakenInSeries } from './backup-series.ts';

@@ -1,4 +1,5 @@
 /** What backups need of whoever takes them. */
+import type { Logger } from '@holdfast/base';
 import type { Answers, BackupStatus, Operation, Request } from '@holdfast/protocol';
 
 /** The part of a client that is used here: that of `@holdfast/client`, or of an embedded node. */
@@ -22,11 +23,7 @@ export interface ProgressSink {
 /** For whoever does not look. */
 export const noProgress: ProgressSink = { at: () => {}, end: () => {} };
 
-export type BackupLog = (
-  level: 'debug' | 'info' | 'warn' | 'error',
-  message: string,
-  fields?: Readonly<Record<string, string | number | boolean | null>>,
-) => void;
+export type BackupLog = Logger;
 
 /** The node that backups are taken for. */
 export interface BackedUpNode {

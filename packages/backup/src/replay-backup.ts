@@ -1,7 +1,8 @@
 /** The state of a backup at some moment: its full link, with the log of the others applied to it. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { decodeBatchHeader, formatBytes, RequestError } from '@holdfast/protocol';
+import { formatBytes } from '@holdfast/base';
+import { decodeBatchHeader, RequestError } from '@holdfast/protocol';
 import { readLogRange, SessionMachine, secretParts, sessionItems } from '@holdfast/sessions';
 import {
   type BackupDirectory,

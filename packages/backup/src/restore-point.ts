@@ -1,6 +1,7 @@
 /** Which moment of a backup is restored, and what must be read for it. */
 
-import { formatTime, invalid } from '@holdfast/protocol';
+import { formatTime } from '@holdfast/base';
+import { invalid } from '@holdfast/protocol';
 import type { BackupLink } from '@holdfast/storage';
 import type { BackupLinks } from './backup-files.ts';
 

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { formatBytes, RequestError, type RestoreOutcome } from '@holdfast/protocol';
+import { formatBytes } from '@holdfast/base';
+import { RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import { encodeRestoreChunk, restoreItemBytes } from '@holdfast/sessions';
 import type { BackupClient, ProgressSink } from './ports.ts';
 

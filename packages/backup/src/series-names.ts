@@ -4,7 +4,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatTime } from '@holdfast/protocol';
+import { formatTime } from '@holdfast/base';
 import { makeDirectories } from '@holdfast/storage';
 import { isNotAhead } from './backup-duty.ts';
 

@@ -1,4 +1,5 @@
-import { type BackupBegun, formatBytes, RequestError } from '@holdfast/protocol';
+import { formatBytes } from '@holdfast/base';
+import { type BackupBegun, RequestError } from '@holdfast/protocol';
 import { readLogRange, sessionItems } from '@holdfast/sessions';
 import { type BackupDirectory, type BackupLink, type BackupWriter, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';

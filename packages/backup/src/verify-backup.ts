@@ -1,4 +1,5 @@
-import { formatBytes, RequestError } from '@holdfast/protocol';
+import { formatBytes } from '@holdfast/base';
+import { RequestError } from '@holdfast/protocol';
 import { readLogRange, sessionItems } from '@holdfast/sessions';
 import { type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
 import type { BackupLinks } from './backup-files.ts';

@@ -1,5 +1,5 @@
+import { parseDurationMs, parseSizeBytes } from '@holdfast/api-json';
 import type { NodeConfig } from '@holdfast/node';
-import { parseDurationMs, parseSizeBytes } from '@holdfast/protocol';
 import { usageError } from './parse.ts';
 
 export type CacheSettings = NonNullable<NonNullable<NodeConfig['redis']>['caches']>[number];

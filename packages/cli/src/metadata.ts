@@ -1,6 +1,8 @@
 /** How a session's metadata is printed. */
-import { formatDuration, type SessionMetadata } from '@holdfast/protocol';
-import { itemDocument } from '@holdfast/protocol/json';
+
+import { itemDocument } from '@holdfast/api-json';
+import { formatDuration } from '@holdfast/base';
+import type { SessionMetadata } from '@holdfast/protocol';
 import { type Cell, type Output, size, text } from './output.ts';
 
 const none: Cell = { human: 'none', plain: '' };

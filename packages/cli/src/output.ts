@@ -1,5 +1,5 @@
 /** Results: tables for people, tab-separated lines for pipes, one document with `--json`. */
-import { formatBytes, formatTime } from '@holdfast/protocol';
+import { formatBytes, formatTime } from '@holdfast/base';
 import { formatRelative, printable } from './format.ts';
 import type { Io, SessionClient } from './io.ts';
 

@@ -1,7 +1,8 @@
 /** Turns the words of the command line into values. All refuse with VALIDATION, so that usage errors are one kind. */
 import { existsSync } from 'node:fs';
 import { isIP, isIPv6 } from 'node:net';
-import { limits, parseDurationMs, parseSizeBytes, parseTimeMs, RequestError } from '@holdfast/protocol';
+import { parseDurationMs, parseSizeBytes, parseTimeMs } from '@holdfast/api-json';
+import { limits, RequestError } from '@holdfast/protocol';
 
 export function usageError(problem: string, hint: string): RequestError {
   return new RequestError({ code: 'VALIDATION', problem, hint });

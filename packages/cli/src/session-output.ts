@@ -1,6 +1,7 @@
 /** How a session with its data is printed. */
+
+import { sessionDocument, toJson } from '@holdfast/api-json';
 import type { Session } from '@holdfast/protocol';
-import { sessionDocument, toJson } from '@holdfast/protocol/json';
 import type { Output } from './output.ts';
 
 /** @param data of the session, decoded */

@@ -1,7 +1,7 @@
 /** Secrets come from files that only their owner can change, never from the command line. */
 import { open } from 'node:fs/promises';
+import { decodeText } from '@holdfast/api-json';
 import { RequestError } from '@holdfast/protocol';
-import { decodeText } from '@holdfast/protocol/json';
 import { reasonOf } from '@holdfast/storage';
 import { checkSecretFile } from '@holdfast/storage/key-file';
 import { usageError } from './parse.ts';

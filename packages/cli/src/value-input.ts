@@ -1,7 +1,7 @@
 /** Where a session's value comes from: the argument, a file, or standard input. */
 import { open } from 'node:fs/promises';
+import { readJson } from '@holdfast/api-json';
 import { limits, RequestError } from '@holdfast/protocol';
-import { readJson } from '@holdfast/protocol/json';
 import { reasonOf } from '@holdfast/storage';
 import type { Io } from './io.ts';
 import { usageError } from './parse.ts';

@@ -1,4 +1,5 @@
-import { type ClusterStatus, judge, judgedStatus, type Verdict } from '@holdfast/protocol';
+import { judge, judgedStatus } from '@holdfast/monitoring';
+import type { ClusterStatus, Verdict } from '@holdfast/protocol';
 import { printable } from './format.ts';
 import type { SessionClient } from './io.ts';
 import { isRequestError } from './request-error.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatBytes } from '@holdfast/protocol';
+import { formatBytes } from '@holdfast/base';
 import fc from 'fast-check';
 import { formatRelative, printable } from '../src/format.ts';
 import { address } from '../src/parse.ts';

@@ -1,7 +1,8 @@
 /** The cluster's time, as far as answers tell it. Sessions expire by it, not by the clock of this machine. */
 
 import { uptime } from 'node:os';
-import { ElapsedTime, type Operation, type SessionMetadata } from '@holdfast/protocol';
+import { ElapsedTime } from '@holdfast/base';
+import type { Operation, SessionMetadata } from '@holdfast/protocol';
 import { monotonicMs } from '@holdfast/transport/timers';
 
 /** Answers are looked at so often: what they tell changes little. */

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { PassingMap } from '@holdfast/base';
 import {
   decodeErrorFrame,
   decodeLeader,
@@ -14,7 +15,6 @@ import {
   isSameProof,
   limits,
   nonceBytes,
-  PassingMap,
   problemOf,
   RequestError,
   requestHeadBytes,

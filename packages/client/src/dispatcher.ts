@@ -1,4 +1,5 @@
-import { bornTooLateMs, type Failure, PassingMap, RequestError, type WireReply } from '@holdfast/protocol';
+import { PassingMap } from '@holdfast/base';
+import { bornTooLateMs, type Failure, RequestError, type WireReply } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import { ClusterTime } from './cluster-time.ts';

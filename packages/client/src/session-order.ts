@@ -1,4 +1,4 @@
-import { PassingMap } from '@holdfast/protocol';
+import { PassingMap } from '@holdfast/base';
 import type { OpenRequest } from './open-request.ts';
 
 /**

@@ -2,8 +2,9 @@
 import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import { hostname } from 'node:os';
+import { splitHostPort } from '@holdfast/base';
+import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
-import { listenAt, OpenSockets, partsOf, ServedCertificate } from '@holdfast/protocol/port';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
 import { dashboard } from './dashboard/dashboard.ts';
 import type { Door } from './exchange/admission.ts';
@@ -50,7 +51,7 @@ export class HttpPort {
     const certificate = await ServedCertificate.read(settings, 'http', subject.report);
     const server = createServerFor(certificate, settings.connectionsMax ?? CONNECTIONS_MAX);
     const names = new Set(
-      [partsOf(settings.listen).host, ...ownNames(), ...(settings.names ?? [])].map((name) => name.toLowerCase()),
+      [splitHostPort(settings.listen).host, ...ownNames(), ...(settings.names ?? [])].map((name) => name.toLowerCase()),
     );
     const door: Door = {
       token: subject.token,

@@ -1,16 +1,13 @@
+import type { Logger } from '@holdfast/base';
 import type { ClientApi } from '@holdfast/client';
-import type { Gauges, Meters } from '@holdfast/meters';
+import type { Gauges, Meters } from '@holdfast/monitoring';
 import type { ClusterStatus, Overview } from '@holdfast/protocol';
 
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
 export interface Subject {
   /** The cluster's secret. */
   readonly token: Uint8Array | undefined;
-  readonly report: (
-    level: 'debug' | 'info' | 'warn' | 'error',
-    message: string,
-    fields?: Readonly<Record<string, string | number | boolean | null>>,
-  ) => void;
+  readonly report: Logger;
   /**
    * A client that reaches this node without the network. It stays open as long as the node.
    * @throws {RequestError} NOT_READY before the node serves for the first time

@@ -1,5 +1,5 @@
 import type { ClientApi } from '@holdfast/client';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
 import type { Subject } from '../src/subject.ts';
 

@@ -1,11 +1,10 @@
+import type { Logger } from '@holdfast/base';
+import { splitHostPort } from '@holdfast/base';
 import type { HttpSettings } from '@holdfast/http';
 import { type BackupStatus, RequestError } from '@holdfast/protocol';
-import { partsOf } from '@holdfast/protocol/port';
 import type { RedisSettings } from '@holdfast/redis';
 import type { Codec } from '@holdfast/storage';
 import { isLoopback } from '@holdfast/transport';
-
-type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 /** Without `listen`: on loopback, 1,000 above the port of the node. */
 type NodeHttpSettings = Omit<HttpSettings, 'listen'> & { readonly listen?: string };
@@ -82,11 +81,7 @@ export interface NodeConfig {
   readonly uncommittedBytesMax?: number;
   /** Bytes committed and handed out to be applied. Default 16 MiB. */
   readonly unappliedBytesMax?: number;
-  readonly log: (
-    level: LogLevel,
-    message: string,
-    fields?: Readonly<Record<string, string | number | boolean | null>>,
-  ) => void;
+  readonly log: Logger;
   /** Gives up starting. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -186,7 +181,7 @@ export function checkToken({ token, log }: NodeConfig, listen: string, hadToken:
 
 /** Whether only processes of this machine can reach `host:port`. */
 function isNear(address: string): boolean {
-  return isLoopback(partsOf(address).host);
+  return isLoopback(splitHostPort(address).host);
 }
 
 function refuseOpen(listen: string): never {

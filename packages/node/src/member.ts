@@ -1,7 +1,8 @@
+import type { Logger } from '@holdfast/base';
 import type { ClusterStatus, Failure, Query } from '@holdfast/protocol';
 import { type ClientCommand, encodeCommandBody, operationCodes, type RequestIdentity } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import { bestHeir, type NodeLog, Replica, type ReplyTarget } from '@holdfast/replica';
+import { bestHeir, Replica, type ReplyTarget } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { ClientHandler } from './clients/client-handler.ts';
 import { Reception } from './clients/reception.ts';
@@ -57,7 +58,7 @@ export class Member {
     const { clock, random, randomBytes, soon } = environment;
     const { nodeId, clusterId, name } = identity;
     // Events of all nodes are searched together.
-    const report: NodeLog = (level, message, fields) =>
+    const report: Logger = (level, message, fields) =>
       environment.report(level, message, fields?.event === undefined ? fields : { ...fields, node: name });
     const directory = this.#directory;
     const machine = () => this.#replica.machine;

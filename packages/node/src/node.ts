@@ -1,7 +1,7 @@
 /** Starting one real node: the only file that binds the parts to disk, network, clock and random numbers. */
 
 import { randomBytes } from 'node:crypto';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { createLog, openStorage, type StorageBootPorts, type Stored } from '@holdfast/replica';
 import {
   checksum,

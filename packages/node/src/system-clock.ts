@@ -1,5 +1,5 @@
 import { uptime } from 'node:os';
-import { ElapsedTime } from '@holdfast/protocol';
+import { ElapsedTime } from '@holdfast/base';
 import type { Clock } from '@holdfast/replica';
 
 const elapsed = new ElapsedTime({

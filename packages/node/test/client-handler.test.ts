@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { decodeAnswer, encodeProof, handshakeProof, operationCodes } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';

@@ -1,7 +1,7 @@
 /** Whole members in one process, on a network and disks in memory and in virtual time. */
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import type { BackupStatus } from '@holdfast/protocol';
 import { createLog, type DiskSpaceOptions, openStorage, type StorageBootPorts } from '@holdfast/replica';
 import { Ballast, MemoryDisk, type MemoryDiskOptions, type NodeRecord } from '@holdfast/storage';

@@ -1,4 +1,4 @@
-import type { NodeLog } from '@holdfast/replica';
+import type { Logger } from '@holdfast/base';
 
 /** For callers that do not care. */
-export const silentLog: NodeLog = () => {};
+export const silentLog: Logger = () => {};

@@ -9,10 +9,8 @@ export * from './bytes/number-value.ts';
 export * from './bytes/pack.ts';
 export * from './bytes/passing-bytes.ts';
 export * from './bytes/text.ts';
-export * from './caller.ts';
 export * from './client-birth.ts';
 export * from './deadline.ts';
-export { ElapsedTime, type MachineTime } from './elapsed-time.ts';
 export * from './errors.ts';
 export * from './frames/batch.ts';
 export * from './frames/failure-codec.ts';
@@ -20,7 +18,7 @@ export * from './frames/frames.ts';
 export * from './frames/handshake.ts';
 export * from './frames/proof.ts';
 export * from './frames/wire.ts';
-export { invalid } from './limits/check-values.ts';
+export { invalid, tooLarge } from './limits/check-values.ts';
 export * from './limits/limits.ts';
 export type * from './operations/backup/backup.ts';
 export type * from './operations/backup/restore.ts';
@@ -43,6 +41,7 @@ export {
   type Guard,
   type Transaction,
   type TxnAnswer,
+  type TxnCommand,
   type TxnGuard,
   type TxnOperation,
   type TxnResult,
@@ -61,7 +60,4 @@ export { decodeMetadata, encodeMetadata, type Session, type SessionMetadata } fr
 export type * from './operations/table.ts';
 export type { Kind, Shape } from './operations/txn-part.ts';
 export { txnShapes } from './operations/txn-parts.ts';
-export * from './overview/judgement.ts';
 export type * from './overview/overview.ts';
-export { PassingMap } from './passing-map.ts';
-export * from './units.ts';

@@ -1,3 +1,4 @@
+import type { Logger } from '@holdfast/base';
 import type { ClientApi } from '@holdfast/client';
 import type { ClientCommand, Failure, Query, RequestIdentity } from '@holdfast/protocol';
 
@@ -20,11 +21,7 @@ export interface OtherPort {
 export interface Subject {
   /** The cluster's secret; undefined: only this machine is served. */
   readonly token: Uint8Array | undefined;
-  readonly report: (
-    level: 'debug' | 'info' | 'warn' | 'error',
-    message: string,
-    fields?: Readonly<Record<string, string | number | boolean | null>>,
-  ) => void;
+  readonly report: Logger;
   /**
    * A new client that reaches this node without the network. It stays open as long as the node.
    * @throws {RequestError} NOT_READY before the node serves for the first time

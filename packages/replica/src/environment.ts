@@ -1,5 +1,5 @@
-import type { Meters } from '@holdfast/meters';
-import type { NodeLog } from './node-log.ts';
+import type { Logger } from '@holdfast/base';
+import type { Meters } from '@holdfast/monitoring';
 import type { Clock } from './time/clock.ts';
 
 /** What a replica has of the world beside disks and peers. It is passed in, so that a whole cluster replays from a seed. */
@@ -10,6 +10,6 @@ export interface Environment {
   readonly randomBytes: (count: number) => Uint8Array;
   /** Runs once the events that are ready now are handled: at the end of this turn of the event loop, before what was sent in it leaves. */
   readonly soon: (run: () => void) => void;
-  readonly report: NodeLog;
+  readonly report: Logger;
   readonly meters: Meters;
 }

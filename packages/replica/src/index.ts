@@ -6,7 +6,6 @@ export type { TransferOutcome } from './members/leadership-transfers.ts';
 export type { Membership } from './members/membership.ts';
 export type { PeerClaim, Promised } from './members/peer-memory.ts';
 export type { PeerObjection } from './members/peer-trust.ts';
-export type { NodeLog } from './node-log.ts';
 export {
   decodeMessages,
   encodedMessageBytes,

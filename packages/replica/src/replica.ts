@@ -1,4 +1,4 @@
-import type { ReplicaGauges } from '@holdfast/meters';
+import type { ReplicaGauges } from '@holdfast/monitoring';
 import { type DiskRoom, type Failure, operationCodes, type StateQuery } from '@holdfast/protocol';
 import { type LogIndex, type Message, NONE, type NodeId, RawNode } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { decodeBatch, encodeBatch } from '@holdfast/protocol';
 import { type EntryType, type Message, type NodeId, RawNode, type SnapshotMeta } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ElapsedTime, type MachineTime } from '@holdfast/protocol';
+import { ElapsedTime, type MachineTime } from '@holdfast/base';
 import { ClusterClock } from '../src/time/cluster-clock.ts';
 
 const NIGHT_MS = 8 * 3_600_000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { encodeBatch } from '@holdfast/protocol';
 import { SessionMachine } from '@holdfast/sessions';
 import {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { decodeBatch, limits, type RequestIdentity } from '@holdfast/protocol';
 import type { Reply } from '@holdfast/sessions';
 import { Proposals, type ProposeOutcome } from '../src/writes/proposals.ts';

@@ -1,7 +1,7 @@
 /** A cluster of replicas in one process: virtual time, a bad network, disks that forget what was not synced. */
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import {
   type ClientCommand,
   encodeCommandBody,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { type ExpireCommand, RequestError } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import { Sweeper } from '../src/upkeep/sweeper.ts';

@@ -1,5 +1,7 @@
 /** Checks of options, when a store is made: applications in plain JavaScript have no others. */
-import { excerpt, limits, parseDurationMs, RequestError } from '@holdfast/protocol';
+
+import { parseDurationMs } from '@holdfast/api-json';
+import { excerpt, limits, RequestError } from '@holdfast/protocol';
 
 /** A number in the unit of its option, or text with a unit of its own, such as `30m`. */
 export type Duration = number | string;

@@ -1,7 +1,7 @@
 /** What commands say of a backup. */
 import { resolve } from 'node:path';
 import { type BackupLinks, bytesOf } from '@holdfast/backup';
-import { formatTime } from '@holdfast/protocol';
+import { formatTime } from '@holdfast/base';
 import type { BackupDirectory } from '@holdfast/storage';
 import { printable } from '../format.ts';
 

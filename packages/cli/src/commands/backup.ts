@@ -1,7 +1,7 @@
 /** `backup create`, `verify` and `inspect`: sessions in a directory of this machine. */
 
 import { bytesOf, createBackup, type KeyOptions, linksOf, openBackup, verifyBackup } from '@holdfast/backup';
-import { formatTime } from '@holdfast/protocol';
+import { formatTime } from '@holdfast/base';
 import type { BackupDirectory } from '@holdfast/storage';
 import type { Command } from 'commander';
 import { remarksOn, summaryOf } from '../backup/backup-summary.ts';

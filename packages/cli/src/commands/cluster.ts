@@ -1,6 +1,8 @@
 /** `status`, `members` and `check`: the cluster itself. */
+
+import { formatTime } from '@holdfast/base';
 import type { BackupStatus, CheckReport, ClusterStatus, NodeStatus, Verdict } from '@holdfast/protocol';
-import { formatTime, isStalled } from '@holdfast/protocol';
+import { isStalled } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';

@@ -1,5 +1,7 @@
 /** `drain`: a node is about to be stopped. */
-import { describe, formatDuration, type NodeStatus, RequestError } from '@holdfast/protocol';
+
+import { formatDuration } from '@holdfast/base';
+import { describe, type NodeStatus, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';

@@ -1,6 +1,7 @@
 /** `increment ID FIELD`: adds to a number in one session. */
+
+import { metadataDocument } from '@holdfast/api-json';
 import { checkCommand, incrementCommand as commandOfIncrement } from '@holdfast/protocol';
-import { metadataDocument } from '@holdfast/protocol/json';
 import type { Command } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import type { Io } from '../io.ts';

@@ -1,6 +1,7 @@
 /** `list` and `count`: which sessions there are. */
+
+import { itemDocument, toJson } from '@holdfast/api-json';
 import { checkQuery, decodeStored, type ListFilter, type ListItem, limits } from '@holdfast/protocol';
-import { itemDocument, toJson } from '@holdfast/protocol/json';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io, SessionClient } from '../io.ts';

@@ -1,11 +1,12 @@
 /** `patch ID JSON` and `save ID JSON --base-revision N`: change top-level fields of one session. */
+
+import { metadataDocument } from '@holdfast/api-json';
 import {
   type ConflictPolicy,
   checkCommand,
   patchCommand as commandOfPatch,
   saveCommand as commandOfSave,
 } from '@holdfast/protocol';
-import { metadataDocument } from '@holdfast/protocol/json';
 import { Argument, type Command, Option } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import type { Io } from '../io.ts';

@@ -7,7 +7,7 @@ import {
   type PointOptions,
   restoreBackup,
 } from '@holdfast/backup';
-import { formatTime } from '@holdfast/protocol';
+import { formatTime } from '@holdfast/base';
 import type { Command } from 'commander';
 import { remarksOn } from '../backup/backup-summary.ts';
 import { Progress } from '../backup/progress.ts';

@@ -1,6 +1,8 @@
 /** `start`: runs one node until it is asked to stop. */
+
 import { resolve } from 'node:path';
 import type { BackupSchedule } from '@holdfast/backup';
+import { logLevels } from '@holdfast/base';
 import { type Command, Option } from 'commander';
 import { type CacheSettings, cacheOption } from '../cache-option.ts';
 import { newCommand } from '../command.ts';
@@ -187,9 +189,7 @@ export function startCommand(io: Io): Command {
         integerOption('--backup-keep', 1, 1_000_000),
       )
       .addOption(
-        new Option('--log-level <level>', 'least level that is logged to stderr')
-          .choices(['debug', 'info', 'warn', 'error'])
-          .default('warn'),
+        new Option('--log-level <level>', 'least level that is logged to stderr').choices(logLevels).default('warn'),
       )
       .option('--json', 'print events and logs as JSON lines')
       .addHelpText(

@@ -1,6 +1,7 @@
 /** `txn -f FILE|-`: guards and operations on several sessions, all or nothing. */
+
+import { readTransaction, txnDocument } from '@holdfast/api-json';
 import { checkCommand, txnCommand as commandOfTxn } from '@holdfast/protocol';
-import { readTransaction, txnDocument } from '@holdfast/protocol/json';
 import type { Command } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';

@@ -1,6 +1,7 @@
 /** `watch`: what happens to sessions, until it is stopped. */
+
+import { eventDocument } from '@holdfast/api-json';
 import { checkQuery, describe, formatPlace, parsePlace } from '@holdfast/protocol';
-import { eventDocument } from '@holdfast/protocol/json';
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';

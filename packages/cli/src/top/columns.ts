@@ -1,5 +1,6 @@
 /** The table of nodes: on a narrow terminal the columns that are missed least give way. */
-import { formatBytes, type NodeOverview } from '@holdfast/protocol';
+import { formatBytes } from '@holdfast/base';
+import type { NodeOverview } from '@holdfast/protocol';
 import { formatRelative, printable } from '../format.ts';
 
 interface Column {

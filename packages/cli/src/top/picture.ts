@@ -1,5 +1,6 @@
 /** The cluster as lines of text. */
-import { formatBytes, type Overview, type Verdict } from '@holdfast/protocol';
+import { formatBytes } from '@holdfast/base';
+import type { Overview, Verdict } from '@holdfast/protocol';
 import { printable } from '../format.ts';
 import { findingLines } from '../verdict.ts';
 import { count, nodeTable } from './columns.ts';

@@ -1,6 +1,7 @@
 /** What requests bring in their bodies. */
+
+import { asObject, checkShape, guardShapes, readJson, readTransaction } from '@holdfast/api-json';
 import { limits, type Shape, type Transaction, txnShapes } from '@holdfast/protocol';
-import { asObject, checkShape, guardShapes, readJson, readTransaction } from '@holdfast/protocol/json';
 import { refused } from '../exchange/refusal.ts';
 import type { Asked } from '../exchange/route.ts';
 import { any, listOf, object, type Schema, schemaOf } from '../openapi/schema.ts';

@@ -1,5 +1,7 @@
 /** What may stand in the query of a URL. */
-import { excerpt, invalid, parseTimeMs } from '@holdfast/protocol';
+
+import { parseTimeMs } from '@holdfast/api-json';
+import { excerpt, invalid } from '@holdfast/protocol';
 import type { Schema } from '../openapi/schema.ts';
 
 export interface Parameter<T> {

@@ -1,7 +1,8 @@
 /** Who may ask what over HTTP. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
-import { type Failure, isLoopbackAddress, RequestError, standingOf } from '@holdfast/protocol';
+import { isLoopbackAddress, standingOf } from '@holdfast/frontend';
+import { type Failure, RequestError } from '@holdfast/protocol';
 import { Refusal } from './refusal.ts';
 import type { Access } from './route.ts';
 

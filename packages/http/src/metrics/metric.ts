@@ -1,4 +1,4 @@
-import { boundsMs, type Durations, type Gauges, type MemberGauges, type Meters } from '@holdfast/meters';
+import { boundsMs, type Durations, type Gauges, type MemberGauges, type Meters } from '@holdfast/monitoring';
 
 /** What a node knows of itself when somebody asks. */
 export interface Look {

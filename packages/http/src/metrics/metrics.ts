@@ -1,4 +1,4 @@
-import type { Gauges, Meters } from '@holdfast/meters';
+import type { Gauges, Meters } from '@holdfast/monitoring';
 import { type Metric as ClientMetric, Registry } from 'prom-client';
 import type { Route } from '../exchange/route.ts';
 import type { Look } from './metric.ts';

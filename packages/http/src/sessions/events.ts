@@ -1,7 +1,8 @@
 /** What happens to sessions, as it happens: for `EventSource` in browsers, or a JSON object a line. */
+
+import { eventDocument } from '@holdfast/api-json';
 import type { ClientApi, WatchApi, WatchEvent } from '@holdfast/client';
 import { formatPlace, invalid, parsePlace, RequestError } from '@holdfast/protocol';
-import { eventDocument } from '@holdfast/protocol/json';
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
 import { errorDocument } from '../exchange/answer.ts';

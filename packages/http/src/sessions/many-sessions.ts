@@ -1,6 +1,7 @@
 /** What can be asked of several sessions, or of all. */
+
+import { itemDocument, toJson, txnDocument } from '@holdfast/api-json';
 import { checkQuery, decodeStored, invalid, type ListFilter, txnCommand, txnShapes } from '@holdfast/protocol';
-import { itemDocument, toJson, txnDocument } from '@holdfast/protocol/json';
 import { fields, transaction } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
 import { flag, integer, text, time } from '../api/parameter.ts';

@@ -1,4 +1,6 @@
 /** What can be asked of one session. */
+
+import { metadataDocument } from '@holdfast/api-json';
 import type { ClientApi } from '@holdfast/client';
 import {
   type FieldChanges,
@@ -9,7 +11,6 @@ import {
   type Shape,
   txnShapes,
 } from '@holdfast/protocol';
-import { metadataDocument } from '@holdfast/protocol/json';
 import { bytesType, fields, sessionData } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
 import { choice, flag, integer, text, texts } from '../api/parameter.ts';

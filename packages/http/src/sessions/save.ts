@@ -1,5 +1,5 @@
+import { metadataDocument } from '@holdfast/api-json';
 import { type ConflictPolicy, type FieldChanges, invalid, type UserLimit } from '@holdfast/protocol';
-import { metadataDocument } from '@holdfast/protocol/json';
 import { fields } from '../api/content.ts';
 import { operation } from '../api/operation.ts';
 import { json } from '../exchange/answer.ts';

@@ -1,6 +1,7 @@
 /** How one session is answered. */
+
+import { itemDocument, sessionDocument } from '@holdfast/api-json';
 import { decodeStored, type Session, type SessionMetadata } from '@holdfast/protocol';
-import { itemDocument, sessionDocument } from '@holdfast/protocol/json';
 import { etagOf } from '../api/conditions.ts';
 import { bytesType } from '../api/content.ts';
 import { type Answer, json } from '../exchange/answer.ts';

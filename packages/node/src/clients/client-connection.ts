@@ -1,6 +1,8 @@
 /** One client's channel: hello, welcome, proof, then frames of requests in and frames of replies out. */
 
-import type { RequestMeter } from '@holdfast/meters';
+import type { Logger } from '@holdfast/base';
+import { PassingMap } from '@holdfast/base';
+import type { RequestMeter } from '@holdfast/monitoring';
 import {
   type Answers,
   checkCommand,
@@ -25,7 +27,6 @@ import {
   nonceBytes,
   type Operation,
   operationCodes,
-  PassingMap,
   type ProvenHandshake,
   plainBytes,
   problemOf,
@@ -36,7 +37,7 @@ import {
   type WireReply,
   type WireRequest,
 } from '@holdfast/protocol';
-import type { Clock, NodeLog, ReplyTarget, RequestSink, Timer } from '@holdfast/replica';
+import type { Clock, ReplyTarget, RequestSink, Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 
 const handshakeTimeoutMs = 5_000;
@@ -65,7 +66,7 @@ export interface ClientConnectionPorts {
   readonly randomBytes: (size: number) => Uint8Array;
   /** What a new client is told of this node and the cluster, as of now. */
   readonly welcome: () => Pick<Welcome, 'name' | 'logTimeMs' | 'leader' | 'members'>;
-  readonly log: NodeLog;
+  readonly log: Logger;
   readonly requests: RequestMeter;
   readonly onClose: (connection: ClientConnection) => void;
   /** Serves these operations only, and for a while; any other ends the connection. Undefined: serves all. */

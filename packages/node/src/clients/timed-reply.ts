@@ -1,4 +1,4 @@
-import type { RequestMeter } from '@holdfast/meters';
+import type { RequestMeter } from '@holdfast/monitoring';
 import { type Failure, type Operation, operationCodes, type Request } from '@holdfast/protocol';
 import type { Clock, ReplyTarget } from '@holdfast/replica';
 

@@ -1,6 +1,8 @@
 /** The way of a node without data into the one cluster of all that are started alike: asks around and acts by the rules. */
+
+import type { Logger } from '@holdfast/base';
 import { describe, isRetryable, RequestError } from '@holdfast/protocol';
-import type { Clock, NodeLog } from '@holdfast/replica';
+import type { Clock } from '@holdfast/replica';
 import type { Agreement } from '@holdfast/storage';
 import type { JoinReply } from '../members/join-protocol.ts';
 import { type AskAroundPorts, askAround, type Found, nodeAt } from './ask-around.ts';
@@ -25,7 +27,7 @@ export interface FindPlaceOptions extends AskAroundPorts {
   /** Asks members at these places for a place among them. @throws {RequestError} */
   readonly join: (places: readonly string[]) => Promise<JoinReply>;
   readonly clock: Clock;
-  readonly log: NodeLog;
+  readonly log: Logger;
   readonly signal: AbortSignal | undefined;
 }
 

@@ -1,5 +1,7 @@
 /** What a node waits for that is to found a cluster with others. */
-import type { Clock, NodeLog } from '@holdfast/replica';
+
+import type { Logger } from '@holdfast/base';
+import type { Clock } from '@holdfast/replica';
 import { type Found, nodeAt } from './ask-around.ts';
 import { type Candidate, isSame, type Neighbour } from './rules.ts';
 
@@ -9,12 +11,12 @@ const QUIET_MS = 2_000;
 /** Tells what is waited for, once for each change. */
 export class WaitingNote {
   readonly #clock: Clock;
-  readonly #log: NodeLog;
+  readonly #log: Logger;
   #text = '';
   #sinceMs = 0;
   #told = '';
 
-  constructor(clock: Clock, log: NodeLog) {
+  constructor(clock: Clock, log: Logger) {
     this.#clock = clock;
     this.#log = log;
   }

@@ -1,6 +1,6 @@
 import type { Client } from '@holdfast/client';
 import { HttpPort } from '@holdfast/http';
-import type { Meters } from '@holdfast/meters';
+import type { Meters } from '@holdfast/monitoring';
 import { CacheKeeper, RedisPort, SentinelPort } from '@holdfast/redis';
 import type { NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';

@@ -1,6 +1,6 @@
 import type { Client } from '@holdfast/client';
 import type { Subject } from '@holdfast/http';
-import type { Gauges, Meters } from '@holdfast/meters';
+import type { Gauges, Meters } from '@holdfast/monitoring';
 import { type ClusterStatus, describe, type Overview } from '@holdfast/protocol';
 import type { NodeConfig } from '../config.ts';
 import { processGauges } from '../meters/process-gauges.ts';

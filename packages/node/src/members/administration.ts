@@ -1,4 +1,5 @@
-import { type Answers, type DrainQuery, formatDuration, type MembersQuery, RequestError } from '@holdfast/protocol';
+import { formatDuration } from '@holdfast/base';
+import { type Answers, type DrainQuery, type MembersQuery, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import { bestHeir, type Replica, type TransferOutcome } from '@holdfast/replica';
 import type { Happenings } from '../overview/happenings.ts';

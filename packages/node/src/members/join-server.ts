@@ -1,7 +1,8 @@
 /** Lets new nodes in: checks that they may, shows them that this is the cluster they look for, hands out the id. */
 
+import type { Logger } from '@holdfast/base';
 import { problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
-import { type Clock, type NodeLog, PeerError } from '@holdfast/replica';
+import { type Clock, PeerError } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
 import { Conversation } from '../peers/conversation.ts';
 import {
@@ -29,7 +30,7 @@ export interface JoinServerOptions {
   /** The cluster's shared secret; undefined: only joiners on this machine are let in. */
   readonly token: Uint8Array | undefined;
   readonly randomBytes: (size: number) => Uint8Array;
-  readonly log: NodeLog;
+  readonly log: Logger;
   /**
    * Gives the joiner an id and adds it as a learner, here or at the leader. The same (peerId, nonce) must get the same
    * id. RequestErrors reach the joiner, who tries again after NOT_READY, NO_QUORUM and OVERLOADED.

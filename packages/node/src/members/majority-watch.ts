@@ -1,5 +1,6 @@
+import type { Logger } from '@holdfast/base';
 import { type LogIndex, NONE, type NodeId } from '@holdfast/raft';
-import type { Clock, NodeLog, Timer } from '@holdfast/replica';
+import type { Clock, Timer } from '@holdfast/replica';
 import type { Happenings } from '../overview/happenings.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
@@ -10,7 +11,7 @@ const HELP = 'start them; if addresses have changed, start any node with --join 
 
 export interface MajorityWatchPorts {
   readonly clock: Clock;
-  readonly log: NodeLog;
+  readonly log: Logger;
   readonly happenings: Pick<Happenings, 'tell'>;
   readonly selfNodeId: NodeId;
   readonly raft: { readonly lead: NodeId; readonly commitIndex: LogIndex };

@@ -1,6 +1,8 @@
 /** Finds members that listen somewhere else than they did. */
+
+import type { Logger } from '@holdfast/base';
 import { NONE, type NodeId } from '@holdfast/raft';
-import type { Clock, NodeLog, Timer } from '@holdfast/replica';
+import type { Clock, Timer } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
 import type { PeerQueries } from '../peers/peer-query.ts';
@@ -30,7 +32,7 @@ export interface MemberFinderPorts {
   readonly placesOf: PlacesOf;
   /** A member was found there. */
   readonly onFound: (address: string) => void;
-  readonly log: NodeLog;
+  readonly log: Logger;
 }
 
 /**

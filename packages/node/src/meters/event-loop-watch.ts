@@ -1,4 +1,4 @@
-import type { Durations } from '@holdfast/meters';
+import type { Durations } from '@holdfast/monitoring';
 import type { Clock, Timer } from '@holdfast/replica';
 
 const LOOK_EVERY_MS = 100;

@@ -1,4 +1,4 @@
-import type { MemberGauges, Meters, PeerGauges } from '@holdfast/meters';
+import type { MemberGauges, Meters, PeerGauges } from '@holdfast/monitoring';
 import type { BackupStatus, MemberInfo } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock, Replica, Timer } from '@holdfast/replica';

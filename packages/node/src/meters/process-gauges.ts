@@ -1,5 +1,5 @@
 import { totalmem } from 'node:os';
-import type { ProcessGauges } from '@holdfast/meters';
+import type { ProcessGauges } from '@holdfast/monitoring';
 import { version } from '../version.ts';
 
 const startedAtMs = Date.now() - process.uptime() * 1_000;

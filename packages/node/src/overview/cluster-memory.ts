@@ -1,4 +1,5 @@
-import type { History, JudgedNode } from '@holdfast/protocol';
+import type { JudgedNode } from '@holdfast/monitoring';
+import type { History } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { SeenNode } from '../members/cluster-view.ts';

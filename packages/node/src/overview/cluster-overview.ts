@@ -1,4 +1,5 @@
-import { type JudgedNode, judge, type NodeOverview, type Overview, type Verdict } from '@holdfast/protocol';
+import { type JudgedNode, judge } from '@holdfast/monitoring';
+import type { NodeOverview, Overview, Verdict } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';

@@ -1,17 +1,18 @@
+import type { Logger } from '@holdfast/base';
 import type { Happening } from '@holdfast/protocol';
-import type { Clock, NodeLog } from '@holdfast/replica';
+import type { Clock } from '@holdfast/replica';
 
 const KEPT = 100;
 
-type Fields = Parameters<NodeLog>[2];
+type Fields = Parameters<Logger>[2];
 
 /** What happened to the cluster, as this node saw it, newest first: each is told once in the log, and kept for a while. */
 export class Happenings {
   readonly #clock: Clock;
-  readonly #log: NodeLog;
+  readonly #log: Logger;
   #kept: readonly Happening[] = [];
 
-  constructor(clock: Clock, log: NodeLog) {
+  constructor(clock: Clock, log: Logger) {
     this.#clock = clock;
     this.#log = log;
   }
@@ -21,7 +22,7 @@ export class Happenings {
   }
 
   /** @param level null: another node, or another part of this one, tells it in its log */
-  tell(level: Parameters<NodeLog>[0] | null, kind: string, text: string, detail: string | null, fields?: Fields): void {
+  tell(level: Parameters<Logger>[0] | null, kind: string, text: string, detail: string | null, fields?: Fields): void {
     this.#kept = [{ atMs: this.#clock.wallMs(), kind, text, detail }, ...this.#kept].slice(0, KEPT);
     if (level !== null) this.#log(level, text, { event: kind, ...fields });
   }

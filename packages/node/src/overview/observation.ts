@@ -1,4 +1,4 @@
-import type { MemberGauges } from '@holdfast/meters';
+import type { MemberGauges } from '@holdfast/monitoring';
 import type { Failure, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';

@@ -1,4 +1,4 @@
-import type { Durations, Meters } from '@holdfast/meters';
+import type { Durations, Meters } from '@holdfast/monitoring';
 import type { Clock, Replica } from '@holdfast/replica';
 import type { NodeFigures } from './node-figures.ts';
 

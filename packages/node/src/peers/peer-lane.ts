@@ -1,6 +1,8 @@
 /** One outgoing channel to one peer, kept open: dialled, introduced, and dialled again with growing pauses. */
+
+import type { Logger } from '@holdfast/base';
 import { problemOf } from '@holdfast/protocol';
-import { type Clock, type NodeLog, PeerError, type Timer } from '@holdfast/replica';
+import { type Clock, PeerError, type Timer } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
 import type { Member } from '../members/member-directory.ts';
 import { introduce, type PeerAnswer, type PeerHello, type PeerRefusal, type PeerWelcome } from './peer-handshake.ts';
@@ -25,7 +27,7 @@ export interface PeerLanePorts {
   readonly clock: Clock;
   /** 0 <= x < 1, spreads the pauses. */
   readonly random: () => number;
-  readonly log: NodeLog;
+  readonly log: Logger;
   readonly hello: () => PeerHello;
   /** Whether dialling again makes sense now; else the lane waits for `connect`. */
   readonly mayRedial: () => boolean;

@@ -1,5 +1,6 @@
 /** The node's channels to all other members: who is dialled, who is let in, and which message takes which lane. */
 
+import type { Logger } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
 import type { Message, NodeId } from '@holdfast/raft';
 import {
@@ -9,7 +10,6 @@ import {
   type FrameFacts,
   frameHeaderBytes,
   messagesPerFrameMax,
-  type NodeLog,
   type PeerClaim,
   PeerError,
   type Timer,
@@ -45,7 +45,7 @@ export interface PeerLinksOptions {
   readonly directory: MemberDirectory;
   /** Written into every frame: what this node's clocks show, and what it has promised. */
   readonly facts: () => FrameFacts;
-  readonly log: NodeLog;
+  readonly log: Logger;
   /**
    * Asks the known members whether a stranger of our cluster joined after our log ends; resolves once the directory
    * knows the answer. See `confirmByMembers`.

@@ -1,5 +1,6 @@
 /** Rare questions between members, one short stream each: `/holdfast/peer/1`. */
 
+import type { Logger } from '@holdfast/base';
 import {
   decodeArray,
   decodeFailure,
@@ -14,7 +15,7 @@ import {
 } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
 import type { OtherPort } from '@holdfast/redis';
-import { type Clock, type LogPlace, type NodeLog, PeerError } from '@holdfast/replica';
+import { type Clock, type LogPlace, PeerError } from '@holdfast/replica';
 import type { LogEntry } from '@holdfast/sessions';
 import type { Channel, Host } from '@holdfast/transport';
 import {
@@ -149,7 +150,7 @@ export interface PeerQueriesOptions {
   readonly clock: Clock;
   readonly clusterId: string;
   readonly directory: MemberDirectory;
-  readonly log: NodeLog;
+  readonly log: Logger;
 }
 
 /** Asks members and answers them. `confirm-member` is answered from the directory without a handler. */

@@ -1,6 +1,7 @@
+import type { Logger } from '@holdfast/base';
 import type { Client } from '@holdfast/client';
 import { RequestError } from '@holdfast/protocol';
-import type { Clock, NodeLog } from '@holdfast/replica';
+import type { Clock } from '@holdfast/replica';
 import { StorageError } from '@holdfast/storage';
 import { type EmbeddedClientOptions, EmbeddedClients } from '../clients/embedded-client.ts';
 import type { EmbeddedNode, NodeLife } from '../running-node.ts';
@@ -16,7 +17,7 @@ type Start = (signal: AbortSignal | undefined) => Promise<NodeLife>;
 
 interface RepairOptions {
   readonly clock: Clock;
-  readonly log: NodeLog;
+  readonly log: Logger;
   /** Gives up the first start. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -37,7 +38,7 @@ export async function startRepairing(start: Start, options: RepairOptions): Prom
 class EngineRepairs {
   readonly #start: Start;
   readonly #clock: Clock;
-  readonly #log: NodeLog;
+  readonly #log: Logger;
   #beganAtMs: number[] = [];
 
   constructor(start: Start, { clock, log }: RepairOptions) {

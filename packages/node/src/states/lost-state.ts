@@ -1,4 +1,5 @@
-import type { Clock, IncomingState, NodeLog } from '@holdfast/replica';
+import type { Logger } from '@holdfast/base';
+import type { Clock, IncomingState } from '@holdfast/replica';
 import { type KnownMember, type NodeRecord, StorageError } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { addressesIn } from '../members/known-members.ts';
@@ -12,7 +13,7 @@ const FETCH_AGAIN_MS = 500;
 interface LostStatePorts {
   readonly host: Host;
   readonly clock: Clock;
-  readonly log: NodeLog;
+  readonly log: Logger;
   /** Given for this start: a member may be there. */
   readonly join: readonly string[];
   readonly signal?: AbortSignal | undefined;

@@ -1,7 +1,8 @@
 import { crc32 } from 'node:zlib';
+import type { Logger } from '@holdfast/base';
 import { problemOf } from '@holdfast/protocol';
 import type { NodeId, SnapshotMeta } from '@holdfast/raft';
-import { type Clock, type IncomingState, type NodeLog, PeerError, type WantedState } from '@holdfast/replica';
+import { type Clock, type IncomingState, PeerError, type WantedState } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { Member } from '../members/member-directory.ts';
 import { Conversation } from '../peers/conversation.ts';
@@ -32,7 +33,7 @@ export interface SnapshotDownloadOptions {
   readonly host: Host;
   readonly clock: Clock;
   readonly self: { readonly clusterId: string; readonly nodeId: NodeId; readonly epoch: number };
-  readonly log: NodeLog;
+  readonly log: Logger;
 }
 
 /**

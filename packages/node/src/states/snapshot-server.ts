@@ -1,6 +1,7 @@
+import type { Logger } from '@holdfast/base';
 import { problemOf } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
-import { type Clock, type NodeLog, PeerError, type ServedState, type Timer } from '@holdfast/replica';
+import { type Clock, PeerError, type ServedState, type Timer } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
 import type { MemberDirectory } from '../members/member-directory.ts';
 import { Conversation } from '../peers/conversation.ts';
@@ -27,7 +28,7 @@ export interface SnapshotServerOptions {
   readonly serve: (indexMin: LogIndex) => Promise<ServedState>;
   /** Bytes a second over all transfers; 0 for no limit. */
   readonly bytesPerSecond: number;
-  readonly log: NodeLog;
+  readonly log: Logger;
 }
 
 /** Serves the state of this node to members that lack it, whether it leads or not. */

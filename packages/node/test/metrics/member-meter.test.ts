@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { ManualClock } from '../../../replica/test/manual-clock.ts';
 import { MemberMeter, type MemberMeterPorts } from '../../src/meters/member-meter.ts';
 

@@ -3,9 +3,9 @@
  * with VALIDATION or TOO_LARGE.
  */
 
+import { formatDuration } from '@holdfast/base';
 import { excerpt, isWellFormed, utf8Bytes } from '../bytes/text.ts';
 import { RequestError } from '../errors.ts';
-import { formatDuration } from '../units.ts';
 import { limits } from './limits.ts';
 
 /** @throws {RequestError} VALIDATION, TOO_LARGE */

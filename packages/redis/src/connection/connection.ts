@@ -1,6 +1,6 @@
 /** One connection: requests in, replies out in their order. */
 import type { Socket } from 'node:net';
-import { isLoopbackAddress, standingOf } from '@holdfast/protocol';
+import { isLoopbackAddress, standingOf } from '@holdfast/frontend';
 import { Call } from '../commands/call.ts';
 import type { Command, ConnectionCommand, KeyCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';

@@ -1,6 +1,7 @@
 /** The push `MOVING`: a client that asked for it changes to another node before this one stops, and loses no request. */
-import { isLoopbackAddress } from '@holdfast/protocol';
-import { partsOf } from '@holdfast/protocol/port';
+
+import { splitHostPort } from '@holdfast/base';
+import { isLoopbackAddress } from '@holdfast/frontend';
 import { Push } from '../protocol/reply.ts';
 import type { ClientSession } from './client-session.ts';
 
@@ -24,7 +25,7 @@ export function movingPush(session: ClientSession, targets: readonly string[], n
 }
 
 function canUse({ isNear, hasPassword }: ClientSession, address: string): boolean {
-  const { host } = partsOf(address);
+  const { host } = splitHostPort(address);
   // Clients cut the address at its first colon.
   if (host.includes(':')) return false;
   return host === 'localhost' || isLoopbackAddress(host) ? isNear : hasPassword;

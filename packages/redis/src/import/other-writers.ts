@@ -2,7 +2,9 @@
  * Notices whether applications work with the imported sessions in the cluster already. Then the switch was made, and no
  * later import may bring back what they have ended.
  */
-import { type EventPlace, formatTime, invalid, isBefore, isRequestError, type SessionEvent } from '@holdfast/protocol';
+
+import { formatTime } from '@holdfast/base';
+import { type EventPlace, invalid, isBefore, isRequestError, type SessionEvent } from '@holdfast/protocol';
 import { allSessions, type ImportClient, patience } from './import-client.ts';
 import { type ImportRecord, readRecords, writeRecord } from './import-records.ts';
 import { isExpiryAsWritten } from './imported-sessions.ts';

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { partsOf } from '@holdfast/protocol/port';
+import { splitHostPort } from '@holdfast/base';
 import { matches } from '../commands/glob.ts';
 import { redisVersion } from '../commands/server-info.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
@@ -144,7 +144,7 @@ export class SentinelConnection {
 
   /** Host and port by which this client reaches a Redis port. */
   #reached(address: string): readonly [host: string, port: string] {
-    const { host, port } = partsOf(address);
+    const { host, port } = splitHostPort(address);
     // It listens everywhere: then also where this client has found the node.
     const isAnywhere = host === '0.0.0.0' || host === '::';
     const reached = (this.#socket.localAddress ?? host).replace(/^::ffff:/, '');

@@ -3,8 +3,8 @@
  * command. A client has a list of sentinels; when the node that it uses is gone, the next sentinel names the next node.
  */
 import { createServer, type Server, type Socket } from 'node:net';
+import { listenAt } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
-import { listenAt } from '@holdfast/protocol/port';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Subject } from '../subject.ts';
 import { SentinelConnection, type SentinelFacts } from './sentinel-connection.ts';

@@ -1,4 +1,4 @@
-import { PassingMap } from '@holdfast/protocol';
+import { PassingMap } from '@holdfast/base';
 
 /** What is done with some keys. */
 export interface Job {

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
+import { PassingMap } from '@holdfast/base';
 import {
   type ClientCommand,
   clientIdBytes,
   type Failure,
   limits,
-  PassingMap,
   RequestError,
   type RequestIdentity,
   storeCommand,

@@ -1,6 +1,6 @@
+import type { Logger } from '@holdfast/base';
 import { NONE, type NodeId, type RaftStatus } from '@holdfast/raft';
 import { bestHeir } from '../members/heirs.ts';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock } from '../time/clock.ts';
 
 /** A write of the log that takes longer than this means that the disk hangs. */
@@ -17,7 +17,7 @@ export interface DiskWatchdogPorts {
   readonly raft: { readonly isLeader: boolean; status(): Pick<RaftStatus, 'id' | 'progress' | 'leadTransferee'> };
   readonly transferLeader: (to: NodeId) => void;
   readonly stepDown: () => void;
-  readonly report: NodeLog;
+  readonly report: Logger;
 }
 
 /**

@@ -1,5 +1,5 @@
+import type { Logger } from '@holdfast/base';
 import { type Disk, readWholeFile, replaceWholeFile } from '@holdfast/storage';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 import { PeerMemory, type RememberedPeer } from './peer-memory.ts';
 
@@ -37,7 +37,7 @@ export class PeerMemoryFile {
     return new PeerMemoryFile(ports, new PeerMemory(await read(ports)));
   }
 
-  start(clock: Clock, report: NodeLog): void {
+  start(clock: Clock, report: Logger): void {
     if (this.#isStopped) return;
     this.#timer = clock.after(SAVE_EVERY_MS, () => {
       void this.#save(report).then(() => this.start(clock, report));
@@ -45,7 +45,7 @@ export class PeerMemoryFile {
   }
 
   /** Writes what is new, for an orderly stop. */
-  async stop(report: NodeLog): Promise<void> {
+  async stop(report: Logger): Promise<void> {
     this.abandon();
     await this.#saving;
     await this.#save(report);
@@ -57,7 +57,7 @@ export class PeerMemoryFile {
     this.#timer?.cancel();
   }
 
-  async #save(report: NodeLog): Promise<void> {
+  async #save(report: Logger): Promise<void> {
     const { changes } = this.memory;
     if (changes === this.#savedChanges) return;
     this.#saving = write(this.#ports, this.memory.all()).then(

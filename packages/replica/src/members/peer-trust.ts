@@ -1,6 +1,6 @@
+import type { Logger } from '@holdfast/base';
 import { RequestError } from '@holdfast/protocol';
 import type { LogIndex, NodeId, Term } from '@holdfast/raft';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock } from '../time/clock.ts';
 import type { ClaimRefusal, PeerClaim, Promised } from './peer-memory.ts';
 import type { PeerMemoryFile } from './peer-memory-file.ts';
@@ -22,7 +22,7 @@ export interface PeerTrustPorts {
   /** Term and commit index here. */
   readonly own: () => { readonly term: Term; readonly commit: LogIndex };
   readonly clock: Clock;
-  readonly report: NodeLog;
+  readonly report: Logger;
   readonly onFatal: (error: Error) => void;
 }
 

@@ -1,6 +1,6 @@
+import type { Logger } from '@holdfast/base';
 import type { DiskRoom } from '@holdfast/protocol';
 import type { Ballast, Disk, Log } from '@holdfast/storage';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 
 const LOOK_EVERY_MS = 500;
@@ -24,7 +24,7 @@ export interface DiskSpacePorts {
   readonly log: Pick<Log, 'noSpace' | 'makeSpare'>;
   /** What was taken in already and will yet be written outside the log. */
   readonly owedBytes: () => number;
-  readonly report: NodeLog;
+  readonly report: Logger;
   /** Called after every look that found less than the reserve, but some. */
   readonly onLow: () => void;
   /** Called after every look. */

@@ -1,3 +1,4 @@
+import type { Logger } from '@holdfast/base';
 import { type Answers, type KeyRotationState, problemOf, RequestError } from '@holdfast/protocol';
 import {
   describeStorageFailure,
@@ -8,7 +9,6 @@ import {
   type SnapshotFiles,
   StorageError,
 } from '@holdfast/storage';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock } from '../time/clock.ts';
 import type { StateKeeper } from './state-keeper.ts';
 
@@ -26,7 +26,7 @@ export interface KeyRotationPorts {
   readonly snapshotFiles: SnapshotFiles;
   readonly keeper: StateKeeper;
   readonly clock: Clock;
-  readonly report: NodeLog;
+  readonly report: Logger;
 }
 
 /**

@@ -1,9 +1,9 @@
-import type { Meters } from '@holdfast/meters';
+import type { Logger } from '@holdfast/base';
+import type { Meters } from '@holdfast/monitoring';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import type { LogIndex, SnapshotMeta } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import { type Engine, type Log, type SnapshotFiles, StorageError } from '@holdfast/storage';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 
 /**
@@ -57,7 +57,7 @@ export interface StateKeeperPorts {
   readonly hasSpareRoomFor: (sizeBytes: number) => boolean;
   /** Whether the state may be built on: if not, log and snapshot files are what it would be built from again. */
   readonly isStateWhole: () => boolean;
-  readonly report: NodeLog;
+  readonly report: Logger;
   readonly meters: Pick<Meters, 'engineWrites'>;
   readonly onFatal: (error: unknown) => void;
 }

@@ -1,8 +1,8 @@
+import type { Logger } from '@holdfast/base';
 import { type Failure, problemOf } from '@holdfast/protocol';
 import type { LogIndex, Message, NodeId, SnapshotMeta, Term } from '@holdfast/raft';
 import { SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
 import type { Engine, SnapshotFiles } from '@holdfast/storage';
-import type { NodeLog } from '../node-log.ts';
 import { PeerError } from '../peer-codec.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
@@ -51,7 +51,7 @@ export interface StateSnapshotsPorts {
   /** Gives the core a snapshot that is durable here. */
   readonly step: (message: Message) => void;
   readonly reportSnapshot: (to: NodeId, delivered: boolean) => void;
-  readonly report: NodeLog;
+  readonly report: Logger;
 }
 
 /**

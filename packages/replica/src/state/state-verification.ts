@@ -1,6 +1,6 @@
+import type { Logger } from '@holdfast/base';
 import type { Failure } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock } from '../time/clock.ts';
 
 export interface StateVerificationPorts {
@@ -8,7 +8,7 @@ export interface StateVerificationPorts {
   readonly verify: () => Promise<void>;
   readonly engine: Pick<Engine, 'failed'>;
   readonly clock: Clock;
-  readonly report: NodeLog;
+  readonly report: Logger;
   readonly onFatal: (error: unknown) => void;
 }
 

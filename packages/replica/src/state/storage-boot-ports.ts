@@ -1,7 +1,7 @@
+import type { Logger } from '@holdfast/base';
 import type { LogIndex } from '@holdfast/raft';
 import type { MachineVersions } from '@holdfast/sessions';
 import type { Compression, DataDirectory, Disk, Keyring, LogOptions } from '@holdfast/storage';
-import type { NodeLog } from '../node-log.ts';
 import type { IncomingState } from './state-snapshots.ts';
 
 /** With what a node opens, or makes, all that it keeps on disk. */
@@ -26,7 +26,7 @@ export interface StorageBootPorts {
    */
   readonly fetchState?: (indexMin: LogIndex, take: (state: IncomingState) => Promise<void>) => Promise<void>;
   /** Told of an engine that cannot be used and is built anew. Default: nobody. */
-  readonly report?: NodeLog;
+  readonly report?: Logger;
   /** Of the log's files; as `LogOptions` when absent. */
   readonly logSegmentBytes?: number;
   /** Told of the log's syncs. Default: nobody. */

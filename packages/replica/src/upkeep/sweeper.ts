@@ -1,4 +1,4 @@
-import type { Meters } from '@holdfast/meters';
+import type { Meters } from '@holdfast/monitoring';
 import { limits } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';

@@ -1,5 +1,5 @@
+import type { Logger } from '@holdfast/base';
 import type { SessionMachine } from '@holdfast/sessions';
-import type { NodeLog } from '../node-log.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 
@@ -13,7 +13,7 @@ export interface VersionSwitchPorts {
   readonly commands: SystemCommands;
   readonly isLeader: () => boolean;
   readonly hasLeader: () => boolean;
-  readonly report: NodeLog;
+  readonly report: Logger;
 }
 
 /**

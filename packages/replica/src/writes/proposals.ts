@@ -1,4 +1,4 @@
-import type { WriteParts } from '@holdfast/meters';
+import type { WriteParts } from '@holdfast/monitoring';
 import {
   type BatchCommand,
   type BatchHeader,

@@ -1,4 +1,4 @@
-import { ElapsedTime } from '@holdfast/protocol';
+import { ElapsedTime } from '@holdfast/base';
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { Life } from './life.ts';

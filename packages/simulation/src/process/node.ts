@@ -1,4 +1,4 @@
-import { Meters } from '@holdfast/meters';
+import { Meters } from '@holdfast/monitoring';
 import { operationCodes } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import { createLog, openStorage, Replica, type StorageBootPorts, type Stored } from '@holdfast/replica';

@@ -1,8 +1,7 @@
 /** Reads a transaction written as JSON, and says where it is wrong. */
-import { invalid } from '../limits/check-values.ts';
-import type { Transaction, TxnGuard, TxnWrite } from '../operations/sessions/txn.ts';
-import type { Shape } from '../operations/txn-part.ts';
-import { txnShapes } from '../operations/txn-parts.ts';
+
+import type { Shape, Transaction, TxnGuard, TxnWrite } from '@holdfast/protocol';
+import { invalid, txnShapes } from '@holdfast/protocol';
 import { asObject, checkNames, checkShape, type JsonObject } from './shape.ts';
 
 export const guardShapes: Readonly<Record<TxnGuard['type'], Shape>> = {

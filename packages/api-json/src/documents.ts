@@ -1,7 +1,7 @@
 /** Sessions and answers as JSON: what `--json` prints, and what the HTTP API says. Times are ISO-8601 in UTC. */
-import type { TxnAnswer, TxnCommand, TxnOperation } from '../operations/sessions/txn.ts';
-import type { Session, SessionMetadata } from '../operations/shared/session.ts';
-import { formatTime } from '../units.ts';
+
+import { formatTime } from '@holdfast/base';
+import type { Session, SessionMetadata, TxnAnswer, TxnCommand, TxnOperation } from '@holdfast/protocol';
 
 export function metadataDocument(metadata: SessionMetadata): Record<string, unknown> {
   return {

@@ -1,6 +1,5 @@
 /** Reads a value that somebody wrote as JSON. What would be stored as something else is refused, with its place. */
-import { invalid, tooLarge } from '../limits/check-values.ts';
-import { limits } from '../limits/limits.ts';
+import { invalid, limits, tooLarge } from '@holdfast/protocol';
 import { jsonHint } from './json-hint.ts';
 import { findLostNumber } from './json-numbers.ts';
 import { findJsonProblem } from './json-problem.ts';

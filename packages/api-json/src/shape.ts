@@ -1,7 +1,7 @@
 /** Checks objects that were read from JSON against what an operation takes, and says where they are wrong. */
-import { excerpt } from '../bytes/text.ts';
-import { invalid } from '../limits/check-values.ts';
-import type { Kind, Shape } from '../operations/txn-part.ts';
+
+import type { Kind, Shape } from '@holdfast/protocol';
+import { excerpt, invalid } from '@holdfast/protocol';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

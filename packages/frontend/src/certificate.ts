@@ -1,9 +1,8 @@
 /** The operator's certificate and its key, read and checked. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { problemOf } from '../errors.ts';
-import { invalid } from '../limits/check-values.ts';
-import { formatTime } from '../units.ts';
+import { formatTime } from '@holdfast/base';
+import { invalid, problemOf } from '@holdfast/protocol';
 
 /** PEM files: the certificate with its chain, and its key. */
 export interface CertificateFiles {

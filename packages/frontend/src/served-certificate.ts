@@ -1,6 +1,5 @@
 import type { Server } from 'node:tls';
-import { problemOf } from '../errors.ts';
-import { invalid } from '../limits/check-values.ts';
+import { invalid, problemOf } from '@holdfast/protocol';
 import { Certificate, type CertificateFiles } from './certificate.ts';
 
 const CHECK_MS = 10_000;

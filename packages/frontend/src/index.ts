@@ -1,4 +1,6 @@
 /** What the HTTP and Redis ports of a node share: where they listen, the operator's certificate, all connections. */
-export { listenAt, partsOf } from './listen.ts';
+
+export * from './caller.ts';
+export { listenAt } from './listen.ts';
 export { OpenSockets } from './open-sockets.ts';
 export { ServedCertificate } from './served-certificate.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { encodeValue } from '@holdfast/protocol';
 import fc from 'fast-check';
-import { encodeValue } from '../src/bytes/encode-value.ts';
-import { findLostNumber } from '../src/json/json-numbers.ts';
-import { findJsonProblem } from '../src/json/json-problem.ts';
-import { readJson } from '../src/json/read-json.ts';
+import { findLostNumber } from '../src/json-numbers.ts';
+import { findJsonProblem } from '../src/json-problem.ts';
+import { readJson } from '../src/read-json.ts';
 
 describe('JSON problems', () => {
   for (const [text, offset] of [

@@ -1,8 +1,8 @@
 /** May one sleep? The one place, and the one wording, for dashboard, `status`, `top`, `/readyz` and alerts. */
-import type { ClusterStatus } from '../operations/cluster/status.ts';
-import { type BackupStatus, isStalled } from '../operations/shared/backup-status.ts';
-import { formatDuration } from '../units.ts';
-import type { Finding, NodeOverview, Verdict } from './overview.ts';
+
+import { formatDuration } from '@holdfast/base';
+import type { ClusterStatus, Finding, NodeOverview, Verdict } from '@holdfast/protocol';
+import { type BackupStatus, isStalled } from '@holdfast/protocol';
 
 /** What is known of the cluster. */
 export interface JudgedCluster {

@@ -1,6 +1,5 @@
 /** Text that people saved or piped: UTF-8, and nothing that only looks like it. */
-import { textOfBytes } from '../bytes/text.ts';
-import { invalid } from '../limits/check-values.ts';
+import { invalid, textOfBytes } from '@holdfast/protocol';
 
 /**
  * @param source names the bytes in the error

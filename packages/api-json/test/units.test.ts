@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { formatDuration, formatSize } from '@holdfast/base';
+import fc from 'fast-check';
+import { parseDurationMs, parseSizeBytes } from '../src/index.ts';
+
+describe('durations and sizes', () => {
+  for (const [text, durationMs] of [
+    ['500ms', 500],
+    ['30s', 30_000],
+    ['15m', 900_000],
+    ['12h', 43_200_000],
+    ['7d', 604_800_000],
+    ['1.5h', 5_400_000],
+    ['0', 0],
+  ] as const) {
+    it(`${text} is ${durationMs} ms`, () => assert.equal(parseDurationMs(text), durationMs));
+  }
+
+  for (const text of ['', '5', '-5s', '5 s', 's', '1e3s', '5S', '99999999999999999d', 'Infinity']) {
+    it(`${JSON.stringify(text)} is no duration`, () => {
+      assert.throws(() => parseDurationMs(text, '--ttl'), { message: /^--ttl .* is not a duration$/ });
+    });
+  }
+
+  for (const [text, sizeBytes] of [
+    ['0', 0],
+    ['1500', 1_500],
+    ['10k', 10_240],
+    ['10K', 10_240],
+    ['4M', 4_194_304],
+    ['1.5m', 1_572_864],
+    ['2G', 2_147_483_648],
+  ] as const) {
+    it(`${text} is ${sizeBytes} bytes`, () => assert.equal(parseSizeBytes(text), sizeBytes));
+  }
+
+  for (const text of ['', '-1', '4MB', 'k', '1 k', '0x10']) {
+    it(`${JSON.stringify(text)} is no size`, () => assert.throws(() => parseSizeBytes(text), { code: 'VALIDATION' }));
+  }
+
+  it('are printed so that they read back the same', () => {
+    fc.assert(
+      fc.property(fc.nat(), (value) => {
+        assert.equal(parseDurationMs(formatDuration(value)), value);
+        assert.equal(parseSizeBytes(formatSize(value)), value);
+      }),
+    );
+    assert.deepEqual([formatDuration(90_000), formatDuration(3_600_000), formatSize(4_194_304)], ['90s', '1h', '4M']);
+  });
+});
