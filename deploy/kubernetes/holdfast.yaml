@@ -90,7 +90,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: holdfast }
       containers:
         - name: holdfast
-          image: holdfast:0.1.0
+          image: holdfast:0.2.0
           env:
             - name: HOLDFAST_NAME
               valueFrom:

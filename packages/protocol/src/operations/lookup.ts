@@ -33,10 +33,8 @@ export const operationCodes = Object.fromEntries(definitions.map(({ type, code }
   readonly [T in OperationType]: number;
 };
 
-/** The newest version of the state machine that this code can run: that of the newest command. */
-export const machineVersionMax = Math.max(
-  ...definitions.map((definition) => (definition.kind === 'query' ? 1 : definition.since)),
-);
+/** The newest state machine version that this code can run. */
+export const machineVersionMax = 3;
 
 /** The definition of a code; undefined when this version knows none. */
 export function definitionOfCode(operationCode: number): AnyDefinition | undefined {
