@@ -1,73 +1,58 @@
-// The long proofs: node e2e/src/prove.ts NAME [size]. They print what they measured.
-import { proveAdoption } from './proofs/adoption.ts';
-import { proveAllKilled } from './proofs/all-killed.ts';
-import { proveBackup } from './proofs/backup.ts';
-import { proveBadRequests } from './proofs/bad-requests.ts';
-import { proveExpiries } from './proofs/expiries.ts';
-import { proveFailover } from './proofs/failover.ts';
-import { proveFootprint } from './proofs/footprint.ts';
-import { proveFounding } from './proofs/founding.ts';
-import { proveGrowth } from './proofs/growth.ts';
-import { proveHttpApi } from './proofs/http-api.ts';
-import { proveIncrements } from './proofs/increments.ts';
-import { proveJoin } from './proofs/join.ts';
-import { proveMetrics } from './proofs/metrics.ts';
-import { proveMillion } from './proofs/million.ts';
-import { proveMixedHistory } from './proofs/mixed-history.ts';
-import { proveNewClients } from './proofs/new-clients.ts';
-import { proveOutage } from './proofs/outage.ts';
-import { provePowerCuts } from './proofs/power-cuts.ts';
-import { proveReadiness } from './proofs/readiness.ts';
-import { proveRedisImport } from './proofs/redis-import.ts';
-import { proveSecrecy } from './proofs/secrecy.ts';
-import { proveSnapshot } from './proofs/snapshot.ts';
-import { proveTouches } from './proofs/touches.ts';
-import { proveTransfers } from './proofs/transfers.ts';
+// npm run prove -- NAME [ARGUMENTS] | --list | --all
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { catalog, type SizedProof } from './proofs/catalog.ts';
 
-const [name, sizeText, ...more] = process.argv.slice(2);
-
-interface Proof {
-  readonly run: (size: number) => Promise<boolean>;
-  /** When none is given. */
-  readonly size: number;
+function usage(): number {
+  console.error(`usage: npm run prove -- NAME [SIZE] | --list | --all
+  NAME  one of ${Object.keys(catalog).join(', ')}
+  SIZE  a positive integer; --list explains it for each stress test`);
+  return 2;
 }
 
-const proofs: Record<string, Proof> = {
-  failover: { run: proveFailover, size: 20 },
-  'all-killed': { run: proveAllKilled, size: 10 },
-  join: { run: proveJoin, size: 50_000 },
-  increments: { run: proveIncrements, size: 20 },
-  transfers: { run: proveTransfers, size: 5 },
-  touches: { run: proveTouches, size: 60 },
-  expiries: { run: proveExpiries, size: 10_000 },
-  backup: { run: proveBackup, size: 5_000 },
-  secrecy: { run: proveSecrecy, size: 10_000 },
-  footprint: { run: proveFootprint, size: 100_000 },
-  growth: { run: proveGrowth, size: 1_000_000 },
-  million: { run: proveMillion, size: 1_000_000 },
-  'power-cuts': { run: provePowerCuts, size: 50 },
-  outage: { run: proveOutage, size: 10 },
-  snapshot: { run: proveSnapshot, size: 200_000 },
-  adoption: { run: proveAdoption, size: 10 },
-  metrics: { run: proveMetrics, size: 1_000 },
-  'new-clients': { run: proveNewClients, size: 300 },
-  founding: { run: proveFounding, size: 50 },
-  readiness: { run: proveReadiness, size: 1 },
-  'http-api': { run: proveHttpApi, size: 100_000 },
-  'mixed-history': { run: proveMixedHistory, size: 50 },
-  'bad-requests': { run: proveBadRequests, size: 100_000 },
-  'redis-import': { run: proveRedisImport, size: 1_000_000 },
-};
-const proof = proofs[name ?? ''];
-const size = sizeText === undefined ? proof?.size : Number(sizeText);
-// A proof of no size would hold without having shown anything.
-if (proof === undefined || size === undefined || !Number.isSafeInteger(size) || size < 1 || more.length > 0) {
-  console.error(`usage: npm run prove:NAME [-- SIZE]
-  NAME  one of ${Object.keys(proofs).join(', ')}
-  SIZE  a whole number from 1 on (kills, rounds, sessions, seconds, requests)`);
-  process.exitCode = 2;
-} else {
-  const holds = await proof.run(size);
+function list(): number {
+  for (const [name, proof] of Object.entries(catalog)) {
+    const args = 'size' in proof ? `[SIZE=${proof.size}]` : (proof.requires ?? '[OPTIONS]');
+    console.log(`${name} ${args}  (about ${proof.minutes} min)\n  ${proof.does}\n  Passes if ${proof.passesIf}.`);
+  }
+  return 0;
+}
+
+function runProgram(program: string, args: readonly string[]): number {
+  const path = fileURLToPath(new URL(`../../${program}`, import.meta.url));
+  return spawnSync(process.execPath, [...process.execArgv, path, ...args], { stdio: 'inherit' }).status ?? 1;
+}
+
+async function runSized(proof: SizedProof, args: readonly string[]): Promise<number> {
+  const size = Number(args[0] ?? proof.size);
+  // With size 0 a stress test would pass without testing anything.
+  if (!Number.isSafeInteger(size) || size < 1 || args.length > 1) return usage();
+  const holds = await (await proof.load())(size);
   console.log(holds ? 'holds' : 'DOES NOT HOLD');
-  process.exitCode = holds ? 0 : 1;
+  return holds ? 0 : 1;
 }
+
+/** Each in its own process, so that a crash does not stop the rest. */
+function runAll(): number {
+  let hasFailed = false;
+  const results = Object.entries(catalog).map(([name, proof]) => {
+    if ('requires' in proof) return `${name}: skipped, needs ${proof.requires}`;
+    console.log(`\n${name}`);
+    const startMs = performance.now();
+    const holds = runProgram('e2e/src/prove.ts', [name]) === 0;
+    hasFailed ||= !holds;
+    return `${name}: ${holds ? 'holds' : 'DOES NOT HOLD'} (${Math.round((performance.now() - startMs) / 1_000)} s)`;
+  });
+  console.log(`\n${results.join('\n')}`);
+  return hasFailed ? 1 : 0;
+}
+
+async function main([name = '', ...args]: readonly string[]): Promise<number> {
+  if (name === '--list' && args.length === 0) return list();
+  if (name === '--all' && args.length === 0) return runAll();
+  const proof = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
+  if (proof === undefined) return usage();
+  return 'program' in proof ? runProgram(proof.program, args) : runSized(proof, args);
+}
+
+process.exitCode = await main(process.argv.slice(2));

@@ -1,4 +1,4 @@
-/** Real processes on disks that fail; longer: `npm run prove:faults`, `npm run prove:power-cuts`. */
+/** Real processes on disks that fail; longer: `npm run prove -- faults`, `npm run prove -- power-cuts`. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** Applications of every framework while their cluster is away: `npm run prove:outage` takes longer, and processes. */
+/** Applications of every framework while their cluster is away: `npm run prove -- outage` takes longer, and processes. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { LocalCluster } from '../../packages/node/test/local-cluster.ts';

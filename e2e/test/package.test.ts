@@ -1,4 +1,4 @@
-/** The package `holdfast`, as it is made from this clone. `npm run prove:adoption` installs it. */
+/** The package `holdfast`, as it is made from this clone. `npm run prove -- adoption` installs it. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -22,7 +22,7 @@ interface Manifest {
   readonly peerDependencies: Readonly<Record<string, string>>;
 }
 
-/** That the types are sound in themselves, `npm run prove:adoption` shows: it takes longer. */
+/** That the types are sound in themselves, `npm run prove -- adoption` shows: it takes longer. */
 async function compile(compiler: string, flags: readonly string[]): Promise<void> {
   const words = [
     '--ignoreConfig',

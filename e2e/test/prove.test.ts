@@ -1,18 +1,39 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { catalog } from '../src/proofs/catalog.ts';
 
 const main = fileURLToPath(new URL('../src/prove.ts', import.meta.url));
+const prove = (...args: string[]) =>
+  spawnSync(process.execPath, ['--import', 'tsx', '--conditions=@holdfast/source', main, ...args], {
+    encoding: 'utf8',
+  });
 
-describe('a long proof', function () {
+describe('npm run prove', function () {
   this.timeout(120_000);
 
-  it('is refused in a size that would show nothing', () => {
-    for (const size of ['0', 'abc']) {
-      const args = ['--import', 'tsx', '--conditions=@holdfast/source', main, 'all-killed', size];
-      const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  it('refuses an unknown name, and a size that would test nothing', () => {
+    for (const args of [['all-killed', '0'], ['all-killed', 'abc'], ['constructor']]) {
+      const { status, stdout, stderr } = prove(...args);
       assert.deepEqual([status, stdout], [2, '']);
-      assert.match(stderr, /^usage: npm run prove:NAME/);
+      assert.match(stderr, /^usage: npm run prove -- NAME/);
     }
+  });
+
+  it('lists every stress test with its duration', () => {
+    const listed = prove('--list').stdout.matchAll(/^(\S+) .*\(about \d+ min\)$/gm);
+    assert.deepEqual(
+      [...listed].map(([, name]) => name),
+      Object.keys(catalog),
+    );
+  });
+
+  it('names programs that exist', () => {
+    const programs = Object.values(catalog).flatMap((proof) => ('program' in proof ? [proof.program] : []));
+    assert.deepEqual(
+      programs.filter((program) => !existsSync(new URL(`../../${program}`, import.meta.url))),
+      [],
+    );
   });
 });

@@ -1,4 +1,4 @@
-/** An application that knows only Redis. `npm run prove:redis-applications` takes more of them, and processes. */
+/** An application that knows only Redis. `npm run prove -- redis-applications` takes more of them, and processes. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { RedisStore } from 'connect-redis';

@@ -1,10 +1,10 @@
-// The proof with damaged disks: npm run prove:faults -- [--rounds 20] [--faults a,b] [--seed 1]
+// The proof with damaged disks: npm run prove -- faults [--rounds 20] [--faults a,b] [--seed 1]
 import { parseArgs } from 'node:util';
 import { seededRandom } from '../seeded-random.ts';
 import { allFaults } from './all-faults.ts';
 import { type FaultRound, FaultScene } from './rounds.ts';
 
-const usage = `usage: npm run prove:faults -- [--rounds N] [--faults ${allFaults.map(({ name }) => name).join(',')}] [--seed N]`;
+const usage = `usage: npm run prove -- faults [--rounds N] [--faults ${allFaults.map(({ name }) => name).join(',')}] [--seed N]`;
 
 function refuse(): never {
   console.error(usage);

@@ -17,7 +17,7 @@ const [killsText = '9', ...more] = process.argv.slice(2);
 const kills = Number(killsText);
 // Without a kill nothing would be shown.
 if (!Number.isSafeInteger(kills) || kills < 1 || more.length > 0) {
-  console.error('usage: npm run prove:redis-applications [-- KILLS]');
+  console.error('usage: npm run prove -- redis-applications [KILLS]');
   process.exitCode = 2;
 } else {
   const holds = await proveApplications();

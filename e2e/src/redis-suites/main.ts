@@ -14,7 +14,7 @@ const suites = [connectRedis, ioredis, redisPy, valkey];
 const [directory, ...names] = process.argv.slice(2);
 const asked = names.length === 0 ? suites : suites.filter(({ name }) => names.includes(name));
 if (directory === undefined || asked.length < names.length) {
-  console.error(`usage: npm run prove:redis-suites -- DIR [SUITE...]
+  console.error(`usage: npm run prove -- redis-suites DIR [SUITE...]
   DIR    has the repositories of the suites, with what they need installed
   SUITE  one of ${suites.map(({ name }) => name).join(', ')}`);
   process.exitCode = 2;

@@ -41,7 +41,7 @@ describe('planted bugs', () => {
     assert.equal(unproven.length, 1);
   });
 
-  // The command `npm run prove:planted-bugs` looks for all of them.
+  // The command `npm run prove -- planted-bugs` looks for all of them.
   for (const name of ['vote not persisted', 'learner counted in quorum', 'ack before fsync', 'expiry by local clock']) {
     it(`are found by the simulation: ${name}`, async function () {
       this.timeout(60_000);

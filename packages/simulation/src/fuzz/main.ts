@@ -1,5 +1,5 @@
 /**
- * `npm run prove:fuzz`: changed files against every reader of stored bytes. Each input must end in what was written or
+ * `npm run prove -- fuzz`: changed files against every reader of stored bytes. Each input must end in what was written or
  * in a named failure. The readers run in a process of their own, so that one that never ends is noticed and named.
  */
 import { fork } from 'node:child_process';
@@ -10,7 +10,7 @@ import { Random, SEED_MAX } from '../world/random.ts';
 import { type FuzzFinding, type FuzzTally, fuzzOnce, newTally } from './fuzz.ts';
 import { fuzzReaders } from './readers.ts';
 
-const USAGE = `npm run prove:fuzz -- [--count 100000] [--seed 1] [--readers 'log,sealed log']
+const USAGE = `npm run prove -- fuzz [--count 100000] [--seed 1] [--readers 'log,sealed log']
 count: inputs of each reader; readers: only these.
 Exit 0: every input ended in what was written or in a named failure; 1: one did not; 2: usage.`;
 

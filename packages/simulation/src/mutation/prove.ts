@@ -1,4 +1,4 @@
-/** `npm run prove:mutation`: the tests of the Raft core notice when one comparison or one assignment in it is changed. */
+/** `npm run prove -- mutation`: the tests of the Raft core notice when one comparison or one assignment in it is changed. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command-line.ts';
@@ -6,7 +6,7 @@ import { Random, SEED_MAX } from '../world/random.ts';
 import { drawMutants, type Mutant, type SourceFile } from './mutant.ts';
 import { runTests } from './run-tests.ts';
 
-const USAGE = `npm run prove:mutation -- [--seed 1] [--count 50] [--only FILE]
+const USAGE = `npm run prove -- mutation [--seed 1] [--count 50] [--only FILE]
   --seed N      which places are changed, and how
   --count N     how many, each in a process of its own
   --only FILE   places in files whose names contain this

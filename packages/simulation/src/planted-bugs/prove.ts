@@ -1,4 +1,4 @@
-/** `npm run prove:planted-bugs`: every planted bug is found by the simulation, and the sources as they are keep all seeds. */
+/** `npm run prove -- planted-bugs`: every planted bug is found by the simulation, and the sources as they are keep all seeds. */
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command-line.ts';
 import { runSeed } from '../replay.ts';
@@ -7,7 +7,7 @@ import { findBug, type Hunt } from './find-bug.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { plantedBugs } from './planted-bugs.ts';
 
-const USAGE = `npm run prove:planted-bugs -- [--seeds 2000] [--only NAMES] [--processes 2] [--clean 20]
+const USAGE = `npm run prove -- planted-bugs [--seeds 2000] [--only NAMES] [--processes 2] [--clean 20]
   --seeds N      seeds at most for each bug
   --only NAMES   bugs whose names contain one of these, with commas between them
   --processes P  bugs looked for at a time

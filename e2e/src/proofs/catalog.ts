@@ -1,0 +1,230 @@
+/** The stress tests that `npm run prove` runs: scenarios too long for `npm test`. */
+
+interface Description {
+  readonly does: string;
+  readonly passesIf: string;
+  /** A rough estimate for two cores. */
+  readonly minutes: number;
+}
+
+/** Takes one number: kills, rounds, sessions, seconds or requests. */
+export interface SizedProof extends Description {
+  readonly size: number;
+  readonly load: () => Promise<(size: number) => Promise<boolean>>;
+}
+
+/** Parses its own arguments, and exits with 0 if it passes. */
+interface ProgramProof extends Description {
+  /** Relative to the repository. */
+  readonly program: string;
+  /** Arguments without a default. `--all` skips such a program. */
+  readonly requires?: string;
+}
+
+export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
+  failover: {
+    does: 'Kills the leader SIZE times under one writer.',
+    passesIf: 'no acknowledged write is lost; write outage median <= 500 ms, maximum <= 2 s',
+    minutes: 1,
+    size: 20,
+    load: async () => (await import('./failover.ts')).proveFailover,
+  },
+  'all-killed': {
+    does: 'Kills all three nodes at once under 8 writers, SIZE times.',
+    passesIf: 'no acknowledged write is lost',
+    minutes: 1,
+    size: 10,
+    load: async () => (await import('./all-killed.ts')).proveAllKilled,
+  },
+  join: {
+    does: 'Adds a fourth node from a snapshot of SIZE sessions.',
+    passesIf: 'all nodes have every session and equal hashes',
+    minutes: 1,
+    size: 50_000,
+    load: async () => (await import('./join.ts')).proveJoin,
+  },
+  snapshot: {
+    does: 'Adds a node from a snapshot of SIZE sessions, under load.',
+    passesIf: 'the leader does not change and no request takes 500 ms',
+    minutes: 2,
+    size: 200_000,
+    load: async () => (await import('./snapshot.ts')).proveSnapshot,
+  },
+  footprint: {
+    does: 'Measures memory with SIZE sessions, and after five times as many writes and reads.',
+    passesIf: 'the median list by user takes at most 20 ms',
+    minutes: 3,
+    size: 100_000,
+    load: async () => (await import('./footprint.ts')).proveFootprint,
+  },
+  growth: {
+    does: 'Compares CPU per store and per get with SIZE sessions and with 10,000.',
+    passesIf: 'a store costs at most 1.3 times as much',
+    minutes: 15,
+    size: 1_000_000,
+    load: async () => (await import('./growth.ts')).proveGrowth,
+  },
+  million: {
+    does: 'Times the restart of one node with SIZE sessions, after a kill and after a clean stop.',
+    passesIf: 'every session is present',
+    minutes: 3,
+    size: 1_000_000,
+    load: async () => (await import('./million.ts')).proveMillion,
+  },
+  increments: {
+    does: 'Increments 10 counters from 16 workers while the leader is killed SIZE times.',
+    passesIf: 'counters equal the acknowledged increments, plus at most the unknown ones',
+    minutes: 1,
+    size: 20,
+    load: async () => (await import('./increments.ts')).proveIncrements,
+  },
+  transfers: {
+    does: 'Transfers money between 100 sessions in transactions while the leader is killed SIZE times.',
+    passesIf: 'the total is constant and the history is linearizable',
+    minutes: 1,
+    size: 5,
+    load: async () => (await import('./transfers.ts')).proveTransfers,
+  },
+  'mixed-history': {
+    does: 'Runs Redis, native and HTTP clients through SIZE rounds of partitions and kills. Needs root.',
+    passesIf: 'every history is linearizable, and planted stale reads and lost writes are detected',
+    minutes: 10,
+    size: 50,
+    load: async () => (await import('./mixed-history.ts')).proveMixedHistory,
+  },
+  expiries: {
+    does: 'Expires SIZE sessions within a second under load and watchers, also during a failover.',
+    passesIf: 'each watcher gets every expiry once, in one order; p99 of other requests at most triples',
+    minutes: 1,
+    size: 10_000,
+    load: async () => (await import('./expiries.ts')).proveExpiries,
+  },
+  touches: {
+    does: 'Sends 1,000 touches a second for SIZE seconds, with and without skipBelow. Needs an idle disk.',
+    passesIf: 'skipBelow at least halves the log entries',
+    minutes: 3,
+    size: 60,
+    load: async () => (await import('./touches.ts')).proveTouches,
+  },
+  backup: {
+    does: 'Takes a full and three incremental backups of SIZE sessions under load, and restores them.',
+    passesIf: 'each point-in-time restore matches an independent record; every flipped byte is detected',
+    minutes: 2,
+    size: 5_000,
+    load: async () => (await import('./backup.ts')).proveBackup,
+  },
+  secrecy: {
+    does: 'Searches the files of encrypted nodes for SIZE sessions, and rotates the key under load.',
+    passesIf: 'no id, user, tag or value is readable, and the files do not open without the key',
+    minutes: 2,
+    size: 10_000,
+    load: async () => (await import('./secrecy.ts')).proveSecrecy,
+  },
+  outage: {
+    does: 'Kills all nodes for SIZE seconds under four web frameworks.',
+    passesIf: 'no application exits, every request gets a response, and no session is lost',
+    minutes: 1,
+    size: 10,
+    load: async () => (await import('./outage.ts')).proveOutage,
+  },
+  adoption: {
+    does: 'Installs the package with npm, pnpm, yarn and Git, and uses it from Jest and TypeScript.',
+    passesIf: 'every installation works',
+    minutes: 10,
+    size: 10,
+    load: async () => (await import('./adoption.ts')).proveAdoption,
+  },
+  'new-clients': {
+    does: 'Connects SIZE clients at once, then kills a follower and the leader.',
+    passesIf: 'CPU per connect <= 4 ms (node), 10 ms (client); all served in 5 s, 2 s after a kill; no extra election',
+    minutes: 1,
+    size: 300,
+    load: async () => (await import('./new-clients.ts')).proveNewClients,
+  },
+  founding: {
+    does: 'Bootstraps 3, 5 and 7 nodes SIZE times, with late, restarted and wiped nodes.',
+    passesIf: 'each round forms one cluster with all nodes',
+    minutes: 10,
+    size: 50,
+    load: async () => (await import('./founding.ts')).proveFounding,
+  },
+  readiness: {
+    does: 'Compares /readyz with real writes through kills, quorum loss, full disks and drains.',
+    passesIf: 'a node that reports ready commits a write within a second',
+    minutes: 2,
+    size: 1,
+    load: async () => (await import('./readiness.ts')).proveReadiness,
+  },
+  'http-api': {
+    does: 'Measures SIZE stores and reads over HTTP and with the native client.',
+    passesIf: 'no request fails',
+    minutes: 2,
+    size: 100_000,
+    load: async () => (await import('./http-api.ts')).proveHttpApi,
+  },
+  'bad-requests': {
+    does: 'Sends SIZE malformed requests to each port, beside 1,000 idle connections.',
+    passesIf: 'writes take under 2 s, memory grows by at most 64 MiB, and idle non-Redis connections close',
+    minutes: 5,
+    size: 100_000,
+    load: async () => (await import('./bad-requests.ts')).proveBadRequests,
+  },
+  metrics: {
+    does: 'Scrapes a node SIZE times, and runs the benchmark with and without metrics.',
+    passesIf: 'a scrape takes at most 10 ms of CPU, and metrics at most 1 % of a request',
+    minutes: 3,
+    size: 1_000,
+    load: async () => (await import('./metrics.ts')).proveMetrics,
+  },
+  'redis-import': {
+    does: 'Imports SIZE keys from a Redis under load, and switches over.',
+    passesIf: 'no key is missing, different or extra, and a second run changes nothing',
+    minutes: 4,
+    size: 1_000_000,
+    load: async () => (await import('./redis-import.ts')).proveRedisImport,
+  },
+  'power-cuts': {
+    does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',
+    passesIf: 'no reply is wrong, and every round ends with three identical voters',
+    minutes: 10,
+    size: 50,
+    load: async () => (await import('./power-cuts.ts')).provePowerCuts,
+  },
+  faults: {
+    does: 'Injects 20 rounds of each disk fault under load.',
+    passesIf: 'no reply is wrong, and every round ends with three identical voters',
+    minutes: 15,
+    program: 'e2e/src/faults/main.ts',
+  },
+  'redis-applications': {
+    does: 'Runs Express, Django, Flask, PHP and Rack over the Redis port while nodes are killed.',
+    passesIf: 'no session or acknowledged change is lost, and logouts and expiry take effect',
+    minutes: 3,
+    program: 'e2e/src/redis-applications/main.ts',
+  },
+  'redis-suites': {
+    does: 'Runs the test suites of Valkey, redis-py, ioredis and connect-redis from checkouts in DIR.',
+    passesIf: 'every test passes that is not excluded with a reason',
+    minutes: 10,
+    program: 'e2e/src/redis-suites/main.ts',
+    requires: 'DIR',
+  },
+  fuzz: {
+    does: 'Feeds 100,000 mutated inputs to every reader of stored data.',
+    passesIf: 'each yields the original data or a typed error within 30 s',
+    minutes: 20,
+    program: 'packages/simulation/src/fuzz/main.ts',
+  },
+  mutation: {
+    does: 'Runs the Raft tests against 50 mutations of the Raft core.',
+    passesIf: 'the tests detect at least 85 %',
+    minutes: 15,
+    program: 'packages/simulation/src/mutation/prove.ts',
+  },
+  'planted-bugs': {
+    does: 'Plants known bugs of other systems in the source, and runs the simulator.',
+    passesIf: 'every bug is found within the seed limit',
+    minutes: 20,
+    program: 'packages/simulation/src/planted-bugs/prove.ts',
+  },
+};
