@@ -254,9 +254,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/redis':
+      '@holdfast/redis-import':
         specifier: workspace:*
-        version: link:../redis
+        version: link:../redis-import
       '@holdfast/sessions':
         specifier: workspace:*
         version: link:../sessions
@@ -550,6 +550,22 @@ importers:
       redis:
         specifier: 6.4.0
         version: 6.4.0(@opentelemetry/api@1.10.0)
+
+  packages/redis-import:
+    dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/redis':
+        specifier: workspace:*
+        version: link:../redis
+    devDependencies:
+      ioredis:
+        specifier: 5.11.1
+        version: 5.11.1(supports-color@10.2.2)
 
   packages/replica:
     dependencies:

@@ -1,6 +1,6 @@
 /** `import URL`: copies a running Redis into the cluster. */
 import { formatTime } from '@holdfast/base';
-import { type ImportReport, parseSourceUrl, RedisImport } from '@holdfast/redis/import';
+import { type ImportReport, parseSourceUrl, RedisImport } from '@holdfast/redis-import';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';

@@ -1,5 +1,5 @@
 /** How far an import is, for whoever watches stderr. */
-import type { ImportProgress } from '@holdfast/redis/import';
+import type { ImportProgress } from '@holdfast/redis-import';
 import type { Io } from '../io.ts';
 
 const redrawMs = 200;

@@ -1,9 +1,6 @@
 /** Reads keys of the Redis that is copied, in the form in which the Redis port of a node stores them. */
 import { isRequestError, limits } from '@holdfast/protocol';
-import { ReplyError } from '../protocol/reply.ts';
-import { fieldNameOf } from '../values/ids.ts';
-import { encodeText } from '../values/text-value.ts';
-import { encodeValue } from '../values/value.ts';
+import { encodeText, encodeValue, fieldNameOf, ReplyError } from '@holdfast/redis/values';
 import type { SourceReply } from './reply-reader.ts';
 import type { SourceLink } from './source-link.ts';
 

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { invalid, problemOf } from '@holdfast/protocol';
-import { ReplyError } from '../protocol/reply.ts';
+import { ReplyError } from '@holdfast/redis/values';
 import { Pushed, type SourceReply, SourceReplyReader } from './reply-reader.ts';
 import type { SourceAddress } from './source-address.ts';
 

@@ -1,6 +1,6 @@
 /** Copies a running Redis into a cluster, and goes on with what changes there until it is told to stop. */
 import { type Failure, invalid, isRequestError, isRetryable, problemOf } from '@holdfast/protocol';
-import { databasesMax } from '../values/ids.ts';
+import { databasesMax } from '@holdfast/redis/values';
 import { ChangeNotices } from './change-notices.ts';
 import type { ImportClient } from './import-client.ts';
 import { patience } from './import-client.ts';

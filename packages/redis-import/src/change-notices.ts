@@ -2,7 +2,7 @@
  * Which keys have changed in the Redis, as it tells clients that keep copies (CLIENT TRACKING, Redis 6 and later). It names
  * every key on the connection on which it also answers, so that nothing is missed as long as that connection lives.
  */
-import { ReplyError } from '../protocol/reply.ts';
+import { ReplyError } from '@holdfast/redis/values';
 import type { SourceReply } from './reply-reader.ts';
 import type { SourceAddress } from './source-address.ts';
 import { type LinkOptions, SourceLink } from './source-link.ts';

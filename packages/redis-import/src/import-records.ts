@@ -1,7 +1,7 @@
 /** What imports leave in the cluster for later ones: how far each came. These sessions belong to no database. */
 import { createHash } from 'node:crypto';
 import { decodeStored, type EventPlace, encodeValue, formatPlace, parsePlace, storeCommand } from '@holdfast/protocol';
-import { databaseSign } from '../values/ids.ts';
+import { databaseSign } from '@holdfast/redis/values';
 import { type ImportClient, patience } from './import-client.ts';
 import type { Scope } from './scope.ts';
 

@@ -1,5 +1,5 @@
 /** Replies of a Redis from its bytes, in both versions of the protocol. */
-import { ReplyError } from '../protocol/reply.ts';
+import { ReplyError } from '@holdfast/redis/values';
 
 /** Text that is data comes as bytes, words such as OK as text; maps and sets are flat lists. */
 export type SourceReply = Buffer | string | number | null | ReplyError | Pushed | readonly SourceReply[];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { Redis } from 'ioredis';
-import { type ImportOptions, type ImportReport, parseSourceUrl, RedisImport } from '../src/import/index.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
+import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
+import { isRedisInstalled, type RedisServer, startRedisServer } from '../../redis/test/redis-server.ts';
+import { type ImportOptions, type ImportReport, parseSourceUrl, RedisImport } from '../src/index.ts';
 
 describe('an import from Redis', () => {
   let theirs: RedisServer;

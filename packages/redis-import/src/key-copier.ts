@@ -1,7 +1,6 @@
 /** Brings keys of the Redis into the cluster: all of them, or some. */
 import type { ListItem } from '@holdfast/protocol';
-import { ReplyError } from '../protocol/reply.ts';
-import { databasesMax, idOf } from '../values/ids.ts';
+import { databasesMax, idOf, ReplyError } from '@holdfast/redis/values';
 import { Crowd } from './crowd.ts';
 import { allSessions, type ImportClient } from './import-client.ts';
 import type { ImportedSessions } from './imported-sessions.ts';

@@ -1,4 +1,4 @@
-import { databaseSign, databasesMax, keyOf } from '../values/ids.ts';
+import { databaseSign, databasesMax, keyOf } from '@holdfast/redis/values';
 
 /** Which keys an import is about. */
 export interface Scope {
