@@ -1,0 +1,46 @@
+import type { Overview } from '@holdfast/protocol';
+import { ClientHandler } from '../clients/client-handler.ts';
+import { Reception } from '../clients/reception.ts';
+import type { ClusterServices } from './cluster-services.ts';
+import type { MemberContext } from './context.ts';
+import type { PeerNetwork } from './peer-network.ts';
+
+/** Serves clients: the request path, and the native listener in front of it. */
+export class ClientServices {
+  readonly reception: Reception;
+  readonly native: ClientHandler;
+
+  constructor(context: MemberContext, { directory }: PeerNetwork, cluster: ClusterServices, overview: () => Overview) {
+    const { parts, replica, log, notReady } = context;
+    const { identity, host, door, token } = parts;
+    const { clock, soon, randomBytes, meters } = parts.environment;
+    const { view, check, administration } = cluster;
+    this.reception = new Reception({ replica, view, check, administration, overview, notReady });
+    this.native = new ClientHandler({
+      host,
+      door,
+      clock,
+      soon,
+      clusterId: identity.clusterId,
+      token,
+      randomBytes,
+      sink: this.reception,
+      requests: meters.requests,
+      log,
+      welcome: () => ({
+        name: identity.name,
+        logTimeMs: clientBirthTimeMs(context),
+        leader: directory.get(replica.raft.lead)?.address ?? null,
+        members: directory.members(),
+      }),
+    });
+  }
+}
+
+/**
+ * The creation time for a new client id. In an idle cluster, an id created at the last applied time may count as expired
+ * already. But a starting node has no better time: its clock may be wrong, and an id from the future is refused.
+ */
+function clientBirthTimeMs({ replica, isServing }: MemberContext): number {
+  return isServing() ? replica.clusterClock.nowMs() : replica.machine.logTimeMs;
+}

@@ -1,0 +1,101 @@
+import { Administration } from '../members/administration.ts';
+import { Admission } from '../members/admission.ts';
+import { ClusterView } from '../members/cluster-view.ts';
+import { ConsistencyCheck } from '../members/consistency-check.ts';
+import { JoinServer } from '../members/join-server.ts';
+import { MajorityWatch } from '../members/majority-watch.ts';
+import { NodeDescriptors } from '../members/node-descriptors.ts';
+import { Happenings } from '../overview/happenings.ts';
+import type { MemberContext } from './context.ts';
+import type { PeerNetwork } from './peer-network.ts';
+
+/** Manages the cluster: status, joins, membership changes, quorum monitoring and consistency checks. */
+export class ClusterServices {
+  readonly happenings: Happenings;
+  readonly majority: MajorityWatch;
+  readonly joins: JoinServer;
+  readonly view: ClusterView;
+  readonly descriptors: NodeDescriptors;
+  readonly check: ConsistencyCheck;
+  readonly administration: Administration;
+
+  /** @param drainHere takes this node out of load balancing */
+  constructor({ parts, replica, log }: MemberContext, network: PeerNetwork, drainHere: (forMs: number) => void) {
+    const { identity, host, token } = parts;
+    const { clock, randomBytes } = parts.environment;
+    const { nodeId: selfNodeId, clusterId } = identity;
+    const { directory, queries, isLinkUp } = network;
+    const { raft, commands } = replica;
+    const machine = () => replica.machine;
+    const common = { clock, log, clusterId, selfNodeId, raft, machine, commands, directory, queries, isLinkUp };
+
+    const happenings = new Happenings(clock, log);
+    this.happenings = happenings;
+    this.majority = new MajorityWatch({
+      ...common,
+      happenings,
+      appliedIndex: () => machine().appliedIndex,
+      voters: () => machine().conf.voters,
+      otherClusterAt: (address) => network.finder.otherClusterAt(address),
+    });
+    const admission = new Admission({
+      ...common,
+      membership: replica.membership,
+      isReachable: (id) => id === selfNodeId || isLinkUp(id),
+    });
+    this.joins = new JoinServer({
+      ...common,
+      host,
+      token,
+      randomBytes,
+      allocate: async (request) => admission.admit(request),
+    });
+    this.view = new ClusterView({
+      ...common,
+      self: identity,
+      diskRoom: () => replica.diskRoom,
+      backupStatus: parts.backupStatus,
+      descriptors: () => this.descriptors,
+    });
+    this.descriptors = new NodeDescriptors({ ...common, gossip: host.gossip, own: () => this.view.descriptor() });
+    this.check = new ConsistencyCheck({
+      ...common,
+      waiters: replica.waiters,
+      members: () => this.view.members().items,
+    });
+    this.administration = new Administration({
+      replica,
+      isReachable: isLinkUp,
+      members: () => this.view.members(),
+      happenings,
+      queries,
+      drainHere,
+    });
+    queries.handle('hashes-at', async ({ index }) => ({ shardHashes: await this.check.ownHashesAt(index) }));
+    queries.handle('drain', ({ forMs }) => {
+      drainHere(forMs);
+      return {};
+    });
+  }
+
+  start(): void {
+    this.descriptors.start();
+  }
+
+  /** Startup has completed. */
+  serve(): void {
+    this.joins.start();
+    this.majority.serve();
+    this.descriptors.changed();
+  }
+
+  leaderChanged(): void {
+    this.descriptors.changed();
+    this.majority.leaderChanged();
+  }
+
+  close(): void {
+    this.descriptors.close();
+    this.majority.close();
+  }
+}

@@ -1,0 +1,93 @@
+import type { NodeId } from '@holdfast/raft';
+import type { ReplicaParts } from '@holdfast/replica';
+import { MemberDirectory } from '../members/member-directory.ts';
+import { MemberFinder } from '../members/member-finder.ts';
+import type { PeerRefusal } from '../peers/peer-handshake.ts';
+import { PeerLinks } from '../peers/peer-links.ts';
+import { confirmByMembers, PeerQueries } from '../peers/peer-query.ts';
+import { fetchEntries } from '../states/entry-fetch.ts';
+import { membersToAsk } from '../states/members-to-ask.ts';
+import { fetchSnapshot } from '../states/snapshot-download.ts';
+import { SnapshotServer } from '../states/snapshot-server.ts';
+import type { MemberContext } from './context.ts';
+
+/** Connects the replica to the other members: addresses, Raft messages, peer queries and snapshot transfer. */
+export class PeerNetwork {
+  readonly directory = new MemberDirectory();
+  readonly links: PeerLinks;
+  readonly queries: PeerQueries;
+  readonly finder: MemberFinder;
+  readonly fetchState: ReplicaParts['peers']['fetchState'];
+  readonly fetchEntries: ReplicaParts['peers']['fetchEntries'];
+  readonly isLinkUp = (nodeId: NodeId): boolean => this.links.isUp(nodeId);
+  readonly #context: MemberContext;
+  readonly #snapshots: SnapshotServer;
+
+  constructor(context: MemberContext) {
+    this.#context = context;
+    const { parts, replica, log } = context;
+    const { raft, trust } = replica;
+    const { clock, random } = parts.environment;
+    const { nodeId, clusterId, address } = parts.identity;
+    const { directory, isLinkUp } = this;
+    const self = { ...trust.claim, clusterId, nodeId, epoch: 0, address };
+    const common = { host: parts.host, clock, random, self, directory, log };
+
+    const queries = new PeerQueries({ ...common, clusterId });
+    this.queries = queries;
+    this.links = new PeerLinks({
+      ...common,
+      facts: () => replica.frameFacts(),
+      confirm: confirmByMembers(queries, directory, nodeId),
+      admit: (id, claim) => trust.admit(id, claim),
+    });
+    this.#snapshots = new SnapshotServer({
+      ...common,
+      serve: (indexMin) => replica.serveState(indexMin),
+      bytesPerSecond: parts.snapshotBytesPerSecond,
+    });
+    this.finder = new MemberFinder({ ...parts.addresses, ...common, raft, queries, isLinkUp });
+
+    const sources = (lead: NodeId) => membersToAsk({ directory, selfNodeId: nodeId, isLinkUp, random }, lead);
+    this.fetchState = (wanted) => fetchSnapshot(common, sources(wanted.lead), wanted);
+    this.fetchEntries = (after, indexMax) => fetchEntries(queries, sources(raft.lead), { ...after, indexMax });
+    queries.handle('log-entries', ({ indexMax, ...after }) => ({
+      entries: replica.backups.appliedLog.serve(after, indexMax),
+    }));
+  }
+
+  /** The other members that this node has a connection to. */
+  connectedPeers(): NodeId[] {
+    const self = this.#context.parts.identity.nodeId;
+    return this.directory.members().flatMap(({ nodeId }) => (nodeId !== self && this.isLinkUp(nodeId) ? [nodeId] : []));
+  }
+
+  start(onLinkDown: (nodeId: NodeId) => void): void {
+    const { replica } = this.#context;
+    this.links.onMessages = (from, messages, facts) => replica.onMessages(from, messages, facts);
+    this.links.onUnreachable = (nodeId) => replica.onUnreachable(nodeId);
+    this.links.onRefused = (by, refusal) => this.#onRefused(by, refusal);
+    this.links.onLinkDown = (nodeId) => {
+      onLinkDown(nodeId);
+      replica.clusterClock.forgetPeer(nodeId);
+      replica.onLinkDown(nodeId);
+    };
+    this.links.start();
+    this.#snapshots.start();
+    this.queries.start();
+    this.finder.start();
+  }
+
+  async close(): Promise<void> {
+    this.finder.close();
+    await this.#snapshots.close();
+    this.queries.close();
+    this.links.close();
+  }
+
+  /** What a peer remembers of this node decides whether it may continue. Other refusals are transient. */
+  #onRefused(by: NodeId, refusal: PeerRefusal): void {
+    if (refusal !== 'ROLLED_BACK' && refusal !== 'STALE_BOOT' && refusal !== 'REMOVED') return;
+    this.#context.replica.trust.onRefused(by, refusal);
+  }
+}
