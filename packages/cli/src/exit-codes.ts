@@ -39,6 +39,7 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   OVERLOADED: exitCodes.notReady,
   NO_SPACE: exitCodes.notReady,
   NOT_AUTHORISED: exitCodes.notAuthorised,
+  FORBIDDEN: exitCodes.notAuthorised,
   TIMEOUT: exitCodes.timeout,
   OUTCOME_UNKNOWN: exitCodes.timeout,
   // Only a --request-id from long ago meets this: the argument is at fault, and nothing was written.

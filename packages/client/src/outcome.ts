@@ -27,6 +27,7 @@ function wasSentBefore({ inDoubt, isRepeat }: OpenRequest): boolean {
 const atTheDoor: readonly FailureCode[] = [
   'NO_SPACE',
   'NOT_AUTHORISED',
+  'FORBIDDEN',
   'NOT_SUPPORTED',
   'UPGRADE_REQUIRED',
   'WRONG_CLUSTER',

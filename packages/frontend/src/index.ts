@@ -3,4 +3,5 @@
 export * from './caller.ts';
 export { listenAt } from './listen.ts';
 export { OpenSockets } from './open-sockets.ts';
+export * from './principal.ts';
 export { ServedCertificate } from './served-certificate.ts';

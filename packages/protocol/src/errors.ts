@@ -28,6 +28,8 @@ export type Failure =
   /** Too few disks have room for more data. Nothing was written; reads, deletions and expiry go on. */
   | { readonly code: 'NO_SPACE'; readonly problem: string }
   | { readonly code: 'NOT_AUTHORISED'; readonly problem: string; readonly hint: string }
+  /** Refused: the token is valid, but its role or scope does not allow the request. `problem` names the missing right. */
+  | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
   /** A read had no answer in time. Nothing to undo: ask again. */
   | { readonly code: 'TIMEOUT'; readonly timeoutMs: number }
   /** It may or may not be written, now or later. Retrying with the same request id is safe: it is applied once. */
@@ -94,6 +96,7 @@ export function describe(failure: Failure): string {
     case 'NO_SPACE':
     case 'BACKUP_GAP':
     case 'NOT_AUTHORISED':
+    case 'FORBIDDEN':
     case 'UPGRADE_REQUIRED':
     case 'CORRUPT':
     case 'NOT_SUPPORTED':
@@ -129,6 +132,7 @@ export function hintFor(failure: Failure): string {
   switch (failure.code) {
     case 'VALIDATION':
     case 'NOT_AUTHORISED':
+    case 'FORBIDDEN':
     case 'CORRUPT':
       return failure.hint;
     case 'TOO_LARGE':

@@ -86,6 +86,7 @@ export const statusOf: Readonly<Record<FailureCode, number>> = {
   OVERLOADED: 503,
   NO_SPACE: 507,
   NOT_AUTHORISED: 401,
+  FORBIDDEN: 403,
   TIMEOUT: 504,
   OUTCOME_UNKNOWN: 504,
   CLIENT_EXPIRED: 409,

@@ -21,6 +21,7 @@ const failureFields: { readonly [C in FailureCode]: Readonly<Record<string, Fiel
   OVERLOADED: { problem: 'text' },
   NO_SPACE: { problem: 'text' },
   NOT_AUTHORISED: { problem: 'text', hint: 'text' },
+  FORBIDDEN: { problem: 'text', hint: 'text' },
   TIMEOUT: { timeoutMs: 'integer' },
   OUTCOME_UNKNOWN: { requestId: 'text' },
   CLIENT_EXPIRED: {},

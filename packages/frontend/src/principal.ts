@@ -1,0 +1,31 @@
+/** `root` holds the cluster's root secret, or is a trusted local caller. The other roles are those of tokens. */
+export type Role = 'root' | 'admin' | 'app' | 'read' | 'monitor';
+
+/** The keys that a token is confined to. */
+export interface Scope {
+  /** What every key starts with; empty for the whole database. */
+  readonly prefix: string;
+  /** The Redis database. Sessions of native and HTTP clients are in database 0. */
+  readonly db: number;
+}
+
+/** An authenticated caller. Listeners create one for each connection or HTTP request, and submit it with every request. */
+export interface Principal {
+  /** The token's name, for the audit log and metrics. `root` and `local` are reserved. */
+  readonly name: string;
+  readonly role: Role;
+  /** Undefined: all keys of all databases. */
+  readonly scope: Scope | undefined;
+  /** The caller's network address, for the audit log. */
+  readonly address: string;
+}
+
+/** A caller that presented the root secret. */
+export function rootPrincipal(address: string): Principal {
+  return { name: 'root', role: 'root', scope: undefined, address };
+}
+
+/** A caller that needs no token: the node's own process, or a trusted program on its host. */
+export function localPrincipal(address: string): Principal {
+  return { name: 'local', role: 'root', scope: undefined, address };
+}
