@@ -1,22 +1,14 @@
-import { randomBytes } from 'node:crypto';
 import { PassingMap } from '@holdfast/base';
 import {
   decodeErrorFrame,
   decodeLeader,
   decodeReplyFrame,
-  decodeWelcome,
-  encodeHello,
-  encodeProof,
   encodeRequestFrame,
   type Failure,
   frameKind,
-  handshakeProof,
   isQuick,
-  isSameProof,
   limits,
-  nonceBytes,
   problemOf,
-  RequestError,
   requestHeadBytes,
   type Welcome,
   type WireReply,
@@ -24,6 +16,7 @@ import {
 } from '@holdfast/protocol';
 import type { Channel, Dialler } from '@holdfast/transport';
 import { monotonicMs } from '@holdfast/transport/timers';
+import { handshake } from './handshake.ts';
 import type { Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
@@ -48,7 +41,7 @@ export interface ConnectionEvents {
 export interface ConnectionOptions {
   readonly identity: Identity;
   readonly clusterId: string | null;
-  readonly token: Uint8Array | undefined;
+  readonly token: () => readonly Uint8Array[];
   readonly signal: AbortSignal;
   readonly events: ConnectionEvents;
 }
@@ -87,19 +80,18 @@ export class Connection {
   static async open(dialler: Dialler, address: string, options: ConnectionOptions): Promise<Connection> {
     const channel = await dialler.dial(address, clientProtocol, { signal: options.signal });
     try {
-      const nonce = new Uint8Array(randomBytes(nonceBytes));
-      const { clientId, bornMs = null } = options.identity;
-      const first = firstFrame(channel, address, options.signal);
-      const openedAtMs = monotonicMs();
-      channel.send(encodeHello({ protocolVersion: 1, clientId, bornMs, clusterId: options.clusterId, nonce }));
-      const frame = await first;
-      if (frameKind(frame) === 'error') throw new RequestError(decodeErrorFrame(frame));
-      const welcome = decodeWelcome(frame);
-      if (options.clusterId !== null && welcome.clusterId !== options.clusterId) {
-        throw new RequestError({ code: 'WRONG_CLUSTER', expected: options.clusterId, actual: welcome.clusterId });
-      }
-      prove(channel, channel.selfId ?? dialler.peerId ?? '', welcome, nonce, options.token);
-      return new Connection(channel, address, welcome, openedAtMs, options);
+      const { identity, clusterId, signal } = options;
+      const { welcome, sentAtMs } = await handshake(channel, {
+        address,
+        clientId: identity.clientId,
+        bornMs: identity.bornMs ?? null,
+        clusterId,
+        clientPeerId: channel.selfId ?? dialler.peerId ?? '',
+        credentials: options.token(),
+        extensions: {},
+        signal,
+      });
+      return new Connection(channel, address, welcome, sentAtMs, options);
     } catch (error) {
       channel.abort(new Error('the handshake failed', { cause: error }));
       throw error;
@@ -261,64 +253,6 @@ export class Connection {
     for (const request of requests) this.#land(request);
     this.#events.onLost(this, requests, failure);
   }
-}
-
-/** The first frame of a channel just opened. */
-function firstFrame(channel: Channel, address: string, signal: AbortSignal): Promise<Uint8Array> {
-  return new Promise((resolve, reject) => {
-    const settle = (): void => {
-      signal.removeEventListener('abort', onAbort);
-      channel.onFrame = undefined;
-      channel.onClose = undefined;
-    };
-    const onAbort = (): void => {
-      settle();
-      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: 'the node did not answer' }));
-    };
-    signal.addEventListener('abort', onAbort);
-    channel.onFrame = (frame) => {
-      settle();
-      resolve(frame);
-    };
-    channel.onClose = (error) => {
-      settle();
-      const problem = error?.message ?? 'the node closed the channel';
-      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem }));
-    };
-    if (signal.aborted) onAbort();
-  });
-}
-
-/**
- * Checks that the node knows our token, and proves that we know it. A node beyond this machine that does not prove it
- * is refused even if it asks for nothing: it may be someone else's.
- */
-function prove(
-  channel: Channel,
-  clientPeerId: string,
-  welcome: Welcome,
-  clientNonce: Uint8Array,
-  token: Uint8Array | undefined,
-): void {
-  if (token === undefined) {
-    if (!welcome.tokenRequired) return;
-    throw notAuthorised('the cluster asks for a client token', 'give one with --token-file or HOLDFAST_TOKEN_FILE');
-  }
-  const { clusterId, nonce: nodeNonce } = welcome;
-  const known = { clusterId, clientPeerId, nodePeerId: channel.remote.peerId, clientNonce, nodeNonce };
-  const expected = handshakeProof(token, 'node', known);
-  if (welcome.proof !== null) {
-    if (!isSameProof(welcome.proof, expected)) {
-      throw notAuthorised('the node does not know this token', 'use the token of this cluster');
-    }
-  } else if (welcome.tokenRequired || !channel.remote.loopback) {
-    throw notAuthorised('the node did not prove that it knows the token', 'check the address of the node');
-  }
-  if (welcome.tokenRequired) channel.send(encodeProof(handshakeProof(token, 'client', known)));
-}
-
-function notAuthorised(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
 }
 
 /** The node gets a little less time than is left, so that its reason for failing arrives while somebody waits for it. */

@@ -26,7 +26,7 @@ export interface LinkEvents extends ConnectionEvents {
 export interface LinkOptions {
   readonly nodes: readonly string[];
   readonly clusterId: string | undefined;
-  readonly token: Uint8Array | undefined;
+  readonly token: () => readonly Uint8Array[];
   readonly dialler: Dialler;
   /** Who says hello on the next connection. */
   readonly identity: () => Identity;

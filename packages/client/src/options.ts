@@ -1,6 +1,8 @@
-import { RequestError } from '@holdfast/protocol';
+import { credentialsMax, RequestError } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { nodeAddresses } from './node-addresses.ts';
+
+type Credentials = string | Uint8Array | readonly (string | Uint8Array)[];
 
 export interface ClientOptions {
   /**
@@ -10,8 +12,11 @@ export interface ClientOptions {
   readonly nodes: string | readonly string[];
   /** How long a request may take unless it says otherwise. Default 5,000. */
   readonly timeoutMs?: number;
-  /** The client token, where the cluster asks for one. In text, spaces and line ends around it do not count. */
-  readonly token?: string | Uint8Array;
+  /**
+   * A token or the root secret. In text, surrounding whitespace is ignored. To rotate it, give the old and the new one, or
+   * a function, which is called for each new connection.
+   */
+  readonly token?: Credentials | (() => Credentials);
   /** The only cluster to talk to. Without it: the first one met, from then on. */
   readonly clusterId?: string;
   /** Requests under way at once with one node; further ones wait. Default 1,024. */
@@ -39,7 +44,8 @@ export interface RequestOptions {
 export interface Settings {
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
-  readonly token: Uint8Array | undefined;
+  /** The credentials for the next connection. */
+  readonly token: () => readonly Uint8Array[];
   readonly inFlightMax: number;
   readonly leaderWrites: boolean;
   /** Requests that wait for a place among those in flight, and the bytes of all open ones. */
@@ -59,7 +65,7 @@ export function settingsOf(options: ClientOptions): Settings {
   return {
     nodes,
     timeoutMs,
-    token: token === undefined ? undefined : tokenBytes(token),
+    token: credentialSource(token),
     inFlightMax,
     leaderWrites,
     waitingMax: 65_536,
@@ -71,6 +77,18 @@ export function settingsOf(options: ClientOptions): Settings {
 export function checkOptions({ timeoutMs, signal }: RequestOptions): void {
   if (timeoutMs !== undefined) checkTimeout(timeoutMs);
   checkSignal(signal);
+}
+
+function credentialSource(token: ClientOptions['token']): Settings['token'] {
+  if (typeof token === 'function') return () => credentialsOf(token());
+  const fixed = token === undefined ? [] : credentialsOf(token);
+  return () => fixed;
+}
+
+function credentialsOf(given: Credentials): Uint8Array[] {
+  const list: readonly unknown[] = Array.isArray(given) ? given : [given];
+  if (list.length >= 1 && list.length <= credentialsMax) return list.map(tokenBytes);
+  throw invalid(`${list.length} tokens are given`, 'give one, or the old and the new one during a rotation');
 }
 
 function tokenBytes(token: unknown): Uint8Array {

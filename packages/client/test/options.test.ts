@@ -51,6 +51,6 @@ describe('faults met in use', () => {
 
   it('a token is the same as text and as bytes', () => {
     const { token } = settingsOf({ nodes: 'a', token: 'secret\n' });
-    assert.deepEqual(token && Buffer.from(token), Buffer.from('secret'));
+    assert.deepEqual(token(), [Buffer.from('secret')]);
   });
 });

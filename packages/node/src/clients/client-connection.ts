@@ -1,4 +1,4 @@
-/** One client's channel: hello, welcome, proof, then frames of requests in and frames of replies out. */
+/** One client's channel: the handshake, then frames of requests in and frames of replies out. */
 
 import type { Logger } from '@holdfast/base';
 import { PassingMap } from '@holdfast/base';
@@ -8,37 +8,30 @@ import {
   checkCommand,
   checkQuery,
   decodeCommandBody,
-  decodeHello,
-  decodeProof,
   decodeQuery,
   decodeRequestFrame,
   encodeAnswer,
   encodeErrorFrame,
   encodeLeader,
   encodeReplyFrame,
-  encodeWelcome,
   type Failure,
   frameHeadBytes,
   frameKinds,
-  handshakeProof,
   isClientCommandCode,
   isQueryCode,
   limits,
-  nonceBytes,
   type Operation,
   operationCodes,
-  type ProvenHandshake,
   plainBytes,
   problemOf,
-  protocolVersion,
   RequestError,
   replyHeadBytes,
-  type Welcome,
   type WireReply,
   type WireRequest,
 } from '@holdfast/protocol';
 import type { Clock, ReplyTarget, RequestSink, Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
+import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './client-handshake.ts';
 
 const handshakeTimeoutMs = 5_000;
 /** Who has not shown yet that it may ask for anything is given little memory. A hello has some hundred bytes. */
@@ -55,17 +48,11 @@ const queuedQueryBytesMax = 16 * 1_048_576;
 const replyFrameBytes = 2 * 1_048_576;
 const failureBytes = 2_048;
 
-export interface ClientConnectionPorts {
+export interface ClientConnectionPorts extends HandshakePorts {
   readonly clock: Clock;
   readonly sink: RequestSink;
   /** Runs once the events that are ready now are handled: replies until then share one frame. */
   readonly soon: (run: () => void) => void;
-  readonly selfPeerId: string;
-  readonly clusterId: string;
-  readonly token: Uint8Array | undefined;
-  readonly randomBytes: (size: number) => Uint8Array;
-  /** What a new client is told of this node and the cluster, as of now. */
-  readonly welcome: () => Pick<Welcome, 'name' | 'logTimeMs' | 'leader' | 'members'>;
   readonly log: Logger;
   readonly requests: RequestMeter;
   readonly onClose: (connection: ClientConnection) => void;
@@ -85,9 +72,9 @@ type TimedReply = WireReply & { readonly request: OpenRequest };
 export class ClientConnection implements ReplyTarget {
   readonly #channel: Channel;
   readonly #ports: ClientConnectionPorts;
-  #state: 'hello' | 'proof' | 'open' | 'closed' = 'hello';
-  #handshake: ProvenHandshake | undefined;
-  #clientId = new Uint8Array(0);
+  #state: 'handshake' | 'open' | 'closed' = 'handshake';
+  readonly #handshake: ClientHandshake;
+  #clientId: Uint8Array = new Uint8Array(0);
   #bornMs = 0;
   #timer: Timer | undefined;
   /** By number. */
@@ -100,6 +87,7 @@ export class ClientConnection implements ReplyTarget {
   constructor(channel: Channel, ports: ClientConnectionPorts) {
     this.#channel = channel;
     this.#ports = ports;
+    this.#handshake = new ClientHandshake(channel, ports, (client) => this.#opened(client));
     channel.frameBytesMax = handshakeFrameBytesMax;
     channel.onFrame = (frame) => this.#receive(frame);
     channel.onClose = () => this.#closed();
@@ -164,63 +152,17 @@ export class ClientConnection implements ReplyTarget {
 
   #receive(frame: Uint8Array): void {
     try {
-      if (this.#state === 'open') this.#receiveRequests(frame);
-      else if (this.#state === 'hello') this.#receiveHello(frame);
-      else if (this.#state === 'proof') this.#receiveProof(frame);
+      if (this.#state === 'open' && frame[0] !== frameKinds.proof) this.#receiveRequests(frame);
+      else if (this.#state !== 'closed') this.#handshake.receive(frame);
     } catch (error) {
       // Not one request but the channel itself is wrong: nothing after this frame could be trusted.
       this.refuse(failureOf(error));
     }
   }
 
-  #receiveHello(frame: Uint8Array): void {
-    const { clusterId, token, randomBytes, selfPeerId, welcome } = this.#ports;
-    const { remote } = this.#channel;
-    const hello = decodeHello(frame);
-    if (hello.clusterId !== null && hello.clusterId !== clusterId) {
-      throw new RequestError({ code: 'WRONG_CLUSTER', expected: hello.clusterId, actual: clusterId });
-    }
-    if (token === undefined && !remote.loopback) throw notAuthorised('this node serves its own machine only');
-    const about = welcome();
-    // Copied: a view would keep the frame alive as long as the connection.
-    this.#clientId = new Uint8Array(hello.clientId);
-    this.#bornMs = hello.bornMs ?? about.logTimeMs;
-    const handshake = {
-      clusterId,
-      clientPeerId: remote.peerId,
-      nodePeerId: selfPeerId,
-      clientNonce: new Uint8Array(hello.nonce),
-      nodeNonce: randomBytes(nonceBytes),
-    };
-    const tokenRequired = token !== undefined && !remote.loopback;
-    this.#channel.send(
-      encodeWelcome({
-        protocolVersion,
-        clusterId,
-        ...about,
-        nonce: handshake.nodeNonce,
-        tokenRequired,
-        proof: token === undefined ? null : handshakeProof(token, 'node', handshake),
-      }),
-    );
-    this.#handshake = handshake;
-    if (tokenRequired) this.#state = 'proof';
-    else this.#opened();
-  }
-
-  #receiveProof(frame: Uint8Array): void {
-    this.#checkProof(decodeProof(frame));
-    this.#opened();
-  }
-
-  #checkProof(given: Uint8Array): void {
-    const { token } = this.#ports;
-    if (token === undefined || this.#handshake === undefined) return;
-    const expected = handshakeProof(token, 'client', this.#handshake);
-    if (!isEqual(expected, given)) throw notAuthorised('the token is not the one of this cluster');
-  }
-
-  #opened(): void {
+  #opened({ clientId, bornMs }: AcceptedClient): void {
+    this.#clientId = clientId;
+    this.#bornMs = bornMs;
     this.#state = 'open';
     this.#channel.frameBytesMax = limits.frameBytesMax;
     this.#timer?.cancel();
@@ -230,11 +172,6 @@ export class ClientConnection implements ReplyTarget {
   }
 
   #receiveRequests(frame: Uint8Array): void {
-    // On loopback a client may prove itself although nobody asked; a wrong proof is told all the same.
-    if (frame[0] === frameKinds.proof) {
-      this.#checkProof(decodeProof(frame));
-      return;
-    }
     const requests = decodeRequestFrame(plainBytes(frame));
     const receivedAtMs = this.#ports.clock.monotonicMs();
     for (const request of requests) {
@@ -364,19 +301,6 @@ export class ClientConnection implements ReplyTarget {
     this.#replies = [];
     this.#ports.onClose(this);
   }
-}
-
-/** In a time that does not tell where they differ. */
-function isEqual(left: Uint8Array, right: Uint8Array): boolean {
-  if (left.length !== right.length) return false;
-  let difference = 0;
-  for (const [i, byte] of left.entries()) difference |= byte ^ (right[i] ?? 0);
-  return difference === 0;
-}
-
-function notAuthorised(problem: string): RequestError {
-  const hint = "give the cluster's token with --token-file or HOLDFAST_TOKEN_FILE";
-  return new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
 }
 
 function failureOf(error: unknown): Failure {

@@ -11,7 +11,17 @@ import { decodeFailure, encodeFailure } from './failure-codec.ts';
 import type { WireReply, WireRequest } from './wire.ts';
 
 /** First byte of every frame between client and node. */
-export const frameKinds = { hello: 1, welcome: 2, proof: 3, requests: 4, replies: 5, error: 6, leader: 7 } as const;
+export const frameKinds = {
+  hello: 1,
+  welcome: 2,
+  proof: 3,
+  requests: 4,
+  replies: 5,
+  error: 6,
+  leader: 7,
+  challenge: 8,
+  authenticate: 9,
+} as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));
 export const frameVersion = 1;

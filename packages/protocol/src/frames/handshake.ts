@@ -1,4 +1,4 @@
-/** The frames beside requests and replies: hello, welcome, proof; who leads; and why a channel ends. */
+/** The frames beside requests and replies: the handshake; who leads; and why a channel ends. */
 
 import { Fields } from '../bytes/fields.ts';
 import { decodeArray, encodeArray, malformed } from '../bytes/pack.ts';
@@ -6,14 +6,33 @@ import type { Failure } from '../errors.ts';
 import { RequestError } from '../errors.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
 import { type FrameKind, frameKind, frameKinds, frameVersion } from './frames.ts';
-import { proof } from './proof.ts';
-import type { Hello, Welcome } from './wire.ts';
+import { isTokenName } from './token-format.ts';
+import type { Authenticate, Challenge, Extensions, Hello, Welcome } from './wire.ts';
 
 /** What both ends speak; a far end with another number is answered with UPGRADE_REQUIRED. */
 export const protocolVersion = 1;
 export const clientIdBytes = 16;
 /** Nonces and proofs. */
 export const nonceBytes = 32;
+
+/** How many credentials a client may present at once: the current one and its replacement. */
+export const credentialsMax = 2;
+
+const extendedMarker = Buffer.from('HFAUTH/2');
+
+/**
+ * Marks a random nonce as an offer of the extended handshake. Earlier nodes refuse additional fields, but accept any nonce.
+ * Their proof covers it, so the offer cannot be removed unnoticed (compare RFC 8446, section 4.1.3).
+ */
+export function offerExtended(nonce: Uint8Array): Uint8Array {
+  const marked = new Uint8Array(nonce);
+  marked.set(extendedMarker);
+  return marked;
+}
+
+export function offersExtended(nonce: Uint8Array): boolean {
+  return extendedMarker.equals(nonce.subarray(0, extendedMarker.length));
+}
 
 export function encodeHello(hello: Hello): Uint8Array {
   return frame(
@@ -37,6 +56,52 @@ export function decodeHello(bytes: Uint8Array): Hello {
   return hello;
 }
 
+export function encodeChallenge({ clusterId, nonce }: Challenge): Uint8Array {
+  return frame('challenge', encodeArray([clusterId, nonce]));
+}
+
+/**
+ * Ignores fields that later versions append.
+ * @throws {RequestError} UPGRADE_REQUIRED, VALIDATION
+ */
+export function decodeChallenge(bytes: Uint8Array): Challenge {
+  const fields = open(bytes, 'challenge');
+  return { clusterId: fields.text('clusterId'), nonce: exactly(fields.bytes('nonce'), nonceBytes, 'the nonce') };
+}
+
+export function encodeAuthenticate({ proofs, extensions }: Authenticate): Uint8Array {
+  const packed = proofs.map(({ tokenName, proof }) => [tokenName, proof]);
+  return frame('authenticate', encodeArray([packed, Object.entries(extensions)]));
+}
+
+/** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
+export function decodeAuthenticate(bytes: Uint8Array): Authenticate {
+  const fields = open(bytes, 'authenticate');
+  const list = fields.list('proofs');
+  if (list.left > credentialsMax) throw fields.wrong('proofs', `a list of at most ${credentialsMax}`);
+  const proofs = Array.from({ length: list.left }, () => {
+    const item = list.list('a proof');
+    const tokenName = item.textOrNull('tokenName');
+    if (tokenName !== null && !isTokenName(tokenName)) throw item.wrong('tokenName', 'a token name');
+    return { tokenName, proof: exactly(item.bytes('proof'), nonceBytes, 'the proof') };
+  });
+  const extensions = readExtensions(fields);
+  fields.end();
+  return { proofs, extensions };
+}
+
+function readExtensions(fields: Fields): Extensions {
+  const entries: [string, Extensions[string]][] = [];
+  for (const list = fields.list('extensions'); list.left > 0; ) {
+    const pair = list.list('an extension');
+    const name = pair.text('name');
+    const value = pair.any();
+    if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
+      entries.push([name, value]);
+  }
+  return Object.fromEntries(entries);
+}
+
 export function encodeWelcome(welcome: Welcome): Uint8Array {
   return frame(
     'welcome',
@@ -50,6 +115,7 @@ export function encodeWelcome(welcome: Welcome): Uint8Array {
       welcome.nonce,
       welcome.tokenRequired,
       welcome.proof,
+      ...(welcome.extensions === undefined ? [] : [Object.entries(welcome.extensions)]),
     ]),
   );
 }
@@ -71,8 +137,9 @@ export function decodeWelcome(bytes: Uint8Array): Welcome {
   const nonce = exactly(fields.bytes('nonce'), nonceBytes, 'the nonce');
   const tokenRequired = fields.boolean('tokenRequired');
   const proof = fields.bytesOrNull('proof');
+  const extended = fields.left > 0 && { extensions: readExtensions(fields) };
   fields.end();
-  return { protocolVersion, clusterId, name, logTimeMs, leader, members, nonce, tokenRequired, proof };
+  return { protocolVersion, clusterId, name, logTimeMs, leader, members, nonce, tokenRequired, proof, ...extended };
 }
 
 /** The client's answer to a welcome that requires a token. */
@@ -86,26 +153,6 @@ export function decodeProof(bytes: Uint8Array): Uint8Array {
   const proof = fields.bytes('proof');
   fields.end();
   return proof;
-}
-
-/** What both ends of a handshake know and a token proof covers. */
-export interface ProvenHandshake {
-  readonly clusterId: string;
-  /** As the encrypted link proved them. */
-  readonly clientPeerId: string;
-  readonly nodePeerId: string;
-  /** From the hello and from the welcome. */
-  readonly clientNonce: Uint8Array;
-  readonly nodeNonce: Uint8Array;
-}
-
-/**
- * That one side of a handshake knows the token: the node's stands in the welcome, the client's in the proof frame. Check
- * it with a constant-time comparison.
- */
-export function handshakeProof(token: Uint8Array, side: 'client' | 'node', handshake: ProvenHandshake): Uint8Array {
-  const { clusterId, clientPeerId, nodePeerId, clientNonce, nodeNonce } = handshake;
-  return proof(token, side, clusterId, clientPeerId, nodePeerId, clientNonce, nodeNonce);
 }
 
 /** Tells a client that another node leads now: its address, null when none is known. */

@@ -44,7 +44,24 @@ export interface Hello {
   readonly clusterId: string | null;
   readonly nonce: Uint8Array;
 }
-/** First frame of a node. */
+
+/** Optional named fields of the extended handshake. A receiver ignores the names that it does not know. */
+export type Extensions = Readonly<Record<string, string | number | boolean>>;
+
+/** The node's reply to a hello that offers the extended handshake. */
+export interface Challenge {
+  readonly clusterId: string;
+  readonly nonce: Uint8Array;
+}
+
+/** The client's reply to a challenge. */
+export interface Authenticate {
+  /** One for each credential of the client. `tokenName` is null for a root secret. */
+  readonly proofs: readonly { readonly tokenName: string | null; readonly proof: Uint8Array }[];
+  readonly extensions: Extensions;
+}
+
+/** The node's last frame of the handshake. */
 export interface Welcome {
   readonly protocolVersion: 1;
   readonly clusterId: string;
@@ -59,6 +76,8 @@ export interface Welcome {
   readonly tokenRequired: boolean;
   /** HMAC that this node knows the token, over both nonces; null without one. */
   readonly proof: Uint8Array | null;
+  /** Only in the extended handshake: earlier clients refuse the field. */
+  readonly extensions?: Extensions;
 }
 
 /** Which proposal of which node a log entry is, so that its author can answer without a look-up per command. */

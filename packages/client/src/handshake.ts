@@ -1,0 +1,138 @@
+/** The client's side of the handshake: extended where the node supports it, basic with nodes before 0.2.0. */
+import { randomBytes } from 'node:crypto';
+import {
+  type Challenge,
+  clientProof,
+  decodeChallenge,
+  decodeErrorFrame,
+  decodeWelcome,
+  type Extensions,
+  encodeAuthenticate,
+  encodeHello,
+  encodeProof,
+  frameKind,
+  type Hello,
+  handshakeProof,
+  isSameProof,
+  nodeProof,
+  nonceBytes,
+  offerExtended,
+  type ProvenHandshake,
+  protocolVersion,
+  RequestError,
+  tokenNameOf,
+  verifierOf,
+  type Welcome,
+} from '@holdfast/protocol';
+import type { Channel } from '@holdfast/transport';
+import { monotonicMs } from '@holdfast/transport/timers';
+
+interface HandshakeOptions extends Pick<Hello, 'clientId' | 'bornMs' | 'clusterId'> {
+  readonly address: string;
+  readonly clientPeerId: string;
+  /** Tokens or root secrets. */
+  readonly credentials: readonly Uint8Array[];
+  /** Nodes before 0.2.0 do not receive them. */
+  readonly extensions: Extensions;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * @returns the welcome, and when the frame that it answers was sent, on the clock of `monotonicMs`
+ * @throws {RequestError} WRONG_CLUSTER, NOT_AUTHORISED, NOT_READY, NO_QUORUM, UPGRADE_REQUIRED, UNREACHABLE
+ */
+export async function handshake(
+  channel: Channel,
+  options: HandshakeOptions,
+): Promise<{ welcome: Welcome; sentAtMs: number }> {
+  const { clientId, bornMs, clusterId, clientPeerId, credentials, extensions } = options;
+  const nonce = offerExtended(randomBytes(nonceBytes));
+  let sentAtMs = 0;
+  const exchange = async (frame: Uint8Array): Promise<Uint8Array> => {
+    const next = nextFrame(channel, options.address, options.signal);
+    sentAtMs = monotonicMs();
+    channel.send(frame);
+    const reply = await next;
+    if (frameKind(reply) === 'error') throw new RequestError(decodeErrorFrame(reply));
+    return reply;
+  };
+  const transcriptOf = (node: Challenge): ProvenHandshake => {
+    if (clusterId !== null && node.clusterId !== clusterId) {
+      throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: node.clusterId });
+    }
+    const nodePeerId = channel.remote.peerId;
+    return { clusterId: node.clusterId, clientPeerId, nodePeerId, clientNonce: nonce, nodeNonce: node.nonce };
+  };
+
+  const first = await exchange(encodeHello({ protocolVersion, clientId, bornMs, clusterId, nonce }));
+  if (frameKind(first) === 'welcome') {
+    const welcome = decodeWelcome(first);
+    const transcript = transcriptOf(welcome);
+    const secret = verifyNode(channel, welcome, credentials, (own) => handshakeProof(own, 'node', transcript));
+    if (secret !== undefined && welcome.tokenRequired)
+      channel.send(encodeProof(handshakeProof(secret, 'client', transcript)));
+    return { welcome, sentAtMs };
+  }
+  const transcript = transcriptOf(decodeChallenge(first));
+  const proofs = credentials.map((own) => ({ tokenName: tokenNameOf(own), proof: clientProof(own, transcript) }));
+  const welcome = decodeWelcome(await exchange(encodeAuthenticate({ proofs, extensions })));
+  verifyNode(channel, welcome, credentials, (own) => nodeProof(verifierOf(own), transcript));
+  return { welcome, sentAtMs };
+}
+
+/**
+ * Authenticates the node. Only a local node without a root secret may omit its proof, and never for a token: the client
+ * would have more rights than the token grants.
+ * @returns the credential that the node knows
+ */
+function verifyNode(
+  { remote }: Channel,
+  { proof, tokenRequired, extensions }: Welcome,
+  credentials: readonly Uint8Array[],
+  proofOf: (credential: Uint8Array) => Uint8Array,
+): Uint8Array | undefined {
+  if (credentials.length === 0) {
+    if (!tokenRequired) return undefined;
+    throw notAuthorised('the cluster requires a token', 'give one with --token-file or HOLDFAST_TOKEN_FILE');
+  }
+  const known = credentials.find((own) => proof !== null && isSameProof(proof, proofOf(own)));
+  if (known !== undefined) return known;
+  const hasToken = credentials.some((own) => tokenNameOf(own) !== null);
+  if (hasToken && extensions === undefined) {
+    throw notAuthorised('this node is too old to accept tokens', 'upgrade it, or use the root secret');
+  }
+  if (proof !== null) throw notAuthorised('the node does not know this token', 'use the token of this cluster');
+  if (hasToken || tokenRequired || !remote.loopback) {
+    throw notAuthorised('the node did not prove that it knows the token', 'check the address of the node');
+  }
+  return undefined;
+}
+
+function nextFrame(channel: Channel, address: string, signal: AbortSignal): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    const settle = (): void => {
+      signal.removeEventListener('abort', onAbort);
+      channel.onFrame = undefined;
+      channel.onClose = undefined;
+    };
+    const onAbort = (): void => {
+      settle();
+      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: 'the node did not answer' }));
+    };
+    signal.addEventListener('abort', onAbort);
+    channel.onFrame = (frame) => {
+      settle();
+      resolve(frame);
+    };
+    channel.onClose = (error) => {
+      settle();
+      const problem = error?.message ?? 'the node closed the channel';
+      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem }));
+    };
+    if (signal.aborted) onAbort();
+  });
+}
+
+function notAuthorised(problem: string, hint: string): RequestError {
+  return new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
+}
