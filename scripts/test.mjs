@@ -1,4 +1,5 @@
-// Type-checks the tests, checks style and architecture, then runs every test.
+// Checks types, style and unused code, then runs every test, fast ones first.
+//   node scripts/test.mjs [--unit] [mocha options]     --unit: only the unit tests, without the checks
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { getPriority, setPriority, tmpdir } from 'node:os';
@@ -11,28 +12,28 @@ const scratch = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
 const countsPath = join(scratch, 'counts');
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
-/** Neither sockets nor deadlines: these disturb nobody, and nobody them. */
-const pure = [
-  'bench',
-  'packages/{api-json,base,cli,linearizability,monitoring,protocol,raft,replica,sessions,storage}',
-];
-/** Deadlines of a few hundred ms: these need the machine for themselves. */
-const alone = ['packages/{client,transport}'];
+/** Packages whose tests open no sockets and use no real time, so they can run in parallel. */
+const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|sessions|storage';
+/** Packages with network timeouts of a few hundred milliseconds, which run with nothing beside them. */
+const alone = 'client|transport';
 /**
- * Nodes in the process of the test, at ports that the system chooses. One that starts again needs its port, so only one
- * run at a time may have such ports.
+ * The other packages start nodes in the test process, on ephemeral ports. A restarted node needs its port back, so only
+ * one lane may use such ports.
  */
-const others = [
-  'packages/!(simulation|api-json|base|monitoring|cli|linearizability|protocol|raft|replica|sessions|storage|client|transport)',
-];
-/** The scenarios that have such nodes. All others start processes, at ports of their own: see `bench/src/free-port.ts`. */
+const others = [`packages/!(simulation|cli|${pure}|${alone})`];
+/** The scenarios with such nodes. The rest start processes on ports from `bench/src/free-port.ts`. */
 const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/test/${name}.test.ts`);
+const inParallel = ['--parallel', '--jobs', '2'];
 
 /**
- * Steps follow each other. The lanes of a step go on side by side, each with one run of mocha after the other. A run
- * that is patient has long deadlines, and lets the others have the processor first.
+ * Steps run in sequence, the lanes of a step concurrently, and the mocha runs of a lane in sequence. A patient run has
+ * long timeouts and a lower priority.
  */
+const unitStep = [[{ args: [...inParallel, ...testsOf([`packages/@(${pure})`])] }]];
 const steps = [
+  unitStep,
+  [[{ args: [...inParallel, ...testsOf(['bench', 'packages/cli'])] }]],
+  [[{ args: testsOf([`packages/@(${alone})`]) }]],
   [
     [
       { args: testsOf(others) },
@@ -41,8 +42,6 @@ const steps = [
     ],
     [{ args: [...testsOf(['e2e']), ...embedded.flatMap((file) => ['--ignore', file])], isPatient: true }],
   ],
-  [[{ args: ['--parallel', '--jobs', '2', ...testsOf(pure)] }]],
-  [[{ args: testsOf(alone) }]],
 ];
 const PATIENT_TIMEOUT_MS = 60_000;
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
@@ -69,19 +68,22 @@ function run(name, args, { isShownAtOnce = true, isPatient = false } = {}) {
   });
 }
 
-for (const [name, args] of [
+const isUnitOnly = process.argv.includes('--unit');
+const checks = [
   ['tsc', ['-p', 'tsconfig.test.json']],
   ['biome', ['check', '.']],
   ['knip', []],
-]) {
+];
+for (const [name, args] of isUnitOnly ? [] : checks) {
   const { code } = await run(name, args);
   if (code !== 0) process.exit(code);
 }
 
-const asked = process.argv.slice(2);
+const asked = process.argv.slice(2).filter((word) => word !== '--unit');
 const areFilesNamed = asked.some((word) => word.includes('.test.ts'));
+const selected = isUnitOnly ? [unitStep] : steps;
 const codes = [];
-for (const lanes of areFilesNamed ? [[[{ args: [] }]]] : steps) {
+for (const lanes of areFilesNamed ? [[[{ args: [] }]]] : selected) {
   const runs = await Promise.all(lanes.map((lane, at) => runLane(lane, at === 0)));
   for (const { code, output } of runs.flat()) {
     process.stdout.write(output);
