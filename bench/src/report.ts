@@ -103,6 +103,7 @@ export function ratiosOf(measurements: readonly Measurement[]): Ratio[] {
 
 export function ratioLine(ratio: Ratio): string {
   const { peer, mode, workload, inFlight, throughput, p99, p999, serverCpu } = ratio;
-  const figures = `${throughput.toFixed(2)} x ops/s, ${p99.toFixed(2)} x p99, ${p999.toFixed(2)} x p99.9, ${serverCpu.toFixed(2)} x server CPU`;
+  // CPU comes first: drivers share the cores with the servers, so a slow driver lowers a peer's throughput.
+  const figures = `${serverCpu.toFixed(2)} x server CPU, ${throughput.toFixed(2)} x ops/s, ${p99.toFixed(2)} x p99, ${p999.toFixed(2)} x p99.9`;
   return `holdfast / ${peer.padEnd(5)} ${mode.padEnd(10)} ${workload.padEnd(6)} ${`${inFlight}`.padStart(4)}   ${figures}`;
 }
