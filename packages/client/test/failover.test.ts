@@ -6,6 +6,8 @@ import { type FailureCode, RequestError } from '@holdfast/protocol';
 import { type Channel, createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { metadata } from '../../protocol/test/metadata.ts';
+import { until } from '../../transport/test/hosts.ts';
+import { ManualTime } from '../../transport/test/manual-time.ts';
 import { clientOf, closeAll, type Got, startNode } from './fake-node.ts';
 
 const withCode = (code: FailureCode) => (error: unknown) => {
@@ -31,9 +33,8 @@ describe('fail-over', () => {
   it('passes over nodes that are down at once', async () => {
     const node = await startNode();
     const client = clientOf([await nowhere(), await nowhere(), node]);
-    const started = performance.now();
-    await client.get('a');
-    assert.ok(performance.now() - started < 600);
+    using _stopped = new ManualTime();
+    assert.equal((await client.get('a'))?.id, 'a');
   });
 
   it('waits little for a host that does not answer', async () => {
@@ -45,10 +46,14 @@ describe('fail-over', () => {
     const mute = await startNode();
     mute.silentHandshake = true;
     const client = clientOf([`127.0.0.1:${address.port}`, mute, node]);
-    const started = performance.now();
-    await client.get('a');
-    const elapsedMs = performance.now() - started;
-    assert.ok(elapsedMs > 400 && elapsedMs < 1_500, `${elapsedMs} ms`);
+    using time = new ManualTime();
+    const read = client.get('a');
+    await once(silent, 'connection');
+    await time.advance(499);
+    await until(() => mute.channels.size > 0);
+    assert.equal(node.hellos.length, 0);
+    await time.advance(1);
+    assert.equal((await read)?.id, 'a');
     await client.close();
     silent.close();
   });
@@ -67,12 +72,14 @@ describe('fail-over', () => {
     const [one, two] = [await startNode(), await startNode()];
     one.decide = () => 'silence';
     const client = clientOf([one, two]);
+    using time = new ManualTime();
     const requests = [client.store('a', 1), client.get('b'), client.store('c', 1)];
     while (one.got.length < 3) await sleep(5);
-    const crashed = performance.now();
     one.breakAll();
+    // The broken connection causes the failover after one backoff, long before any timeout.
+    await until(() => time.nextTimerInMs <= 20);
+    await time.advance(20);
     await Promise.all(requests);
-    assert.ok(performance.now() - crashed < 500);
     const of = (got: readonly Got[]) =>
       got.map(({ request, wire, hello }) => [request.type, wire.sequence, Buffer.from(hello.clientId).toString('hex')]);
     assert.deepEqual(of(two.got), of(one.got));
@@ -122,14 +129,21 @@ describe('fail-over', () => {
 
   it('dials the only node anew when its connection is dead, however short the deadlines', async () => {
     const node = await startNode();
+    using time = new ManualTime();
     const client = clientOf([node]);
     await client.get('a');
     const [dead] = node.channels;
     node.decide = ({ channel }) => (channel === dead ? 'silence' : { answer: metadata });
-    const started = performance.now();
-    while ((await client.touch('a', { timeoutMs: 500 }).catch(() => undefined)) === undefined) {
-      assert.ok(performance.now() - started < 8_000, 'it asks the dead connection still');
+    for (let attempt = 0; attempt < 9; attempt++) {
+      const timedOut = assert.rejects(client.get('a', { timeoutMs: 500 }), withCode('TIMEOUT'));
+      await until(() => node.got.length === attempt + 2);
+      await time.advance(500);
+      await timedOut;
     }
+    const touch = client.touch('a', { timeoutMs: 1_000 });
+    await time.advance(999);
+    assert.deepEqual(await touch, metadata);
+    assert.equal(node.hellos.length, 2);
   });
 
   it('tries again until the deadline: overload passes', async () => {
@@ -214,14 +228,18 @@ describe('at the deadline', () => {
     await assert.rejects(client.get('a', { timeoutMs: 150 }), withCode('NO_QUORUM'));
   });
 
-  it('is kept to within a few tens of milliseconds', async () => {
+  it('a request fails, and not a millisecond earlier', async () => {
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
-    const started = performance.now();
-    await assert.rejects(client.get('a', { timeoutMs: 300 }));
-    const elapsedMs = performance.now() - started;
-    assert.ok(elapsedMs >= 299 && elapsedMs < 400, `${elapsedMs} ms`);
+    using time = new ManualTime();
+    const errors: unknown[] = [];
+    client.get('a', { timeoutMs: 300 }).catch((error) => errors.push(error));
+    await until(() => node.got.length === 1);
+    await time.advance(299);
+    assert.equal(errors.length, 0);
+    await time.advance(1);
+    withCode('TIMEOUT')(errors[0]);
   });
 });
 
@@ -241,9 +259,8 @@ describe('the handshake', () => {
 
   it('refuses another cluster than the one asked for, at once', async () => {
     const node = await startNode();
-    const started = performance.now();
+    using _stopped = new ManualTime();
     await assert.rejects(clientOf([node], { clusterId: 'other' }).get('a'), withCode('WRONG_CLUSTER'));
-    assert.ok(performance.now() - started < 1_500);
   });
 
   it('proves the token both ways', async () => {

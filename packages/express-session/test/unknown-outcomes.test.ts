@@ -155,13 +155,12 @@ describe('a touch behind a save', function () {
     await store.set('s', data({ n: 1 }));
     const mine = (await store.get('s')) as Fields;
     await cluster.loseQuorum();
-    const startMs = performance.now();
     const save = store.set('s', Object.assign(mine, { n: 2 }));
     const touch = store.touch('s', Object.assign(mine, { cookie: data({ n: 2 }).cookie }));
-    await Promise.allSettled([save, touch]);
-    const takenMs = performance.now() - startMs;
+    // Timers fire in order of their deadlines, however slow the machine is.
+    const later = sleep(1.5 * timeoutMs, 'late', { ref: false });
+    assert.notEqual(await Promise.race([Promise.allSettled([save, touch]), later]), 'late');
     await assert.rejects(touch, RequestError);
     store.close();
-    assert.ok(takenMs < 1.5 * timeoutMs, `${takenMs} ms`);
   });
 });

@@ -1,15 +1,27 @@
 /**
- * The timers of Node.js as they are when this is loaded. Tests of applications replace the global ones, and let time stand
- * still: what goes over the network needs the real ones, then and afterwards.
+ * The clock of clients and transport. Node's timers are captured at load time: application tests install fake global
+ * timers, and network code must keep working under them.
  */
-export const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, queueMicrotask } = globalThis;
+export const { setInterval, clearInterval, setImmediate, queueMicrotask } = globalThis;
 
-const { performance } = globalThis;
-const now = performance.now.bind(performance);
+interface Clock {
+  readonly monotonicMs: () => number;
+  readonly setTimeout: (callback: () => void, delayMs: number) => NodeJS.Timeout;
+  readonly clearTimeout: (timer: NodeJS.Timeout | undefined) => void;
+}
 
-/** Milliseconds since some moment, by a clock that never jumps. */
-export function monotonicMs(): number {
-  return now();
+const systemClock: Clock = {
+  monotonicMs: performance.now.bind(performance),
+  setTimeout: globalThis.setTimeout,
+  clearTimeout: globalThis.clearTimeout,
+};
+
+export let { monotonicMs, setTimeout, clearTimeout } = systemClock;
+
+/** Lets tests of deadlines control time. @returns a function that restores the system clock */
+export function injectClock(clock: Clock): () => void {
+  ({ monotonicMs, setTimeout, clearTimeout } = clock);
+  return () => injectClock(systemClock);
 }
 
 /**
@@ -19,13 +31,11 @@ export function monotonicMs(): number {
 export function withTimeout(signal: AbortSignal | undefined, timeoutMs: number): AbortSignal {
   const first = new AbortController();
   const onAbort = (): void => first.abort(signal?.reason);
-  const timeout = AbortSignal.timeout(timeoutMs);
   const onTimeout = (): void => {
     signal?.removeEventListener('abort', onAbort);
-    first.abort(timeout.reason);
+    first.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
   };
-  // One that somebody listens to is kept.
-  timeout.addEventListener('abort', onTimeout, { once: true });
+  setTimeout(onTimeout, timeoutMs).unref();
   signal?.addEventListener('abort', onAbort, { once: true });
   if (signal?.aborted === true) onAbort();
   return first.signal;

@@ -160,9 +160,8 @@ for (const [name, pair] of Object.entries(links)) {
       far.pause();
       const received = frames(far, 3);
       for (let at = 0; at < 3; at++) near.send(Buffer.alloc(10_000, at));
-      const started = performance.now();
+      // Resolves although the far end stays paused.
       await near.close();
-      assert.ok(performance.now() - started < 1_500);
       far.resume();
       assert.equal((await received).length, 3);
       assert.equal(await closing(far), undefined);

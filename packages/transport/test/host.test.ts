@@ -18,6 +18,7 @@ import {
   until,
   withCode,
 } from './hosts.ts';
+import { ManualTime } from './manual-time.ts';
 
 /** Reads without a word. A socket that nobody reads never learns that the far end is gone, and stays open. */
 function takeAll(socket: Socket): void {
@@ -165,7 +166,7 @@ describe('a host', () => {
     assert.deepEqual(disconnects, [two.peerId]);
   });
 
-  it('sees within 500 ms that the far process was killed', async () => {
+  it('detects a killed peer without waiting for a timeout', async () => {
     const file = fileURLToPath(new URL('./doomed-peer.ts', import.meta.url));
     const child = spawn(process.execPath, [...process.execArgv, file], { stdio: ['ignore', 'pipe', 'inherit'] });
     try {
@@ -177,11 +178,10 @@ describe('a host', () => {
       const gone = new Promise((resolve) => {
         host.onPeerDisconnect = resolve;
       });
-      const killed = performance.now();
+      using _stopped = new ManualTime();
       child.kill('SIGKILL');
       withCode('ABORTED')(await closed);
       assert.equal(await gone, channel.remote.peerId);
-      assert.ok(performance.now() - killed < 500);
     } finally {
       child.kill('SIGKILL');
     }

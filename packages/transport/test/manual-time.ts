@@ -1,0 +1,40 @@
+import { injectClock } from '../src/timers.ts';
+
+/** Stops the clock of clients and transport until disposed. Sockets keep working; timeouts fire only in `advance`. */
+export class ManualTime implements Disposable {
+  #nowMs = Math.ceil(performance.now());
+  /** The handles are real timers that never fire, so that `ref` and `unref` work. */
+  readonly #pending = new Map<NodeJS.Timeout, { readonly atMs: number; readonly callback: () => void }>();
+  readonly #restore = injectClock({
+    monotonicMs: () => this.#nowMs,
+    setTimeout: (callback, delayMs) => {
+      const timer = setTimeout(() => {}, 0);
+      clearTimeout(timer);
+      this.#pending.set(timer, { atMs: this.#nowMs + delayMs, callback });
+      return timer;
+    },
+    clearTimeout: (timer) => {
+      if (timer !== undefined && !this.#pending.delete(timer)) clearTimeout(timer);
+    },
+  });
+
+  get nextTimerInMs(): number {
+    return Math.min(...[...this.#pending.values()].map(({ atMs }) => atMs - this.#nowMs));
+  }
+
+  async advance(durationMs: number): Promise<void> {
+    for (const endMs = this.#nowMs + durationMs; this.#nowMs < endMs; ) {
+      this.#nowMs += 1;
+      for (const [timer, { atMs, callback }] of this.#pending) {
+        if (atMs > this.#nowMs) continue;
+        this.#pending.delete(timer);
+        callback();
+        await new Promise(setImmediate);
+      }
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#restore();
+  }
+}
