@@ -1,0 +1,81 @@
+/** Converts the options of `start` to the settings of a node. */
+
+import { resolve } from 'node:path';
+import type { Io, NodeSettings } from '../io.ts';
+import { nodeLogger } from '../node-log.ts';
+import { usageError } from '../parse.ts';
+import { readToken } from '../token-file.ts';
+import type { StartOptions } from './options.ts';
+
+export async function settingsOf(io: Io, options: StartOptions, signal: AbortSignal): Promise<NodeSettings> {
+  const { data, listen, advertise, name, backend, shards, tokenFile } = options;
+  const { sessionMemory, logKeepSize, backupLogLimit, snapshotRate, diskReserve, cleanupInterval } = options;
+  const { encryptionKeyFile, compression, compressionThreshold } = options;
+  if (!data) throw usageError('there is no data directory', 'give one with --data, such as --data ./n1');
+  const log = nodeLogger(io, options.logLevel, options.json === true);
+  return {
+    dataDirectory: resolve(data),
+    join: options.join ?? [],
+    log,
+    signal,
+    ...(listen === undefined ? {} : { listen }),
+    ...(advertise === undefined ? {} : { advertise }),
+    ...(options.expect === undefined ? {} : { expect: options.expect }),
+    ...(options.http === 'none' ? {} : { http: httpOf(options) }),
+    ...redisOf(options),
+    ...(name === undefined ? {} : { name }),
+    ...(backend === undefined ? {} : { backend }),
+    ...(encryptionKeyFile === undefined ? {} : { encryptionKeyFile: resolve(encryptionKeyFile) }),
+    ...(compression === undefined ? {} : { compression }),
+    ...(compressionThreshold === undefined ? {} : { compressionThresholdBytes: compressionThreshold }),
+    ...(shards === undefined ? {} : { shards }),
+    ...(tokenFile === undefined ? {} : { token: await readToken(tokenFile, (warning) => log('warn', warning)) }),
+    ...(sessionMemory === undefined ? {} : { sessionMemoryBytes: sessionMemory }),
+    ...(logKeepSize === undefined ? {} : { logKeepBytes: logKeepSize }),
+    ...(backupLogLimit === undefined ? {} : { backupLogBytesMax: backupLogLimit }),
+    ...(snapshotRate === undefined ? {} : { snapshotBytesPerSecond: snapshotRate }),
+    ...(diskReserve === undefined ? {} : { diskReserveBytes: diskReserve }),
+    ...(cleanupInterval === undefined ? {} : { cleanupIntervalMs: cleanupInterval }),
+    ...(options.backupEvery === undefined ? {} : { backupEveryMs: options.backupEvery }),
+  };
+}
+
+function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullable<NodeSettings['http']> {
+  return {
+    isOptional: http === undefined,
+    ...(http === undefined ? {} : { listen: http }),
+    ...(httpCert === undefined ? {} : { certificateFile: resolve(httpCert) }),
+    ...(httpKey === undefined ? {} : { keyFile: resolve(httpKey) }),
+    ...(httpName === undefined ? {} : { names: httpName }),
+  };
+}
+
+function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
+  const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisCache } = options;
+  if (redis === undefined) {
+    if (redisAdvertise !== undefined) {
+      throw usageError('there is an address to tell clients of Redis, but no port', 'give --redis HOST:PORT too');
+    }
+    if (redisSentinel !== undefined) {
+      throw usageError(
+        'there is a port for the questions to a Sentinel, but none for Redis',
+        'give --redis HOST:PORT too',
+      );
+    }
+    if (redisCache !== undefined) {
+      throw usageError('there is a cache for clients of Redis, but no address', 'give --redis HOST:PORT too');
+    }
+    if (redisCert === undefined && redisKey === undefined) return {};
+    throw usageError('there is a certificate for clients of Redis, but no address', 'give --redis HOST:PORT too');
+  }
+  return {
+    redis: {
+      listen: redis,
+      ...(redisAdvertise === undefined ? {} : { advertise: redisAdvertise }),
+      ...(redisCert === undefined ? {} : { certificateFile: resolve(redisCert) }),
+      ...(redisKey === undefined ? {} : { keyFile: resolve(redisKey) }),
+      ...(redisSentinel === undefined ? {} : { sentinel: redisSentinel }),
+      ...(redisCache === undefined ? {} : { caches: redisCache }),
+    },
+  };
+}
