@@ -16,16 +16,16 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     const page = await browser().newPage();
     const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
     await page.goto(n1?.dashboard ?? '');
-    await heading('All is well: any node may fail');
+    await heading('Healthy: tolerates 1 node failure');
     // The same page, told by another node.
     await page.getByRole('link', { name: 'n2' }).click();
     await page.getByText('told by n2').waitFor();
 
     await n1?.kill();
-    await heading('Works, but may not lose another node');
+    await heading('Available, but one more failure loses the quorum');
     await page.getByText(/^n1 \(.+\) has been down for/).waitFor();
     await n3?.kill();
-    await heading('No majority: sessions can be neither read nor written');
+    await heading('No quorum: reads and writes are unavailable');
     await page.getByRole('row', { name: /^n3 .+ down/ }).waitFor();
 
     await n2?.kill();

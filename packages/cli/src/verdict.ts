@@ -1,21 +1,27 @@
-import { judge, judgedStatus } from '@holdfast/monitoring';
-import type { ClusterStatus, Verdict } from '@holdfast/protocol';
+import { type Health, judge, judgedStatus } from '@holdfast/monitoring';
+import type { CheckFinding, ClusterStatus, Overview } from '@holdfast/protocol';
 import { printable } from './format.ts';
 import type { SessionClient } from './io.ts';
 import { isRequestError } from './request-error.ts';
 
-/** What to make of the cluster, by the asked node; one of the first release only tells the facts. */
-export async function verdictOf(client: SessionClient, status: ClusterStatus, nowMs: number): Promise<Verdict> {
+/** The health of the cluster according to the queried node. For version 0.1.0 the rules run here, on what it reports. */
+export async function healthOf(client: SessionClient, status: ClusterStatus, nowMs: number): Promise<Health> {
+  const overview = await overviewOf(client);
+  if (overview?.checks !== undefined) return { verdict: overview.verdict, checks: overview.checks };
+  return judge(judgedStatus(status, nowMs, overview), overview?.verdict.findings);
+}
+
+async function overviewOf(client: SessionClient): Promise<Overview | undefined> {
   try {
-    return (await client.execute<'overview'>({ type: 'overview' })).overview.verdict;
+    return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {
     if (!isRequestError(error) || error.code !== 'NOT_SUPPORTED') throw error;
-    return judge(judgedStatus(status, nowMs));
+    return undefined;
   }
 }
 
-/** What is wrong, and below it the command that helps; one that helps with the next thing too stands there. */
-export function findingLines(findings: Verdict['findings']): string[] {
+/** Each finding, followed by its command unless the next finding has the same one. */
+export function findingLines(findings: readonly CheckFinding[]): string[] {
   return findings.flatMap(({ text, command }, i) => [
     printable(text),
     ...(command === null || command === findings[i + 1]?.command ? [] : [`  ${printable(command)}`]),

@@ -64,7 +64,7 @@ describe('status', () => {
     io.answer = () => status;
     const { stdout } = await io.run('status');
     assert.match(stdout, /cluster c1 {2}2 nodes {2}leader n1 {2}term 4 {2}commit 90/);
-    assert.match(stdout, /1 of 2 voters up: no majority, no writes/);
+    assert.match(stdout, /1 of 2 voters up: no quorum/);
     assert.match(stdout, /^n2 +127\.0\.0\.1:7401 +follower +down +- /m);
   });
 
@@ -74,7 +74,7 @@ describe('status', () => {
     io.answer = () => ({ ...status, nodes: status.nodes.map((node) => ({ ...node, backup })) });
     const { stdout, stderr } = await io.run('status');
     assert.match(stdout, /^n1\t.*\tfailed$/m);
-    assert.match(stderr, /The last backup of n1 failed: mkdir failed with EACCES/);
+    assert.match(stderr, /The last backup on n1 failed: mkdir failed with EACCES/);
   });
 
   it('tells a backup that does not come on, and what to see to though backups are taken', async () => {
@@ -91,9 +91,9 @@ describe('status', () => {
     });
     const { stdout, stderr } = await io.run('status');
     assert.match(stdout, /^n1\t.*\tstalled$/m);
-    assert.match(stderr, /The backup of n1 has made no progress for 5 min/);
+    assert.match(stderr, /The backup on n1 has made no progress for 5 min/);
     assert.match(stdout, /^n2\t.*\t1970-01-01T00:00:02\.000Z$/m);
-    assert.match(stderr, /The backups of n2 need attention: the backup is damaged: 0001\.data/);
+    assert.match(stderr, /Backups on n2 need attention: the backup is damaged: 0001\.data/);
   });
 
   it('prints one tab-separated line for each node in a pipe', async () => {

@@ -1,7 +1,10 @@
-/** What a node measures of itself. */
+/** Metrics and health rules. */
 export { boundsMs, Durations } from './durations.ts';
+export { type NodeFacts, parseFacts } from './facts.ts';
 export type { Gauges, MemberGauges, PeerGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
-export * from './health/judgement.ts';
+export { type JudgedCluster, type JudgedNode, judgedStatus } from './health/cluster.ts';
+export { type Health, judge } from './health/judgement.ts';
+export { quorumMargin } from './health/quorum.ts';
 export { Meters } from './meters.ts';
 export type { RequestCount, RequestMeter } from './request-meter.ts';
 export type { Stopwatch } from './stopwatch.ts';

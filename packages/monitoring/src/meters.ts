@@ -1,4 +1,5 @@
 import { Durations } from './durations.ts';
+import { FactSources } from './facts.ts';
 import { RequestMeter } from './request-meter.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { WriteParts } from './write-parts.ts';
@@ -6,6 +7,7 @@ import { WriteParts } from './write-parts.ts';
 /** All that a node counts and times, since its process began. What it is like now is told by its gauges. */
 export class Meters {
   readonly requests = new RequestMeter();
+  readonly facts = new FactSources();
   readonly writeParts = new WriteParts();
   /** Syncs of the log: nothing is acknowledged before one. */
   readonly logSyncs: Stopwatch;

@@ -1,67 +1,40 @@
 import assert from 'node:assert/strict';
-import { type JudgedCluster, type JudgedNode, judge } from '../src/index.ts';
+import { type JudgedCluster, judge } from '../src/index.ts';
+import { atMs, backup, clusterOf, codesOf, down, node } from './clusters.ts';
 
-const atMs = 1_000_000_000;
+const verdictOf = (cluster: JudgedCluster) => judge(cluster).verdict;
 
-function node(name: string, more: Partial<JudgedNode> = {}): JudgedNode {
-  return {
-    name,
-    address: `${name}:7400`,
-    role: name === 'n1' ? 'leader' : 'follower',
-    state: 'up',
-    downSinceMs: null,
-    disk: 'ok',
-    fsyncP99Ms: 2,
-    clockOffsetMs: 0,
-    version: '0.2.0',
-    startedAtMs: atMs - 9_000_000,
-    waitsToVoteSinceMs: null,
-    diskSlowSinceMs: null,
-    fallsBehindSinceMs: null,
-    drainedUntilMs: null,
-    backup: null,
-    backupEveryMs: null,
-    ...more,
-  };
-}
-
-const down = (forMs: number) => ({ state: 'down', downSinceMs: atMs - forMs }) as const;
-const backup = { timeMs: atMs - 60_000, runningMs: null, problem: null, warning: null };
-
-/** Three nodes; `more` is how each differs from one that is well. */
-function clusterOf(more: readonly Partial<JudgedNode>[], leader: string | null = 'n1'): JudgedCluster {
-  const names = ['n1', 'n2', 'n3', ...more.slice(3).map((_, i) => `n${i + 4}`)];
-  return { atMs, leader, nodes: names.map((name, i) => node(name, more[i])) };
-}
-
-function codesOf(...more: readonly Partial<JudgedNode>[]): string[] {
-  return judge(clusterOf(more)).findings.map(({ code }) => code);
-}
-
-describe('may one sleep?', () => {
-  it('yes, when all is well; the title says how many nodes may fail', () => {
-    assert.deepEqual(judge(clusterOf([])), { level: 'good', title: 'All is well: any node may fail', findings: [] });
-    assert.match(judge(clusterOf([{}, {}, {}, {}, {}])).title, /any 2 nodes/);
-    assert.match(judge({ atMs, leader: 'n1', nodes: [node('n1')] }).title, /single node/);
+describe('the health verdict', () => {
+  it('states the fault tolerance of a healthy cluster', () => {
+    assert.deepEqual(verdictOf(clusterOf([])), {
+      level: 'good',
+      title: 'Healthy: tolerates 1 node failure',
+      findings: [],
+    });
+    assert.match(verdictOf(clusterOf([{}, {}, {}, {}, {}])).title, /2 node failures/);
+    assert.match(verdictOf({ atMs, sessionBytes: 0, leader: 'n1', nodes: [node('n1')] }).title, /single node/);
   });
 
   it('a node is down: which, where, for how long, and that no other may be lost', () => {
-    const { level, title, findings } = judge(clusterOf([{}, {}, down(41_000)]));
+    const { level, title, findings } = verdictOf(clusterOf([{}, {}, down(41_000)]));
     assert.equal(level, 'warning');
-    assert.equal(title, 'Works, but may not lose another node');
+    assert.equal(title, 'Available, but one more failure loses the quorum');
     assert.deepEqual(
       findings.map(({ code, text }) => [code, text]),
       [
-        ['no-spare', '2 of 3 voters are up, and all of them are needed.'],
-        ['node-down', 'n3 (n3:7400) has been down for 41 s: start it there.'],
+        ['no-spare', '2 of 3 voters are up, the minimum for a quorum. Restart or replace n3.'],
+        [
+          'node-down',
+          'n3 (n3:7400) has been down for 41 s. Restart it or check the network. If it is permanently gone, run "holdfast remove n3:7400".',
+        ],
       ],
     );
-    assert.match(judge(clusterOf([{}, {}, {}, {}, down(7_200_000)])).title, /a node is down/);
+    assert.match(verdictOf(clusterOf([{}, {}, {}, {}, down(7_200_000)])).title, /a node is down/);
   });
 
   it('a node that is drained, until it is stopped or its time is over', () => {
     const drained = { drainedUntilMs: atMs + 540_000 };
-    const [finding] = judge(clusterOf([{}, drained])).findings;
+    const [finding] = verdictOf(clusterOf([{}, drained])).findings;
     assert.match(finding?.text ?? '', /^n2 is drained for another 9 min/);
     assert.equal(finding?.command, 'holdfast drain n2:7400 --for 0');
     assert.deepEqual(codesOf({}, { ...drained, ...down(9_000) }), ['no-spare', 'node-down']);
@@ -73,25 +46,27 @@ describe('may one sleep?', () => {
   });
 
   it('no majority is told before all else, with who must be started', () => {
-    const { level, findings } = judge(clusterOf([{}, down(9_000), down(1_000)], null));
+    const { level, findings } = verdictOf(clusterOf([{}, down(9_000), down(1_000)], null));
     assert.equal(level, 'bad');
     assert.equal(findings[0]?.code, 'no-majority');
-    assert.match(findings[0]?.text ?? '', /1 of 3 voters .* 2 are needed: start n2 \(n2:7400\) and n3 \(n3:7400\)/);
+    assert.match(findings[0]?.text ?? '', /1 of 3 voters .* needs 2. Bring back n2 \(n2:7400\) and n3 \(n3:7400\)/);
   });
 
   it('an election is no lost majority', () => {
-    assert.equal(judge(clusterOf([], null)).findings[0]?.code, 'no-leader');
+    assert.equal(verdictOf(clusterOf([], null)).findings[0]?.code, 'no-leader');
   });
 
   it('one full disk is a warning; when a majority lacks room nothing can be stored', () => {
     assert.deepEqual(codesOf({}, { disk: 'full' }), ['disk-full']);
-    const { level, findings } = judge(clusterOf([{ disk: 'low' }, { disk: 'full' }]));
+    const { level, findings } = verdictOf(clusterOf([{ disk: 'low' }, { disk: 'full' }]));
     assert.equal(level, 'bad');
-    assert.match(findings[0]?.text ?? '', /free some on n1 and n2/);
+    assert.match(findings[0]?.text ?? '', /Free space on n1 and n2/);
   });
 
   it('a learner that waits for somebody to say whether it stands in for the one of its name', () => {
-    const { findings } = judge(clusterOf([{}, {}, down(90_000), { name: 'n3', address: 'new:7400', role: 'learner' }]));
+    const { findings } = verdictOf(
+      clusterOf([{}, {}, down(90_000), { name: 'n3', address: 'new:7400', role: 'learner' }]),
+    );
     const finding = findings.find(({ code }) => code === 'learner-waits');
     assert.equal(finding?.command, 'holdfast replace n3:7400 new:7400');
     const learner = { role: 'learner', waitsToVoteSinceMs: atMs - 40_000 } as const;
@@ -113,10 +88,10 @@ describe('may one sleep?', () => {
 
   it('a wrong clock is that of the node which differs, not of all others', () => {
     // As the node with the wrong clock sees it.
-    const { findings } = judge(clusterOf([{}, { clockOffsetMs: 5_000 }, { clockOffsetMs: 5_010 }]));
+    const { findings } = verdictOf(clusterOf([{}, { clockOffsetMs: 5_000 }, { clockOffsetMs: 5_010 }]));
     assert.deepEqual(
       findings.map(({ text }) => text),
-      ['The clock of n1 is 5 s behind: set it by NTP.'],
+      ['The clock on n1 is 5 s behind. Enable NTP.'],
     );
   });
 
@@ -128,7 +103,7 @@ describe('may one sleep?', () => {
   });
 
   it('a node that has no state yet sends people elsewhere', () => {
-    const { level, title } = judge({ atMs, leader: null, nodes: [] });
+    const { level, title } = verdictOf({ atMs, sessionBytes: 0, leader: null, nodes: [] });
     assert.deepEqual([level, title], ['bad', 'This node is starting']);
   });
 });

@@ -44,7 +44,7 @@ describe('the overview of a cluster', function () {
     assert.equal(log.filter((line) => /^n[23] leads since n1 fell silent/.test(line)).length, 1, log.join('\n'));
     assert.equal(log.filter((line) => line === 'n1 no longer answers').length, 1, log.join('\n'));
     const { verdict, happened, nodes } = seenBy('n2');
-    assert.equal(verdict.title, 'Works, but may not lose another node');
+    assert.equal(verdict.title, 'Available, but one more failure loses the quorum');
     assert.deepEqual(new Set(happened.slice(0, 2).map(({ kind }) => kind)), new Set(['leader', 'member']));
     assert.equal(nodes[0]?.state, 'down');
     await cluster.start('n1', 'n1:7400');

@@ -1,6 +1,7 @@
 /** `status`, `members` and `check`: the cluster itself. */
 
 import { formatTime } from '@holdfast/base';
+import { quorumMargin } from '@holdfast/monitoring';
 import type { BackupStatus, CheckReport, ClusterStatus, NodeStatus, Verdict } from '@holdfast/protocol';
 import { isStalled } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -10,7 +11,7 @@ import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { type Cell, Output, text } from '../output.ts';
 import { isRequestError } from '../request-error.ts';
-import { findingLines, verdictOf } from '../verdict.ts';
+import { findingLines, healthOf } from '../verdict.ts';
 
 interface StatusOptions extends ClusterOptions {
   readonly check?: true;
@@ -18,14 +19,14 @@ interface StatusOptions extends ClusterOptions {
 
 export function statusCommand(io: Io): Command {
   return clusterCommand(io, 'status')
-    .description('Prints the cluster as the asked node sees it, also without a majority.')
+    .description('Shows the cluster status as seen by the queried node. Works without a quorum.')
     .option('--check', 'fail unless sessions can be read and written within --timeout')
     .action(async (options: StatusOptions) => {
       await withClient(io, options, async (client) => {
         const problem = options.check === true ? await problemOfService(client) : undefined;
         const status = await client.execute<'status'>({ type: 'status' });
         const output = new Output(io, options.json === true, client);
-        const verdict = await verdictOf(client, status, output.nowMs);
+        const { verdict } = await healthOf(client, status, output.nowMs);
         if (output.json) output.document({ ...statusDocument(status), verdict });
         else printStatus(output, status, verdict, output.nowMs);
         // Printed all the same: it shows who is missing.
@@ -92,7 +93,7 @@ function printStatus(
     output.line(
       `cluster ${printable(clusterId)}  ${nodes.length} nodes  leader ${printable(leader ?? 'none')}  term ${term}  commit ${commitIndex}`,
     );
-    output.line(`${up} of ${voters.length} voters up: ${toleranceOf(up, voters.length)}`);
+    output.line(quorumMargin(up, voters.length));
     output.line('');
   }
   output.table(
@@ -124,15 +125,9 @@ function isVoter({ role }: NodeStatus): boolean {
   return role === 'leader' || role === 'follower';
 }
 
-function toleranceOf(up: number, voters: number): string {
-  const spare = up - (Math.floor(voters / 2) + 1);
-  if (spare < 0) return 'no majority, no writes';
-  return spare === 0 ? 'tolerates no more failure' : `tolerates ${spare} more ${spare === 1 ? 'failure' : 'failures'}`;
-}
-
 export function membersCommand(io: Io): Command {
   return clusterCommand(io, 'members')
-    .description('Prints the members that the cluster has agreed on, and which of them vote.')
+    .description('Lists the cluster members and their roles.')
     .action(async (options: ClusterOptions) => {
       await withClient(io, options, async (client) => {
         const { items } = await client.execute<'members'>({ type: 'members' });
@@ -157,7 +152,7 @@ export function membersCommand(io: Io): Command {
 
 export function checkCommand(io: Io): Command {
   return clusterCommand(io, 'check')
-    .description('Compares the sessions of all nodes at one point of the log, shard by shard. Exit 9 when they differ.')
+    .description('Compares the data of all nodes at the same log index. Exits with 9 if it differs.')
     .action(async (options: ClusterOptions) => {
       await withClient(io, options, async (client) => {
         const report = await client.execute<'check'>({ type: 'check' });

@@ -1,5 +1,5 @@
 /** The overview as OpenAPI tells it: with every field that it has. */
-import type { Finding, Happening, History, NodeOverview, Overview, Verdict } from '@holdfast/protocol';
+import type { Finding, Happening, HealthCheck, History, NodeOverview, Overview, Verdict } from '@holdfast/protocol';
 import { integer, is, listOf, number, object, orNull, type Schema, text } from '../openapi/schema.ts';
 
 const levels = ['good', 'warning', 'bad'] as const;
@@ -7,17 +7,25 @@ const samples = (description: string) => is(listOf(orNull(number)), description)
 const maybe = (schema: Schema, description: string) => is(orNull(schema), description);
 const oneOf = (description: string, ...choices: readonly (string | null)[]) => ({ enum: choices, description });
 
-const finding = object({
-  code: is(text, 'Stable name, which alerts have too'),
-  level: oneOf('How grave it is', 'warning', 'bad'),
-  text: is(text, 'What is wrong'),
-  command: maybe(text, 'The command that helps'),
-} satisfies Record<keyof Finding, Schema>);
+const findingOf = (...levels: readonly string[]) =>
+  object({
+    code: is(text, 'Stable identifier, also the `finding` label of alerts'),
+    level: oneOf('Severity', ...levels),
+    text: is(text, 'The problem and what to do'),
+    command: maybe(text, 'Suggested command'),
+  } satisfies Record<keyof Finding, Schema>);
+
+const check = object({
+  name: is(text, 'Stable identifier, such as `quorum`'),
+  level: oneOf('Highest severity; `unknown` if data is missing', 'unknown', 'notice', ...levels),
+  summary: is(text, 'What was measured'),
+  findings: is(listOf(findingOf('notice', 'warning', 'bad')), 'Findings, most severe first'),
+} satisfies Record<keyof HealthCheck, Schema>);
 
 const verdict = object({
   level: oneOf('`bad`: sessions cannot be read or written', ...levels),
   title: is(text, 'The answer in a sentence'),
-  findings: is(listOf(finding), 'What is wrong, the gravest first'),
+  findings: is(listOf(findingOf('warning', 'bad')), 'Findings, most severe first'),
 } satisfies Record<keyof Verdict, Schema>);
 
 const node = object({
@@ -63,7 +71,8 @@ export const overview = object({
   atMs: is(number, 'When it was so, in ms since 1970'),
   clusterId: is(text, 'Id of the cluster'),
   toldBy: is(text, 'Name of the node that tells'),
-  verdict: is(verdict, 'May one sleep?'),
+  verdict: is(verdict, 'Overall health'),
+  checks: is(listOf(check), 'Health checks, as printed by `holdfast doctor`'),
   leader: maybe(text, 'Name of the node that leads; null: nobody does'),
   term: is(integer, 'Grows with every election'),
   sessions: is(integer, 'Sessions in the cluster'),

@@ -1,4 +1,4 @@
-import { type JudgedNode, judge } from '@holdfast/monitoring';
+import { type Health, type JudgedNode, judge } from '@holdfast/monitoring';
 import type { NodeOverview, Overview, Verdict } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Timer } from '@holdfast/replica';
@@ -10,12 +10,13 @@ import { ClusterWatch } from './cluster-watch.ts';
 import { FiguresExchange, type HeardFigures } from './figures-exchange.ts';
 import type { Happenings } from './happenings.ts';
 import { OwnFigures, type OwnFiguresPorts } from './own-figures.ts';
+import { PeerFacts, type PeerFactsPorts } from './peer-facts.ts';
 
 const LOOK_EVERY_MS = 1_000;
 /** Figures are told, and rates counted, at every second look. */
 const LOOKS_PER_TELLING = 2;
 
-export interface ClusterOverviewPorts extends OwnFiguresPorts {
+export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts {
   readonly self: {
     readonly clusterId: string;
     readonly nodeId: NodeId;
@@ -41,6 +42,7 @@ export class ClusterOverview {
   readonly #exchange: FiguresExchange;
   readonly #watch: ClusterWatch;
   readonly #memory: ClusterMemory;
+  readonly #peerFacts: PeerFacts;
   #looks = 0;
   #timer: Timer | undefined;
 
@@ -55,6 +57,7 @@ export class ClusterOverview {
       commitIndex: () => raft.commitIndex,
       own: () => this.#figures.current,
     });
+    this.#peerFacts = new PeerFacts(ports);
     this.#memory = new ClusterMemory(ports.clock);
     this.#watch = new ClusterWatch({ ...ports, nodes: () => view.nodes() });
   }
@@ -88,9 +91,17 @@ export class ClusterOverview {
   }
 
   get verdict(): Verdict {
-    const nodes = this.#nodes();
-    const judged = nodes.map((node) => this.#judged(node));
-    return judge({ atMs: this.#ports.clock.wallMs(), leader: this.#leader(nodes), nodes: judged });
+    return this.#health(this.#nodes()).verdict;
+  }
+
+  #health(nodes: readonly Figured[]): Health {
+    const { clock, replica } = this.#ports;
+    return judge({
+      atMs: clock.wallMs(),
+      leader: this.#leader(nodes),
+      sessionBytes: replica.machine.stats().totalSizeBytes,
+      nodes: nodes.map((node) => this.#judged(node)),
+    });
   }
 
   /** At any time, also without a majority. */
@@ -102,7 +113,7 @@ export class ClusterOverview {
       atMs: clock.wallMs(),
       clusterId: self.clusterId,
       toldBy: self.name,
-      verdict: this.verdict,
+      ...this.#health(nodes),
       leader: this.#leader(nodes),
       term: raft.term,
       sessions: totalSessions,
@@ -169,25 +180,30 @@ export class ClusterOverview {
   }
 
   #judged(node: Figured): JudgedNode {
+    const { self, meters } = this.#ports;
     const { nodeId } = node.member;
     return {
       ...this.#told(node),
       ...this.#memory.sinceOf(nodeId),
       drainedUntilMs: node.heard?.figures.drainedUntilMs ?? null,
+      occupant: null,
+      facts: nodeId === self.nodeId ? meters.facts.current : this.#peerFacts.of(nodeId),
       backup: node.descriptor?.backup ?? null,
       backupEveryMs: node.heard?.figures.backupEveryMs ?? null,
     };
   }
 
   #remember(): void {
-    const { clock, replica } = this.#ports;
+    const { clock, replica, self } = this.#ports;
     this.#looks += 1;
     this.#watch.look();
     if (this.#looks % LOOKS_PER_TELLING === 1) {
       this.#figures.count();
       this.#exchange.publish();
     }
-    this.#memory.look(this.#nodes(), replica.machine.stats().totalSessions);
+    const nodes = this.#nodes();
+    this.#peerFacts.poll(nodes.filter(({ member, isUp }) => isUp && member.nodeId !== self.nodeId));
+    this.#memory.look(nodes, replica.machine.stats().totalSessions);
     this.#timer = clock.after(LOOK_EVERY_MS, () => this.#remember());
   }
 }

@@ -53,6 +53,8 @@ export interface PeerQuestions {
     question: LogPlace & { readonly indexMax: LogIndex };
     answer: { readonly entries: readonly LogEntry[] };
   };
+  /** Input for the health rules. Version 0.1.0 refuses this query. */
+  facts: { question: Record<never, never>; answer: { readonly json: string } };
   /** A join, forwarded to the leader. */
   'allocate-member': { question: JoinRequest; answer: JoinReply };
   /** The far node is about to be stopped. The first release does not know this question. */
@@ -108,6 +110,12 @@ const codecs: { readonly [K in PeerQuestionKind]: Codec<K> } = {
     }),
     answer: ({ entries }) => [entries.map(({ index, term, payload }) => [index, term, payload])],
     readAnswer: (fields) => ({ entries: readEntries(fields.list('entries')) }),
+  },
+  facts: {
+    ask: () => [],
+    readQuestion: () => ({}),
+    answer: ({ json }) => [json],
+    readAnswer: (fields) => ({ json: fields.text('json') }),
   },
   'allocate-member': {
     ask: ({ peerId, nonce, name, address }) => [peerId, nonce, name, address],

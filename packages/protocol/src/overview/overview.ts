@@ -6,6 +6,8 @@ export interface Overview {
   /** Name of the node that tells. */
   readonly toldBy: string;
   readonly verdict: Verdict;
+  /** Absent in version 0.1.0. */
+  readonly checks?: readonly HealthCheck[];
   readonly leader: string | null;
   readonly term: number;
   readonly sessions: number;
@@ -21,11 +23,11 @@ export interface Overview {
   readonly writeParts: readonly { readonly name: string; readonly medianMs: number }[];
 }
 
-/** May one sleep? One judgement for all who ask. */
+/** The overall health of the cluster. */
 export interface Verdict {
   /** `good`; `warning`: works, but somebody should act; `bad`: sessions cannot be read or written. */
   readonly level: 'good' | 'warning' | 'bad';
-  /** Such as "Works, but may not lose another node". */
+  /** Such as "Available, but a node is down". */
   readonly title: string;
   /** What is wrong, the gravest first. */
   readonly findings: readonly Finding[];
@@ -39,6 +41,22 @@ export interface Finding {
   readonly text: string;
   /** The command that helps, to copy; null when none does. */
   readonly command: string | null;
+}
+
+/** The result of the health rules for one topic. */
+export interface HealthCheck {
+  /** Stable, such as `quorum`. */
+  readonly name: string;
+  /** That of its most severe finding. `unknown`: no finding, but data from a running node is missing. */
+  readonly level: 'good' | 'unknown' | CheckFinding['level'];
+  /** What was measured. */
+  readonly summary: string;
+  readonly findings: readonly CheckFinding[];
+}
+
+export interface CheckFinding extends Omit<Finding, 'level'> {
+  /** `notice`: a risk that may be intended. Notices are not part of the verdict. */
+  readonly level: 'notice' | Finding['level'];
 }
 
 export interface NodeOverview {

@@ -1,0 +1,61 @@
+/** Slow-changing facts that a node reports to the other members, as input to the health rules. */
+
+/** To add a fact: list it here, call `meters.facts.provide` where it is known, and read it in a rule under `health/`. */
+const factTypes = {
+  /** Resident memory without mapped files, which the kernel can reclaim. */
+  anonymousMemoryBytes: 'number',
+  memoryLimitBytes: 'number',
+  sessionMemoryLimitBytes: 'number',
+
+  httpCertificateNotBeforeMs: 'number',
+  httpCertificateNotAfterMs: 'number',
+  redisCertificateNotBeforeMs: 'number',
+  redisCertificateNotAfterMs: 'number',
+
+  /** Advertised addresses of running members, this one included, by the result of a TCP connect from this node. */
+  reachableAddresses: 'strings',
+  unreachableAddresses: 'strings',
+
+  leaseReads: 'boolean',
+  encryptedAtRest: 'boolean',
+  diskReserveDisabled: 'boolean',
+  cleanupDisabled: 'boolean',
+} as const;
+
+interface Types {
+  number: number;
+  boolean: boolean;
+  string: string;
+  strings: readonly string[];
+}
+
+type FactName = keyof typeof factTypes;
+
+/** A fact is absent when it does not apply, or when the node's version does not report it. */
+export type NodeFacts = { readonly [Name in FactName]?: Types[(typeof factTypes)[Name]] };
+
+/** The facts of this node. Only members can request them, and they are not part of the overview document. */
+export class FactSources {
+  readonly #sources = new Map<string, () => NodeFacts>();
+
+  /** Replaces an earlier source of the same name, as after an in-process restart. `read` must be cheap. */
+  provide(source: string, read: () => NodeFacts): void {
+    this.#sources.set(source, read);
+  }
+
+  get current(): NodeFacts {
+    return Object.assign({}, ...[...this.#sources.values()].map((read) => read()));
+  }
+}
+
+/** Drops unknown facts and those of another type, so that any two versions interoperate. @throws {SyntaxError} */
+export function parseFacts(json: string): NodeFacts {
+  const given: Record<string, unknown> = Object(JSON.parse(json));
+  const known = Object.entries(factTypes).filter(([name, type]) => hasType(given[name], type));
+  return Object.fromEntries(known.map(([name]) => [name, given[name]]));
+}
+
+function hasType(value: unknown, type: keyof Types): boolean {
+  if (type === 'strings') return Array.isArray(value) && value.every((item) => typeof item === 'string');
+  return typeof value === type;
+}

@@ -1,0 +1,65 @@
+import { formatDuration } from '@holdfast/base';
+import { isStalled } from '@holdfast/protocol';
+import { type Check, type Found, notice, warning } from './check.ts';
+import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
+import { duration } from './wording.ts';
+
+/** A backup is overdue once the next one is due as well. */
+const OVERDUE_FACTOR = 2;
+const OVERDUE_MS_MIN = 60_000;
+
+export const backups: Check = {
+  name: 'backups',
+  summary({ atMs, nodes }) {
+    const latestMs = latestBackupMs(nodes);
+    return latestMs === undefined ? 'no scheduled backup taken' : `last backup ${duration(atMs - latestMs)} ago`;
+  },
+  findings: (cluster) => [
+    ...cluster.nodes.flatMap((node) => failures(node, cluster.atMs)),
+    ...overdue(cluster),
+    ...unscheduled(cluster),
+  ],
+};
+
+function failures(node: JudgedNode, atMs: number): Found[] {
+  const { name, backup } = node;
+  if (backup === null) return [];
+  const found: Found[] = [];
+  const add = (code: string, text: string) => found.push(warning(code, 'backups need attention', text));
+  if (isStalled(backup, atMs)) {
+    const stalled = duration(atMs - (backup.runningMs ?? atMs));
+    add('backup-stalled', `The backup on ${name} has made no progress for ${stalled}. Check the backup volume.`);
+  }
+  if (backup.problem !== null) {
+    add('backup-failed', `The last backup on ${name} failed: ${backup.problem}. Fix the cause; retries are automatic.`);
+  }
+  if (backup.warning !== null) {
+    add('backup-damaged', `Backups on ${name} need attention: ${backup.warning}. Check the backup volume.`);
+  }
+  return found;
+}
+
+/** One node takes each backup for the whole cluster, so the latest on any node counts. */
+function overdue({ atMs, nodes }: JudgedCluster): Found[] {
+  const scheduled = nodes.filter(({ backupEveryMs }) => backupEveryMs !== null);
+  if (scheduled.length === 0) return [];
+  const everyMs = Math.min(...scheduled.flatMap(({ backupEveryMs }) => backupEveryMs ?? []));
+  const latestMs = latestBackupMs(nodes);
+  const ageMs = atMs - (latestMs ?? Math.min(...scheduled.map(({ startedAtMs }) => startedAtMs ?? atMs)));
+  if (ageMs < Math.max(OVERDUE_FACTOR * everyMs, OVERDUE_MS_MIN)) return [];
+  const what = latestMs === undefined ? 'There is no backup yet' : `The last backup is ${duration(ageMs)} old`;
+  const text = `${what}, but one is due every ${formatDuration(everyMs)}. Take one now and check the leader's log.`;
+  return [warning('backup-old', 'backups are overdue', text, 'holdfast backup create DIR')];
+}
+
+function unscheduled({ nodes }: JudgedCluster): Found[] {
+  const maySchedule = (node: JudgedNode) => !isUp(node) || node.backup !== null || node.backupEveryMs !== null;
+  if (nodes.length === 0 || nodes.some(maySchedule)) return [];
+  const text = 'No node takes scheduled backups. Set --backup-dir and --backup-every, unless you run "holdfast backup create" yourself.';
+  return [notice('backup-unscheduled', text)];
+}
+
+function latestBackupMs(nodes: readonly JudgedNode[]): number | undefined {
+  const timesMs = nodes.flatMap(({ backup }) => backup?.timeMs ?? []);
+  return timesMs.length === 0 ? undefined : Math.max(...timesMs);
+}

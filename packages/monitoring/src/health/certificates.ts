@@ -1,0 +1,46 @@
+import { type Check, type Found, reportsFacts, warning } from './check.ts';
+import type { JudgedNode } from './cluster.ts';
+import { duration } from './wording.ts';
+
+const EXPIRING_MS_MAX = 14 * 86_400_000;
+/** Automatic renewal usually starts with a third of the lifetime left; short-lived certificates must not warn before. */
+const EXPIRING_SHARE = 0.2;
+const listeners = { http: 'HTTP', redis: 'Redis' } as const;
+
+interface Served {
+  readonly label: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+}
+
+export const certificates: Check = {
+  name: 'certificates',
+  covers: reportsFacts,
+  summary({ atMs, nodes }) {
+    const served = nodes.flatMap(servedBy);
+    if (served.length === 0) return 'none configured';
+    const leftMs = Math.min(...served.map(({ notAfterMs }) => notAfterMs)) - atMs;
+    return leftMs < 0 ? 'expired' : `next expiry in ${duration(leftMs)}`;
+  },
+  findings: ({ atMs, nodes }) => nodes.flatMap(servedBy).flatMap((served) => validity(served, atMs)),
+};
+
+function servedBy({ name, facts }: JudgedNode): Served[] {
+  return (['http', 'redis'] as const).flatMap((listener) => {
+    const notBeforeMs = facts?.[`${listener}CertificateNotBeforeMs`];
+    const notAfterMs = facts?.[`${listener}CertificateNotAfterMs`];
+    if (notBeforeMs === undefined || notAfterMs === undefined) return [];
+    return [{ label: `The ${listeners[listener]} certificate on ${name}`, notBeforeMs, notAfterMs }];
+  });
+}
+
+function validity({ label, notBeforeMs, notAfterMs }: Served, atMs: number): Found[] {
+  const advice = 'Replace the certificate and key files; no restart is needed.';
+  const invalid = (text: string) => [warning('certificate-invalid', 'a TLS certificate is invalid', text)];
+  if (atMs > notAfterMs) return invalid(`${label} expired ${duration(atMs - notAfterMs)} ago. ${advice}`);
+  if (atMs < notBeforeMs)
+    return invalid(`${label} is not valid for another ${duration(notBeforeMs - atMs)}. ${advice}`);
+  if (notAfterMs - atMs >= Math.min(EXPIRING_MS_MAX, EXPIRING_SHARE * (notAfterMs - notBeforeMs))) return [];
+  const text = `${label} expires in ${duration(notAfterMs - atMs)}. ${advice}`;
+  return [warning('certificate-expiring', 'a TLS certificate expires soon', text)];
+}

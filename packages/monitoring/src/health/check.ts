@@ -1,0 +1,36 @@
+import type { CheckFinding } from '@holdfast/protocol';
+import type { JudgedCluster, JudgedNode } from './cluster.ts';
+
+/** A finding, with the cluster's headline for when it is the most severe one. */
+export interface Found extends CheckFinding {
+  readonly title: string;
+}
+
+/** The rules for one topic: one line of `holdfast doctor`. */
+export interface Check {
+  readonly name: string;
+  /** Whether a running node reports what the rules need. Default: yes. */
+  readonly covers?: (node: JudgedNode) => boolean;
+  /** What was measured, healthy or not. Called only if a running node is covered. */
+  readonly summary: (cluster: JudgedCluster) => string;
+  readonly findings: (cluster: JudgedCluster) => readonly Found[];
+}
+
+/** Requests fail. */
+export function bad(code: string, title: string, text: string, command: string | null = null): Found {
+  return { level: 'bad', code, title, text, command };
+}
+
+/** The cluster serves, but an operator should act. @param problem completes "Available, but" */
+export function warning(code: string, problem: string, text: string, command: string | null = null): Found {
+  return { level: 'warning', code, title: `Available, but ${problem}`, text, command };
+}
+
+/** A risk that may be intended. It is listed with its check and does not affect the verdict. */
+export function notice(code: string, text: string, command: string | null = null): Found {
+  return { level: 'notice', code, title: '', text, command };
+}
+
+export function reportsFacts({ facts }: JudgedNode): boolean {
+  return facts !== null;
+}

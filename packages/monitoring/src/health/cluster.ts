@@ -1,0 +1,81 @@
+/** The input of the health rules. */
+import type { BackupStatus, ClusterStatus, NodeOverview, Overview } from '@holdfast/protocol';
+import type { NodeFacts } from '../facts.ts';
+
+export interface JudgedCluster {
+  /** By the clock of the reporting node. */
+  readonly atMs: number;
+  readonly leader: string | null;
+  readonly sessionBytes: number;
+  readonly nodes: readonly JudgedNode[];
+}
+
+type Reported =
+  | 'name'
+  | 'address'
+  | 'role'
+  | 'state'
+  | 'downSinceMs'
+  | 'disk'
+  | 'diskFreeBytes'
+  | 'fsyncP99Ms'
+  | 'roundTripMs'
+  | 'clockOffsetMs'
+  | 'version'
+  | 'startedAtMs';
+
+/** Null means unknown or not applicable, and never causes a finding. */
+export interface JudgedNode extends Pick<NodeOverview, Reported> {
+  /** Since when a learner has been caught up without being promoted. */
+  readonly waitsToVoteSinceMs: number | null;
+  readonly diskSlowSinceMs: number | null;
+  /** Since when its replication lag has been growing. */
+  readonly fallsBehindSinceMs: number | null;
+  readonly drainedUntilMs: number | null;
+  readonly backup: BackupStatus | null;
+  readonly backupEveryMs: number | null;
+  /** What runs at the address of a member that is down: a node with another key, or this one before it has loaded data. */
+  readonly occupant: 'other-node' | 'starting' | null;
+  /** Null while the node is down, and for version 0.1.0. */
+  readonly facts: NodeFacts | null;
+}
+
+/** The input as far as a node of version 0.1.0 provides it. */
+export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number, overview?: Overview): JudgedCluster {
+  const unknown = {
+    downSinceMs: null,
+    diskFreeBytes: null,
+    fsyncP99Ms: null,
+    roundTripMs: null,
+    clockOffsetMs: null,
+    startedAtMs: null,
+    waitsToVoteSinceMs: null,
+    diskSlowSinceMs: null,
+    fallsBehindSinceMs: null,
+    drainedUntilMs: null,
+    backupEveryMs: null,
+    occupant: null,
+    facts: null,
+  };
+  return {
+    atMs: overview?.atMs ?? atMs,
+    leader: overview === undefined ? leader : overview.leader,
+    sessionBytes: overview?.sessionBytes ?? 0,
+    nodes: nodes.map((node) => {
+      const details = overview?.nodes.find(({ name, address }) => name === node.name && address === node.address);
+      return { ...unknown, ...details, ...node };
+    }),
+  };
+}
+
+export function isVoter({ role }: JudgedNode): boolean {
+  return role === 'leader' || role === 'follower';
+}
+
+export function isUp({ state }: JudgedNode): boolean {
+  return state === 'up';
+}
+
+export function quorumOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}

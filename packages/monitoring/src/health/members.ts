@@ -1,0 +1,46 @@
+import { type Check, type Found, warning } from './check.ts';
+import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts';
+import { argument, duration, nameAndAddress } from './wording.ts';
+
+/** A learner that has caught up is normally promoted within a second. */
+const WAITS_TO_VOTE_AFTER_MS = 30_000;
+const FALLS_BEHIND_AFTER_MS = 120_000;
+
+export const members: Check = {
+  name: 'members',
+  summary({ leader, nodes }) {
+    const learners = nodes.filter(({ role }) => role === 'learner').length;
+    const leading = leader === null ? 'no leader' : `leader ${leader}`;
+    return `${leading}, ${learners || 'no'} ${learners === 1 ? 'learner' : 'learners'}`;
+  },
+  findings: (cluster) =>
+    [lag, learner, drained].flatMap((rule) => cluster.nodes.filter(isUp).flatMap((node) => rule(node, cluster))),
+};
+
+function lag({ name, fallsBehindSinceMs: sinceMs }: JudgedNode, { atMs }: JudgedCluster): Found[] {
+  if (sinceMs === null || atMs - sinceMs < FALLS_BEHIND_AFTER_MS) return [];
+  const text = `Replication lag on ${name} has been growing for ${duration(atMs - sinceMs)}. Check its CPU, disk and network.`;
+  return [warning('node-behind', 'a node is lagging', text)];
+}
+
+/** Promotion is automatic unless a voter of the same name is down: only an operator knows if this is its replacement. */
+function learner(node: JudgedNode, { atMs, nodes }: JudgedCluster): Found[] {
+  if (node.role !== 'learner') return [];
+  const problem = 'a learner is waiting for promotion';
+  const namesake = nodes.find((other) => isVoter(other) && other.name === node.name && !isUp(other));
+  if (namesake !== undefined) {
+    const text = `Learner ${nameAndAddress(node)} has the same name as the unreachable voter at ${namesake.address}. Confirm the replacement, or promote it as an additional voter.`;
+    return [warning('learner-waits', problem, text, `holdfast replace ${argument(namesake)} ${argument(node)}`)];
+  }
+  const { waitsToVoteSinceMs: sinceMs } = node;
+  if (sinceMs === null || atMs - sinceMs < WAITS_TO_VOTE_AFTER_MS) return [];
+  const text = `${nameAndAddress(node)} caught up ${duration(atMs - sinceMs)} ago but is still a learner. Promote it.`;
+  return [warning('learner-waits', problem, text, `holdfast promote ${argument(node)}`)];
+}
+
+function drained(node: JudgedNode, { atMs }: JudgedCluster): Found[] {
+  const { name, drainedUntilMs } = node;
+  if (drainedUntilMs === null || drainedUntilMs <= atMs) return [];
+  const text = `${name} is drained for another ${duration(drainedUntilMs - atMs)}. Stop it, or cancel the drain.`;
+  return [warning('node-drained', 'a node is drained', text, `holdfast drain ${argument(node)} --for 0`)];
+}

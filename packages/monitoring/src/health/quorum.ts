@@ -1,0 +1,119 @@
+import { splitHostPort } from '@holdfast/base';
+import { bad, type Check, type Found, notice, warning } from './check.ts';
+import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
+import { argument, duration, listed, nameAndAddress, names } from './wording.ts';
+
+/** A starting node connects to members one by one, and connections may drop briefly. */
+const DOWN_AFTER_MS = 2_000;
+const START = 'holdfast start --data DIR';
+const RECOVER = 'holdfast recover --data DIR';
+
+export const quorum: Check = {
+  name: 'quorum',
+  summary({ nodes }) {
+    const voters = nodes.filter(isVoter);
+    return quorumMargin(voters.filter(isUp).length, voters.length);
+  },
+  findings(cluster) {
+    const { atMs, nodes } = cluster;
+    const voters = nodes.filter(isVoter);
+    const down = nodes.filter((node) => isDown(node, atMs));
+    return [
+      ...availability(cluster, voters),
+      ...margin(voters, down.filter(isVoter)),
+      ...down.map((node) => nodeDown(node, atMs, hasQuorum(cluster))),
+      ...layout(voters),
+    ];
+  },
+};
+
+export function quorumMargin(up: number, voters: number): string {
+  const spare = up - quorumOf(voters);
+  const tolerance = spare === 0 ? 'no failure' : `${spare} ${spare === 1 ? 'failure' : 'failures'}`;
+  return `${up} of ${voters} voters up: ${spare < 0 ? 'no quorum' : `tolerates ${tolerance}`}`;
+}
+
+function hasQuorum({ leader, nodes }: JudgedCluster): boolean {
+  const voters = nodes.filter(isVoter);
+  return leader !== null || voters.filter(isUp).length >= quorumOf(voters.length);
+}
+
+function availability(cluster: JudgedCluster, voters: readonly JudgedNode[]): Found[] {
+  if (voters.length === 0) {
+    const text = 'This node has not received the cluster state yet. Wait, or query another node.';
+    return [bad('no-state', 'This node is starting', text)];
+  }
+  if (!hasQuorum(cluster)) return [noQuorum(voters)];
+  if (cluster.leader !== null) return [];
+  const text = 'A leader election is in progress. If it lasts more than a few seconds, check the network and disks.';
+  return [bad('no-leader', 'No leader: reads and writes are unavailable', text)];
+}
+
+function noQuorum(voters: readonly JudgedNode[]): Found {
+  const up = voters.filter(isUp).length;
+  const needed = quorumOf(voters.length);
+  const restartable = voters.filter((node) => !isUp(node) && node.occupant !== 'other-node');
+  const advice =
+    up + restartable.length >= needed
+      ? `Bring back ${listed(restartable.map(nameAndAddress))} with the original data.`
+      : 'Nodes with empty data directories cannot restore the quorum.';
+  const text =
+    `${up} of ${voters.length} voters reachable; a quorum needs ${needed}. ${advice} ` +
+    'Only if the original data is permanently lost, stop all nodes and recover from a survivor.';
+  return bad('no-majority', 'No quorum: reads and writes are unavailable', text, RECOVER);
+}
+
+function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Found[] {
+  const [first] = voters;
+  const up = voters.length - down.length;
+  if (first === undefined || voters.length < 2 || up !== quorumOf(voters.length)) return [];
+  const problem = 'one more failure loses the quorum';
+  if (down.length === 0) {
+    const text = 'A cluster of two voters tolerates no failure. Add a third node.';
+    return [warning('no-spare', problem, text, `${START} --join ${argument(first)}`)];
+  }
+  const text = `${up} of ${voters.length} voters are up, the minimum for a quorum.`;
+  // Removing members regains a margin only if three remain.
+  if (up < 3) return [warning('no-spare', problem, `${text} Restart or replace ${names(down)}.`)];
+  const advice = `Stopped voters still count. If you scaled down, remove ${names(down)} to regain fault tolerance.`;
+  const remove = down.map((node) => `holdfast remove ${argument(node)}`).join(' && ');
+  return [warning('no-spare', problem, `${text} ${advice}`, remove)];
+}
+
+function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): Found {
+  const since = node.downSinceMs === null ? 'is down' : `has been down for ${duration(atMs - node.downSinceMs)}`;
+  const found = (advice: string, command: string | null = null) =>
+    warning('node-down', 'a node is down', `${nameAndAddress(node)} ${since}. ${advice}`, command);
+  if (node.occupant === 'starting') return found('Its process is running but has not loaded its data. Check its log.');
+  if (node.occupant === 'other-node') {
+    const next = canChangeMembers ? ', or let the new node join as its replacement' : ' if it still exists';
+    return found(`Its address is used by a node with an empty or different data directory. Mount the original${next}.`);
+  }
+  const removal = canChangeMembers ? ` If it is permanently gone, run "holdfast remove ${argument(node)}".` : '';
+  return found(`Restart it or check the network.${removal}`, START);
+}
+
+function layout(voters: readonly JudgedNode[]): Found[] {
+  const [first] = voters;
+  if (first === undefined) return [];
+  if (voters.length === 1) {
+    const text = 'A single node has no redundancy. Add two nodes for production.';
+    return [notice('single-node', text, `${START} --join ${argument(first)}`)];
+  }
+  const found: Found[] = [];
+  if (voters.length > 2 && voters.length % 2 === 0) {
+    const text = `${voters.length} voters tolerate no more failures than ${voters.length - 1}. Add or remove one.`;
+    found.push(notice('even-voters', text));
+  }
+  const hostOf = ({ address }: JudgedNode) => splitHostPort(address).host;
+  for (const host of new Set(voters.map(hostOf))) {
+    const together = voters.filter((node) => hostOf(node) === host);
+    if (together.length < 2) continue;
+    found.push(notice('shared-host', `${names(together)} share the host ${host}. Run each voter on its own host.`));
+  }
+  return found;
+}
+
+function isDown({ state, downSinceMs }: JudgedNode, atMs: number): boolean {
+  return state === 'down' && (downSinceMs === null || atMs - downSinceMs >= DOWN_AFTER_MS);
+}

@@ -1,0 +1,89 @@
+/** Disk space, fsync latency and memory. */
+import { formatBytes } from '@holdfast/base';
+import { bad, type Check, type Found, notice, warning } from './check.ts';
+import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
+import { milliseconds, names } from './wording.ts';
+
+const DISK_HEADROOM_BYTES_MIN = 2 ** 30;
+const DISK_SLOW_AFTER_MS = 120_000;
+const FSYNC_NOTICE_MS = 50;
+const MEMORY_SHARE_MAX = 0.9;
+
+export const disk: Check = {
+  name: 'disk',
+  covers: ({ diskFreeBytes }) => diskFreeBytes !== null,
+  summary: ({ nodes }) =>
+    `at least ${formatBytes(Math.min(...nodes.flatMap(({ diskFreeBytes }) => diskFreeBytes ?? [])))} free`,
+  findings: (cluster) => [...noSpace(cluster), ...cluster.nodes.flatMap((node) => diskSpace(node, cluster))],
+};
+
+function noSpace({ leader, nodes }: JudgedCluster): Found[] {
+  const hasSpace = (node: JudgedNode) => node.disk === null || node.disk === 'ok';
+  const voters = nodes.filter(isVoter);
+  const short = voters.filter((node) => !hasSpace(node));
+  const writable = voters.filter(isUp).filter(hasSpace);
+  if (leader === null || short.length === 0 || writable.length >= quorumOf(voters.length)) return [];
+  const text = `Too few voters have disk space to form a quorum. Free space on ${names(short)}. Reads and deletes still work.`;
+  return [bad('no-space', 'Out of disk space: sessions cannot be stored', text)];
+}
+
+function diskSpace({ name, disk: state, diskFreeBytes }: JudgedNode, { sessionBytes }: JudgedCluster): Found[] {
+  const advice = 'Free space or grow the volume; do not delete files in the data directory.';
+  if (state === 'full') return [warning('disk-full', 'a disk is full', `The disk on ${name} is full. ${advice}`)];
+  if (state === 'low') {
+    return [warning('disk-low', 'a disk is nearly full', `The disk on ${name} is nearly full. ${advice}`)];
+  }
+  // Installing a snapshot or restoring a backup temporarily needs further copies of the data.
+  const wantedBytes = Math.max(DISK_HEADROOM_BYTES_MIN, 2 * sessionBytes);
+  if (diskFreeBytes === null || diskFreeBytes >= wantedBytes) return [];
+  const text = `${name} has ${formatBytes(diskFreeBytes)} of free disk space. Keep ${formatBytes(wantedBytes)} free for snapshots and the log.`;
+  return [notice('disk-headroom', text)];
+}
+
+export const fsync: Check = {
+  name: 'fsync',
+  // An idle node reports metrics but has no latency.
+  covers: ({ startedAtMs }) => startedAtMs !== null,
+  summary({ nodes }) {
+    const latenciesMs = nodes.flatMap(({ fsyncP99Ms }) => fsyncP99Ms ?? []);
+    if (latenciesMs.length === 0) return 'no writes in the last minute';
+    return `p99 latency up to ${milliseconds(Math.max(...latenciesMs))}`;
+  },
+  findings: ({ atMs, nodes }) =>
+    nodes.flatMap(({ name, fsyncP99Ms, diskSlowSinceMs }) => {
+      if (fsyncP99Ms === null || fsyncP99Ms < FSYNC_NOTICE_MS) return [];
+      const text = `The p99 fsync latency on ${name} is ${milliseconds(fsyncP99Ms)}. Check for competing I/O, or use a faster disk.`;
+      const isSustained = diskSlowSinceMs !== null && atMs - diskSlowSinceMs >= DISK_SLOW_AFTER_MS;
+      return [isSustained ? warning('disk-slow', 'a disk is slow', text, 'iostat -x 5') : notice('fsync-high', text)];
+    }),
+};
+
+export const memory: Check = {
+  name: 'memory',
+  covers: (node) => memoryShare(node) !== undefined,
+  summary: ({ nodes }) =>
+    `up to ${percent(Math.max(...nodes.flatMap((node) => memoryShare(node) ?? [])))} of the limit used`,
+  findings: ({ nodes }) =>
+    nodes.flatMap((node) => {
+      const { memoryLimitBytes, sessionMemoryLimitBytes = 0 } = node.facts ?? {};
+      if (memoryLimitBytes === undefined) return [];
+      const limit = `${formatBytes(memoryLimitBytes)} memory limit. Add memory or lower --session-memory.`;
+      const share = memoryShare(node) ?? 0;
+      if (share > MEMORY_SHARE_MAX) {
+        return [
+          warning('memory-low', 'a node is low on memory', `${node.name} uses ${percent(share)} of its ${limit}`),
+        ];
+      }
+      if (sessionMemoryLimitBytes <= MEMORY_SHARE_MAX * memoryLimitBytes) return [];
+      return [notice('memory-overcommitted', `The session cache on ${node.name} can exhaust its ${limit}`)];
+    }),
+};
+
+function memoryShare({ facts }: JudgedNode): number | undefined {
+  const { anonymousMemoryBytes: used, memoryLimitBytes: limit } = facts ?? {};
+  return used === undefined || limit === undefined ? undefined : used / limit;
+}
+
+function percent(share: number): string {
+  return `${Math.round(share * 100)}%`;
+}

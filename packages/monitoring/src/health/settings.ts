@@ -1,0 +1,42 @@
+import type { NodeFacts } from '../facts.ts';
+import { type Check, type Found, notice, reportsFacts, warning } from './check.ts';
+import type { JudgedCluster } from './cluster.ts';
+import { names } from './wording.ts';
+
+export const settings: Check = {
+  name: 'settings',
+  covers: reportsFacts,
+  summary: (cluster) => `${riskySettings(cluster).length || 'none'} to review`,
+  findings: riskySettings,
+};
+
+function riskySettings({ nodes }: JudgedCluster): Found[] {
+  /** Names of the nodes that report this value; empty if none does. */
+  const where = (fact: keyof NodeFacts, value: boolean) => names(nodes.filter(({ facts }) => facts?.[fact] === value));
+  const found: Found[] = [];
+
+  const [leased, unleased] = [where('leaseReads', true), where('leaseReads', false)];
+  if (leased && unleased) {
+    const text = `Lease reads are enabled on ${leased} but not on ${unleased}, which risks stale reads. Use the same setting on all nodes.`;
+    found.push(warning('settings-differ', 'node settings are inconsistent', text));
+  } else if (leased) {
+    const text = 'Lease reads can return stale data if a clock stalls. Disable them if machines may be suspended.';
+    found.push(notice('lease-reads', text));
+  }
+  const unencrypted = where('encryptedAtRest', false);
+  if (unencrypted && where('encryptedAtRest', true)) {
+    const text = `Data is encrypted at rest except on ${unencrypted}. Replace each such node with an encrypted one.`;
+    found.push(notice('encryption-partial', text));
+  }
+  const unreserved = where('diskReserveDisabled', true);
+  if (unreserved) {
+    const text = `--disk-reserve is 0 on ${unreserved}, so writes can fill the disk. Remove the option.`;
+    found.push(notice('disk-reserve-off', text));
+  }
+  const uncleaned = where('cleanupDisabled', true);
+  if (uncleaned) {
+    const text = `--cleanup-interval is 0 on ${uncleaned}, so expired sessions can accumulate. Remove the option or schedule cleanups.`;
+    found.push(notice('cleanup-off', text, 'holdfast cleanup'));
+  }
+  return found;
+}

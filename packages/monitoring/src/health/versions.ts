@@ -1,0 +1,23 @@
+import { type Check, type Found, warning } from './check.ts';
+import { isUp, type JudgedCluster } from './cluster.ts';
+import { listed, names } from './wording.ts';
+
+export const versions: Check = {
+  name: 'versions',
+  covers: ({ version }) => version !== null,
+  summary: (cluster) => listed(runningVersions(cluster)),
+  findings: (cluster) => mixedVersions(cluster),
+};
+
+function runningVersions({ nodes }: JudgedCluster): readonly string[] {
+  return [...new Set(nodes.filter(isUp).flatMap(({ version }) => version ?? []))];
+}
+
+function mixedVersions(cluster: JudgedCluster): Found[] {
+  const all = runningVersions(cluster);
+  if (all.length < 2) return [];
+  const up = cluster.nodes.filter(isUp);
+  const each = all.map((version) => `${version} on ${names(up.filter((node) => node.version === version))}`);
+  const text = `Nodes run different versions: ${each.join('; ')}. Finish the rolling upgrade or roll it back.`;
+  return [warning('versions-differ', 'nodes run different versions', text)];
+}

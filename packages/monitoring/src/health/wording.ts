@@ -1,0 +1,30 @@
+import type { JudgedNode } from './cluster.ts';
+
+export function nameAndAddress({ name, address }: JudgedNode): string {
+  return `${name} (${address})`;
+}
+
+export function listed(words: readonly string[]): string {
+  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+}
+
+export function names(nodes: readonly JudgedNode[]): string {
+  return listed(nodes.map(({ name }) => name));
+}
+
+/** A member's address as a shell argument: operators paste these commands. */
+export function argument({ address }: JudgedNode): string {
+  return /^[\w.:-]+$/.test(address) ? address : `'${address.replaceAll("'", `'\\''`)}'`;
+}
+
+/** One unit, rounded down: `41 s`, `12 min`, `3 h`, `2 days`. */
+export function duration(durationMs: number): string {
+  if (durationMs < 60_000) return `${Math.floor(Math.max(0, durationMs) / 1_000)} s`;
+  if (durationMs < 3_600_000) return `${Math.floor(durationMs / 60_000)} min`;
+  if (durationMs < 2 * 86_400_000) return `${Math.floor(durationMs / 3_600_000)} h`;
+  return `${Math.floor(durationMs / 86_400_000)} days`;
+}
+
+export function milliseconds(valueMs: number): string {
+  return `${valueMs < 10 ? valueMs.toFixed(1) : Math.round(valueMs)} ms`;
+}
