@@ -51,6 +51,8 @@ export interface Plan {
   readonly operations: readonly TxnOperation[];
   /** All its keys, if each is to go and nothing rests on what it held. */
   readonly onlyDeleted: readonly string[] | undefined;
+  /** It depends on something that no guard checks, so the keys must come from a linearizable read. */
+  readonly needsLatest: boolean;
 }
 
 /**
@@ -64,6 +66,8 @@ export class Keyspace {
   missing: ReadonlyMap<string, boolean> = none;
   readonly #loaded: ReadonlyMap<string, Loaded | null>;
   readonly #keys = new Map<string, Key>();
+  /** A native touch moves a sliding expiry without changing the revision. */
+  #hasReadSlidingExpiry = false;
 
   constructor(loaded: ReadonlyMap<string, Loaded | null>, nowMs: number) {
     this.#loaded = loaded;
@@ -118,6 +122,7 @@ export class Keyspace {
     const key = this.#key(id);
     if (key.areTimesChanged || !this.has(id)) return key.expiresAt;
     key.seen = 'content';
+    if (key.loaded?.metadata.ttlMs) this.#hasReadSlidingExpiry = true;
     return key.loaded?.metadata.expiresAt ?? null;
   }
 
@@ -162,6 +167,8 @@ export class Keyspace {
       this.#remove(key);
       return;
     }
+    // The operation is derived from the stored TTL and labels.
+    if (!key.isReplaced) key.seen = 'content';
     key.expiresAt = expiresAt;
     key.areTimesChanged = true;
   }
@@ -189,13 +196,15 @@ export class Keyspace {
       const operation = this.#operationOn(id, key);
       if (operation !== undefined) operations.push(operation);
     }
-    return { guards, operations, onlyDeleted: onlyDeletes ? [...this.#keys.keys()] : undefined };
+    const needsLatest = this.#hasReadSlidingExpiry || this.#keys.size > limits.txnOperationsMax;
+    return { guards, operations, needsLatest, onlyDeleted: onlyDeletes ? [...this.#keys.keys()] : undefined };
   }
 
   #operationOn(id: string, key: Key): TxnOperation | undefined {
     const { loaded, isPresent, value, expiresAt } = key;
-    // One that was made and removed again.
-    if (isPresent === false) return loaded === null ? undefined : { type: 'delete', ids: [id] };
+    // The delete is redundant only if a guard checks that the key is still absent.
+    if (isPresent === false)
+      return loaded === null && key.seen !== 'nothing' ? undefined : { type: 'delete', ids: [id] };
     // Who gives a time beyond the limit means for ever.
     const ttlMs = expiresAt === null ? null : Math.min(expiresAt - this.nowMs, limits.ttlMsMax);
     if (key.isValueChanged && value !== undefined) {
@@ -212,7 +221,10 @@ export class Keyspace {
       return storeCommand(id, encodeValue(value), times);
     }
     if (!key.areTimesChanged) return undefined;
-    return ttlMs === null ? { type: 'persist', id } : { type: 'touch', id, ttlMs };
+    if (ttlMs === null) return { type: 'persist', id };
+    if (ttlMs !== loaded?.metadata.ttlMs) return { type: 'touch', id, ttlMs };
+    // A touch with the stored TTL keeps the revision, so guards and WATCH would miss it. One millisecond off, it does not.
+    return { type: 'touch', id, ttlMs: ttlMs === 1 ? 2 : ttlMs - 1 };
   }
 
   #key(id: string): Key {

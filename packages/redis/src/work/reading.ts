@@ -1,10 +1,11 @@
 import type { ClientApi } from '@holdfast/client';
-import { type Failure, RequestError, type Session, type SessionMetadata } from '@holdfast/protocol';
+import { type Failure, type Guard, limits, RequestError, type Session, type SessionMetadata } from '@holdfast/protocol';
 import type { ReplyTarget, Subject } from '../subject.ts';
 import type { Loaded } from './keyspace.ts';
 
 /** Elections end within it. */
 export const timeoutMs = 3_000;
+const remoteAttemptsMax = 5;
 
 /**
  * Some keys as they are at one moment. This node looks them up itself. While it cannot, as when its engine is built anew, a
@@ -32,12 +33,16 @@ export class Reading implements ReplyTarget {
   /** In the order of the ids; null: there is no such key. What this node has needs no waiting. */
   begin(node: Pick<Subject, 'submitQuery'>): readonly (Loaded | null)[] | Promise<readonly (Loaded | null)[]> {
     const type = this.#withData ? 'get' : 'meta';
-    for (const [i, id] of this.#ids.entries()) node.submitQuery({ type, id, stale: this.#isStale }, timeoutMs, this, i);
+    for (const [i, id] of this.#ids.entries()) {
+      // The replica answers the queries of one group from one state.
+      const query = { type, id, stale: this.#isStale, group: this } as const;
+      node.submitQuery(query, timeoutMs, this, i);
+    }
     if (this.#left === 0 && this.#failure === undefined) return this.#found;
     return new Promise((resolve, reject) => {
       this.#settle = () => {
         if (this.#failure === undefined) resolve(this.#found);
-        else if (isOfNode(this.#failure)) this.#askOthers().then(resolve, reject);
+        else if (isOfNode(this.#failure)) this.#askOthers(this.#failure).then(resolve, reject);
         else reject(new RequestError(this.#failure));
       };
       if (this.#left === 0) this.#settle();
@@ -60,10 +65,21 @@ export class Reading implements ReplyTarget {
     if (this.#left === 0) this.#settle?.();
   }
 
-  async #askOthers(): Promise<readonly (Loaded | null)[]> {
+  /** Other nodes answer key by key. A transaction of guards alone confirms that the answers form one state. */
+  async #askOthers(localFailure: Failure): Promise<readonly (Loaded | null)[]> {
     const client = this.#clients();
-    const sessions = await Promise.all(this.#ids.map((id) => client.getRaw(id)));
-    return sessions.map((session) => session ?? null);
+    const ids = this.#ids;
+    for (let attempt = 0; attempt < remoteAttemptsMax && ids.length <= limits.txnOperationsMax; attempt += 1) {
+      const sessions = await Promise.all(ids.map(async (id) => (await client.getRaw(id)) ?? null));
+      if (ids.length === 1 || this.#isStale) return sessions;
+      const guards = ids.map((id, i): Guard => {
+        const revision = sessions[i]?.metadata.revision;
+        return revision === undefined ? { type: 'absent', id } : { type: 'revision', id, revision };
+      });
+      const { succeeded } = await client.execute<'txn'>({ type: 'txn', guards, thenDo: [], elseDo: [] });
+      if (succeeded) return sessions;
+    }
+    throw new RequestError(localFailure);
   }
 }
 

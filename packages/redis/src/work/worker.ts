@@ -112,12 +112,14 @@ export class Worker {
       if (plan.operations.length === 0) {
         if (!isStale || loaded.size === 0) return replies;
         isStale = false;
+      } else if (plan.needsLatest && isStale) {
+        isStale = false;
       } else {
         if (await commit(this.#clients(), plan)) return replies;
         conflicts += 1;
         if (conflicts > conflictsBeforePause) await pause(Math.random() * Math.min(pauseMsMax, conflicts));
         // This node has applied what was in the way. Only its clock may be wrong, by which a key seems to have expired.
-        isStale = conflicts % 3 !== 0;
+        isStale = conflicts % 3 !== 0 && !plan.needsLatest;
       }
       const known = loaded;
       loaded = new Map();

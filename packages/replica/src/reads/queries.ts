@@ -41,13 +41,25 @@ export class Queries {
   /** Reads of sessions that are past their expiry by the leader's clock but not yet by log time. */
   #awaitingTime: WaitingRead[] = [];
   #isTimeAsked = false;
+  /** Groups with such a read: their other reads wait with it. */
+  readonly #delayedGroups = new WeakSet<object>();
 
   constructor(ports: QueriesPorts) {
     this.#ports = ports;
   }
 
-  prepare(reads: readonly WaitingRead[]): void {
-    this.#ports.machine().prefetch(reads.map(({ query }) => (isSessionQuery(query) ? query.id : '')));
+  prepare(reads: readonly WaitingRead[], nowMs: number): void {
+    const machine = this.#ports.machine();
+    machine.prefetch(reads.map(({ query }) => (isSessionQuery(query) ? query.id : '')));
+    try {
+      for (const { query } of reads) {
+        if (query.group === undefined || !isSessionQuery(query)) continue;
+        if (expiresBetween(machine.get(query.id), machine.logTimeMs, nowMs)) this.#delayedGroups.add(query.group);
+      }
+    } catch (error) {
+      // Serving the read reports it.
+      if (!isEngineFailure(error)) throw error;
+    }
   }
 
   /** @param nowMs the leader's log time, read after the query arrived */
@@ -92,8 +104,9 @@ export class Queries {
   #serveSession(read: WaitingRead, query: SessionQuery, nowMs: number): void {
     const machine = this.#ports.machine();
     const record = machine.get(query.id);
-    const isOverdue = record !== undefined && record.expiresAt !== null && record.expiresAt <= nowMs;
-    if (isOverdue && record.expiresAt !== null && record.expiresAt > machine.logTimeMs) this.#awaitTime(read);
+    const { group } = read.query;
+    const isDelayed = group !== undefined && this.#delayedGroups.has(group);
+    if (isDelayed || expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);
     else this.#answerSession(read, query, record, nowMs);
   }
 
@@ -208,6 +221,11 @@ type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' }>;
 
 function isSessionQuery(query: StateQuery): query is SessionQuery {
   return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due';
+}
+
+function expiresBetween(record: SessionRecord | undefined, afterMs: number, untilMs: number): boolean {
+  const expiresAt = record?.expiresAt ?? null;
+  return expiresAt !== null && expiresAt > afterMs && expiresAt <= untilMs;
 }
 
 /** @param nowMs log time */

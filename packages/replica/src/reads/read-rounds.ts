@@ -17,7 +17,8 @@ const RETRY_AFTER_MS = 1_000;
 
 /** A query that waits for its read index. */
 export interface WaitingRead {
-  readonly query: StateQuery;
+  /** Session queries submitted in one turn with the same `group` are answered from one state. Not sent on the wire. */
+  readonly query: StateQuery & { readonly group?: object };
   readonly deadlineMs: number;
   readonly target: ReplyTarget;
   readonly number: number;
@@ -38,7 +39,7 @@ export interface ReadRoundsPorts {
   /** Serves one read: everything up to its index is applied; `nowMs` is the leader's log time after the read began. */
   readonly serve: (read: WaitingRead, nowMs: number) => void;
   /** These are served next. */
-  readonly prepare?: (reads: readonly WaitingRead[]) => void;
+  readonly prepare?: (reads: readonly WaitingRead[], nowMs: number) => void;
   readonly wake: () => void;
 }
 
@@ -106,7 +107,7 @@ export class ReadRounds {
       // A map that has grown old holds on to what was taken out of it, until all memory is searched.
       round.reads = [];
       this.#count -= reads.length;
-      this.#ports.prepare?.(reads);
+      this.#ports.prepare?.(reads, confirmed.nowMs);
       for (const read of reads) this.#ports.serve(read, confirmed.nowMs);
     }
   }

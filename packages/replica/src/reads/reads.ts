@@ -30,7 +30,7 @@ export class Reads {
         // While the state is being replaced nothing may be read from it.
         appliedIndex: () => (state.snapshots.replacing === undefined ? machine().appliedIndex : -1),
         serve: (read, timeMs) => this.queries.serve(read, timeMs),
-        prepare: (reads) => this.queries.prepare(reads),
+        prepare: (reads, timeMs) => this.queries.prepare(reads, timeMs),
         wake: () => driver.wake(),
       },
       firstContext,
