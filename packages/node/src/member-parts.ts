@@ -12,6 +12,8 @@ import type { ProcessFigures } from './overview/own-figures.ts';
 /** Who this node is. */
 export interface MemberIdentity {
   readonly clusterId: string;
+  /** Recovery epoch. */
+  readonly epoch: number;
   readonly nodeId: NodeId;
   readonly peerId: string;
   /** Of its data directory. */

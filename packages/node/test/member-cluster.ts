@@ -119,7 +119,17 @@ export class MemberCluster {
     const meters = new Meters(() => this.clock.monotonicMs());
     const member = new Member({
       stored,
-      identity: { clusterId, nodeId, peerId: machine.peerId, nonce, name, address, bootCounter, version: '0' },
+      identity: {
+        epoch: 0,
+        clusterId,
+        nodeId,
+        peerId: machine.peerId,
+        nonce,
+        name,
+        address,
+        bootCounter,
+        version: '0',
+      },
       host,
       door,
       knownMembers: members,

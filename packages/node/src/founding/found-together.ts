@@ -1,4 +1,5 @@
 /** Binds the founding of a cluster by several nodes to this node's directory, network and clock. */
+
 import { randomBytes } from 'node:crypto';
 import { RequestError } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
@@ -7,6 +8,7 @@ import type { Host } from '@holdfast/transport';
 import { placesOf } from '../clients/places.ts';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { JoinReply } from '../members/join-protocol.ts';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { systemClock } from '../system-clock.ts';
 import { findPlace } from './find-place.ts';
 import { openFoundingDoor } from './founding-door.ts';
@@ -17,7 +19,10 @@ import { type Candidate, isSame } from './rules.ts';
 const JOIN_ATTEMPT_MS = 10_000;
 
 /** What a record says of the cluster and of the node's place in it. */
-type Place = Pick<NodeRecord, 'clusterId' | 'nodeId' | 'shards' | 'members' | 'configurationIndex' | 'founders'>;
+type Place = Pick<
+  NodeRecord,
+  'clusterId' | 'epoch' | 'nodeId' | 'shards' | 'members' | 'configurationIndex' | 'founders'
+>;
 
 /**
  * Waits until this node belongs to the one cluster of all that were started alike.
@@ -61,7 +66,7 @@ export async function foundTogether(
     signal,
   });
   const record = await keep('founders' in found ? placeIn(found, self) : placeOf(found));
-  standing = { clusterId: record.clusterId };
+  standing = { clusterId: qualifiedClusterId(record) };
   await directory.writeAgreement(null);
   return record;
 }
@@ -73,8 +78,8 @@ function placeIn({ clusterId, shards, founders }: Agreement, self: Candidate): P
   return { clusterId, nodeId, shards, members, configurationIndex: 1, founders };
 }
 
-function placeOf({ clusterId, nodeId, shards, members, configurationIndex }: JoinReply): Place {
-  return { clusterId, nodeId, shards, members, configurationIndex };
+function placeOf({ clusterId, epoch, nodeId, shards, members, configurationIndex }: JoinReply): Place {
+  return { clusterId, epoch, nodeId, shards, members, configurationIndex };
 }
 
 /** Others may rely on its word: a cluster of its own would be a second one. */

@@ -6,6 +6,7 @@ import { JoinServer } from '../members/join-server.ts';
 import { MajorityWatch } from '../members/majority-watch.ts';
 import { NodeDescriptors } from '../members/node-descriptors.ts';
 import { Happenings } from '../overview/happenings.ts';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
 
@@ -40,6 +41,7 @@ export class ClusterServices {
     });
     const admission = new Admission({
       ...common,
+      epoch: identity.epoch,
       membership: replica.membership,
       isReachable: (id) => id === selfNodeId || isLinkUp(id),
     });
@@ -57,7 +59,12 @@ export class ClusterServices {
       backupStatus: parts.backupStatus,
       descriptors: () => this.descriptors,
     });
-    this.descriptors = new NodeDescriptors({ ...common, gossip: host.gossip, own: () => this.view.descriptor() });
+    this.descriptors = new NodeDescriptors({
+      ...common,
+      clusterId: qualifiedClusterId(identity),
+      gossip: host.gossip,
+      own: () => this.view.descriptor(),
+    });
     this.check = new ConsistencyCheck({
       ...common,
       waiters: replica.waiters,

@@ -5,6 +5,7 @@ import { MemberFinder } from '../members/member-finder.ts';
 import type { PeerRefusal } from '../peers/peer-handshake.ts';
 import { PeerLinks } from '../peers/peer-links.ts';
 import { confirmByMembers, PeerQueries } from '../peers/peer-query.ts';
+import { qualifiedClusterId, superseded } from '../recovery/epoch.ts';
 import { fetchEntries } from '../states/entry-fetch.ts';
 import { membersToAsk } from '../states/members-to-ask.ts';
 import { fetchSnapshot } from '../states/snapshot-download.ts';
@@ -28,12 +29,12 @@ export class PeerNetwork {
     const { parts, replica, log } = context;
     const { raft, trust } = replica;
     const { clock, random } = parts.environment;
-    const { nodeId, clusterId, address } = parts.identity;
+    const { nodeId, clusterId, epoch, address } = parts.identity;
     const { directory, isLinkUp } = this;
-    const self = { ...trust.claim, clusterId, nodeId, epoch: 0, address };
+    const self = { ...trust.claim, clusterId, nodeId, epoch, address };
     const common = { host: parts.host, clock, random, self, directory, log };
 
-    const queries = new PeerQueries({ ...common, clusterId });
+    const queries = new PeerQueries({ ...common, clusterId: qualifiedClusterId(self) });
     this.queries = queries;
     this.links = new PeerLinks({
       ...common,
@@ -46,7 +47,14 @@ export class PeerNetwork {
       serve: (indexMin) => replica.serveState(indexMin),
       bytesPerSecond: parts.snapshotBytesPerSecond,
     });
-    this.finder = new MemberFinder({ ...parts.addresses, ...common, raft, queries, isLinkUp });
+    this.finder = new MemberFinder({
+      ...parts.addresses,
+      ...common,
+      raft,
+      queries,
+      isLinkUp,
+      onSuperseded: (at) => trust.onExpelled(superseded(at)),
+    });
 
     const sources = (lead: NodeId) => membersToAsk({ directory, selfNodeId: nodeId, isLinkUp, random }, lead);
     this.fetchState = (wanted) => fetchSnapshot(common, sources(wanted.lead), wanted);

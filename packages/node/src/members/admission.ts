@@ -14,6 +14,7 @@ const LINK_WITHIN_MS = 3_000;
 
 export interface AdmissionPorts {
   readonly clusterId: string;
+  readonly epoch: number;
   readonly raft: RawNode;
   readonly machine: () => SessionMachine;
   readonly commands: SystemCommands;
@@ -60,7 +61,7 @@ export class Admission {
       clusterId,
       nodeId,
       shards: machine().shards,
-      epoch: 0,
+      epoch: this.#ports.epoch,
       configurationIndex: directory.configurationIndex,
       members,
     };

@@ -6,6 +6,7 @@ import type { Clock, Timer } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
 import type { PeerQueries } from '../peers/peer-query.ts';
+import { compareEpoch, qualifiedClusterId } from '../recovery/epoch.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 import { whoIsAt } from './who-is-there.ts';
 
@@ -20,7 +21,12 @@ const askTimeoutMs = 2_000;
 export interface MemberFinderPorts {
   readonly host: Host;
   readonly clock: Clock;
-  readonly self: { readonly clusterId: string; readonly nodeId: NodeId; readonly address: string };
+  readonly self: {
+    readonly clusterId: string;
+    readonly epoch: number;
+    readonly nodeId: NodeId;
+    readonly address: string;
+  };
   readonly raft: { readonly lead: NodeId };
   readonly directory: MemberDirectory;
   readonly queries: Pick<PeerQueries, 'ask'>;
@@ -32,6 +38,8 @@ export interface MemberFinderPorts {
   readonly placesOf: PlacesOf;
   /** A member was found there. */
   readonly onFound: (address: string) => void;
+  /** The member at that address has recovered the cluster without this node. */
+  readonly onSuperseded: (address: string) => void;
   readonly log: Logger;
 }
 
@@ -130,9 +138,15 @@ export class MemberFinder {
 
   async #visit(address: string): Promise<void> {
     const { host, clock, self, directory, isLinkUp, onFound, log } = this.#ports;
-    const answerer = await whoIsAt(address, { host, clock, clusterId: self.clusterId });
+    const answerer = await whoIsAt(address, { host, clock, clusterId: qualifiedClusterId(self) });
     if (answerer === undefined || this.#isClosed) return;
-    if (answerer.clusterId !== self.clusterId) {
+    const relation = compareEpoch(answerer.clusterId, self);
+    // Only a member, authenticated by its key, can make this node stop.
+    if (relation === 'newer' && directory.byPeerId(answerer.peerId) !== undefined) {
+      this.#ports.onSuperseded(address);
+      return;
+    }
+    if (relation !== 'same') {
       this.#noteStranger(address, answerer.clusterId);
       return;
     }
@@ -150,6 +164,9 @@ export class MemberFinder {
     if (this.#strangers.get(address) === clusterId) return;
     this.#strangers.set(address, clusterId);
     const level = given.includes(address) ? 'warn' : 'info';
-    log(level, `the node at ${address} is of cluster ${clusterId}, this one of ${self.clusterId}; it is left alone`);
+    log(
+      level,
+      `the node at ${address} is of cluster ${clusterId}, this one of ${qualifiedClusterId(self)}; it is left alone`,
+    );
   }
 }

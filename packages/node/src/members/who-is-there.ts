@@ -9,12 +9,13 @@ const timeoutMs = 2_000;
 /** The node that answers at an address: its peer id is proved by the connection, its cluster is its own word. */
 export interface Answerer {
   readonly peerId: string;
+  /** As `qualifiedClusterId`. */
   readonly clusterId: string;
 }
 
 /**
  * Finds out who answers at an address. Any node of any cluster does, from early in its start on.
- * @param clusterId that of the node that asks
+ * @param clusterId the qualified cluster id of the node that asks
  * @returns undefined when nobody does, or no node that runs; or the node that asks itself
  */
 export async function whoIsAt(

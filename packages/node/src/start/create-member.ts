@@ -22,10 +22,10 @@ export function createMember(
   knownMembers: KnownMembers,
   gateways: Gateways,
 ): Member {
-  const { clusterId, nodeId, nonce, name, bootCounter } = record;
+  const { clusterId, epoch = 0, nodeId, nonce, name, bootCounter } = record;
   const { encryptionKeyFile } = config;
   return new Member({
-    identity: { clusterId, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version },
+    identity: { clusterId, epoch, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version },
     environment: {
       clock: systemClock,
       random: Math.random,

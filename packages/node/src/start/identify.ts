@@ -1,4 +1,5 @@
 /** Who a node is, and which cluster is its own. */
+
 import { randomBytes } from 'node:crypto';
 import { RequestError } from '@holdfast/protocol';
 import { checkBackend, type DataDirectory, type NodeRecord } from '@holdfast/storage';
@@ -9,6 +10,7 @@ import { defaults, type NodeConfig } from '../config.ts';
 import { foundTogether, refuseToFoundAlone } from '../founding/found-together.ts';
 import { requestJoin } from '../members/join-client.ts';
 import { whoIsAt } from '../members/who-is-there.ts';
+import { compareEpoch, qualifiedClusterId, superseded } from '../recovery/epoch.ts';
 import { systemClock } from '../system-clock.ts';
 import { backendName } from './start-checks.ts';
 
@@ -75,8 +77,8 @@ export async function identify(
     await directory.writeNode(record);
     return record;
   }
-  const { clusterId, nodeId, shards, members, configurationIndex } = await join(config.join, JOIN_TIMEOUT_MS);
-  const record = { ...start, clusterId, nodeId, shards, members, configurationIndex };
+  const { clusterId, epoch, nodeId, shards, members, configurationIndex } = await join(config.join, JOIN_TIMEOUT_MS);
+  const record = { ...start, clusterId, epoch, nodeId, shards, members, configurationIndex };
   await directory.writeNode(record);
   return record;
 }
@@ -85,11 +87,16 @@ export async function identify(
  * A member that is told to join the cluster it belongs to has nothing to do; another cluster is a mistake to be told.
  * Whoever does not answer now decides nothing: a restart must not depend on its peers. They are looked for later.
  */
-async function refuseOtherCluster({ join }: NodeConfig, { clusterId }: NodeRecord, host: Host): Promise<void> {
+async function refuseOtherCluster({ join }: NodeConfig, known: NodeRecord, host: Host): Promise<void> {
+  const clusterId = qualifiedClusterId(known);
   const ports = { host, clock: systemClock, clusterId };
   const places = (await Promise.all(join.map(placesOf))).flat();
-  for (const answerer of await Promise.all(places.map((address) => whoIsAt(address, ports)))) {
-    if (answerer === undefined || answerer.clusterId === clusterId) continue;
+  const answers = places.map(async (address) => ({ address, answerer: await whoIsAt(address, ports) }));
+  for (const { address, answerer } of await Promise.all(answers)) {
+    if (answerer === undefined) continue;
+    const relation = compareEpoch(answerer.clusterId, known);
+    if (relation === 'newer') throw superseded(address);
+    if (relation !== 'unrelated') continue;
     throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: answerer.clusterId });
   }
 }

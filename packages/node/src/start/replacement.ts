@@ -90,7 +90,7 @@ export class SelfReplacement {
     if (addresses.length === 0) throw alone(loss);
     const begun = await this.#begin(loss);
     config.log('warn', 'the data of this node is lost; asking the others for a place', { problem: loss.problem });
-    const { clusterId, nodeId, shards, members, configurationIndex } = await requestJoin(host, {
+    const { clusterId, epoch, nodeId, shards, members, configurationIndex } = await requestJoin(host, {
       addresses,
       placesOf,
       name: known.name,
@@ -105,7 +105,7 @@ export class SelfReplacement {
       throw error instanceof RequestError ? notGranted(loss, addresses, error.failure) : error;
     });
     const { nonce } = begun;
-    const next = { ...known, clusterId, nodeId, nonce, shards, members, configurationIndex };
+    const next = { ...known, clusterId, epoch, nodeId, nonce, shards, members, configurationIndex };
     const granted = { ...next, bootCounter: 0, hasLog: false };
     return this.#complete({ ...(await grantReplacement(disk, directory, begun, granted)), granted });
   }

@@ -4,6 +4,7 @@ import { type KnownMember, type NodeRecord, StorageError } from '@holdfast/stora
 import type { Host } from '@holdfast/transport';
 import { addressesIn } from '../members/known-members.ts';
 import { whoIsAt } from '../members/who-is-there.ts';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { fetchSnapshot } from './snapshot-download.ts';
 
 /** How long to look for a member that has the state. */
@@ -26,13 +27,13 @@ interface LostStatePorts {
  */
 export async function fetchLostState(
   ports: LostStatePorts,
-  record: Pick<NodeRecord, 'clusterId' | 'nodeId' | 'members' | 'addresses'>,
+  record: Pick<NodeRecord, 'clusterId' | 'epoch' | 'nodeId' | 'members' | 'addresses'>,
   indexMin: number,
   take: (state: IncomingState) => Promise<void>,
 ): Promise<void> {
   const { host, clock, log, signal = new AbortController().signal } = ports;
-  const { clusterId, nodeId, members } = record;
-  const options = { host, clock, self: { clusterId, nodeId, epoch: 0 }, log };
+  const { clusterId, epoch = 0, nodeId, members } = record;
+  const options = { host, clock, self: { clusterId, nodeId, epoch }, log };
   let others = members.filter((member) => member.nodeId !== nodeId);
   const untilMs = clock.monotonicMs() + FETCH_TIMEOUT_MS;
   log('warn', 'the state of this node is lost; asking the others for theirs', { members: others.length });
@@ -52,10 +53,10 @@ export async function fetchLostState(
 async function found(
   members: readonly KnownMember[],
   { host, clock, join }: LostStatePorts,
-  record: Pick<NodeRecord, 'clusterId' | 'members' | 'addresses'>,
+  record: Pick<NodeRecord, 'clusterId' | 'epoch' | 'members' | 'addresses'>,
 ): Promise<KnownMember[]> {
   const places = new Map<string, string>();
-  const { clusterId } = record;
+  const clusterId = qualifiedClusterId(record);
   const look = async (address: string) => {
     const answerer = await whoIsAt(address, { host, clock, clusterId });
     if (answerer?.clusterId === clusterId) places.set(answerer.peerId, address);

@@ -87,6 +87,11 @@ export class PeerTrust {
     this.#ports.onFatal(error);
   }
 
+  /** The cluster continues without this node, which must stop. */
+  onExpelled(reason: Error): void {
+    this.#ports.onFatal(reason);
+  }
+
   /** The members changed: nothing needs remembering of those that are refused for what they are. */
   membersChanged(): void {
     this.#ports.file.memory.forget(this.#ports.removedIds());

@@ -26,6 +26,8 @@ export interface Founder extends KnownMember {
 /** What a node is, kept in `node.json`. A restart needs nothing else. */
 export interface NodeRecord {
   readonly clusterId: string;
+  /** Raised by every recovery from a lost quorum. Default 0. */
+  readonly epoch?: number;
   readonly nodeId: number;
   readonly name: string;
   /** Random, made with the directory: a wiped directory is another node. */
@@ -67,7 +69,9 @@ export function isNodeRecord(value: Partial<NodeRecord>): value is NodeRecord {
   const { members, configurationIndex, addresses = [], hasToken = false, founders = [] } = value;
   return (
     [clusterId, name, nonce, backend, listen].every((text) => typeof text === 'string' && text !== '') &&
-    [nodeId, shards, bootCounter, configurationIndex].every((number) => Number.isSafeInteger(number)) &&
+    [nodeId, shards, bootCounter, configurationIndex, value.epoch ?? 0].every((number) =>
+      Number.isSafeInteger(number),
+    ) &&
     (advertise === null || typeof advertise === 'string') &&
     typeof hasLog === 'boolean' &&
     typeof hasToken === 'boolean' &&

@@ -1,0 +1,29 @@
+/** The recovery epoch separates a recovered cluster from its former members, which have the same cluster id. */
+import { invalid, type RequestError } from '@holdfast/protocol';
+
+interface ClusterEpoch {
+  readonly clusterId: string;
+  readonly epoch?: number;
+}
+
+/** Identifies a cluster in peer queries and gossip. To every release, another epoch is then another cluster. */
+export function qualifiedClusterId({ clusterId, epoch = 0 }: ClusterEpoch): string {
+  return epoch === 0 ? clusterId : `${clusterId}@${epoch}`;
+}
+
+/** How the cluster with a qualified id relates to this node's. */
+export function compareEpoch(qualifiedId: string, own: ClusterEpoch): 'unrelated' | 'older' | 'same' | 'newer' {
+  const [clusterId, epoch = 0] = qualifiedId.split('@');
+  if (clusterId !== own.clusterId) return 'unrelated';
+  const difference = Number(epoch) - (own.epoch ?? 0);
+  if (difference === 0) return 'same';
+  return difference > 0 ? 'newer' : 'older';
+}
+
+/** @param address of a member of the recovered cluster */
+export function superseded(address: string): RequestError {
+  return invalid(
+    `the cluster was recovered without this node, and now runs at ${address}`,
+    `move this data directory aside, then start with an empty one and --join ${address}`,
+  );
+}
