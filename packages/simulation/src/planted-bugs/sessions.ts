@@ -56,9 +56,9 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/replica/src/reads/queries.ts',
-        find: 'if (isOverdue && record.expiresAt !== null && record.expiresAt > machine.logTimeMs) this.#awaitTime(read);',
+        find: 'if (isDelayed || expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);',
         replace:
-          'if (isOverdue && machine.logTimeMs < 0) this.#awaitTime(read);\n    else if (isOverdue) notFound(read, query.id);',
+          'if (isDelayed) this.#awaitTime(read);\n    else if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
       },
     ],
     options: { faults: ['isolation', 'pause', 'clock-drift', 'clock-jump', 'kill'] },
