@@ -64,7 +64,7 @@ const abandonedUncounted = 4;
  * would not fit does not begin. To make room, what the caller gave up is given up here, oldest first.
  */
 export class ClientIdentity implements Identity {
-  readonly clientId = new Uint8Array(randomBytes(clientIdBytes));
+  readonly clientId: Uint8Array;
   bornMs: number | undefined;
   #next = 1;
   #lowest = 1;
@@ -75,7 +75,8 @@ export class ClientIdentity implements Identity {
   #keptBytesSum = 0;
 
   /** @param bornMs the cluster's time, where it is known better than by the next welcome */
-  constructor(bornMs?: number) {
+  constructor(bornMs?: number, clientId: Uint8Array = new Uint8Array(randomBytes(clientIdBytes))) {
+    this.clientId = clientId;
     this.bornMs = bornMs;
   }
 
