@@ -1,13 +1,7 @@
+import type { Scope } from '@holdfast/protocol';
+
 /** `root` holds the cluster's root secret, or is a trusted local caller. The other roles are those of tokens. */
 export type Role = 'root' | 'admin' | 'app' | 'read' | 'monitor';
-
-/** The keys that a token is confined to. */
-export interface Scope {
-  /** What every key starts with; empty for the whole database. */
-  readonly prefix: string;
-  /** The Redis database. Sessions of native and HTTP clients are in database 0. */
-  readonly db: number;
-}
 
 /** An authenticated caller. Listeners create one for each connection or HTTP request, and submit it with every request. */
 export interface Principal {

@@ -217,9 +217,9 @@ describe('bodies', () => {
     assert.deepEqual(
       [
         1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 64, 65, 66, 67, 68, 69, 70, 71, 72, 73, 74, 75,
-        76, 77, 78, 84, 85, 128, 129, 130, 131, 132, 133,
+        76, 77, 78, 84, 85, 128, 129, 130, 131, 132, 133, 140, 141,
       ].map(operationOf),
-      'store touch delete patch save regenerate take increment delete-by-user delete-unchanged txn restore-begin restore-chunk restore-commit restore-drop backup-hold backup-release persist get meta list count stats cleanup status members check touch-due watch backup-begin backup-read backup-end restore-status overview drain expire access allocate-member update-member mark set-version'.split(
+      'store touch delete patch save regenerate take increment delete-by-user delete-unchanged txn restore-begin restore-chunk restore-commit restore-drop backup-hold backup-release persist get meta list count stats cleanup status members check touch-due watch backup-begin backup-read backup-end restore-status overview drain expire access allocate-member update-member mark set-version scoped-write scoped-delete'.split(
         ' ',
       ),
     );

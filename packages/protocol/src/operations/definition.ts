@@ -11,8 +11,25 @@ interface Definition<R extends { readonly type: string }, A> {
   readonly answer: Codec<A>;
 }
 
+/** A right that a caller's role must include. Each includes those before it. */
+export type AccessLevel = 'monitor' | 'read' | 'write' | 'admin';
+
+/** What the request service authorizes an operation by. */
+interface Protected<R> {
+  readonly access: AccessLevel | ((request: R) => AccessLevel);
+  /**
+   * The keys that it reads, changes or counts, which decides what a scoped token may do:
+   * - `named`: those of `idsOf`, which must be in the scope;
+   * - `filter`: those that match its `filter`, which is narrowed to the scope;
+   * - `user`: those of its `user`, of which only the ones in the scope count;
+   * - `all`: any, so it is refused;
+   * - `none`.
+   */
+  readonly keys: 'named' | 'filter' | 'user' | 'all' | 'none';
+}
+
 /** What clients can write. It goes through the log, and every node applies it at the same place, wholly or not at all. */
-export interface Write<R extends { readonly type: string }, A> extends Definition<R, A> {
+export interface Write<R extends { readonly type: string }, A> extends Definition<R, A>, Protected<R> {
   readonly kind: 'write';
   /** The first version of the state machine that knows it: refused until every member runs that. */
   readonly since: number;
@@ -31,8 +48,10 @@ export interface Write<R extends { readonly type: string }, A> extends Definitio
 }
 
 /** What goes round the log. */
-export interface Query<R extends { readonly type: string }, A> extends Definition<R, A> {
+export interface Query<R extends { readonly type: string }, A> extends Definition<R, A>, Protected<R> {
   readonly kind: 'query';
+  /** The sessions that it names. */
+  readonly idsOf?: (request: R) => readonly string[];
   /**
    * Whether the answer must include every write that was acknowledged before it was asked for. If not, the asked node tells
    * what it sees.
@@ -48,13 +67,19 @@ export interface Query<R extends { readonly type: string }, A> extends Definitio
 export interface SystemWrite<R extends { readonly type: string }, A> extends Definition<R, A> {
   readonly kind: 'system write';
   readonly since: number;
+  /** As for a client's write. Default false. */
+  readonly grows?: boolean;
 }
 
 export function write<R extends { readonly type: string }, A>(definition: Omit<Write<R, A>, 'kind'>): Write<R, A> {
   return { kind: 'write', ...definition };
 }
 
-export function query<R extends { readonly type: string }, A>(definition: Omit<Query<R, A>, 'kind'>): Query<R, A> {
+type NamesItsKeys = { readonly keys: 'filter' | 'all' | 'none' } | { readonly keys: 'named'; readonly idsOf: object };
+
+export function query<R extends { readonly type: string }, A>(
+  definition: Omit<Query<R, A>, 'kind'> & NamesItsKeys,
+): Query<R, A> {
   return { kind: 'query', ...definition };
 }
 

@@ -75,7 +75,7 @@ export function isWrite(request: Request | Command): request is Command {
 /** Whether a write of a client may make the data grow. */
 export function needsRoom(operationCode: number): boolean {
   const definition = byCode[operationCode];
-  return definition?.kind === 'write' && definition.grows;
+  return definition?.kind !== 'query' && definition?.grows === true;
 }
 
 /** The first version of the state machine that can run a command; 1 for what is no command, which is refused elsewhere. */

@@ -1,4 +1,5 @@
 /** Every operation that there is. To add one: a file with its definition, and its name in one of these lists. */
+
 import { backupBegin, backupEnd, backupHold, backupRead, backupRelease } from './backup/backup.ts';
 import { restoreBegin, restoreChunk, restoreCommit, restoreDrop, restoreStatus } from './backup/restore.ts';
 import { check } from './cluster/check.ts';
@@ -15,6 +16,7 @@ import { access } from './internal/access.ts';
 import { expire } from './internal/expire.ts';
 import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
+import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
 import { count } from './sessions/count.ts';
 import { deleteByUser } from './sessions/delete-by-user.ts';
@@ -78,7 +80,16 @@ export const clusterQueries = [
 export const queries = [...stateQueries, ...clusterQueries] as const;
 
 /** What only the cluster itself writes: codes from 128 on. A client may never send one. */
-export const systemWrites = [expire, access, allocateMember, updateMember, mark, setVersion] as const;
+export const systemWrites = [
+  expire,
+  access,
+  allocateMember,
+  updateMember,
+  mark,
+  setVersion,
+  scopedWrite,
+  scopedDelete,
+] as const;
 
 type WriteDefinition = (typeof writes)[number];
 type QueryDefinition = (typeof queries)[number];

@@ -1,4 +1,5 @@
 import {
+  type ClientCommand,
   type Command,
   type CommandType,
   decodeCommandBody,
@@ -6,6 +7,7 @@ import {
   type FailureCode,
   RequestError,
   type RequestOf,
+  type ScopedCommand,
   type SystemAnswers,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
@@ -49,6 +51,8 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'restore-drop': runRestoreDrop,
   'backup-hold': runBackupHold,
   'backup-release': runBackupRelease,
+  'scoped-write': runScoped,
+  'scoped-delete': runScoped,
   expire: runExpire,
   access: runAccess,
   'allocate-member': ({ state }, command) => done('allocate-member', state.members.allocate(command)),
@@ -59,6 +63,11 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
 function runCommand(context: Context, command: Exclude<Command, RequestOf<'mark'>>): Reply {
   // The table has it by its type: the command is one that it takes.
   return (runs[command.type] as Run<CommandType>)(context, command);
+}
+
+function runScoped(context: Context, scope: ScopedCommand): Reply {
+  // Only the request service proposes these, around a client's command.
+  return runCommand({ ...context, scope }, decodeCommandBody(scope.operationCode, scope.body) as ClientCommand);
 }
 
 /** Runs decoded commands, one after the other. */

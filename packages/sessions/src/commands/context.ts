@@ -1,18 +1,11 @@
-import type { Failure } from '@holdfast/protocol';
+import type { Failure, ScopedCommand } from '@holdfast/protocol';
 import type { MachineState } from '../machine-state.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
 import type { Reply } from '../types.ts';
 import type { MachineVersions } from '../versions.ts';
+import type { EntryTimes } from './entry-times.ts';
 import type { SessionChanges } from './session-changes.ts';
-
-/** Log time as the commands of an entry see it. */
-export interface EntryTimes {
-  /** Of the entry. */
-  timeMs: number;
-  /** The earliest expiry that was set since it was last looked at. */
-  earliestExpiryMs: number;
-}
 
 /** What a command may see and change. */
 export interface Context {
@@ -27,6 +20,8 @@ export interface Context {
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
   /** A command ends no further session once the data of those it ended is as much. */
   readonly endedBytesMax: number;
+  /** Set while a scoped token's command runs: only sessions in the scope count as those of a user. */
+  readonly scope?: ScopedCommand;
 }
 
 export function refused(failure: Failure): Reply {

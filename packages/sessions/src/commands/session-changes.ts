@@ -6,7 +6,7 @@ import { isLive, metadataOf } from '../records/session-record.ts';
 import type { Roster, UserRosters } from '../records/user-rosters.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';
-import type { EntryTimes } from './context.ts';
+import type { EntryTimes } from './entry-times.ts';
 
 /**
  * The sessions as a command sees and changes them. The revision of what a command changes is one above the state's; the

@@ -1,7 +1,9 @@
 /** Commands and limits about all sessions of a user, and deletions by a list. */
-import type { RequestOf, UserLimit } from '@holdfast/protocol';
+
+import { isInScope, type RequestOf, type UserLimit } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import { isLive } from '../records/session-record.ts';
+import type { Roster } from '../records/user-rosters.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, refused } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
@@ -20,7 +22,7 @@ export function makeRoom(
 ): Reply | undefined {
   if (limit === null || to === null || from === to) return undefined;
   const { changes, times } = context;
-  const { ids, untracked } = changes.rosterOf(to);
+  const { ids, untracked } = sessionsOf(context, to);
   if (untracked > 0) return refused(tooMany(to, ids.length + untracked));
   const live: SessionRecord[] = [];
   for (const other of ids) {
@@ -35,7 +37,7 @@ export function makeRoom(
 }
 
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {
-  const { ids, untracked } = context.changes.rosterOf(user);
+  const { ids, untracked } = sessionsOf(context, user);
   const { deleted, left } = removeInTurn(context, ids);
   return { ok: true, operation: 'delete-by-user', answer: { deleted, left: untracked + left } };
 }
@@ -56,6 +58,20 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
     return record.sizeBytes;
   });
   return { ok: true, operation: 'delete-unchanged', answer: { deleted, changed, left } };
+}
+
+/**
+ * The user's sessions that the command may see. Sessions outside the scope can fill the user's roster, so that those inside
+ * are untracked: the ids listed in the command stand in for them.
+ */
+function sessionsOf({ changes, scope }: Context, user: string): Roster {
+  const roster = changes.rosterOf(user);
+  if (scope === undefined) return roster;
+  const tracked = roster.ids.filter((id) => isInScope(scope, id));
+  if (roster.untracked === 0) return { ids: tracked, untracked: 0 };
+  const listed = scope.users.find((each) => each.user === user);
+  const current = listed?.ids.filter((id) => changes.get(id, hashId(id))?.user === user) ?? [];
+  return { ids: [...new Set([...tracked, ...current])], untracked: listed?.isComplete === true ? 0 : 1 };
 }
 
 /** Sessions of one transaction have one revision; their ids then decide, alike on every node. */

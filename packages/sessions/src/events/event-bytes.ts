@@ -1,4 +1,5 @@
 /** One event as bytes: `[revision, order, type, id, timeMs, [metadata…], last data or null]`. */
+import type { Narrowed } from '@holdfast/protocol';
 import {
   type EventFilter,
   type EventPlace,
@@ -107,15 +108,17 @@ export function readPlace(from: PackReader): EventPlace {
 }
 
 /** Whether an event passes a filter, by its bytes: most watchers want few, so most are never decoded. */
-export function matcherOf({ id, prefix = '', user }: EventFilter): (from: PackReader) => boolean {
-  if (id === undefined && prefix === '' && user === undefined) return () => true;
+export function matcherOf(filter: Narrowed<EventFilter>): (from: PackReader) => boolean {
+  const { id, prefix = '', user, excludedPrefix } = filter;
+  const isExclusion = id === undefined && excludedPrefix !== undefined;
+  if (id === undefined && prefix === '' && user === undefined && !isExclusion) return () => true;
   if (id !== undefined && !id.startsWith(prefix)) return () => false;
-  const idBytes = utf8Copy(id ?? prefix);
+  const idBytes = utf8Copy(id ?? excludedPrefix ?? prefix);
   const userBytes = user === undefined ? undefined : utf8Copy(user);
   return (from) => {
     from.array();
     for (let i = 0; i < 3; i++) from.skip();
-    if (!from.hasText(idBytes, id === undefined)) return false;
+    if (from.hasText(idBytes, id === undefined) === isExclusion) return false;
     if (userBytes === undefined) return true;
     from.skip();
     from.array();

@@ -1,5 +1,5 @@
 import type { Engine, EngineWrite } from '@holdfast/storage';
-import type { EntryTimes } from '../commands/context.ts';
+import type { EntryTimes } from '../commands/entry-times.ts';
 import { allChanged } from '../commands/field-revisions.ts';
 import { contentRanges } from '../engine/keys.ts';
 import type { HashBytes } from '../hash.ts';

@@ -1,6 +1,6 @@
 import type { Engine } from '@holdfast/storage';
 import { textOf, viewOf } from '../bytes.ts';
-import type { EntryTimes } from '../commands/context.ts';
+import type { EntryTimes } from '../commands/entry-times.ts';
 import { dueRange, expiryBucketMs, expiryKey, expiryKeyId } from '../engine/keys.ts';
 import { hashId } from '../hash.ts';
 import type { RecordStore } from '../records/record-store.ts';

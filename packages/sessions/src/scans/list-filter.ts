@@ -1,11 +1,12 @@
-import type { ListFilter } from '@holdfast/protocol';
+import type { ListFilter, Narrowed } from '@holdfast/protocol';
 import type { SessionHead } from '../records/record-codec.ts';
 
 /** Whether a list or a count with this filter has the session; one that is past its expiry is in none. */
-export function matches(head: SessionHead, filter: ListFilter, nowMs: number): boolean {
+export function matches(head: SessionHead, filter: Narrowed<ListFilter>, nowMs: number): boolean {
   if (head.expiresAt !== null && head.expiresAt <= nowMs) return false;
   return (
     (filter.prefix === undefined || head.id.startsWith(filter.prefix)) &&
+    (filter.excludedPrefix === undefined || !head.id.startsWith(filter.excludedPrefix)) &&
     (filter.user === undefined || head.user === filter.user) &&
     (filter.tag === undefined || head.tags.includes(filter.tag)) &&
     (filter.shard === undefined || head.shard === filter.shard) &&

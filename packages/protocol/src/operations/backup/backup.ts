@@ -44,6 +44,8 @@ export interface BackupBegun extends BackupPlace {
 export const backupBegin = query({
   type: 'backup-begin',
   code: 75,
+  access: 'admin',
+  keys: 'all',
   request: request<BackupBeginQuery>('backup-begin', {
     since: nestedOrNull(members<BackupPlace>({ index: integer, term: integer, machineVersion: integer })),
   }),
@@ -73,6 +75,8 @@ export interface BackupReadQuery {
 export const backupRead = query({
   type: 'backup-read',
   code: 76,
+  access: 'admin',
+  keys: 'all',
   request: request<BackupReadQuery>('backup-read', { backupId: text, number: integer }),
   check({ backupId, number }) {
     checkText(backupId, 'the backup id', limits.nameBytesMax);
@@ -91,6 +95,8 @@ export interface BackupEndQuery {
 export const backupEnd = query({
   type: 'backup-end',
   code: 77,
+  access: 'admin',
+  keys: 'all',
   request: request<BackupEndQuery>('backup-end', { backupId: text }),
   check: ({ backupId }) => checkText(backupId, 'the backup id', limits.nameBytesMax),
   answer: answer<{ readonly ended: boolean }>({ ended: boolean }),
@@ -111,6 +117,8 @@ export interface BackupHoldCommand {
 export const backupHold = write({
   type: 'backup-hold',
   code: 16,
+  access: 'admin',
+  keys: 'all',
   since: 1,
   grows: true,
   idsOf: () => [],
@@ -132,6 +140,8 @@ export interface BackupReleaseCommand {
 export const backupRelease = write({
   type: 'backup-release',
   code: 17,
+  access: 'admin',
+  keys: 'all',
   since: 1,
   grows: false,
   idsOf: () => [],

@@ -25,6 +25,8 @@ export interface RestoreBeginCommand {
 export const restoreBegin = write({
   type: 'restore-begin',
   code: 12,
+  access: 'admin',
+  keys: 'all',
   since: 1,
   grows: true,
   idsOf: () => [],
@@ -53,6 +55,8 @@ export interface RestoreChunkCommand {
 export const restoreChunk = write({
   type: 'restore-chunk',
   code: 13,
+  access: 'admin',
+  keys: 'all',
   since: 1,
   grows: true,
   idsOf: () => [],
@@ -78,6 +82,8 @@ export interface RestoreCommitCommand {
 export const restoreCommit = write({
   type: 'restore-commit',
   code: 14,
+  access: 'admin',
+  keys: 'all',
   since: 1,
   grows: true,
   idsOf: () => [],
@@ -98,6 +104,8 @@ export interface RestoreDropCommand {
 export const restoreDrop = write({
   type: 'restore-drop',
   code: 15,
+  access: 'admin',
+  keys: 'all',
   since: 1,
   grows: false,
   idsOf: () => [],
@@ -126,6 +134,8 @@ export interface RestoreOutcome {
 export const restoreStatus = query({
   type: 'restore-status',
   code: 78,
+  access: 'admin',
+  keys: 'all',
   request: request<RestoreStatusQuery>('restore-status', { restoreId: text }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
   answer: answer<RestoreOutcome>({

@@ -11,6 +11,8 @@ export interface CheckReport {
 export const check = query({
   type: 'check',
   code: 72,
+  access: 'monitor',
+  keys: 'all',
   request: request<{ readonly type: 'check' }>('check', {}),
   answer: answer<CheckReport>({
     appliedIndex: integer,

@@ -10,6 +10,8 @@ export interface Cleanup {
 export const cleanup = query({
   type: 'cleanup',
   code: 69,
+  access: 'write',
+  keys: 'all',
   request: request<{ readonly type: 'cleanup' }>('cleanup', {}),
   answer: answer<Cleanup>({ removed: integer, removedSinceLastCleanup: integer }),
   isLinearizable: () => true,

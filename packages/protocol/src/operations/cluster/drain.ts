@@ -12,6 +12,8 @@ export interface DrainQuery {
 export const drain = query({
   type: 'drain',
   code: 85,
+  access: 'admin',
+  keys: 'none',
   request: request<DrainQuery>('drain', { nodeId: integer, forMs: integer }),
   /** Name of the node. */
   answer: answer<{ readonly node: string }>({ node: text }),

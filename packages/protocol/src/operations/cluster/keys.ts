@@ -37,6 +37,8 @@ export interface KeyRotationState {
 export const keys = query({
   type: 'keys',
   code: 79,
+  access: ({ rotate }: KeysQuery) => (rotate ? 'admin' : 'monitor'),
+  keys: 'none',
   request: request<KeysQuery>('keys', { rotate: boolean }),
   answer: answer<KeyReport>({
     node: text,

@@ -32,6 +32,8 @@ export const memberListAnswer = answer<MemberList>({
 export const members = query({
   type: 'members',
   code: 71,
+  access: 'monitor',
+  keys: 'none',
   request: request<{ readonly type: 'members' }>('members', {}),
   answer: memberListAnswer,
   isLinearizable: () => false,

@@ -29,6 +29,8 @@ export type MembersQuery = StepDownQuery | RemoveMemberQuery | ReplaceMemberQuer
 export const stepDown = query({
   type: 'step-down',
   code: 80,
+  access: 'admin',
+  keys: 'none',
   request: request<StepDownQuery>('step-down', { to: integerOrNull }),
   /** Name of the node that leads now. */
   answer: answer<{ readonly leader: string }>({ leader: text }),
@@ -39,6 +41,8 @@ export const stepDown = query({
 export const removeMember = query({
   type: 'remove-member',
   code: 81,
+  access: 'admin',
+  keys: 'none',
   request: request<RemoveMemberQuery>('remove-member', { nodeId: integer }),
   answer: memberListAnswer,
   isLinearizable: () => false,
@@ -47,6 +51,8 @@ export const removeMember = query({
 export const replaceMember = query({
   type: 'replace-member',
   code: 82,
+  access: 'admin',
+  keys: 'none',
   request: request<ReplaceMemberQuery>('replace-member', { oldId: integer, newId: integer }),
   answer: memberListAnswer,
   isLinearizable: () => false,
@@ -55,6 +61,8 @@ export const replaceMember = query({
 export const promoteMember = query({
   type: 'promote-member',
   code: 83,
+  access: 'admin',
+  keys: 'none',
   request: request<PromoteMemberQuery>('promote-member', { nodeId: integer }),
   answer: memberListAnswer,
   isLinearizable: () => false,

@@ -21,6 +21,8 @@ const document: Part<Overview> = {
 export const overview = query({
   type: 'overview',
   code: 84,
+  access: 'monitor',
+  keys: 'all',
   request: request<{ readonly type: 'overview' }>('overview', {}),
   answer: answer<{ readonly overview: Overview }>({ overview: document }),
   isLinearizable: () => false,

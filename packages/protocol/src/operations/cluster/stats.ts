@@ -15,6 +15,8 @@ export interface Stats {
 export const stats = query({
   type: 'stats',
   code: 68,
+  access: 'monitor',
+  keys: 'all',
   request: request<{ readonly type: 'stats' }>('stats', {}),
   answer: answer<Stats>({
     totalSessions: integer,

@@ -66,6 +66,8 @@ const node: Part<NodeStatus> = members({
 export const status = query({
   type: 'status',
   code: 70,
+  access: 'monitor',
+  keys: 'all',
   request: request<{ readonly type: 'status' }>('status', {}),
   answer: answer<ClusterStatus>({
     clusterId: text,

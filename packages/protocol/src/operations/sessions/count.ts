@@ -11,6 +11,8 @@ export interface CountQuery {
 export const count = query({
   type: 'count',
   code: 67,
+  access: 'read',
+  keys: 'filter',
   request: request<CountQuery>('count', { filter: nested(filter) }),
   check: ({ filter }) => checkFilter(filter),
   answer: answer<{ readonly count: number }>({ count: integer }),

@@ -13,6 +13,8 @@ export interface DeleteByUserCommand {
 export const deleteByUser = write({
   type: 'delete-by-user',
   code: 9,
+  access: 'write',
+  keys: 'user',
   since: 1,
   grows: false,
   idsOf: () => [],

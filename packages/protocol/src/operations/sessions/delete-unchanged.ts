@@ -18,6 +18,8 @@ export interface DeletedUnchanged {
 export const deleteUnchanged = write({
   type: 'delete-unchanged',
   code: 10,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: false,
   idsOf: ({ sessions }: DeleteUnchangedCommand) => sessions.map(({ id }) => id),

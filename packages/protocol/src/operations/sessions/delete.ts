@@ -16,6 +16,8 @@ export interface Deleted {
 export const deleteSessions = part({
   type: 'delete',
   code: 3,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: false,
   idsOf: ({ ids }: DeleteCommand) => ids,

@@ -15,6 +15,9 @@ export interface GetQuery {
 export const get = query({
   type: 'get',
   code: 64,
+  access: 'read',
+  keys: 'named',
+  idsOf: ({ id }: GetQuery) => [id],
   request: idRequest(
     request<GetQuery>('get', { id: text, stale: boolean }),
     ({ stale }) => stale,

@@ -45,6 +45,8 @@ export interface Incremented {
 export const increment = part({
   type: 'increment',
   code: 8,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: true,
   idsOf: ({ id }: IncrementCommand) => [id],

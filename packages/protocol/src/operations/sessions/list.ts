@@ -44,6 +44,8 @@ const item: Part<ListItem> = members({ id: text, data: bytesOrNull, metadata });
 export const list = query({
   type: 'list',
   code: 66,
+  access: 'read',
+  keys: 'filter',
   request: request<ListQuery>('list', { filter: nested(filter), limit: integer, cursor: textOrNull, withData: flag }),
   /** The cursor's content is checked by the state machine. */
   check({ filter, limit, cursor }) {

@@ -14,6 +14,9 @@ export interface MetaQuery {
 export const meta = query({
   type: 'meta',
   code: 65,
+  access: 'read',
+  keys: 'named',
+  idsOf: ({ id }: MetaQuery) => [id],
   request: request<MetaQuery>('meta', { id: text, stale: boolean }),
   check: ({ id }) => checkId(id),
   answer: metadataAnswer,

@@ -22,6 +22,8 @@ export function patchCommand(id: string, changes: FieldChanges, ifRevision?: num
 export const patch = part({
   type: 'patch',
   code: 4,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: true,
   idsOf: ({ id }: PatchCommand) => [id],

@@ -12,6 +12,8 @@ export interface PersistCommand {
 export const persist = part({
   type: 'persist',
   code: 18,
+  access: 'write',
+  keys: 'named',
   since: 2,
   grows: false,
   idsOf: ({ id }: PersistCommand) => [id],

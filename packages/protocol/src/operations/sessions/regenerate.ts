@@ -14,6 +14,8 @@ export interface RegenerateCommand {
 export const regenerate = part({
   type: 'regenerate',
   code: 6,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: false,
   idsOf: ({ id, newId }: RegenerateCommand) => [id, newId],

@@ -95,6 +95,8 @@ export interface SaveAnswer {
 export const save = write({
   type: 'save',
   code: 5,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: true,
   idsOf: ({ id }: SaveCommand) => [id],

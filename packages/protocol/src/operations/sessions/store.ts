@@ -33,6 +33,8 @@ export function storeCommand(id: string, data: Uint8Array, settings: StoreSettin
 export const store = part({
   type: 'store',
   code: 1,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: true,
   idsOf: ({ id }: StoreCommand) => [id],

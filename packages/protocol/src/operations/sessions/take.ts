@@ -12,6 +12,8 @@ export interface TakeCommand {
 export const take = write({
   type: 'take',
   code: 7,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: false,
   idsOf: ({ id }: TakeCommand) => [id],

@@ -22,6 +22,9 @@ export interface TouchDue {
 export const touchDue = query({
   type: 'touch-due',
   code: 73,
+  access: 'write',
+  keys: 'named',
+  idsOf: ({ id }: TouchDueQuery) => [id],
   request: request<TouchDueQuery>('touch-due', { id: text, ttlMs: integerOrNull, skipBelow: number }),
   check({ id, ttlMs, skipBelow }) {
     checkId(id);

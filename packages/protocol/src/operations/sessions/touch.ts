@@ -19,6 +19,8 @@ export interface TouchWrite {
 export const touch = part({
   type: 'touch',
   code: 2,
+  access: 'write',
+  keys: 'named',
   since: 1,
   grows: false,
   idsOf: ({ id }: TouchCommand) => [id],

@@ -66,6 +66,8 @@ const keptResultBytes = 2_048;
 export const txn = write({
   type: 'txn',
   code: 11,
+  access: 'write',
+  keys: 'named',
   since: 1,
   sinceOf: ({ thenDo, elseDo }) => Math.max(1, ...[...thenDo, ...elseDo].map(({ type }) => partOf(type).since)),
   grows: true,

@@ -81,6 +81,8 @@ const event: Part<SessionEvent> = members({
 export const watch = query({
   type: 'watch',
   code: 74,
+  access: 'read',
+  keys: 'filter',
   request: request<WatchQuery>('watch', { from: nestedOrNull(place), filter, waitMs: integer }),
   check({ from, filter, waitMs }) {
     if (from !== null) {

@@ -1,0 +1,50 @@
+/**
+ * A scoped token's write that affects the sessions of a user: a deletion by user, or a write with a user limit. The request
+ * service wraps it, so that only sessions in the scope count. The reply is that of the wrapped command.
+ */
+import { answer, boolean, bytes, each, integer, members, nested, request, text, texts } from '../../bytes/parts.ts';
+import { systemWrite } from '../definition.ts';
+
+/** A user's sessions in the scope, listed just before the write: the state machine tracks only 1,000 of each user. */
+export interface ListedUser {
+  readonly user: string;
+  readonly ids: readonly string[];
+  readonly isComplete: boolean;
+}
+
+export interface ScopedCommand<T extends string = 'scoped-write' | 'scoped-delete'> {
+  readonly type: T;
+  /** The scope. */
+  readonly prefix: string;
+  readonly db: number;
+  readonly users: readonly ListedUser[];
+  /** The wrapped command. */
+  readonly operationCode: number;
+  readonly body: Uint8Array;
+}
+
+const fields = {
+  prefix: text,
+  db: integer,
+  users: nested(each(members({ user: text, ids: texts, isComplete: boolean }))),
+  operationCode: integer,
+  body: bytes,
+};
+
+export const scopedWrite = systemWrite({
+  type: 'scoped-write',
+  code: 140,
+  since: 3,
+  grows: true,
+  request: request<ScopedCommand<'scoped-write'>>('scoped-write', fields),
+  answer: answer<Record<never, never>>({}),
+});
+
+/** Unlike `scoped-write`, it is accepted while disks are nearly full. */
+export const scopedDelete = systemWrite({
+  type: 'scoped-delete',
+  code: 141,
+  since: 3,
+  request: request<ScopedCommand<'scoped-delete'>>('scoped-delete', fields),
+  answer: scopedWrite.answer,
+});

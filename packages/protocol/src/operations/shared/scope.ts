@@ -1,0 +1,43 @@
+/** The keys that a token is confined to. */
+export interface Scope {
+  /** What every key starts with; empty for the whole database. */
+  readonly prefix: string;
+  /** The Redis database. Sessions of native and HTTP clients are in database 0. */
+  readonly db: number;
+}
+
+/** Starts the ids of Redis databases other than 0, before the number and a colon. */
+const DATABASE_MARK = '\u0010';
+/** Precedes a Redis key that is not text, which has one character for each byte. */
+const BINARY_MARK = '\u0011';
+
+/** A filter that the request service has narrowed to a scope. The extra condition is never encoded. */
+export type Narrowed<Filter> = Filter & {
+  /** Ids that start with this do not match. Set only together with an empty prefix. */
+  readonly excludedPrefix?: string;
+};
+
+/** Whether an id is in the scope. Logged commands depend on it: a change needs a new state machine version. */
+export function isInScope({ prefix, db }: Scope, id: string): boolean {
+  if (db === 0 && id.startsWith(DATABASE_MARK)) return false;
+  const database = databasePrefix(db);
+  return (
+    id.startsWith(database + prefix) || id.startsWith(database + BINARY_MARK + Buffer.from(prefix).toString('latin1'))
+  );
+}
+
+/** The filter for those of its matches that are in the scope; undefined when its prefix lies outside. */
+export function narrowToScope<Filter extends { readonly prefix?: string }>(
+  scope: Scope,
+  filter: Filter,
+): Narrowed<Filter> | undefined {
+  const { prefix = '' } = filter;
+  const own = databasePrefix(scope.db) + scope.prefix;
+  if (own === '' && prefix === '') return { ...filter, excludedPrefix: DATABASE_MARK };
+  if (isInScope(scope, prefix)) return filter;
+  return own.startsWith(prefix) ? { ...filter, prefix: own } : undefined;
+}
+
+function databasePrefix(db: number): string {
+  return db === 0 ? '' : `${DATABASE_MARK}${db}:`;
+}
