@@ -528,6 +528,9 @@ importers:
       '@holdfast/frontend':
         specifier: workspace:*
         version: link:../frontend
+      '@holdfast/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol

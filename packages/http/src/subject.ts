@@ -3,6 +3,9 @@ import type { ClientApi } from '@holdfast/client';
 import type { Gauges, Meters } from '@holdfast/monitoring';
 import type { ClusterStatus, Overview } from '@holdfast/protocol';
 
+/** The kind of request by which readiness is tested. */
+export type Probe = 'read' | 'write';
+
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
 export interface Subject {
   /** The cluster's secret. */
@@ -27,6 +30,6 @@ export interface Subject {
    * @throws {RequestError} NOT_READY while the node opens what its disk holds
    */
   overview(): Overview;
-  /** One line why no requests should be sent to this node; undefined when a write through it takes less than a second. */
-  notReady(): Promise<string | undefined>;
+  /** One line why no requests should be sent to this node; undefined when the probe takes less than a second. */
+  notReady(probe: Probe): Promise<string | undefined>;
 }

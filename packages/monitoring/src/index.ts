@@ -6,6 +6,7 @@ export { type JudgedCluster, type JudgedNode, judgedStatus } from './health/clus
 export { type Health, judge } from './health/judgement.ts';
 export { quorumMargin } from './health/quorum.ts';
 export { Meters } from './meters.ts';
+export type { RedisMeter } from './redis-meter.ts';
 export type { RequestCount, RequestMeter } from './request-meter.ts';
 export type { Stopwatch } from './stopwatch.ts';
 export type { WriteParts } from './write-parts.ts';

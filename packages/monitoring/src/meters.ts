@@ -1,5 +1,6 @@
 import { Durations } from './durations.ts';
 import { FactSources } from './facts.ts';
+import { RedisMeter } from './redis-meter.ts';
 import { RequestMeter } from './request-meter.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { WriteParts } from './write-parts.ts';
@@ -8,6 +9,7 @@ import { WriteParts } from './write-parts.ts';
 export class Meters {
   readonly requests = new RequestMeter();
   readonly facts = new FactSources();
+  readonly redis = new RedisMeter();
   readonly writeParts = new WriteParts();
   /** Syncs of the log: nothing is acknowledged before one. */
   readonly logSyncs: Stopwatch;

@@ -7,6 +7,7 @@ describe('whether requests should be sent to a node', () => {
   let clock: ManualClock;
   let commits: number;
   let commit: () => Promise<void>;
+  let read: () => Promise<void>;
   let failure: Failure | undefined;
   let refusal: Failure | undefined;
   let hasOthers: boolean;
@@ -17,6 +18,7 @@ describe('whether requests should be sent to a node', () => {
     clock = new ManualClock();
     commits = 0;
     commit = async () => {};
+    read = async () => {};
     failure = undefined;
     refusal = undefined;
     hasOthers = true;
@@ -29,6 +31,7 @@ describe('whether requests should be sent to a node', () => {
         commits += 1;
         return commit();
       },
+      read: () => read(),
       verdict: () => verdict,
       hasOthers: () => hasOthers,
     });
@@ -58,6 +61,18 @@ describe('whether requests should be sent to a node', () => {
     assert.equal(await readiness.problem(), 'no room');
     failure = { code: 'NOT_READY', problem: 'this node is stopping' };
     assert.equal(await readiness.problem(), 'this node is stopping');
+  });
+
+  it('the read probe passes with low disks, and fails if reads fail or the node is drained', async () => {
+    refusal = { code: 'NO_SPACE', problem: 'no room' };
+    assert.equal(await readiness.problem('read'), undefined);
+    assert.equal(await readiness.problem('write'), 'no room');
+    assert.equal(commits, 0);
+    read = () => Promise.reject(new Error('no answer'));
+    await clock.pass(1_000);
+    assert.equal(await readiness.problem('read'), 'No leader');
+    readiness.drain(60_000);
+    assert.match((await readiness.problem('read')) ?? '', /drained/);
   });
 
   it('a drained node says no until it is taken back or forgotten', async () => {

@@ -3,4 +3,6 @@ export { CacheKeeper } from './caches/cache-keeper.ts';
 export { RedisPort } from './redis-port.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';
 export type { CacheSettings, RedisSettings } from './settings.ts';
+export type { Statistics } from './statistics.ts';
 export type { OtherPort, Subject } from './subject.ts';
+export { databaseOf } from './values/ids.ts';

@@ -13,6 +13,7 @@ import { Channels } from './messages/channels.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
+import type { Statistics } from './statistics.ts';
 import type { Subject } from './subject.ts';
 import { KeysOfCluster } from './work/keys-of-cluster.ts';
 
@@ -34,21 +35,22 @@ export class RedisPort {
   readonly #startedMs = Date.now();
   readonly #runId = randomBytes(20).toString('hex');
   readonly #facts: PortFacts;
-  #lastId = 0;
   #flushing: Connection[] = [];
   /** `host:port` it listens on. */
   address = '';
+  /** Undefined without TLS. */
+  certificate: ServedCertificate | undefined;
 
-  private constructor(server: Server, subject: Subject) {
+  private constructor(server: Server, subject: Subject, statistics: Statistics) {
     this.#server = server;
     this.#sockets = new OpenSockets(server);
     this.#subject = subject;
     this.#keys = new KeysOfCluster(subject, new NumberedPlaces(randomInt(2 ** 20)));
-    this.#facts = this.#makeFacts();
+    this.#facts = this.#makeFacts(statistics);
   }
 
   /** @throws {RequestError} VALIDATION */
-  static async open(settings: RedisSettings, subject: Subject): Promise<RedisPort> {
+  static async open(settings: RedisSettings, subject: Subject, statistics: Statistics): Promise<RedisPort> {
     const certificate = await ServedCertificate.read(settings, 'redis', subject.report);
     // Who sends its last request and closes its half still gets the replies.
     const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
@@ -56,7 +58,8 @@ export class RedisPort {
       certificate === undefined
         ? createServer(options)
         : createTlsServer({ ...options, ...certificate.pem, handshakeTimeout: handshakeTimeoutMs });
-    const port = new RedisPort(server, subject);
+    const port = new RedisPort(server, subject, statistics);
+    port.certificate = certificate;
     server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.#accept(socket));
     try {
       port.address = await listenAt(server, settings.listen);
@@ -108,20 +111,26 @@ export class RedisPort {
   }
 
   #accept(socket: Socket): void {
+    const { meter } = this.#facts;
     if (this.#connections.size >= connectionsMax) {
+      meter.rejectedConnections += 1;
       socket.on('error', () => socket.destroy());
       socket.end('-ERR max number of clients reached\r\n', () => socket.destroy());
       return;
     }
-    const id = ++this.#lastId;
+    const id = ++meter.acceptedConnections;
     const connection = new Connection(id, socket, {
       facts: this.#facts,
       token: this.#subject.token,
       keys: this.#keys,
       flushSoon: this.#flushSoon,
-      onClose: () => this.#connections.delete(id),
+      onClose: () => {
+        this.#connections.delete(id);
+        meter.connections = this.#connections.size;
+      },
     });
     this.#connections.set(id, connection);
+    meter.connections = this.#connections.size;
   }
 
   /** After all that was ready in this turn: its replies leave in one write. */
@@ -147,7 +156,7 @@ export class RedisPort {
     }
   };
 
-  #makeFacts(): PortFacts {
+  #makeFacts(statistics: Statistics): PortFacts {
     const port = this;
     const channels = new Channels();
     return {
@@ -157,15 +166,9 @@ export class RedisPort {
       sessions: this.#connections,
       runId: this.#runId,
       startedMs: this.#startedMs,
-      keysOfDatabases: () => port.#keys.countDatabases(),
+      ...statistics,
       get tcpPort() {
         return port.#tcpPort;
-      },
-      get commandsTotal() {
-        return port.#keys.tasksTotal;
-      },
-      get connectionsTotal() {
-        return port.#lastId;
       },
       get isReady() {
         return port.#keys.isReady;

@@ -29,6 +29,7 @@ import { RestoreMover } from './restore/restore-mover.ts';
 import { RestoreStaging } from './restore/restore-staging.ts';
 import { Restores } from './restore/restores.ts';
 import { Tombstones } from './restore/tombstones.ts';
+import { Census } from './scans/census.ts';
 import { DueFinder } from './scans/due-finder.ts';
 import { Lister, type ListPage } from './scans/lister.ts';
 import { installSnapshot } from './snapshots/snapshot-install.ts';
@@ -67,6 +68,7 @@ export class SessionMachine {
   readonly #tombstones: Tombstones;
   /** What comes back from backups. */
   readonly restores: Restores;
+  readonly census: Census;
   #isClosed = false;
 
   private constructor(engine: Engine, options: SessionMachineOptions, { state, clients, events }: Loaded) {
@@ -131,6 +133,7 @@ export class SessionMachine {
       memory: [records, rosters, this.#tombstones],
     });
     this.#lister = new Lister({ engine, records, rosters, shards, cursorSecret, hashBytes, yieldTurn });
+    this.census = new Census(state, this.#lister, () => this.#refuseScans());
     this.#due = new DueFinder({ engine, times, records, yieldTurn });
   }
 
@@ -304,10 +307,7 @@ export class SessionMachine {
     return this.#lister.list(page, nowMs);
   }
 
-  /**
-   * How many sessions pass the filter. Without one it costs nothing, and counts also sessions that are past their
-   * expiry and not swept: sweep first.
-   */
+  /** Without a filter it reads nothing, and includes expired sessions that are not yet swept: sweep first. */
   async count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs): Promise<number> {
     const { counters } = this.#state;
     if (Object.values(filter).every((value) => value === undefined)) return counters.totalSessions();

@@ -1,6 +1,7 @@
 /** All that `/metrics` tells. Names are used in rules and dashboards: none may change. */
 import { type BackupStatus, isStalled } from '@holdfast/protocol';
 import { counter, gauge, histogram, type Metric, sample } from './metric.ts';
+import { redisMetrics } from './redis-metrics.ts';
 
 const about: readonly Metric[] = [
   {
@@ -247,6 +248,7 @@ const processes: readonly Metric[] = [
 export const nodeMetrics: readonly Metric[] = [
   ...about,
   ...requests,
+  ...redisMetrics,
   ...cluster,
   ...peers,
   ...sessions,

@@ -10,8 +10,10 @@ export function probes(subject: Subject): readonly Route[] {
       method: 'GET',
       path: '/readyz',
       access: 'anyone',
-      answer: async () => {
-        const problem = await subject.notReady();
+      answer: async ({ query }) => {
+        const probe = query.get('probe') ?? 'write';
+        if (probe !== 'read' && probe !== 'write') return text('probe must be read or write\n', 400);
+        const problem = await subject.notReady(probe);
         return problem === undefined ? text('ok\n') : text(`${problem}\n`, 503);
       },
     },

@@ -1,5 +1,6 @@
-import { describe, type Failure, type Verdict } from '@holdfast/protocol';
-import type { Clock } from '@holdfast/replica';
+import type { Probe } from '@holdfast/http';
+import { describe, type Failure, RequestError, type Verdict } from '@holdfast/protocol';
+import type { Clock, Replica } from '@holdfast/replica';
 
 /** Load balancers ask every second or so: a write that takes longer would not be called served. */
 const LOOK_MS = 1_000;
@@ -12,16 +13,32 @@ export interface ReadinessPorts {
   readonly storeRefusal: () => Failure | undefined;
   /** Resolves when an entry of this node is committed, and applied here. */
   readonly commit: (timeoutMs: number) => Promise<void>;
+  /** Resolves when this node has answered a linearizable read. */
+  readonly read: (timeoutMs: number) => Promise<void>;
   readonly verdict: () => Verdict;
   /** Another node is up, and not about to be stopped. */
   readonly hasOthers: () => boolean;
 }
 
-/** Whether requests should be sent to this node: only if a write through it takes less than a second. */
+/** A linearizable read. It needs no log entry, so it does not depend on free disk space. */
+export function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const fail = (_: number, failure: Failure): void =>
+      failure.code === 'NOT_FOUND' ? resolve() : reject(new RequestError(failure));
+    requests.submitQuery(
+      { type: 'get', id: 'holdfast:readiness-probe', stale: false },
+      timeoutMs,
+      { reply: () => resolve(), fail },
+      0,
+    );
+  });
+}
+
+/** Whether requests should be sent to this node: only if a probe through it takes less than a second. */
 export class Readiness {
   readonly #ports: ReadinessPorts;
   #drainedUntilMs: number | null = null;
-  #look: { readonly untilMs: number; readonly problem: Promise<string | undefined> } | undefined;
+  readonly #recent = new Map<Probe, { readonly untilMs: number; readonly problem: Promise<string | undefined> }>();
 
   constructor(ports: ReadinessPorts) {
     this.#ports = ports;
@@ -45,10 +62,10 @@ export class Readiness {
     return verdict().findings[0]?.code !== 'no-majority';
   }
 
-  /** One line why not; undefined when it is ready. Whoever asks within a second shares one write. */
-  async problem(): Promise<string | undefined> {
+  /** One line why not; undefined when it is ready. Whoever asks within a second shares one probe. */
+  async problem(probe: Probe = 'write'): Promise<string | undefined> {
     const { clock, notReady, storeRefusal, hasOthers, verdict } = this.#ports;
-    const failure = notReady() ?? storeRefusal();
+    const failure = notReady() ?? (probe === 'write' ? storeRefusal() : undefined);
     if (failure !== undefined) return describe(failure);
     // Where all are drained nobody would be left.
     if (this.drainedUntilMs !== null && hasOthers()) return 'this node is drained: it is about to be stopped';
@@ -56,20 +73,21 @@ export class Readiness {
     const { title, findings } = verdict();
     if (findings[0]?.code === 'no-majority') return title;
     const nowMs = clock.monotonicMs();
-    if (this.#look === undefined || nowMs >= this.#look.untilMs) {
-      this.#look = { untilMs: nowMs + LOOK_MS, problem: this.#write() };
-    }
-    return this.#look.problem;
+    const recent = this.#recent.get(probe);
+    if (recent !== undefined && nowMs < recent.untilMs) return recent.problem;
+    const problem = this.#run(probe);
+    this.#recent.set(probe, { untilMs: nowMs + LOOK_MS, problem });
+    return problem;
   }
 
-  async #write(): Promise<string | undefined> {
-    const { commit, verdict } = this.#ports;
+  async #run(probe: Probe): Promise<string | undefined> {
+    const { commit, read, verdict } = this.#ports;
     try {
-      await commit(LOOK_MS);
+      await (probe === 'write' ? commit : read)(LOOK_MS);
       return undefined;
     } catch {
       const { level, title } = verdict();
-      return level === 'bad' ? title : 'a write through this node takes longer than a second';
+      return level === 'bad' ? title : `a ${probe} through this node takes longer than a second`;
     }
   }
 }

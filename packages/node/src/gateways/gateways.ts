@@ -1,7 +1,7 @@
 import type { Client } from '@holdfast/client';
 import { HttpPort } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
-import { CacheKeeper, RedisPort, SentinelPort } from '@holdfast/redis';
+import { CacheKeeper, databaseOf, RedisPort, SentinelPort, type Statistics } from '@holdfast/redis';
 import type { NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
 import type { EmbeddedNode } from '../running-node.ts';
@@ -50,7 +50,7 @@ export class Gateways {
     }
     if (redis === undefined) return;
     const subject = new RedisSubject(this.#config, this.#current);
-    const port = await RedisPort.open(redis, subject);
+    const port = await RedisPort.open(redis, subject, { meter: this.meters.redis, keyspace: this.#keyspace });
     this.#redis = port;
     if (redis.sentinel === undefined) return;
     this.#sentinel = await SentinelPort.open(redis.sentinel, {
@@ -86,6 +86,8 @@ export class Gateways {
   serve(node: EmbeddedNode): EmbeddedNode {
     this.#current.node = node;
     this.#caches = this.#keepCaches(node);
+    // Counts the keys now, so that the first INFO does not wait for it.
+    if (this.#redis !== undefined) void this.#keyspace();
     const { name, peerId, address, advertised, clusterId, failed } = node;
     const http = this.httpAddress(advertised);
     return {
@@ -106,6 +108,9 @@ export class Gateways {
     await this.#closeRedis();
     await this.#http?.close();
   }
+
+  readonly #keyspace: Statistics['keyspace'] = async () =>
+    this.#current.member?.observation.census.totals(databaseOf).catch(() => undefined);
 
   get #isInService(): boolean {
     return !this.#isClosing && this.#current.member?.observation.isInService === true;

@@ -1,5 +1,5 @@
 import type { Client } from '@holdfast/client';
-import type { Subject } from '@holdfast/http';
+import type { Probe, Subject } from '@holdfast/http';
 import type { Gauges, Meters } from '@holdfast/monitoring';
 import { type ClusterStatus, describe, type Overview } from '@holdfast/protocol';
 import type { NodeConfig } from '../config.ts';
@@ -34,9 +34,9 @@ export class HttpSubject implements Subject {
     return member.observation.overview();
   }
 
-  async notReady(): Promise<string | undefined> {
+  async notReady(probe: Probe): Promise<string | undefined> {
     const { member } = this.#current;
-    return member === undefined ? describe(starting().failure) : member.observation.problem();
+    return member === undefined ? describe(starting().failure) : member.observation.problem(probe);
   }
 
   status(): ClusterStatus {

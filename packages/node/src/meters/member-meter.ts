@@ -71,7 +71,7 @@ export class MemberMeter {
       members: items.length,
       voters: voters.length,
       votersUp: voters.filter(({ nodeId }) => isUp(nodeId)).length,
-      clients: connections,
+      clients: connections + this.#ports.meters.redis.connections,
       openRequests,
       waitingReplyBytes,
       backup: backupStatus(),

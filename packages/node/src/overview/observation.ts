@@ -1,9 +1,10 @@
+import type { Probe } from '@holdfast/http';
 import type { MemberGauges } from '@holdfast/monitoring';
 import type { Failure, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
-import { Readiness } from '../clients/readiness.ts';
+import { Readiness, readThrough } from '../clients/readiness.ts';
 import type { MemberParts } from '../member-parts.ts';
 import type { ClusterView } from '../members/cluster-view.ts';
 import type { MemberDirectory } from '../members/member-directory.ts';
@@ -32,12 +33,14 @@ export class Observation {
   readonly #overview: ClusterOverview;
   readonly #meter: MemberMeter;
   readonly #readiness: Readiness;
+  readonly #replica: Replica;
 
   constructor(ports: ObservationPorts) {
     const { parts, replica, notReady } = ports;
     const { identity, environment, host, process, backupStatus } = parts;
     const { raft, commands } = replica;
     const isReady = () => notReady() === undefined;
+    this.#replica = replica;
     this.#meter = new MemberMeter({
       ...ports,
       ...environment,
@@ -51,6 +54,7 @@ export class Observation {
       notReady: () => notReady() ?? replica.notReady,
       storeRefusal: () => replica.storeRefusal,
       commit: (timeoutMs) => commands.passTime(timeoutMs),
+      read: (timeoutMs) => readThrough(replica, timeoutMs),
       verdict: () => this.#overview.verdict,
       hasOthers: () => this.#overview.hasOthers,
     });
@@ -88,13 +92,17 @@ export class Observation {
     return this.#meter.gauges();
   }
 
+  get census(): Replica['machine']['census'] {
+    return this.#replica.machine.census;
+  }
+
   get isInService(): boolean {
     return this.#readiness.isInService;
   }
 
   /** One line why no requests should be sent to this node; undefined when it is ready. */
-  problem(): Promise<string | undefined> {
-    return this.#readiness.problem();
+  problem(probe: Probe): Promise<string | undefined> {
+    return this.#readiness.problem(probe);
   }
 
   /** This node is about to be stopped. @param forMs until it takes requests again if it is not; 0: at once */

@@ -61,7 +61,7 @@ export class OwnFigures {
       startedAtMs: this.#startedAtMs,
       memoryBytes: process.memoryBytes(),
       diskFreeBytes: replica.diskFreeBytes ?? null,
-      clients: clients.connections,
+      clients: clients.connections + meters.redis.connections,
       readP99Ms: quantile(requests.reads, 0.99),
       writeP99Ms: quantile(requests.writes, 0.99),
       fsyncP99Ms: quantile(logSyncs.durations, 0.99),

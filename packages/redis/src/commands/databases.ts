@@ -20,7 +20,7 @@ async function randomkey(database: Database): Promise<Reply> {
   return null;
 }
 
-export async function countKeys(client: ClientApi, database: number): Promise<number> {
+async function countKeys(client: ClientApi, database: number): Promise<number> {
   if (database !== 0) return client.count({ prefix: prefixOf(database) });
   const [{ totalSessions }, others] = await Promise.all([client.stats(), client.count({ prefix: databaseSign })]);
   return totalSessions - others;

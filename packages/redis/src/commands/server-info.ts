@@ -1,12 +1,22 @@
-/** What a node tells of itself to those who ask as if it were Redis. */
+/** The reply to INFO. */
+
 import { release } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { PortFacts } from '../connection/client-session.ts';
+import type { DatabaseTotals } from '../statistics.ts';
+import { databasesMax } from '../values/ids.ts';
 
 /**
  * The protocol's version, by which clients decide what they may ask: new enough for all that is here, too old for what
  * came later.
  */
 export const redisVersion = '7.2.4';
+
+/**
+ * A node counts its keys once after loading a state. Clients send a plain INFO when they connect, so that form omits
+ * the keyspace section rather than wait longer than this.
+ */
+const keyspaceWaitMs = 100;
 
 type Fields = Readonly<Record<string, string | number>>;
 
@@ -24,16 +34,18 @@ const sections: Readonly<Record<string, (port: PortFacts) => Fields>> = {
     uptime_in_seconds: secondsSince(port.startedMs),
     uptime_in_days: Math.floor(secondsSince(port.startedMs) / 86_400),
   }),
-  Clients: (port) => ({ connected_clients: port.sessions.size }),
+  Clients: (port) => ({ connected_clients: port.sessions.size, blocked_clients: 0 }),
   Memory: () => ({
     used_memory: process.memoryUsage.rss(),
     maxmemory: 0,
     maxmemory_policy: 'noeviction',
   }),
   Persistence: (port) => ({ loading: port.isReady ? 0 : 1, async_loading: 0, aof_enabled: 1 }),
-  Stats: (port) => ({
-    total_connections_received: port.connectionsTotal,
-    total_commands_processed: port.commandsTotal,
+  Stats: ({ meter }) => ({
+    total_connections_received: meter.acceptedConnections,
+    total_commands_processed: meter.commandsTotal,
+    rejected_connections: meter.rejectedConnections,
+    total_error_replies: meter.errorReplies,
   }),
   // Every node takes everything: there is no other role.
   Replication: () => ({ role: 'master', connected_slaves: 0, master_replid: '0'.repeat(40), master_repl_offset: 0 }),
@@ -44,7 +56,7 @@ function secondsSince(startedMs: number): number {
   return Math.floor((Date.now() - startedMs) / 1_000);
 }
 
-/** @param names of sections, in small letters; none: those that cost nothing */
+/** @param names of sections, in lower case; none: the default sections */
 export async function infoText(port: PortFacts, names: readonly string[]): Promise<string> {
   const isAll = names.some((name) => name === 'all' || name === 'everything');
   const isDefault = names.length === 0 || names.includes('default');
@@ -52,11 +64,23 @@ export async function infoText(port: PortFacts, names: readonly string[]): Promi
   for (const [title, fieldsOf] of Object.entries(sections)) {
     if (isAll || isDefault || names.includes(title.toLowerCase())) parts.push(section(title, fieldsOf(port)));
   }
-  if (isAll || names.includes('keyspace')) {
-    const counts = [...(await port.keysOfDatabases())].map(([database, keys]) => [`db${database}`, `keys=${keys}`]);
-    parts.push(section('Keyspace', Object.fromEntries(counts)));
+  const isRequested = isAll || names.includes('keyspace');
+  if (isRequested || isDefault) {
+    const databases = await (isRequested ? port.keyspace() : Promise.race([port.keyspace(), sleep(keyspaceWaitMs)]));
+    if (databases !== undefined) parts.push(section('Keyspace', keyspaceFields(databases, port.nowMs)));
   }
   return parts.join('\r\n');
+}
+
+function keyspaceFields(databases: ReadonlyMap<number, DatabaseTotals>, nowMs: number): Fields {
+  const fields: Record<string, string> = {};
+  for (let database = 0; database < databasesMax; database += 1) {
+    const totals = databases.get(database);
+    if (totals === undefined) continue;
+    const ttlMs = Math.max(0, Math.round(totals.meanExpiresAt - nowMs));
+    fields[`db${database}`] = `keys=${totals.count},expires=${totals.expiring},avg_ttl=${ttlMs}`;
+  }
+  return fields;
 }
 
 function section(title: string, fields: Fields): string {

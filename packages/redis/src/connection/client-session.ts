@@ -1,6 +1,7 @@
 import type { Channels, Subscriber } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import type { Statistics } from '../statistics.ts';
 import type { Subject } from '../subject.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -43,7 +44,7 @@ export interface ClientSession extends Subscriber {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts extends Pick<Subject, 'publishElsewhere'> {
+export interface PortFacts extends Pick<Subject, 'publishElsewhere'>, Statistics {
   readonly channels: Channels;
   readonly keyEvents: KeyEvents;
   readonly sessions: ReadonlyMap<number, ClientSession>;
@@ -51,14 +52,8 @@ export interface PortFacts extends Pick<Subject, 'publishElsewhere'> {
   readonly runId: string;
   readonly tcpPort: number;
   readonly startedMs: number;
-  /** Commands carried out since. */
-  readonly commandsTotal: number;
-  /** Connections taken in since. */
-  readonly connectionsTotal: number;
   /** Whether keys can be asked for. */
   readonly isReady: boolean;
   /** The cluster's time. */
   readonly nowMs: number;
-  /** Keys of each database that has some. */
-  keysOfDatabases(): Promise<ReadonlyMap<number, number>>;
 }

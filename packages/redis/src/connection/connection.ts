@@ -148,6 +148,7 @@ export class Connection implements ClientSession {
     for (const { reply, version, sizeBytes } of this.#slots) {
       if (reply === undefined) break;
       this.#openBytes -= sizeBytes;
+      if (reply instanceof ReplyError) this.port.meter.errorReplies += 1;
       writer.write(reply, version);
       count += 1;
       if (writer.length > unsentBytesMax) this.#socket.write(writer.take());
@@ -212,6 +213,7 @@ export class Connection implements ClientSession {
       return;
     }
     this.lastCommand = command.name;
+    this.port.meter.countCommand(command.name);
     try {
       if (this.transaction !== undefined && !(command.kind === 'connection' && command.inTransaction === 'unqueued')) {
         this.#queue(this.transaction, command, args);

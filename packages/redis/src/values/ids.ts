@@ -36,8 +36,11 @@ function nameOf(key: Buffer): string {
   return (isSign ? undefined : textAt(key, 0, key.length)) ?? bytesSign + key.toString('latin1');
 }
 
+/** NaN for an id that a native client stored under `databaseSign`, but in no database. */
 export function databaseOf(id: string): number {
-  return id.startsWith(databaseSign) ? Number.parseInt(id.slice(1), 10) : 0;
+  if (!id.startsWith(databaseSign)) return 0;
+  const database = Number.parseInt(id.slice(1, 3), 10);
+  return database > 0 && database < databasesMax && id.startsWith(prefixOf(database)) ? database : Number.NaN;
 }
 
 /** The key of an id; undefined when it belongs to another database. */

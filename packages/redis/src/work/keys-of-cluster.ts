@@ -1,10 +1,8 @@
 import type { ClientApi } from '@holdfast/client';
 import type { Call } from '../commands/call.ts';
-import { countKeys } from '../commands/databases.ts';
 import type { DatabaseCommand, ScanPlaces } from '../commands/definition.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Subject } from '../subject.ts';
-import { databasesMax } from '../values/ids.ts';
 import { Lanes } from './lanes.ts';
 import { type Task, Worker } from './worker.ts';
 
@@ -31,7 +29,6 @@ export class KeysOfCluster {
   #starting: Promise<void> | undefined;
   #turn = 0;
   #open = 0;
-  tasksTotal = 0;
 
   constructor(node: NodeOfKeys, places: ScanPlaces) {
     this.#node = node;
@@ -63,7 +60,6 @@ export class KeysOfCluster {
 
   enter(task: Task): void {
     this.#open += 1;
-    this.tasksTotal += 1;
     this.#lanes.enter(task);
   }
 
@@ -84,13 +80,6 @@ export class KeysOfCluster {
   async runOnDatabase(command: DatabaseCommand, number: number, args: readonly Buffer[]): Promise<Reply> {
     await this.#untilReady();
     return command.run({ client: this.#nextClient(), number, places: this.#places }, args);
-  }
-
-  async countDatabases(): Promise<ReadonlyMap<number, number>> {
-    const client = this.#nextClient();
-    const numbers = Array.from({ length: databasesMax }, (_, number) => number);
-    const counts = await Promise.all(numbers.map((number) => countKeys(client, number)));
-    return new Map(counts.flatMap((count, number) => (count > 0 ? [[number, count] as const] : [])));
   }
 
   /** A node that starts is served by and by: until then, who asks is kept waiting for a while. */

@@ -13,6 +13,8 @@ export class ShardCounters {
   readonly bytes: Float64Array;
   readonly #lane1: Uint32Array;
   readonly #lane2: Uint32Array;
+  /** Called for every record that is added (1) or removed (-1). */
+  onChange: ((record: SessionHead, sign: 1 | -1) => void) | undefined;
 
   constructor(shards: number) {
     this.shards = shards;
@@ -38,6 +40,7 @@ export class ShardCounters {
   }
 
   #count(record: SessionHead, sign: 1 | -1): void {
+    this.onChange?.(record, sign);
     const { shard, sizeBytes } = record;
     this.sessions[shard] = (this.sessions[shard] ?? 0) + sign;
     this.bytes[shard] = (this.bytes[shard] ?? 0) + sign * sizeBytes;

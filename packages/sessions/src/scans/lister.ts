@@ -63,6 +63,13 @@ export class Lister {
     });
   }
 
+  /** Visits every session, including expired ones that are not yet swept. */
+  scanAll(visit: (heads: readonly SessionHead[]) => void): Promise<void> {
+    return this.#look({}, Number.NEGATIVE_INFINITY, undefined, async (found) => {
+      for await (const heads of found) visit(heads);
+    });
+  }
+
   /** Opens a view of everything, in one turn, for as long as `use` reads what passes the filter. */
   async #look<Result>(
     filter: ListFilter,

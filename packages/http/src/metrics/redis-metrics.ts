@@ -1,0 +1,31 @@
+import { counter, type Metric, sample } from './metric.ts';
+
+export const redisMetrics: readonly Metric[] = [
+  {
+    name: 'holdfast_redis_connections',
+    type: 'gauge',
+    help: 'Open connections to the Redis port. They are included in holdfast_client_connections.',
+    read: ({ meters }) => sample(meters.redis.connections),
+  },
+  counter(
+    'holdfast_redis_connections_accepted_total',
+    'Connections accepted by the Redis port.',
+    ({ redis }) => redis.acceptedConnections,
+  ),
+  counter(
+    'holdfast_redis_connections_rejected_total',
+    'Connections rejected by the Redis port at its connection limit.',
+    ({ redis }) => redis.rejectedConnections,
+  ),
+  {
+    name: 'holdfast_redis_commands_total',
+    type: 'counter',
+    help: 'Redis commands accepted by this node, by command.',
+    read: ({ meters }) => [...meters.redis.commands].flatMap(([command, calls]) => sample(calls, { command })),
+  },
+  counter(
+    'holdfast_redis_errors_total',
+    'Error replies to Redis clients, including unknown commands and failed authentication.',
+    ({ redis }) => redis.errorReplies,
+  ),
+];

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { Redis } from 'ioredis';
+import { until } from '../../../e2e/src/waiting.ts';
+import { numberIn, scrape } from '../../node/test/metrics/scraped-nodes.ts';
+import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { Wire } from './wire.ts';
+
+describe('statistics of the Redis port', function () {
+  this.timeout(30_000);
+  let server: RedisNode;
+  const metric = async (series: string): Promise<number> => numberIn(await scrape(server.node.http), series);
+
+  before(async () => {
+    server = await startRedisNode({ http: { listen: '127.0.0.1:0' } });
+  });
+  after(() => server[Symbol.asyncDispose]());
+
+  it('metrics count connections, commands and errors', async () => {
+    const wires = Array.from({ length: 50 }, () => new Wire(server.port));
+    await Promise.all(wires.map((wire) => wire.ask('NONSENSE\r\nPING\r\n', '+PONG\r\n')));
+    for (const name of [
+      'client_connections',
+      'redis_connections',
+      'redis_commands_total{command="ping"}',
+      'redis_errors_total',
+    ]) {
+      assert.equal(await metric(`holdfast_${name}`), 50, name);
+    }
+    assert.doesNotMatch(await scrape(server.node.http), /nonsense/i);
+    for (const wire of wires) wire.close();
+    await until('all are closed', async () => (await metric('holdfast_redis_connections')) === 0, 20_000);
+    assert.equal(await metric('holdfast_redis_connections_accepted_total'), 50);
+  });
+
+  it('INFO has the standard keyspace section by default', async () => {
+    const redis = new Redis(server.port, server.host);
+    try {
+      await redis
+        .pipeline()
+        .select(12)
+        .hset('h', 'f', 1)
+        .select(0)
+        .set('a', 1)
+        .setex('b', 1_000, 1)
+        .setex('c', 3_000, 1)
+        .exec();
+      await server.node.client().store('\u001012 in no database', 1);
+      const expected =
+        /# Keyspace\r\ndb0:keys=3,expires=2,avg_ttl=(19\d{5}|2000000)\r\ndb12:keys=1,expires=0,avg_ttl=0\r\n$/;
+      for (const sections of [['keyspace'], ['all'], []]) assert.match(await redis.info(...sections), expected);
+      assert.match(await redis.info('clients'), /blocked_clients:0\r\n$/);
+      await redis.flushall();
+      assert.equal(await redis.info('keyspace'), '# Keyspace\r\n');
+    } finally {
+      redis.disconnect();
+    }
+  });
+});

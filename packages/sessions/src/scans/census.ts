@@ -1,0 +1,93 @@
+/** Session totals by group, such as by Redis database. Local and in memory: not part of the replicated state. */
+import type { MachineState } from '../machine-state.ts';
+import type { SessionHead } from '../records/record-codec.ts';
+import type { ShardCounters } from '../records/shard-counters.ts';
+import type { Lister } from './lister.ts';
+
+/** Must have few distinct results. */
+type GroupOf = (id: string) => number;
+
+interface GroupTotals {
+  readonly count: number;
+  readonly expiring: number;
+  /** 0 if no session expires. */
+  readonly meanExpiresAt: number;
+}
+
+/** Expiry times are summed in two halves: one sum would pass 2^53 and drift. */
+const half = 2 ** 26;
+
+interface Sums {
+  count: number;
+  expiring: number;
+  high: number;
+  low: number;
+}
+
+interface Tally {
+  readonly counters: ShardCounters;
+  readonly groupOf: GroupOf;
+  readonly groups: Promise<ReadonlyMap<number, Sums>>;
+}
+
+export class Census {
+  readonly #state: Pick<MachineState, 'counters'>;
+  readonly #lister: Lister;
+  readonly #refuseScans: () => void;
+  #tally: Tally | undefined;
+
+  constructor(state: Pick<MachineState, 'counters'>, lister: Lister, refuseScans: () => void) {
+    this.#state = state;
+    this.#lister = lister;
+    this.#refuseScans = refuseScans;
+  }
+
+  /**
+   * The non-empty groups. Expired sessions count until they are swept. The first call scans the state; after that
+   * every change updates the totals, and calls with the same function read nothing.
+   */
+  async totals(groupOf: GroupOf): Promise<ReadonlyMap<number, GroupTotals>> {
+    this.#refuseScans();
+    // A replacing restore starts with new counters.
+    const { counters } = this.#state;
+    if (this.#tally?.counters !== counters || this.#tally.groupOf !== groupOf) {
+      this.#tally = { counters, groupOf, groups: this.#scan(counters, groupOf) };
+    }
+    const totals = new Map<number, GroupTotals>();
+    for (const [group, { count, expiring, high, low }] of await this.#tally.groups) {
+      const meanExpiresAt = expiring === 0 ? 0 : (high * half + low) / expiring;
+      if (count > 0) totals.set(group, { count, expiring, meanExpiresAt });
+    }
+    return totals;
+  }
+
+  async #scan(counters: ShardCounters, groupOf: GroupOf): Promise<ReadonlyMap<number, Sums>> {
+    const groups = new Map<number, Sums>();
+    const add = ({ id, expiresAt }: SessionHead, sign: 1 | -1): void => {
+      const group = groupOf(id);
+      let sums = groups.get(group);
+      if (sums === undefined) {
+        sums = { count: 0, expiring: 0, high: 0, low: 0 };
+        groups.set(group, sums);
+      }
+      sums.count += sign;
+      if (expiresAt === null) return;
+      const high = Math.floor(expiresAt / half);
+      sums.expiring += sign;
+      sums.high += sign * high;
+      sums.low += sign * (expiresAt - high * half);
+    };
+    // The scan freezes its view in this same turn, so every change is counted exactly once.
+    counters.onChange = add;
+    try {
+      await this.#lister.scanAll((heads) => {
+        this.#refuseScans();
+        for (const head of heads) add(head, 1);
+      });
+      return groups;
+    } catch (error) {
+      this.#tally = undefined;
+      throw error;
+    }
+  }
+}
