@@ -30,7 +30,9 @@ export async function createHost(options: HostOptions): Promise<Host> {
   const limits = { ...defaultHostLimits, ...options.limits };
   const node = await startNode(options.listen, options.privateKey, options.gossip === true, limits);
   const gossip =
-    node.gossipsub === undefined ? undefined : new (await import('./gossip.ts')).GossipsubGossip(node.gossipsub);
+    node.gossipsub === undefined
+      ? undefined
+      : new (await import('./gossip.ts')).GossipsubGossip(node.gossipsub, node.libp2p);
   const address = node.listening === undefined ? undefined : formatAddress(node.listening);
   return new Libp2pHost(node, address, gossip, limits);
 }
