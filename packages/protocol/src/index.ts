@@ -31,6 +31,7 @@ export type * from './operations/cluster/keys.ts';
 export type * from './operations/cluster/members.ts';
 export type * from './operations/cluster/membership.ts';
 export type * from './operations/cluster/status.ts';
+export * from './operations/cluster/tokens.ts';
 export type { AccessLevel } from './operations/definition.ts';
 export type * from './operations/internal/expire.ts';
 export type * from './operations/internal/members.ts';

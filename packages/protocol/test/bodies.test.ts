@@ -127,6 +127,9 @@ describe('bodies', () => {
     'restore-drop': { dropped: false },
     'backup-hold': { holds: 2 },
     'backup-release': { released: true },
+    'create-token': { name: 'web', role: 'app', prefix: 'web:', db: null, createdAt: 1, expiresAt: 2 },
+    'revoke-token': { revoked: true },
+    'list-tokens': { items: [{ name: 'web', role: 'read', prefix: null, db: 3, createdAt: 1, expiresAt: null }] },
     drain: { node: 'n1' },
     'restore-status': { state: 'done', restored: 1, skipped: 2, skippedDeleted: 1, revision: 4 },
     members: { items: [{ nodeId: 1, name: 'n1', peerId: 'p', address: 'a:1', role: 'voter' }] },
@@ -214,6 +217,7 @@ describe('bodies', () => {
 
   it('keep the number of every operation', () => {
     // These numbers are in logs and on wires: they may be added to, never changed.
+    assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);
     assert.deepEqual(
       [
         1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 64, 65, 66, 67, 68, 69, 70, 71, 72, 73, 74, 75,

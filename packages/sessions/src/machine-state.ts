@@ -1,9 +1,11 @@
 /** Everything of the machine that is neither a session nor a client: one value in the engine, one item in a snapshot. */
+
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
 import { MemberTable } from './member-table.ts';
 import { ShardCounters } from './records/shard-counters.ts';
 import { type BackupHold, decodeHolds, encodeHolds } from './restore/backup-holds.ts';
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
+import { TokenTable } from './token-table.ts';
 import type { Founding, MemberRecord } from './types.ts';
 import { builtInVersions, firstVersion, type MachineVersions, upgradeRequired } from './versions.ts';
 
@@ -31,6 +33,8 @@ export interface MachineState {
   restore: RestoreState | null;
   /** Backups that the log is kept for; some may be over. */
   holds: readonly BackupHold[];
+  /** Empty, and not encoded, before version 3. */
+  tokens: TokenTable;
 }
 
 export function foundingState(shards: number, founding: Founding): MachineState {
@@ -49,6 +53,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
     counters: new ShardCounters(shards),
     restore: null,
     holds: [],
+    tokens: new TokenTable(),
   };
 }
 
@@ -87,6 +92,7 @@ export function encodeState(state: MachineState): Uint8Array {
     state.counters.export(),
     encodeRestoreState(state.restore),
     encodeHolds(state.holds),
+    ...(state.version >= 3 ? [state.tokens.export()] : []),
   ]);
 }
 
@@ -113,6 +119,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     counters: ShardCounters.import(readIntegers(fields.list('counters'))),
     restore: decodeRestoreState(fields.listOrNull('restore')),
     holds: decodeHolds(fields.list('holds')),
+    tokens: version >= 3 ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
   };
   fields.end();
   return state;

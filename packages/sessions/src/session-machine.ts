@@ -202,6 +202,10 @@ export class SessionMachine {
     return this.#state.members.all();
   }
 
+  get tokens(): Pick<MachineState['tokens'], 'get' | 'list'> {
+    return this.#state.tokens;
+  }
+
   /** Ids of nodes that were removed. */
   get removedMemberIds(): readonly NodeId[] {
     return this.#state.members.removedIds();

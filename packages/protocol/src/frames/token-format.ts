@@ -3,7 +3,7 @@
 export const tokenSecretBytes = 32;
 
 export function isTokenName(name: string): boolean {
-  return /^[A-Za-z0-9][\w-]{0,63}$/.test(name);
+  return /^[A-Za-z0-9][\w-]{0,47}$/.test(name);
 }
 
 export function formatToken(name: string, secret: Uint8Array): string {

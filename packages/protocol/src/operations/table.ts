@@ -11,6 +11,7 @@ import { promoteMember, removeMember, replaceMember, stepDown } from './cluster/
 import { overview } from './cluster/overview.ts';
 import { stats } from './cluster/stats.ts';
 import { status } from './cluster/status.ts';
+import { createToken, listTokens, revokeToken } from './cluster/tokens.ts';
 import type { AnswerOfDefinition, RequestOfDefinition } from './definition.ts';
 import { access } from './internal/access.ts';
 import { expire } from './internal/expire.ts';
@@ -45,6 +46,8 @@ export const writes = [
   restoreDrop,
   backupHold,
   backupRelease,
+  createToken,
+  revokeToken,
 ] as const;
 
 /** What clients can ask of the state: codes 64 to 127, as those below. */
@@ -62,6 +65,7 @@ const stateQueries = [
   backupRead,
   backupEnd,
   restoreStatus,
+  listTokens,
 ] as const;
 
 /** What clients can ask about the cluster: its nodes know that, not the state. */

@@ -177,6 +177,8 @@ export class Queries {
     switch (query.type) {
       case 'keys':
         return keys(query.rotate);
+      case 'list-tokens':
+        return { items: machine().tokens.list() };
       case 'cleanup':
         return this.#cleanup(nowMs);
       case 'backup-begin':

@@ -51,6 +51,16 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'restore-drop': runRestoreDrop,
   'backup-hold': runBackupHold,
   'backup-release': runBackupRelease,
+  'create-token': ({ state, times }, command) => ({
+    ok: true,
+    operation: 'create-token',
+    answer: state.tokens.create(command, times.timeMs),
+  }),
+  'revoke-token': ({ state }, command) => ({
+    ok: true,
+    operation: 'revoke-token',
+    answer: state.tokens.revoke(command),
+  }),
   'scoped-write': runScoped,
   'scoped-delete': runScoped,
   expire: runExpire,

@@ -24,6 +24,7 @@ import { rosteredCount } from '../records/user-rosters.ts';
 import { isStaged } from '../restore/restore-state.ts';
 import { decodeTombstone } from '../restore/tombstones.ts';
 import { readSlices, readSlicesAhead } from '../scans/range-reader.ts';
+import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
 import { type Item, itemKinds, toChunks } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
@@ -72,6 +73,7 @@ export async function snapshotItems(
   if (withoutMembers) {
     state.members = new MemberTable(nobody);
     state.holds = [];
+    state.tokens = new TokenTable();
   }
   const audit = new StateAudit(state);
 

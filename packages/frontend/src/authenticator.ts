@@ -1,0 +1,198 @@
+/** Turns credentials into a principal, for every listener, and withdraws it when they stop being valid. */
+import {
+  type Failure,
+  isSameProof,
+  isTokenExpired,
+  RequestError,
+  type TokenRecord,
+  type Verifier,
+  verifierOf,
+} from '@holdfast/protocol';
+import type { Credential } from './credential.ts';
+import { localPrincipal, type Principal, rootPrincipal } from './principal.ts';
+import { type TokenSource, TokenView } from './token-view.ts';
+
+const RECHECK_MS = 200;
+
+/** Who must present a token: only callers on other hosts, or everyone. */
+export type AuthMode = 'remote' | 'always';
+
+export interface Caller {
+  readonly address: string;
+  /** It connected over loopback, and shows no sign of a proxy. */
+  readonly isLocal: boolean;
+}
+
+/** A successful authentication. */
+export interface Grant {
+  readonly principal: Principal;
+  /** Of the credential that matched; undefined for a trusted local caller. */
+  readonly verifier: Verifier | undefined;
+}
+
+export interface AuthenticatorOptions {
+  readonly mode: AuthMode;
+  readonly clock: { monotonicMs(): number; after(delayMs: number, run: () => void): { cancel(): void } };
+  /** `tokenName` is only what the caller claimed. */
+  readonly onRefusal: (refusal: { address: string; tokenName: string | null; problem: string }) => void;
+}
+
+const HINT = 'give a valid token with --token-file or HOLDFAST_TOKEN_FILE';
+const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
+const cutOff: Failure = {
+  code: 'NO_QUORUM',
+  problem: 'this node cannot reach a quorum to verify the token; the root secret and monitor tokens need none',
+};
+/** Retryable: a client that has the new secret reconnects and loses no request. */
+const rotated: Failure = { code: 'NOT_READY', problem: 'the root secret has changed; authenticate again' };
+
+export class Authenticator {
+  readonly mode: AuthMode;
+  readonly #options: AuthenticatorOptions;
+  #rootSecrets: readonly Uint8Array[] = [];
+  #rootVerifiers: readonly Verifier[] = [];
+  #tokens: TokenView | undefined;
+  readonly #watched = new Set<{ readonly grant: Grant; readonly end: (reason: Failure) => void }>();
+  #timer: { cancel(): void } | undefined;
+
+  constructor(options: AuthenticatorOptions) {
+    this.mode = options.mode;
+    this.#options = options;
+  }
+
+  /** The current one and, during a rotation, the next. None: only local callers are served. */
+  get rootSecrets(): readonly Uint8Array[] {
+    return this.#rootSecrets;
+  }
+
+  set rootSecrets(secrets: readonly Uint8Array[]) {
+    this.#rootSecrets = secrets;
+    this.#rootVerifiers = secrets.map(verifierOf);
+  }
+
+  /** @param source undefined while the node has no state */
+  useTokens(source: TokenSource | undefined): void {
+    this.#tokens = source && new TokenView(source, () => this.#options.clock.monotonicMs());
+  }
+
+  /** What a caller gets without credentials, if anything. */
+  anonymous({ address, isLocal }: Caller): Grant | undefined {
+    return isLocal && this.mode === 'remote' ? { principal: localPrincipal(address), verifier: undefined } : undefined;
+  }
+
+  /**
+   * Synchronous unless the token table must be confirmed with the leader first.
+   * @param credentials alternatives; the last valid one is used, since it outlives a rotation
+   * @throws {RequestError} NOT_AUTHORISED; NOT_READY or NO_QUORUM when this node cannot verify a token now
+   */
+  authenticate(caller: Caller, credentials: readonly Credential[]): Grant | Promise<Grant> {
+    const tokenName = credentials.findLast((credential) => credential.tokenName !== null)?.tokenName ?? null;
+    const refuse = (problem: string, hint = HINT): never => {
+      this.#options.onRefusal({ address: caller.address, tokenName, problem });
+      throw new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
+    };
+    const hasRoot = this.#rootSecrets.length > 0;
+    if (!hasRoot && !caller.isLocal) refuse('this node serves its own machine only', 'start it with --token-file');
+    // Without a root secret, none can be wrong.
+    if (credentials.length === 0 || (!hasRoot && tokenName === null)) {
+      return this.anonymous(caller) ?? refuse('a token is required');
+    }
+    const grant = this.#match(caller, credentials);
+    if (grant?.principal.role === 'root') return grant;
+    if (tokenName === null) return refuse('the token is not the one of this cluster');
+    const tokens = this.#tokens;
+    if (tokens === undefined) throw new RequestError(starting);
+    if (grant !== undefined && (tokens.isRecent || worksWithoutQuorum(grant))) {
+      tokens.refresh();
+      return grant;
+    }
+    // This node may not have applied the token's creation, or its revocation, yet.
+    return tokens.confirm().then(
+      () => this.#match(caller, credentials) ?? refuse(`the token ${tokenName} is invalid, expired or revoked`),
+      (error: unknown) => {
+        throw error instanceof RequestError && error.code === 'NOT_READY'
+          ? error
+          : new RequestError(cutOff, { cause: error });
+      },
+    );
+  }
+
+  /**
+   * Calls `end` once when a grant stops being valid. For whatever outlasts its authentication: connections and streams.
+   * @returns stops watching
+   */
+  watch(grant: Grant, end: (reason: Failure) => void): () => void {
+    if (grant.verifier === undefined) return () => {};
+    const entry = { grant, end };
+    this.#watched.add(entry);
+    this.#schedule();
+    return () => {
+      this.#watched.delete(entry);
+      this.#schedule();
+    };
+  }
+
+  #match({ address }: Caller, credentials: readonly Credential[]): Grant | undefined {
+    for (const credential of credentials.toReversed()) {
+      const root = this.#rootVerifiers.find((verifier) => credential.matches(verifier));
+      if (root !== undefined) return { principal: rootPrincipal(address), verifier: root };
+      const token = credential.tokenName === null ? undefined : this.#unexpired(credential.tokenName);
+      if (token !== undefined && credential.matches(token))
+        return { principal: principalOf(token, address), verifier: token };
+    }
+    return undefined;
+  }
+
+  #unexpired(name: string): TokenRecord | undefined {
+    if (this.#tokens === undefined) return undefined;
+    const { source } = this.#tokens;
+    const token = source.find(name);
+    return token === undefined || isTokenExpired(token, source.nowMs()) ? undefined : token;
+  }
+
+  /** Polling covers every cause alike: log entries, snapshots, expiry, partitions and a changed token file. */
+  #schedule(): void {
+    if (this.#watched.size > 0) this.#timer ??= this.#options.clock.after(RECHECK_MS, () => this.#recheck());
+    else {
+      this.#timer?.cancel();
+      this.#timer = undefined;
+    }
+  }
+
+  #recheck(): void {
+    this.#timer = undefined;
+    for (const entry of this.#watched) {
+      const reason = this.#whyEnded(entry.grant);
+      if (reason === undefined) continue;
+      this.#watched.delete(entry);
+      entry.end(reason);
+    }
+    this.#schedule();
+  }
+
+  #whyEnded(grant: Grant): Failure | undefined {
+    const { principal, verifier } = grant;
+    if (principal.role === 'root')
+      return this.#rootVerifiers.some((root) => isSame(root, verifier)) ? undefined : rotated;
+    if (this.#tokens === undefined) return starting;
+    if (!isSame(this.#unexpired(principal.name), verifier)) {
+      return { code: 'NOT_AUTHORISED', problem: `the token ${principal.name} has expired or was revoked`, hint: HINT };
+    }
+    this.#tokens.refresh();
+    return this.#tokens.isCutOff && !worksWithoutQuorum(grant) ? cutOff : undefined;
+  }
+}
+
+/** Monitoring exposes no data, and is needed most during an outage. */
+function worksWithoutQuorum({ principal }: Grant): boolean {
+  return principal.role === 'monitor';
+}
+
+function isSame(left: Verifier | undefined, right: Verifier | undefined): boolean {
+  return left !== undefined && right !== undefined && (left === right || isSameProof(left.storedKey, right.storedKey));
+}
+
+function principalOf({ name, role, prefix, db }: TokenRecord, address: string): Principal {
+  const scope = prefix === null && db === null ? undefined : { prefix: prefix ?? '', db: db ?? 0 };
+  return { name, role, scope, address };
+}

@@ -1,0 +1,62 @@
+import type { TokenRecord } from '@holdfast/protocol';
+
+/** While tokens are in use, the table is confirmed with the leader this often. */
+const REFRESH_MS = 2_000;
+/** How long an unconfirmed table is trusted. Longer than an election, so that a failover closes no connection. */
+const GRACE_MS = 10_000;
+
+/** This node's copy of the replicated token table. */
+export interface TokenSource {
+  find(name: string): TokenRecord | undefined;
+  /** Log time, in which tokens expire. */
+  nowMs(): number;
+  /**
+   * Resolves once the copy includes everything that was committed before the call.
+   * @throws {RequestError} a retryable one, within a few seconds
+   */
+  sync(): Promise<void>;
+}
+
+/** Tracks how recent the token table is: a lagging or partitioned node may have missed a revocation. */
+export class TokenView {
+  readonly source: TokenSource;
+  readonly #monotonicMs: () => number;
+  #confirmedAtMs = Number.NEGATIVE_INFINITY;
+  #pending = 0;
+  #hasFailed = false;
+
+  constructor(source: TokenSource, monotonicMs: () => number) {
+    this.source = source;
+    this.#monotonicMs = monotonicMs;
+  }
+
+  get isRecent(): boolean {
+    return this.#monotonicMs() - this.#confirmedAtMs < GRACE_MS;
+  }
+
+  /** Age alone does not show it: the process may have been paused. */
+  get isCutOff(): boolean {
+    return this.#hasFailed && !this.isRecent;
+  }
+
+  /** @throws {RequestError} */
+  async confirm(): Promise<void> {
+    const startedAtMs = this.#monotonicMs();
+    this.#pending += 1;
+    try {
+      await this.source.sync();
+      this.#confirmedAtMs = Math.max(this.#confirmedAtMs, startedAtMs);
+      this.#hasFailed = false;
+    } catch (error) {
+      this.#hasFailed = true;
+      throw error;
+    } finally {
+      this.#pending -= 1;
+    }
+  }
+
+  /** Confirms in the background, if that is due. A failure shows in `isCutOff`. */
+  refresh(): void {
+    if (this.#pending === 0 && this.#monotonicMs() - this.#confirmedAtMs >= REFRESH_MS) this.confirm().catch(() => {});
+  }
+}

@@ -1,0 +1,141 @@
+/** The replicated token table. Only verifiers reach a node: the caller generates the token and keeps it. */
+import {
+  answer,
+  boolean,
+  bytes,
+  choice,
+  each,
+  integer,
+  integerOrNull,
+  members,
+  nested,
+  request,
+  text,
+  textOrNull,
+} from '../../bytes/parts.ts';
+import type { Verifier } from '../../frames/handshake-proofs.ts';
+import { isTokenName } from '../../frames/token-format.ts';
+import { checkText, invalid } from '../../limits/check-values.ts';
+import { query, write } from '../definition.ts';
+
+export const tokenRoles = ['monitor', 'read', 'app', 'admin'] as const;
+export const tokensMax = 256;
+
+/** Principals that are not tokens, and the default user of Redis. */
+const reservedNames = ['root', 'local', 'default'];
+const prefixBytesMax = 128;
+const databaseMax = 15;
+const keyBytes = 32;
+const validMsMax = 3_650 * 86_400_000;
+
+interface TokenRights {
+  readonly name: string;
+  readonly role: (typeof tokenRoles)[number];
+  /** With both null, the token is valid for all keys of all databases. */
+  readonly prefix: string | null;
+  readonly db: number | null;
+}
+
+export interface TokenInfo extends TokenRights {
+  /** In log time. */
+  readonly createdAt: number;
+  readonly expiresAt: number | null;
+}
+
+export interface TokenRecord extends TokenInfo, Verifier {}
+
+export interface CreateTokenCommand extends TokenRights, Verifier {
+  readonly type: 'create-token';
+  /** Null: it never expires. */
+  readonly validMs: number | null;
+}
+
+export interface RevokeTokenCommand {
+  readonly type: 'revoke-token';
+  readonly name: string;
+}
+
+const rights = { name: text, role: choice(...tokenRoles), prefix: textOrNull, db: integerOrNull };
+const info = { ...rights, createdAt: integer, expiresAt: integerOrNull };
+const verifier = { storedKey: bytes, serverKey: bytes };
+
+/** A row of the table, as the state machine stores it. */
+export const tokenRecordPart = nested(members<TokenRecord>({ ...info, ...verifier }));
+
+export const createToken = write({
+  type: 'create-token',
+  code: 19,
+  access: 'admin',
+  keys: 'none',
+  since: 3,
+  // The table is small and bounded, and a leaked token must be replaceable while disks are full.
+  grows: false,
+  idsOf: () => [],
+  request: request<CreateTokenCommand>('create-token', { ...rights, validMs: integerOrNull, ...verifier }),
+  check(command) {
+    const { name, validMs, storedKey, serverKey } = command;
+    checkName(name);
+    checkScope(command);
+    if (validMs !== null && (validMs < 1 || validMs > validMsMax)) {
+      throw invalid(`a token cannot expire after ${validMs} ms`, 'give up to 3650d, or no expiry');
+    }
+    if (storedKey.length !== keyBytes || serverKey.length !== keyBytes) {
+      throw invalid(`the keys of the verifier are not ${keyBytes} bytes long`, 'use holdfast token create');
+    }
+  },
+  answer: answer<TokenInfo>(info),
+});
+
+export const revokeToken = write({
+  type: 'revoke-token',
+  code: 20,
+  access: 'admin',
+  keys: 'none',
+  since: 3,
+  grows: false,
+  idsOf: () => [],
+  request: request<RevokeTokenCommand>('revoke-token', { name: text }),
+  check: ({ name }) => checkName(name),
+  answer: answer<{ readonly revoked: boolean }>({ revoked: boolean }),
+});
+
+export const listTokens = query({
+  type: 'list-tokens',
+  code: 86,
+  access: 'admin',
+  keys: 'none',
+  isLinearizable: () => true,
+  isQuick: true,
+  request: request<{ readonly type: 'list-tokens' }>('list-tokens', {}),
+  answer: answer<{ readonly items: readonly TokenInfo[] }>({ items: each(nested(members<TokenInfo>(info))) }),
+});
+
+export function isTokenExpired({ expiresAt }: TokenInfo, nowMs: number): boolean {
+  return expiresAt !== null && expiresAt <= nowMs;
+}
+
+function checkName(name: string): void {
+  // Not quoted: it may be the token itself, given by mistake.
+  if (!isTokenName(name)) {
+    throw invalid(
+      'the token name is not valid',
+      'use 1 to 48 letters, digits, dashes or underscores, starting with a letter or digit',
+    );
+  }
+  if (reservedNames.includes(name.toLowerCase()))
+    throw invalid(`the token name ${name} is reserved`, 'use another name');
+}
+
+function checkScope({ role, prefix, db }: TokenRights): void {
+  if ((prefix !== null || db !== null) && (role === 'admin' || role === 'monitor')) {
+    throw invalid(
+      `the role ${role} applies to the whole cluster`,
+      'omit --prefix and --db, or use the role app or read',
+    );
+  }
+  if (db !== null && (db < 0 || db > databaseMax))
+    throw invalid(`there is no database ${db}`, `give 0 to ${databaseMax}`);
+  if (prefix === null) return;
+  checkText(prefix, 'the prefix', prefixBytesMax);
+  if (/\p{Cc}/u.test(prefix)) throw invalid('the prefix contains a control character', 'use printable characters');
+}

@@ -1,0 +1,69 @@
+/** The tokens of the cluster, oldest first. Expired ones stay listed until their name or their row is needed. */
+import {
+  type CreateTokenCommand,
+  type Fields,
+  invalid,
+  isTokenExpired,
+  type Packed,
+  type RevokeTokenCommand,
+  type TokenInfo,
+  type TokenRecord,
+  tokenRecordPart,
+  tokensMax,
+} from '@holdfast/protocol';
+
+export class TokenTable {
+  readonly #byName = new Map<string, TokenRecord>();
+
+  /** @throws {RequestError} VALIDATION */
+  static import(fields: Fields): TokenTable {
+    const table = new TokenTable();
+    while (fields.left > 0) table.#add(tokenRecordPart.read(fields, 'token'));
+    return table;
+  }
+
+  export(): Packed {
+    const rows: Packed[] = [];
+    for (const token of this.#byName.values()) tokenRecordPart.write(token, rows);
+    return rows;
+  }
+
+  get(name: string): TokenRecord | undefined {
+    return this.#byName.get(name);
+  }
+
+  /** Without verifiers. */
+  list(): TokenInfo[] {
+    return Array.from(this.#byName.values(), ({ storedKey: _stored, serverKey: _server, ...info }) => info);
+  }
+
+  /** @throws {RequestError} VALIDATION, before anything is changed */
+  create({ name, role, prefix, db, validMs, storedKey, serverKey }: CreateTokenCommand, timeMs: number): TokenInfo {
+    const existing = this.#byName.get(name);
+    if (existing !== undefined && !isTokenExpired(existing, timeMs)) {
+      throw invalid(
+        `a token named ${name} already exists`,
+        `use another name, or first run: holdfast token revoke ${name}`,
+      );
+    }
+    this.#byName.delete(name);
+    if (this.#byName.size >= tokensMax) {
+      const expired = this.list().find((token) => isTokenExpired(token, timeMs));
+      if (expired === undefined) throw invalid(`the limit of ${tokensMax} tokens is reached`, 'revoke unused tokens');
+      this.#byName.delete(expired.name);
+    }
+    const info = { name, role, prefix, db, createdAt: timeMs, expiresAt: validMs === null ? null : timeMs + validMs };
+    this.#add({ ...info, storedKey, serverKey });
+    return info;
+  }
+
+  revoke({ name }: RevokeTokenCommand): { readonly revoked: boolean } {
+    return { revoked: this.#byName.delete(name) };
+  }
+
+  #add(token: TokenRecord): void {
+    // Copied: the keys are views on a log entry or a snapshot chunk.
+    const keys = { storedKey: new Uint8Array(token.storedKey), serverKey: new Uint8Array(token.serverKey) };
+    this.#byName.set(token.name, { ...token, ...keys });
+  }
+}

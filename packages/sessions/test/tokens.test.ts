@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { type CreateTokenCommand, checkCommand, tokensMax, verifierOf } from '@holdfast/protocol';
+import { SessionMachine } from '../src/index.ts';
+import { Driven, each, options, takeSnapshot } from './harness.ts';
+import { TinyEngine } from './tiny-engine.ts';
+
+const conf = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+
+function create(name: string, fields: Partial<CreateTokenCommand> = {}): CreateTokenCommand {
+  const verifier = verifierOf(Buffer.from(name));
+  return { type: 'create-token', name, role: 'app', prefix: null, db: null, validMs: null, ...verifier, ...fields };
+}
+
+async function open(version = 3): Promise<Driven> {
+  const node = await Driven.open({ founding: { index: 1, term: 1, conf } });
+  node.applyAll(1, [
+    { type: 'allocate-member', peerId: 'p', nonce: 'x', name: 'n1', address: 'a:1' },
+    { type: 'update-member', nodeId: 1, name: 'n1', address: 'a:1', machineVersion: version },
+    { type: 'set-version', version },
+  ]);
+  return node;
+}
+
+function outcome(node: Driven, timeMs: number, command: CreateTokenCommand): string {
+  const reply = node.apply(timeMs, command);
+  return reply.ok ? 'ok' : reply.failure.code;
+}
+
+describe('token table', () => {
+  it('requires state machine version 3', async () => {
+    assert.equal(outcome(await open(2), 2, create('web')), 'NOT_SUPPORTED');
+  });
+
+  it('frees a name only by expiry or revocation', async () => {
+    const node = await open();
+    node.done(10, create('web', { validMs: 100 }));
+    assert.equal(outcome(node, 109, create('web')), 'VALIDATION');
+    assert.equal(outcome(node, 110, create('web')), 'ok');
+    assert.deepEqual(node.done(111, { type: 'revoke-token', name: 'web' }), { revoked: true });
+    assert.deepEqual(node.done(111, { type: 'revoke-token', name: 'web' }), { revoked: false });
+    node.done(112, create('web', { db: 2 }));
+    assert.deepEqual(node.machine.tokens.list(), [
+      { name: 'web', role: 'app', prefix: null, db: 2, createdAt: 112, expiresAt: null },
+    ]);
+  });
+
+  it('is bounded, and evicts only expired tokens', async () => {
+    const node = await open();
+    for (let i = 0; i < tokensMax; i++) node.done(10, create(`t${i}`, { validMs: i === 7 ? 10 : null }));
+    assert.equal(outcome(node, 19, create('more')), 'VALIDATION');
+    assert.equal(outcome(node, 20, create('more')), 'ok');
+    assert.deepEqual([node.machine.tokens.list().length, node.machine.tokens.get('t7')], [tokensMax, undefined]);
+  });
+
+  it('is part of snapshots and the state hash, but not of full backups', async () => {
+    const [node, other] = [await open(), await open()];
+    node.done(10, create('web', { prefix: 'a:' }));
+    other.done(10, create('web', { prefix: 'b:' }));
+    assert.notEqual(node.machine.stateHash(), other.machine.stateHash());
+    const { chunks } = await takeSnapshot(node.machine);
+    const member = await SessionMachine.install(new TinyEngine(), each(chunks), options);
+    assert.deepEqual(member.tokens.get('web'), node.machine.tokens.get('web'));
+    const backup = await node.machine.snapshotChunks({ withoutMembers: true });
+    const restored = await SessionMachine.install(new TinyEngine(), backup.chunks, options);
+    await backup.release();
+    assert.deepEqual(restored.tokens.list(), []);
+  });
+
+  it('refuses invalid names, scopes and verifiers', () => {
+    const invalid = [
+      ...['', 'root', 'Default', 'a.b', 'a\n', 'x'.repeat(49)].map((name) => create(name)),
+      ...['', 'a\0', 'x'.repeat(129)].map((prefix) => create('web', { prefix })),
+      create('web', { role: 'admin', prefix: 'a' }),
+      create('web', { role: 'monitor', db: 0 }),
+      create('web', { db: 16 }),
+      create('web', { validMs: 0 }),
+      create('web', { storedKey: new Uint8Array(0) }),
+    ];
+    for (const command of invalid) assert.throws(() => checkCommand(command), { name: 'RequestError' });
+  });
+});
