@@ -2,6 +2,7 @@
 export { CacheKeeper } from './caches/cache-keeper.ts';
 export { RedisPort } from './redis-port.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';
+export type { Endpoints } from './sentinel/topology.ts';
 export type { CacheSettings, RedisSettings } from './settings.ts';
 export type { Statistics } from './statistics.ts';
 export type { OtherPort, Subject } from './subject.ts';

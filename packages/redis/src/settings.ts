@@ -11,6 +11,8 @@ export interface RedisSettings {
   readonly certificateCheckMs?: number;
   /** `host:port` where the questions of clients to a Redis Sentinel are answered. Default: nowhere. */
   readonly sentinel?: string;
+  /** `host:port` at which clients reach the Sentinel port, if a port mapping changes it. */
+  readonly sentinelAdvertise?: string;
   /** Databases that are caches. Every node should have the same: the leader sees to it. Default: none, nothing is evicted. */
   readonly caches?: readonly CacheSettings[];
 }

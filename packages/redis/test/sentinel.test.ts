@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { freePort } from '../../../bench/src/free-port.ts';
+import { until } from '../../../e2e/src/waiting.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
@@ -55,8 +56,13 @@ describe('clients of a Redis Sentinel go on with another node', function () {
     const sentinels = nodes.map(({ sentinel }) => sentinel);
     farListener = new Wire(sentinels[2]?.port ?? 0);
     await farListener.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
-    // Its sentinel, in this process, looks at the other nodes before this ends.
-    await sleep(1_200);
+    for (const { port } of sentinels) {
+      const wire = new Wire(port);
+      const hasPeers = async () =>
+        (await wire.ask('SENTINEL sentinels mymaster\r\nPING\r\n', 'PONG\r\n')).startsWith('*2');
+      await until('it lists both peers', hasPeers, 20_000);
+      wire.close();
+    }
     io = new Redis({ sentinels, name: 'mymaster', failoverDetector: true });
     io.on('error', () => {});
     await io.set('a', '1');
@@ -120,23 +126,30 @@ describe('clients of a Redis Sentinel go on with another node', function () {
     assert.ok((await farListener.ask('', text)).endsWith(text));
   });
 
-  it('unless it has no majority', async () => {
+  it('a drained node reports a peer that is in service', async () => {
     const [first, second] = nodes;
-    const master = new Redis({ ...first?.sentinel, enableReadyCheck: false });
-    const ask = () => master.call('SENTINEL', 'get-master-addr-by-name', 'mymaster');
-    assert.deepEqual(await ask(), ['127.0.0.1', String(first?.server.port)]);
+    assert.ok(first !== undefined && second !== undefined);
+    const sentinel = new Redis({ ...second.sentinel, enableReadyCheck: false });
+    try {
+      await second.server.node.client().execute({ type: 'drain', nodeId: 3, forMs: 60_000 });
+      const master = await sentinel.call('SENTINEL', 'get-master-addr-by-name', 'mymaster');
+      assert.deepEqual(master, ['127.0.0.1', String(first.server.port)]);
+      const peers = (await sentinel.call('SENTINEL', 'sentinels', 'mymaster')) as string[][];
+      assert.ok(peers.some(([, name]) => name === `127.0.0.1:${first.sentinel.port}`));
+    } finally {
+      sentinel.disconnect();
+    }
+  });
+
+  it('a node without a quorum closes its connections', async () => {
+    const [first, second] = nodes;
     const connection = new Wire(first?.server.port ?? 0);
     await connection.ask('PING\r\n', '\r\n');
     await second?.server[Symbol.asyncDispose]();
     nodes.pop();
-    const deadlineMs = performance.now() + 10_000;
-    while ((await ask()) !== null) {
-      assert.ok(performance.now() < deadlineMs, 'it still calls itself the master');
-      await sleep(50);
-    }
-    master.disconnect();
     // Its clients ask a sentinel again only when their connection ends.
     assert.equal(await connection.rest(), '');
+    assert.equal(await new Wire(first?.sentinel.port ?? 0).ask('SENTINEL masters\r\n', '\r\n'), '');
   });
 });
 

@@ -55,9 +55,13 @@ export class Gateways {
     if (redis.sentinel === undefined) return;
     this.#sentinel = await SentinelPort.open(redis.sentinel, {
       redisAddress: redis.advertise ?? port.address,
-      isServing: () => this.#isInService,
-      otherPorts: subject.otherPorts,
-      sendClientsAway: () => port.sendClientsAway(),
+      sentinelAddress: () =>
+        this.#current.node === undefined ? null : this.#sentinelAddress(this.#current.node.advertised),
+      certificate: port.certificate,
+      isInService: () => this.#isInService,
+      peers: () => this.#current.member?.redisPeers.endpoints() ?? [],
+      refreshPeers: async () => this.#current.member?.redisPeers.exchangeEndpoints(),
+      disconnectClients: () => port.sendClientsAway(),
     });
   }
 
@@ -70,6 +74,7 @@ export class Gateways {
         const address = advertised ?? reachedAt(this.#redis.address, nodeAddress);
         return { address, isAdvertised: advertised !== undefined };
       },
+      sentinel: () => this.#sentinelAddress(nodeAddress),
       deliver: (channel, message) => this.#redis?.deliver(channel, message),
     };
   }
@@ -86,6 +91,7 @@ export class Gateways {
   serve(node: EmbeddedNode): EmbeddedNode {
     this.#current.node = node;
     this.#caches = this.#keepCaches(node);
+    void this.#sentinel?.refresh();
     // Counts the keys now, so that the first INFO does not wait for it.
     if (this.#redis !== undefined) void this.#keyspace();
     const { name, peerId, address, advertised, clusterId, failed } = node;
@@ -111,6 +117,18 @@ export class Gateways {
 
   readonly #keyspace: Statistics['keyspace'] = async () =>
     this.#current.member?.observation.census.totals(databaseOf).catch(() => undefined);
+
+  /** If both ports listen on the same host, the host of --redis-advertise (the name in a certificate) applies to both. */
+  #sentinelAddress(nodeAddress: string): string | null {
+    const { redis } = this.#config;
+    if (redis === undefined || this.#sentinel === undefined) return null;
+    if (redis.sentinelAdvertise !== undefined) return redis.sentinelAdvertise;
+    const { address } = this.#sentinel;
+    if (redis.advertise !== undefined && hostOf(address) === hostOf(redis.listen)) {
+      return hostOf(redis.advertise) + address.slice(address.lastIndexOf(':'));
+    }
+    return reachedAt(address, redis.advertise ?? nodeAddress);
+  }
 
   get #isInService(): boolean {
     return !this.#isClosing && this.#current.member?.observation.isInService === true;

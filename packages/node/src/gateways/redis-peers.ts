@@ -1,6 +1,8 @@
 /** What the Redis ports of a cluster tell each other: where they are, and what is published. Nothing of it is stored. */
+
+import { RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import type { OtherPort } from '@holdfast/redis';
+import type { Endpoints, OtherPort } from '@holdfast/redis';
 import type { PeerQueries, Published } from '../peers/peer-query.ts';
 
 const ASK_MS = 1_000;
@@ -15,6 +17,8 @@ const OVERHEAD_BYTES = 64;
 export interface OwnRedisPort {
   /** Null: there is none, or clients should not come to it now. */
   readonly offer: () => OtherPort | null;
+  /** Null: there is no Sentinel port. */
+  readonly sentinel: () => string | null;
   readonly deliver: (channel: Uint8Array, message: Uint8Array) => void;
 }
 
@@ -26,6 +30,8 @@ interface Batch {
 export class RedisPeers {
   readonly #queries: PeerQueries;
   readonly #linked: () => readonly NodeId[];
+  readonly #own: () => Endpoints;
+  readonly #endpoints = new Map<NodeId, Endpoints>();
   /** Of members to which a batch is on its way. */
   readonly #waiting = new Map<NodeId, Batch[]>();
 
@@ -33,6 +39,11 @@ export class RedisPeers {
   constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined) {
     this.#queries = queries;
     this.#linked = linked;
+    this.#own = () => ({ redis: own?.offer()?.address ?? null, sentinel: own?.sentinel() ?? null });
+    queries.handle('redis-endpoints', (endpoints, from) => {
+      this.#endpoints.set(from, endpoints);
+      return this.#own();
+    });
     queries.handle('redis-port', () => own?.offer() ?? null);
     queries.handle('publish', ({ messages }) => {
       for (const [channel, message] of messages) own?.deliver(channel, message);
@@ -41,8 +52,34 @@ export class RedisPeers {
   }
 
   async otherPorts(): Promise<readonly OtherPort[]> {
-    const ask = (nodeId: NodeId) => this.#queries.ask(nodeId, { kind: 'redis-port' }, ASK_MS).catch(() => null);
-    return (await Promise.all(this.#linked().map(ask))).filter((port) => port !== null);
+    const ports = await Promise.all(this.#linked().map((nodeId) => this.#askPort(nodeId)));
+    return ports.filter((port) => port !== null);
+  }
+
+  /** Of the reachable peers, as last exchanged. */
+  endpoints(): readonly Endpoints[] {
+    return this.#linked().flatMap((nodeId) => this.#endpoints.get(nodeId) ?? []);
+  }
+
+  async exchangeEndpoints(): Promise<void> {
+    const linked = this.#linked();
+    for (const nodeId of this.#endpoints.keys()) if (!linked.includes(nodeId)) this.#endpoints.delete(nodeId);
+    await Promise.all(linked.map(async (nodeId) => this.#endpoints.set(nodeId, await this.#askEndpoints(nodeId))));
+  }
+
+  async #askEndpoints(nodeId: NodeId): Promise<Endpoints> {
+    try {
+      return await this.#queries.ask(nodeId, { kind: 'redis-endpoints', ...this.#own() }, ASK_MS);
+    } catch (error) {
+      const isSilent = error instanceof RequestError && (error.code === 'TIMEOUT' || error.code === 'UNREACHABLE');
+      // Releases before 0.2.0 refuse the question, and report only their Redis port.
+      const port = isSilent ? null : await this.#askPort(nodeId);
+      return { redis: port?.address ?? null, sentinel: this.#endpoints.get(nodeId)?.sentinel ?? null };
+    }
+  }
+
+  #askPort(nodeId: NodeId): Promise<OtherPort | null> {
+    return this.#queries.ask(nodeId, { kind: 'redis-port' }, ASK_MS).catch(() => null);
   }
 
   publish(channel: Uint8Array, message: Uint8Array): void {

@@ -14,7 +14,7 @@ import {
   RequestError,
 } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
-import type { OtherPort } from '@holdfast/redis';
+import type { Endpoints, OtherPort } from '@holdfast/redis';
 import { type Clock, type LogPlace, PeerError } from '@holdfast/replica';
 import type { LogEntry } from '@holdfast/sessions';
 import type { Channel, Host } from '@holdfast/transport';
@@ -27,6 +27,7 @@ import {
 } from '../members/join-protocol.ts';
 import type { Member, MemberDirectory } from '../members/member-directory.ts';
 import { Conversation } from './conversation.ts';
+import { redisEndpointsCodec } from './redis-endpoints-codec.ts';
 
 export const peerQueryProtocol = '/holdfast/peer/1';
 const version = 1;
@@ -61,6 +62,8 @@ export interface PeerQuestions {
   drain: { question: { readonly forMs: number }; answer: Record<never, never> };
   /** Where the far node takes clients of Redis now. Earlier releases know neither this question nor the next. */
   'redis-port': { question: Record<never, never>; answer: OtherPort | null };
+  /** Exchanges Redis and Sentinel addresses. Since 0.2.0. */
+  'redis-endpoints': { question: Endpoints; answer: Endpoints };
   /** For the subscribers of its Redis port. */
   publish: { question: { readonly messages: readonly Published[] }; answer: Record<never, never> };
 }
@@ -141,6 +144,7 @@ const codecs: { readonly [K in PeerQuestionKind]: Codec<K> } = {
     readAnswer: (fields) =>
       fields.left === 0 ? null : { address: fields.text('address'), isAdvertised: fields.boolean('isAdvertised') },
   },
+  'redis-endpoints': redisEndpointsCodec,
   publish: {
     ask: ({ messages }) => messages.flat(),
     readQuestion: (fields) => {

@@ -1,30 +1,26 @@
 import type { Socket } from 'node:net';
-import { splitHostPort } from '@holdfast/base';
 import { matches } from '../commands/glob.ts';
 import { redisVersion } from '../commands/server-info.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
-import { MapReply, nullList, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
+import { MapReply, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
+import { hostAndPort, masterName, runIdOf, sentinelReply, type Topology } from './topology.ts';
 
-/** Any name is taken; this one is told to those who ask for all. */
-const masterName = 'mymaster';
-/** Who does not take its messages has no use for them. */
+/** How long a closing connection may take to read its last messages. */
 const closeWithinMs = 1_000;
-/** What a sentinel tells of itself. */
 const sentinelText = `redis_version:${redisVersion}\r\nredis_mode:sentinel\r\nloading:0\r\nsentinel_masters:1\r\n`;
-/** Anybody may connect, and so is given little memory. */
+/** Clients are unauthenticated, so their memory is tightly limited. */
 const unsentBytesMax = 65_536;
 const subscriptionsMax = 32;
 
 export interface SentinelFacts {
-  /** `host:port` of the Redis port of this node. */
-  readonly redisAddress: string;
-  /** Whether it can serve clients now, with a majority. */
-  readonly isServing: () => boolean;
+  /** `host:port` at which clients reach this Sentinel port. */
+  readonly address: () => string;
+  readonly topology: () => Topology;
 }
 
-/** One client of the Sentinel port. It is told addresses only, and needs no password for that. */
+/** One client of the Sentinel port. It can only learn addresses, and needs no password. */
 export class SentinelConnection {
   readonly #socket: Socket;
   readonly #facts: SentinelFacts;
@@ -50,10 +46,15 @@ export class SentinelConnection {
     return this.#channels.size + this.#patterns.size > 0;
   }
 
-  /** The master is another one. Some clients listen only for the old one going down. */
-  tellSwitch(from: string, to: string): void {
+  /** node-redis subscribes to `+odown`, most other clients to `+switch-master`. */
+  announceSwitch(from: string, to: string): void {
     this.#publish('+odown', ['master', masterName, ...this.#reached(from), '#quorum 1/1'].join(' '));
     this.#publish('+switch-master', [masterName, ...this.#reached(from), ...this.#reached(to)].join(' '));
+  }
+
+  announceSentinel(address: string, master: string): void {
+    const words = ['sentinel', address, ...this.#reached(address), '@', masterName, ...this.#reached(master)];
+    this.#publish('+sentinel', words.join(' '));
   }
 
   end(): void {
@@ -83,7 +84,7 @@ export class SentinelConnection {
   #answer([name = '', ...args]: readonly string[]): void {
     switch (name.toLowerCase()) {
       case 'sentinel':
-        this.#write(this.#sentinel(args));
+        this.#sentinel(args);
         return;
       case 'subscribe':
       case 'psubscribe':
@@ -117,65 +118,22 @@ export class SentinelConnection {
     return new MapReply([...Object.entries(facts).flat(), 'modules', []]);
   }
 
-  #sentinel([subcommand = '']: readonly string[]): Reply {
-    const isServing = this.#facts.isServing();
-    switch (subcommand.toLowerCase()) {
-      case 'get-master-addr-by-name':
-        return isServing ? this.#master : nullList;
-      case 'master':
-        return isServing ? this.#state : new ReplyError('ERR No such master with that name');
-      case 'masters':
-        return isServing ? [this.#state] : [];
-      // Each client knows them by its configuration, and needs none to read from.
-      case 'sentinels':
-      case 'replicas':
-      case 'slaves':
-        return [];
-      case 'myid':
-        return '0'.repeat(40);
-      default:
-        return new ReplyError(`ERR unknown subcommand '${subcommand}'. Try SENTINEL HELP.`);
-    }
+  #sentinel([subcommand = '']: readonly string[]): void {
+    const { address, topology } = this.#facts;
+    const reply = /^myid$/i.test(subcommand)
+      ? runIdOf(address())
+      : sentinelReply(subcommand, topology(), this.#localHost);
+    // After a nil reply Predis and Lettuce give up. After a closed connection they try the next Sentinel.
+    if (reply === undefined) this.end();
+    else this.#write(reply);
   }
 
-  get #master(): readonly [host: string, port: string] {
-    return this.#reached(this.#facts.redisAddress);
+  get #localHost(): string {
+    return (this.#socket.localAddress ?? '').replace(/^::ffff:/, '');
   }
 
-  /** Host and port by which this client reaches a Redis port. */
   #reached(address: string): readonly [host: string, port: string] {
-    const { host, port } = splitHostPort(address);
-    // It listens everywhere: then also where this client has found the node.
-    const isAnywhere = host === '0.0.0.0' || host === '::';
-    const reached = (this.#socket.localAddress ?? host).replace(/^::ffff:/, '');
-    return [isAnywhere ? reached : host, String(port)];
-  }
-
-  get #state(): Reply {
-    const [ip, port] = this.#master;
-    const fields = {
-      name: masterName,
-      ip,
-      port,
-      runid: '0'.repeat(40),
-      flags: 'master',
-      'link-pending-commands': '0',
-      'link-refcount': '1',
-      'last-ping-sent': '0',
-      'last-ok-ping-reply': '0',
-      'last-ping-reply': '0',
-      'down-after-milliseconds': '1000',
-      'info-refresh': '0',
-      'role-reported': 'master',
-      'role-reported-time': '0',
-      'config-epoch': '0',
-      'num-slaves': '0',
-      'num-other-sentinels': '0',
-      quorum: '1',
-      'failover-timeout': '1000',
-      'parallel-syncs': '1',
-    };
-    return new MapReply(Object.entries(fields).flat());
+    return hostAndPort(address, this.#localHost);
   }
 
   #subscribe(verb: string, given: readonly string[]): void {

@@ -1,111 +1,128 @@
 /**
- * Answers what clients ask a Redis Sentinel: which server is the master? Each node names itself, since each takes every
- * command. A client has a list of sentinels; when the node that it uses is gone, the next sentinel names the next node.
+ * Answers as a Redis Sentinel. Every node accepts every command, so a node in service reports itself as the master;
+ * any other node reports a peer that is in service.
  */
 import { createServer, type Server, type Socket } from 'node:net';
-import { listenAt } from '@holdfast/frontend';
+import { listenAt, OpenSockets, type ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
-import type { Subject } from '../subject.ts';
+import { withOptionalTls } from './optional-tls.ts';
 import { SentinelConnection, type SentinelFacts } from './sentinel-connection.ts';
+import type { Endpoints, Topology } from './topology.ts';
 
 const connectionsMax = 10_000;
 const keepAliveMs = 300_000;
-const lookEveryMs = 1_000;
+const refreshEveryMs = 1_000;
+const closeWithinMs = 1_000;
 
 /** The node behind the port. */
-export interface SentinelSubject extends SentinelFacts, Pick<Subject, 'otherPorts'> {
-  /** Ends the connections to its Redis port: most clients ask a sentinel only when they connect. */
-  readonly sendClientsAway: () => Promise<void>;
+export interface SentinelBackend {
+  readonly redisAddress: string;
+  /** The address that peers list for this port; null until it is known. */
+  readonly sentinelAddress: () => string | null;
+  /** Of the Redis port. */
+  readonly certificate: ServedCertificate | undefined;
+  /** It has a quorum, and is neither drained nor stopping. */
+  readonly isInService: () => boolean;
+  /** The reachable peers, as last reported. */
+  readonly peers: () => readonly Endpoints[];
+  /** Never rejects. */
+  readonly refreshPeers: () => Promise<void>;
+  /** Closes the connections to the Redis port: most clients ask a Sentinel only when they reconnect. */
+  readonly disconnectClients: () => Promise<void>;
 }
 
 export class SentinelPort {
   readonly #server: Server;
-  readonly #subject: SentinelSubject;
+  readonly #sockets: OpenSockets;
+  readonly #backend: SentinelBackend;
   readonly #connections = new Set<SentinelConnection>();
   readonly #writer = new ReplyWriter();
   #timer: NodeJS.Timeout | undefined;
   #isStopping = false;
-  /** Clients may take this node for the master. */
-  #hasServed = false;
-  /** Redis ports of the other nodes that served at the last look. */
-  #others: readonly string[] = [];
+  /** What clients may believe. */
+  #reported: Topology = { masters: [], sentinels: [] };
+  /** `host:port` it listens on. */
+  address = '';
 
-  private constructor(server: Server, subject: SentinelSubject) {
+  private constructor(server: Server, backend: SentinelBackend) {
     this.#server = server;
-    this.#subject = subject;
-    const facts: SentinelFacts = { redisAddress: subject.redisAddress, isServing: () => this.#isServing() };
-    server.on('connection', (socket: Socket) => this.#accept(socket, facts));
-    this.#lookLater();
+    this.#sockets = new OpenSockets(server);
+    this.#backend = backend;
+    const facts: SentinelFacts = {
+      address: () => backend.sentinelAddress() ?? this.address,
+      topology: () => this.#update(),
+    };
+    const accept = (socket: Socket): void => this.#accept(socket, facts);
+    server.maxConnections = connectionsMax;
+    server.on('connection', backend.certificate === undefined ? accept : withOptionalTls(backend.certificate, accept));
   }
 
   /** @throws {RequestError} VALIDATION */
-  static async open(listen: string, subject: SentinelSubject): Promise<SentinelPort> {
+  static async open(listen: string, backend: SentinelBackend): Promise<SentinelPort> {
     const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs });
+    const port = new SentinelPort(server, backend);
     try {
-      await listenAt(server, listen);
+      port.address = await listenAt(server, listen);
     } catch (error) {
       const problem = `the Sentinel port cannot listen on ${listen}: ${problemOf(error)}`;
       throw new RequestError({ code: 'VALIDATION', problem, hint: 'choose another --redis-sentinel HOST:PORT' });
     }
-    return new SentinelPort(server, subject);
+    port.#refreshLater();
+    return port;
   }
 
-  /** From now on this node is no master. Clients that listen are told which one is. */
+  /** Exchanges addresses with the peers now, and announces what has changed. */
+  async refresh(): Promise<void> {
+    await this.#backend.refreshPeers();
+    this.#update();
+  }
+
+  /** Announces a successor first. The backend must already be out of service. */
   async close(): Promise<void> {
     this.#isStopping = true;
     clearTimeout(this.#timer);
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    this.#resign(await this.#askOthers());
+    await this.refresh();
     for (const connection of this.#connections) connection.end();
+    const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
     await closed;
+    clearTimeout(timer);
   }
 
-  #isServing(): boolean {
-    const isServing = !this.#isStopping && this.#subject.isServing();
-    this.#hasServed ||= isServing;
-    return isServing;
-  }
-
-  #lookLater(): void {
+  #refreshLater(): void {
     if (this.#isStopping) return;
-    this.#timer = setTimeout(() => void this.#look().then(() => this.#lookLater()), lookEveryMs).unref();
+    this.#timer = setTimeout(() => void this.refresh().then(() => this.#refreshLater()), refreshEveryMs).unref();
   }
 
-  /** Some clients change their master only when they are told to, and a node that was killed tells nothing. */
-  async #look(): Promise<void> {
-    const others = await this.#askOthers();
-    if (this.#isStopping) return;
-    if (this.#isServing()) {
-      const gone = this.#others.find((address) => !others.includes(address));
-      if (gone !== undefined) this.#announce(gone, this.#subject.redisAddress);
-    } else if (this.#hasServed) {
-      this.#hasServed = false;
-      this.#resign(others);
-      await this.#subject.sendClientsAway();
+  /** Every reply goes through here, so no master is reported whose loss would not be announced. */
+  #update(): Topology {
+    const { redisAddress, isInService, peers, disconnectClients } = this.#backend;
+    // Peers on other hosts may listen on the same loopback address.
+    const others = peers().filter(({ redis }) => redis !== redisAddress);
+    const masters = [...(isInService() ? [redisAddress] : []), ...others.flatMap(({ redis }) => redis ?? [])];
+    const sentinels = others.flatMap(({ sentinel }) => sentinel ?? []);
+    const lost = this.#reported.masters.filter((address) => !masters.includes(address));
+    const found = sentinels.filter((address) => !this.#reported.sentinels.includes(address));
+    this.#reported = { masters, sentinels };
+    if (lost.length + found.length > 0) this.#announce(masters[0], lost, found);
+    if (lost.includes(redisAddress) && !this.#isStopping) void disconnectClients();
+    return this.#reported;
+  }
+
+  /** Some clients switch only on an event, and a killed node sends none: its peers do. */
+  #announce(master: string | undefined, lostMasters: readonly string[], newSentinels: readonly string[]): void {
+    for (const connection of this.#connections) {
+      if (master === undefined) {
+        connection.end();
+        continue;
+      }
+      for (const address of lostMasters) connection.announceSwitch(address, master);
+      for (const address of newSentinels) connection.announceSentinel(address, master);
     }
-    this.#others = others;
-  }
-
-  async #askOthers(): Promise<readonly string[]> {
-    if (![...this.#connections].some(({ isListening }) => isListening)) return [];
-    return (await this.#subject.otherPorts()).map(({ address }) => address);
-  }
-
-  #resign([successor]: readonly string[]): void {
-    if (successor !== undefined) this.#announce(this.#subject.redisAddress, successor);
-  }
-
-  #announce(from: string, to: string): void {
-    for (const connection of this.#connections) connection.tellSwitch(from, to);
   }
 
   #accept(socket: Socket, facts: SentinelFacts): void {
-    if (this.#isStopping || this.#connections.size >= connectionsMax) {
-      socket.on('error', () => {});
-      socket.destroy();
-      return;
-    }
     const connection = new SentinelConnection(socket, facts, this.#writer);
     this.#connections.add(connection);
     socket.once('close', () => this.#connections.delete(connection));

@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { splitHostPort } from '@holdfast/base';
+import { Redis } from 'ioredis';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { until } from '../../../e2e/src/waiting.ts';
+import { ownCertificate } from '../../http/test/own-certificate.ts';
+import { type Endpoints, SentinelPort } from '../src/index.ts';
+import { startRedisNode } from './redis-node.ts';
+import { Wire } from './wire.ts';
+
+describe('the Sentinel port', () => {
+  let peers: Endpoints[];
+  let isInService: boolean;
+  let sentinel: SentinelPort;
+  const connect = (): Wire => new Wire(splitHostPort(sentinel.address).port);
+  /** The reply as words, without RESP framing. */
+  const ask = async (subcommand: string): Promise<string> => {
+    const reply = await connect().ask(`SENTINEL ${subcommand} mymaster\r\nPING\r\n`, '+PONG\r\n');
+    return reply
+      .split('\r\n')
+      .filter((line) => /^\w/.test(line))
+      .join(' ');
+  };
+
+  beforeEach(async () => {
+    peers = [
+      { redis: null, sentinel: 'n2:26379' },
+      { redis: 'n3:6379', sentinel: 'n3:26379' },
+    ];
+    isInService = true;
+    sentinel = await SentinelPort.open('127.0.0.1:0', {
+      redisAddress: '0.0.0.0:6379',
+      sentinelAddress: () => 'n1:26379',
+      certificate: undefined,
+      isInService: () => isInService,
+      peers: () => peers,
+      refreshPeers: async () => {},
+      disconnectClients: async () => {},
+    });
+    await sentinel.refresh();
+  });
+  afterEach(() => sentinel.close());
+
+  it('lists its peers, and announces a new one', async () => {
+    assert.match(await ask('sentinels'), /^name n2:26379 ip n2 port 26379 runid \w{40} flags sentinel .* ip n3 /);
+    assert.match(await ask('master'), / ip 127.0.0.1 port 6379 .* num-other-sentinels 2 /);
+    const subscriber = connect();
+    await subscriber.ask('SUBSCRIBE +sentinel\r\n', ':1\r\n');
+    peers.push({ redis: null, sentinel: '[::1]:4' });
+    await sentinel.refresh();
+    assert.match(await subscriber.end(), /\nsentinel \[::1\]:4 ::1 4 @ mymaster 127.0.0.1 6379\r\n$/);
+  });
+
+  it('out of service, reports a peer and announces its loss', async () => {
+    isInService = false;
+    assert.equal(await ask('get-master-addr-by-name'), 'n3 6379');
+    const subscriber = connect();
+    await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
+    peers = [{ redis: 'n2:6379', sentinel: 'n2:26379' }];
+    await sentinel.refresh();
+    assert.match(await subscriber.end(), /mymaster n3 6379 n2 6379/);
+  });
+
+  it('without a master, closes connections instead of replying nil or an empty list', async () => {
+    const subscriber = connect();
+    await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
+    isInService = false;
+    peers = [];
+    await sentinel.refresh();
+    assert.equal(await subscriber.rest(), '');
+    for (const subcommand of ['get-master-addr-by-name', 'master', 'masters', 'sentinels']) {
+      assert.equal(await connect().ask(`SENTINEL ${subcommand} mymaster\r\n`, '\r\n'), '');
+    }
+  });
+});
+
+describe('the Sentinel port with a certificate', function () {
+  this.timeout(30_000);
+
+  it('accepts TLS and plaintext, and follows a renewal', async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'holdfast-sentinel-'));
+    await using _ = { [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) };
+    const files = { certificateFile: join(directory, 'cert'), keyFile: join(directory, 'key'), certificateCheckMs: 20 };
+    const issue = async (): Promise<string> => {
+      const { cert, key } = ownCertificate('n1');
+      await Promise.all([writeFile(files.certificateFile, cert), writeFile(files.keyFile, key)]);
+      return cert;
+    };
+    const port = await freePort();
+    const verifies = async (ca: string): Promise<boolean> => {
+      const client = new Redis(port, '127.0.0.1', { tls: { ca, servername: 'n1' }, retryStrategy: () => null });
+      client.on('error', () => {});
+      const reply = await client.ping().catch(() => undefined);
+      client.disconnect();
+      return reply === 'PONG';
+    };
+    const first = await issue();
+    await using _node = await startRedisNode({
+      redis: { listen: '127.0.0.1:0', sentinel: `127.0.0.1:${port}`, ...files },
+    });
+    assert.doesNotMatch(await new Wire(port).end('\u0016 is no handshake\r\nPING\r\n'), /PONG/);
+    assert.ok(await verifies(first));
+    assert.equal(await new Wire(port).end('PING\r\n'), '+PONG\r\n');
+    const renewed = await issue();
+    await until('it serves the renewed certificate', () => verifies(renewed), 20_000);
+  });
+});
