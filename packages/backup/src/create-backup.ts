@@ -2,6 +2,7 @@ import { invalid } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type BackupLinks, type KeyOptions, linksOf, lockBackup, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
+import { requireQuorum } from './require-quorum.ts';
 import { takeLink } from './take-link.ts';
 
 export interface CreateBackupOptions extends KeyOptions {
@@ -37,6 +38,7 @@ export async function createBackup(
         'give another directory, or add to this one with --incremental',
       );
     }
+    await requireQuorum(client);
     const { holdProblem } = await takeLink(client, backup, options.progressOf ?? (() => noProgress));
     return { backup, links: linksOf(backup, directory), holdProblem };
   } finally {

@@ -2,6 +2,7 @@ import { invalid, type RestoreOutcome } from '@holdfast/protocol';
 import { bytesOf, type KeyOptions, linksOf, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
 import { stateAt } from './replay-backup.ts';
+import { requireQuorum } from './require-quorum.ts';
 import { type PointOptions, restorePoint } from './restore-point.ts';
 import { restoreSessions } from './restore-sessions.ts';
 import { verifyBackup } from './verify-backup.ts';
@@ -20,6 +21,8 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly backupRevision: number;
   /** Log time, ms since 1970. */
   readonly backupTimeMs: number;
+  /** The backup is of another cluster, whose running clients refuse this one until they are restarted. */
+  readonly isOtherCluster: boolean;
 }
 
 /**
@@ -36,6 +39,7 @@ export async function restoreBackup(
   const links = linksOf(backup, directory);
   const point = restorePoint(links, options);
   await verifyBackup(backup, links, progressOf('verify', bytesOf(links)));
+  await requireQuorum(client);
   if (mode === undefined) await refuseOverwrite(client);
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const entries = (point.replayed.at(-1)?.index ?? 0) - point.full.index;
@@ -45,7 +49,12 @@ export async function restoreBackup(
     const deletedAfter = clusterId === point.full.clusterId && !includeDeleted ? state.revision : null;
     const plan = { mode: mode ?? 'merge', deletedAfter };
     const outcome = await restoreSessions(client, state.items, plan, progressOf('restore', state.sessions));
-    return { ...outcome, backupRevision: state.revision, backupTimeMs: state.logTimeMs };
+    return {
+      ...outcome,
+      backupRevision: state.revision,
+      backupTimeMs: state.logTimeMs,
+      isOtherCluster: clusterId !== point.full.clusterId,
+    };
   } finally {
     await state.close();
   }

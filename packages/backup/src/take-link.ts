@@ -38,7 +38,7 @@ export async function takeLink(
     if (before === undefined) await hold(client, chainId, begun.index);
     const progress = progressOf(before === undefined ? begun.sizeBytes : begun.index - before.index);
     try {
-      const link = await write(client, backup, begun, { chainId, before, progress });
+      const link = await writeLink(download(client, backupId), backup, begun, { chainId, before, progress });
       return { link, holdProblem: await hold(client, chainId, link.index) };
     } catch (error) {
       if (before === undefined) await releaseHold(client, chainId);
@@ -47,7 +47,7 @@ export async function takeLink(
       progress.end();
     }
   } finally {
-    await client.execute<'backup-end'>({ type: 'backup-end', backupId }, timeout).catch(() => undefined);
+    await client.execute<'backup-end'>({ type: 'backup-end', backupId }).catch(() => undefined);
   }
 }
 
@@ -78,10 +78,11 @@ interface WriteOptions {
   readonly progress: ProgressSink;
 }
 
-async function write(
-  client: BackupClient,
+/** Adds `source` to the backup, and verifies that it is complete. */
+export async function writeLink(
+  source: AsyncIterable<Uint8Array>,
   backup: BackupDirectory,
-  begun: BackupBegun,
+  begun: Omit<BackupBegun, 'backupId' | 'isSealed'>,
   { chainId, before, progress }: WriteOptions,
 ): Promise<BackupLink> {
   const { clusterId, revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest } = begun;
@@ -90,7 +91,7 @@ async function write(
   try {
     let bytes = 0;
     let count = 0;
-    const chunks = kept(client, begun.backupId, writer, (size) => {
+    const chunks = kept(source, writer, (size) => {
       bytes += size;
     });
     // Whoever counts also proves that all of it came, and nothing else.
@@ -113,16 +114,21 @@ async function write(
   }
 }
 
-/** What the node gives, chunk by chunk, each written before the next is asked for. */
-async function* kept(
-  client: BackupClient,
-  backupId: string,
-  writer: BackupWriter,
-  onChunk: (sizeBytes: number) => void,
-): AsyncGenerator<Uint8Array> {
+async function* download(client: BackupClient, backupId: string): AsyncGenerator<Uint8Array> {
   for (let number = 0; ; number += 1) {
     const { chunk } = await client.execute<'backup-read'>({ type: 'backup-read', backupId, number }, timeout);
     if (chunk === null) return;
+    yield chunk;
+  }
+}
+
+/** Writes each chunk before it reads the next. */
+async function* kept(
+  source: AsyncIterable<Uint8Array>,
+  writer: BackupWriter,
+  onChunk: (sizeBytes: number) => void,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of source) {
     await writer.write(chunk);
     onChunk(chunk.length);
     yield chunk;

@@ -131,8 +131,13 @@ export const commandTable: readonly CommandEntry[] = [
   {
     name: 'restore',
     summary: 'bring the sessions of a backup into a cluster',
-    elsewhere: ['recover'],
     load: async (io) => (await import('./commands/restore.ts')).restoreCommand(io),
+  },
+  {
+    name: 'recover',
+    summary: 'make a working cluster from one survivor of a lost quorum',
+    elsewhere: ['force-new-cluster'],
+    load: async (io) => (await import('./commands/recover.ts')).recoverCommand(io),
   },
   {
     name: 'import',

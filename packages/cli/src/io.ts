@@ -19,6 +19,8 @@ export interface InputStream {
   readonly isTTY: boolean;
   /** Everything up to the end; undefined when it is longer than `sizeBytesMax`. */
   readAll(sizeBytesMax: number): Promise<Uint8Array | undefined>;
+  /** The answer to a prompt; empty at the end of the input. */
+  readLine(): Promise<string>;
 }
 
 export interface ConnectOptions {

@@ -55,6 +55,12 @@ function stdin(): InputStream {
     get isTTY() {
       return process.stdin.isTTY === true;
     },
+    readLine: async () => {
+      const lines = createInterface({ input: process.stdin });
+      const first = await lines[Symbol.asyncIterator]().next();
+      lines.close();
+      return first.done ? '' : first.value;
+    },
     readAll: async (sizeBytesMax) => {
       const chunks: Buffer[] = [];
       let sizeBytes = 0;

@@ -66,6 +66,9 @@ function hintOf(failure: Failure, command: string | undefined): string {
   }
   // It has no client whose sessions could go, and `status` cannot ask it.
   if (failure.code === 'NO_SPACE' && command === 'start') return 'free some space there, then start it again';
+  if (failure.code === 'NO_QUORUM' && command === 'backup') {
+    return 'start a majority of the voters; if their data is lost, stop a survivor and add --data DIR, or see holdfast recover --help';
+  }
   return hintFor(failure);
 }
 

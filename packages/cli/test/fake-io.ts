@@ -62,6 +62,8 @@ export class FakeIo implements Io {
   /** What watchers are told. */
   happen: () => AsyncGenerator<WatchEvent<unknown>> = async function* () {};
   stdinText: string | undefined;
+  /** The answer to a prompt. */
+  typedLine = '';
   /** What stdin gives comes to its end then. */
   stdinEnds: Promise<void> = Promise.resolve();
   /** The answer to each request; may throw. */
@@ -93,6 +95,7 @@ export class FakeIo implements Io {
   get stdin() {
     return {
       isTTY: this.stdinText === undefined,
+      readLine: async () => this.typedLine,
       readAll: async (sizeBytesMax: number) => {
         await this.stdinEnds;
         const bytes = Buffer.from(this.stdinText ?? '');

@@ -1,4 +1,4 @@
-import { type Failure, isRequestError, problemOf } from '@holdfast/protocol';
+import { type Failure, isRequestError, problemOf, RequestError } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import { monotonicMs, withTimeout } from '@holdfast/transport/timers';
 import type { ClusterTime } from './cluster-time.ts';
@@ -41,6 +41,8 @@ export class Link {
   /** Every node known, the one to try first in front. */
   #addresses: string[];
   #clusterId: string | null;
+  /** The highest recovery epoch seen in that cluster. */
+  #epoch = 0;
   #connection: Connection | undefined;
   readonly #draining = new Set<Connection>();
   /** Set while connecting. */
@@ -108,8 +110,9 @@ export class Link {
           if (this.#isWanted) this.want();
           return;
         }
-        if (connecting.signal.aborted) void connection.close();
-        else this.#adopt(connection);
+        if (!connecting.signal.aborted && epochOf(connection) >= this.#epoch) return this.#adopt(connection);
+        void connection.close();
+        if (this.#isWanted) this.want();
       })
       .catch((error: unknown) => {
         if (this.#connecting === connecting) this.#connecting = undefined;
@@ -168,14 +171,30 @@ export class Link {
     return this.#open(address, signal);
   }
 
-  #open(address: string, signal: AbortSignal): Promise<Connection> {
-    return Connection.open(this.#options.dialler, address, {
+  async #open(address: string, signal: AbortSignal): Promise<Connection> {
+    const connection = await Connection.open(this.#options.dialler, address, {
       identity: this.#options.identity(),
       clusterId: this.#clusterId,
       token: this.#options.token,
       signal,
       events: this.#events,
     });
+    if (connection.welcome.clusterId === this.#clusterId) this.#checkEpoch(connection);
+    return connection;
+  }
+
+  /** Members that a recovery retired can form a quorum again. Writes to them would be lost. */
+  #checkEpoch(connection: Connection): void {
+    const epoch = epochOf(connection);
+    if (epoch < this.#epoch) {
+      void connection.close();
+      // Retryable: the recovered cluster may only be restarting.
+      const problem = `${connection.address} belongs to a cluster that a recovery has superseded; stop that node`;
+      throw new RequestError({ code: 'NOT_READY', problem });
+    }
+    if (epoch === this.#epoch) return;
+    this.#epoch = epoch;
+    this.#connection?.abandon('a recovery has superseded its cluster');
   }
 
   #adopt(connection: Connection): void {
@@ -183,6 +202,7 @@ export class Link {
     identity.bornMs ??= welcome.logTimeMs;
     this.#options.time.hearWelcome(welcome.logTimeMs, monotonicMs() - connection.openedAtMs);
     this.#clusterId ??= welcome.clusterId;
+    this.#epoch = epochOf(connection);
     this.#connection = connection;
     const learned = welcome.members.map((member) => member.address);
     const known = [address, ...this.#addresses.filter((other) => other !== address), ...learned];
@@ -211,6 +231,12 @@ export class Link {
   #putLast(address: string): void {
     this.#addresses = [...this.#addresses.filter((other) => other !== address), address];
   }
+}
+
+/** Nodes of earlier releases report none. */
+function epochOf({ welcome }: Connection): number {
+  const epoch = welcome.extensions?.epoch;
+  return typeof epoch === 'number' ? epoch : 0;
 }
 
 /** Another attempt would end the same way. */

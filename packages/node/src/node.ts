@@ -1,24 +1,13 @@
-/** Starting one real node: the only file that binds the parts to disk, network, clock and random numbers. */
+/** Starting one real node: binds the parts to disk, network, clock and random numbers. */
 
-import { randomBytes } from 'node:crypto';
 import { Meters } from '@holdfast/monitoring';
 import { createLog, openStorage, type StorageBootPorts, type Stored } from '@holdfast/replica';
-import {
-  checksum,
-  DataDirectory,
-  defaultCompression,
-  Keyring,
-  NodeDisk,
-  type NodeRecord,
-  readKeyFile,
-  setEngineAside,
-} from '@holdfast/storage';
+import { DataDirectory, type NodeRecord, setEngineAside, settleRecovery } from '@holdfast/storage';
 import { createHost, generatePrivateKey, type Host } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './members/known-members.ts';
-import { machineMemoryBytes } from './meters/process-gauges.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { createMember } from './start/create-member.ts';
 import { isEngineDamage, startRepairing } from './start/engine-repair.ts';
@@ -27,6 +16,7 @@ import { watchLock } from './start/lock-watch.ts';
 import { lossShownBy, SelfReplacement } from './start/replacement.ts';
 import { addressOf, refuseChanges, refuseNoKey } from './start/start-checks.ts';
 import { asRequestError } from './start/start-failure.ts';
+import { keyringOf, storagePorts } from './start/storage-ports.ts';
 import { fetchLostState } from './states/lost-state.ts';
 import { systemClock } from './system-clock.ts';
 
@@ -104,10 +94,9 @@ async function start(
   opened.push(async () => {
     if (isDamaged) await setEngineAside(directory.engineDirectory);
   });
-  const disk = new NodeDisk();
-  const bytes = (count: number) => new Uint8Array(randomBytes(count));
-  const { path } = directory;
-  const replacement = new SelfReplacement({ disk, directory: path, config, clock: systemClock, randomBytes: bytes });
+  const ports = { ...storagePorts(config, directory, keyring), logSyncs: gateways.meters.logSyncs };
+  if (await settleRecovery(ports.disk, directory.path)) config.log('warn', 'completed an interrupted recovery');
+  const replacement = new SelfReplacement({ ...ports, directory: directory.path, config, clock: systemClock });
   const resumed = await replacement.resume();
   const known = resumed ?? (await directory.readNode());
   refuseChanges(config, known);
@@ -122,22 +111,6 @@ async function start(
   const door = new ClientDoor(host);
   const address = addressOf(config, known, host);
 
-  const ports: StorageBootPorts = {
-    disk,
-    directory,
-    randomBytes: bytes,
-    hashBytes: checksum,
-    yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
-    compression: {
-      codec: config.compression ?? defaultCompression.codec,
-      thresholdBytes: config.compressionThresholdBytes ?? defaultCompression.thresholdBytes,
-    },
-    keyring,
-    sessionMemoryBytes: config.sessionMemoryBytes ?? Math.min(defaults.sessionMemoryBytes, machineMemoryBytes() / 3),
-    logKeepBytes: config.logKeepBytes ?? defaults.logKeepBytes,
-    logSyncs: gateways.meters.logSyncs,
-    report: config.log,
-  };
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
   const current = isRefused ? await replacement.replace(known, told, host, address) : known;
@@ -205,11 +178,6 @@ async function start(
       await directory.close();
     },
   };
-}
-
-async function keyringOf({ encryptionKeyFile, log }: NodeConfig): Promise<Keyring | undefined> {
-  if (encryptionKeyFile === undefined) return undefined;
-  return new Keyring(await readKeyFile(encryptionKeyFile, (warning) => log('warn', warning)));
 }
 
 async function openStored(

@@ -123,7 +123,8 @@ export function describe(failure: Failure): string {
     case 'CLIENT_EXPIRED':
       return 'the cluster no longer remembers this client';
     case 'WRONG_CLUSTER':
-      return `expected cluster ${failure.expected}, found ${failure.actual}`;
+      // Applications log the message without the hint.
+      return `expected cluster ${failure.expected}, found ${failure.actual}; if the cluster was replaced, restart its clients`;
   }
 }
 

@@ -1,4 +1,6 @@
 /** The Raft consensus algorithm as a deterministic state machine. */
+
+export { confAfter } from './conf-after.ts';
 export { decodeConfChange, encodeConfChange } from './conf-change.ts';
 export type { RaftConfig } from './config.ts';
 export type { StepProblem } from './core.ts';

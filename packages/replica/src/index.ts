@@ -15,6 +15,8 @@ export {
   PeerError,
   type PeerFrameHeader,
 } from './peer-codec.ts';
+export { planRecovery, type RecoveryPlan, recover } from './recovery/recover.ts';
+export { openSurvivor, type Survivor } from './recovery/survivor.ts';
 export { Replica } from './replica.ts';
 export type { FrameFacts, ReplicaParts, ReplicaSettings } from './replica-parts.ts';
 export type { ReplyTarget, RequestSink } from './request-sink.ts';

@@ -8,6 +8,7 @@ export { expiryAfterTouch } from './records/session-record.ts';
 export { encodeRestoreChunk, restoreItemBytes } from './restore/restore-chunk.ts';
 export { SessionMachine } from './session-machine.ts';
 export { logRangeChunks, readLogRange } from './snapshots/log-range.ts';
+export { recoveredSnapshot } from './snapshots/recovered-snapshot.ts';
 export { sessionItems } from './snapshots/snapshot-sessions.ts';
 export type { Applied, LogEntry, MemberRecord, Reply, SessionMachineOptions, SessionRecord } from './types.ts';
 export { builtInVersions, firstVersion, type MachineVersions, refuseAbove } from './versions.ts';

@@ -12,6 +12,7 @@ export {
   readNodeRecord,
   writeNodeRecord,
 } from './directory/node-record.ts';
+export { commitRecovery, recoveryArchivePath, recoveryWorkPaths, settleRecovery } from './directory/recovery.ts';
 export {
   beginReplacement,
   completeReplacement,

@@ -1,21 +1,24 @@
 /** `backup create`, `verify` and `inspect`: sessions in a directory of this machine. */
 
 import { bytesOf, createBackup, type KeyOptions, linksOf, openBackup, verifyBackup } from '@holdfast/backup';
+import { backUpMachine } from '@holdfast/backup/offline';
 import { formatTime } from '@holdfast/base';
 import type { BackupDirectory } from '@holdfast/storage';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { remarksOn, summaryOf } from '../backup/backup-summary.ts';
 import { Progress } from '../backup/progress.ts';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
 import { Output, size, text } from '../output.ts';
 import { pathOption } from '../parse.ts';
+import { stoppedNodeOptions } from '../stopped-node-options.ts';
 
 interface FileOptions extends KeyOptions {
   readonly json?: true;
 }
 interface CreateOptions extends ClusterOptions, KeyOptions {
   readonly incremental?: true;
+  readonly data?: string;
 }
 
 const keyOption = [
@@ -42,7 +45,30 @@ function createCommand(io: Io): Command {
     .argument('<dir>', 'directory of the backup; is made if it does not exist', pathOption('the directory'))
     .option(...keyOption)
     .option('--incremental', 'adds what has changed since the last link in the directory')
-    .action((directory: string, options: CreateOptions) => create(io, directory, options));
+    .addOption(
+      new Option('--data <dir>', "read a stopped node's data directory; needs no quorum")
+        .argParser(pathOption('--data'))
+        .conflicts(['node', 'incremental']),
+    )
+    .action((directory: string, options: CreateOptions) =>
+      options.data === undefined ? create(io, directory, options) : createOffline(io, options.data, directory, options),
+    );
+}
+
+/** The node's keys also encrypt the backup. */
+async function createOffline(io: Io, data: string, directory: string, options: CreateOptions): Promise<void> {
+  const { readStoppedNode } = await import('@holdfast/node/offline');
+  const { encryptionKeyFile, ...node } = stoppedNodeOptions(io, data, options);
+  const keys = encryptionKeyFile === undefined ? {} : { encryptionKeyFile };
+  const backup = await readStoppedNode({ ...node, ...keys }, ({ machine, record: { clusterId } }) => {
+    warningsOf(
+      io,
+      options,
+    )(`this node's log ends at ${formatTime(machine.logTimeMs)}; later writes are not in the backup`);
+    const progress = progressOf(io, 'backup', machine.facts.sizeBytes, options);
+    return backUpMachine(machine, directory, { ...keys, clusterId, progress });
+  });
+  printSummary(io, backup, directory, options);
 }
 
 async function create(io: Io, directory: string, options: CreateOptions): Promise<void> {

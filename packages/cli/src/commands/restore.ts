@@ -74,6 +74,7 @@ function printOutcome(
     revision,
     backupRevision,
     backupTimeMs,
+    isOtherCluster,
   }: Awaited<ReturnType<typeof restoreBackup>>,
   { replace }: RestoreOptions,
 ): void {
@@ -89,6 +90,8 @@ function printOutcome(
     ['from revision', text(backupRevision)],
     ['from time', output.time(backupTimeMs)],
   ]);
+  if (isOtherCluster)
+    output.hint('the backup is of another cluster: restart applications that used it, or they fail with WRONG_CLUSTER');
   const others = skipped - skippedDeleted;
   if (others > 0) output.hint(`skipped, as expired${replace ? '' : ' or in the cluster already'}: ${others}`);
   if (skippedDeleted === 0) return;

@@ -32,6 +32,7 @@ export class ClientServices {
         logTimeMs: clientBirthTimeMs(context),
         leader: directory.get(replica.raft.lead)?.address ?? null,
         members: directory.members(),
+        extensions: { epoch: identity.epoch },
       }),
     });
   }

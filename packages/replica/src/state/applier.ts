@@ -129,14 +129,13 @@ export class Applier {
       return;
     }
     const change = decodeConfChange(entry.data);
-    const conf = this.#bringsBack(change) ? machine().conf : applyConfChange(change);
+    const conf = addsRemovedMember(machine(), change) ? machine().conf : applyConfChange(change);
     machine().applyConfChange(index, term, conf);
     onConfChange(conf);
   }
+}
 
-  /** It was proposed more than once, and came late once: whoever was removed since stays so, on every node alike. */
-  #bringsBack({ changes }: ConfChange): boolean {
-    const { removedMemberIds } = this.#ports.machine();
-    return changes.some(({ type, nodeId }) => type !== 'ConfChangeRemoveNode' && removedMemberIds.includes(nodeId));
-  }
+/** A late duplicate of a change must not bring back a member that was removed since. */
+export function addsRemovedMember({ removedMemberIds }: SessionMachine, { changes }: ConfChange): boolean {
+  return changes.some(({ type, nodeId }) => type !== 'ConfChangeRemoveNode' && removedMemberIds.includes(nodeId));
 }

@@ -293,7 +293,7 @@ function isDamage(error: unknown): error is StorageError | RequestError {
   return error instanceof StorageError && (error.code === 'ENGINE_DAMAGED' || error.code === 'SNAPSHOT_DAMAGED');
 }
 
-function logOptions(ports: StorageBootPorts, record: NodeRecord): LogOptions {
+export function logOptions(ports: StorageBootPorts, record: NodeRecord): LogOptions {
   const { directory, randomBytes, keyring, logKeepBytes, logSegmentBytes, logSyncs } = ports;
   return {
     directory: directory.logDirectory,

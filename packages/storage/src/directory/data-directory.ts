@@ -150,7 +150,7 @@ export class DataDirectory {
   /** Names of what may hold data of a node. An empty directory does not: it may be where a volume is mounted. */
   async #data(): Promise<string[]> {
     const names = (await this.#disk.list(this.path)).filter((name) =>
-      /^(log|snapshots|engine(\..*)?|damaged-.*)$/.test(name),
+      /^(log|snapshots|engine(\..*)?|damaged-.*|before-recovery-.*)$/.test(name),
     );
     const isEmpty = await Promise.all(
       names.map(async (name) => (await this.#disk.list(join(this.path, name)).catch(() => [name])).length === 0),

@@ -1,0 +1,36 @@
+/** A full backup without a cluster: `@holdfast/backup/offline`. */
+import { randomBytes } from 'node:crypto';
+import { invalid } from '@holdfast/protocol';
+import type { SessionMachine } from '@holdfast/sessions';
+import type { BackupDirectory } from '@holdfast/storage';
+import { type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
+import type { ProgressSink } from './ports.ts';
+import { writeLink } from './take-link.ts';
+
+interface OfflineBackupOptions extends KeyOptions {
+  readonly clusterId: string;
+  /** In bytes. */
+  readonly progress: ProgressSink;
+}
+
+/** @throws {RequestError | StorageError} */
+export async function backUpMachine(
+  machine: SessionMachine,
+  directory: string,
+  options: OfflineBackupOptions,
+): Promise<BackupDirectory> {
+  const { clusterId, progress } = options;
+  const unlock = await lockBackup(directory);
+  try {
+    const backup = await openBackup(directory, options);
+    if (backup.links.length > 0) throw invalid(`there is a backup in ${directory} already`, 'give another directory');
+    const { meta, about, chunks, release } = await machine.snapshotChunks({ withoutMembers: true });
+    const facts = { ...meta, ...about, clusterId, machineVersion: about.version };
+    const chainId = randomBytes(16).toString('hex');
+    await writeLink(chunks, backup, facts, { chainId, before: undefined, progress }).finally(release);
+    return backup;
+  } finally {
+    progress.end();
+    await unlock();
+  }
+}

@@ -1,0 +1,111 @@
+/** `recover --data DIR`: makes a working cluster from one survivor of a lost quorum. */
+import { formatTime } from '@holdfast/base';
+import type { RecoveryPlan, Survivor } from '@holdfast/node/offline';
+import { recoveryArchivePath } from '@holdfast/storage';
+import { type Command, Option } from 'commander';
+import { newCommand } from '../command.ts';
+import { printable } from '../format.ts';
+import type { Io } from '../io.ts';
+import { Output, text } from '../output.ts';
+import { pathOption, usageError } from '../parse.ts';
+import { stoppedNodeOptions } from '../stopped-node-options.ts';
+
+interface RecoverOptions {
+  readonly data: string;
+  readonly encryptionKeyFile?: string;
+  readonly dropSessions?: true;
+  readonly dryRun?: true;
+  readonly yes?: true;
+  readonly json?: true;
+}
+
+type Report = ReturnType<typeof reportOf>;
+
+export function recoverCommand(io: Io): Command {
+  return newCommand(io, 'recover')
+    .description(
+      'Makes a stopped node the only member of its cluster, after a majority of the voters has lost its data. ' +
+        'Writes that did not reach this node are lost. Prints a plan, and asks before it changes anything.',
+    )
+    .requiredOption('--data <dir>', "the survivor's data directory", pathOption('--data'))
+    .option('--encryption-key-file <file>', "the node's keys", pathOption('--encryption-key-file'))
+    .option('--drop-sessions', 'delete all sessions and Redis keys, so that no logout is undone')
+    .addOption(new Option('--dry-run', 'only print the plan').conflicts('yes'))
+    .option('--yes', 'confirm that the other members are fenced, and that logouts may be undone')
+    .option('--json', 'print one JSON document')
+    .action((options: RecoverOptions) => recover(io, options));
+}
+
+async function recover(io: Io, options: RecoverOptions): Promise<void> {
+  const { recoverNode } = await import('@holdfast/node/offline');
+  const output = new Output(io, options.json === true);
+  if (!output.json) output.hint(`Reading ${printable(options.data)} …`);
+  const { survivor, plan, isRecovered } = await recoverNode({
+    ...stoppedNodeOptions(io, options.data, options),
+    dropSessions: options.dropSessions === true,
+    confirm: async (survivor, plan) => {
+      if (!output.json) printPlan(output, reportOf(survivor, plan, options));
+      if (options.dryRun) return false;
+      if (!options.yes) await askForConfirmation(io, options);
+      return true;
+    },
+  });
+  const report = reportOf(survivor, plan, options);
+  if (output.json) output.document({ recovered: isRecovered, ...report });
+  else if (isRecovered) printNextSteps(output, report);
+}
+
+function reportOf({ record, machine, commitIndex }: Survivor, plan: RecoveryPlan, { data }: RecoverOptions) {
+  const memberOf = ({ nodeId, name, address }: RecoveryPlan['survivor']) => ({ nodeId, name, address });
+  return {
+    clusterId: record.clusterId,
+    survivor: memberOf(plan.survivor),
+    retired: plan.retired.map(memberOf),
+    lastTerm: machine.appliedTerm,
+    lastIndex: machine.appliedIndex,
+    lastTime: formatTime(machine.logTimeMs),
+    lastRevision: machine.revision,
+    uncommittedEntries: machine.appliedIndex - commitIndex,
+    sessions: machine.facts.sessions,
+    dropSessions: plan.dropSessions,
+    epoch: plan.epoch,
+    revision: plan.revision,
+    oldFiles: recoveryArchivePath(data, plan.epoch),
+  };
+}
+
+function printPlan(output: Output, report: Report): void {
+  const describe = ({ name, address }: Report['survivor']) => `${name} (${address})`;
+  output.fields([
+    ['cluster', text(report.clusterId)],
+    ['survivor', text(describe(report.survivor))],
+    ['retires', text(report.retired.map(describe).join(', ') || 'none: this node can start without a recovery')],
+    ['last entry', text(`term ${report.lastTerm}, index ${report.lastIndex}, at ${report.lastTime}`)],
+    ['uncommitted', text(`${report.uncommittedEntries} log entries, applied as they may have been acknowledged`)],
+    ['sessions', text(`${report.sessions}, ${report.dropSessions ? 'ALL TO BE DELETED' : 'kept'}`)],
+    ['revision', text(`${report.lastRevision}, continues at ${report.revision}`)],
+    ['old files', text(report.oldFiles)],
+  ]);
+  output.hint(`
+- Writes after the last entry are lost. Of several survivors, recover only the one with the highest term, then index.
+- ${report.dropSessions ? 'Every user is logged out.' : 'Lost logouts are undone. --drop-sessions logs every user out instead.'}
+- Lost token revocations are undone: revoke those tokens again.
+- Fence the retired members: if they start with their old data, they can form a second cluster.
+`);
+}
+
+async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<void> {
+  const statement = 'the other members are fenced, and that logouts may be undone';
+  if (!json && io.stdin.isTTY) {
+    io.stderr.write(`Type "recover" to confirm that ${statement}: `);
+    if ((await io.stdin.readLine()).trim() === 'recover') return;
+  }
+  throw usageError('the recovery was not confirmed; nothing was changed', `add --yes to confirm that ${statement}`);
+}
+
+function printNextSteps(output: Output, { survivor }: Report): void {
+  output.hint(`Recovered. Next:
+  1. Start this node as before. Running clients reconnect.
+  2. Start new nodes with empty data directories and --join ${printable(survivor.address)}
+  3. Take a full backup, then delete the old files.`);
+}

@@ -1,0 +1,21 @@
+import type { StoppedNodeOptions } from '@holdfast/node/offline';
+import { warningsOf } from './command.ts';
+import type { Io } from './io.ts';
+
+interface Flags {
+  readonly encryptionKeyFile?: string;
+  readonly json?: true;
+}
+
+/** Opens a data directory with the key file that `start` would use. */
+export function stoppedNodeOptions(io: Io, dataDirectory: string, flags: Flags): StoppedNodeOptions {
+  const encryptionKeyFile = flags.encryptionKeyFile ?? io.env.HOLDFAST_ENCRYPTION_KEY_FILE;
+  const warn = warningsOf(io, flags);
+  return {
+    dataDirectory,
+    ...(encryptionKeyFile ? { encryptionKeyFile } : {}),
+    log: (level, message) => {
+      if (level === 'warn' || level === 'error') warn(message);
+    },
+  };
+}

@@ -1,0 +1,33 @@
+import { invalid } from '@holdfast/protocol';
+import type { KnownMember, NodeRecord } from '@holdfast/storage';
+import { createHost } from '@holdfast/transport';
+import { placesOf } from '../clients/places.ts';
+import { addressesIn } from '../members/known-members.ts';
+import { whoIsAt } from '../members/who-is-there.ts';
+import { systemClock } from '../system-clock.ts';
+import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
+
+/**
+ * Refuses a recovery while any node of the cluster answers. Even one may belong to a quorum that is not visible from
+ * here, or hold newer data. The survivor's own address counts too: the directory may be a copy.
+ * @param members beside those in `record`
+ * @throws {RequestError} VALIDATION
+ */
+export async function refuseUnfenced(record: NodeRecord, members: readonly KnownMember[]): Promise<void> {
+  const known = new Set([...addressesIn(record), ...members.map(({ address }) => address)]);
+  const addresses = new Set((await Promise.all([...known].map(placesOf))).flat());
+  const host = await createHost({});
+  const probe = async (address: string) => {
+    const node = await whoIsAt(address, { host, clock: systemClock, clusterId: qualifiedClusterId(record) });
+    return { address, relation: node && compareEpoch(node.clusterId, record) };
+  };
+  const answers = await Promise.all([...addresses].map(probe)).finally(() => host.close());
+  const recovered = answers.find(({ relation }) => relation === 'newer');
+  if (recovered !== undefined) throw superseded(recovered.address);
+  const running = answers.filter(({ relation }) => relation === 'same').map(({ address }) => address);
+  if (running.length === 0) return;
+  throw invalid(
+    `the cluster still answers at ${running.join(', ')}; nothing was changed`,
+    'if a majority of the voters has its data, start them: no recovery is needed. Otherwise stop every member first',
+  );
+}

@@ -1,0 +1,107 @@
+/** Offline access to a data directory: `@holdfast/node/offline`. */
+import { lstat, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { invalid } from '@holdfast/protocol';
+import {
+  openSurvivor,
+  planRecovery,
+  type RecoveryPlan,
+  recover,
+  type StorageBootPorts,
+  type Survivor,
+} from '@holdfast/replica';
+import { DataDirectory, type NodeRecord, reasonOf, settleRecovery } from '@holdfast/storage';
+import type { NodeConfig } from '../config.ts';
+import { asRequestError } from '../start/start-failure.ts';
+import { keyringOf, storagePorts } from '../start/storage-ports.ts';
+import { systemClock } from '../system-clock.ts';
+import { refuseUnfenced } from './fencing.ts';
+
+export type { RecoveryPlan, Survivor };
+export type StoppedNodeOptions = Pick<NodeConfig, 'dataDirectory' | 'encryptionKeyFile' | 'log'>;
+
+interface RecoverOptions extends StoppedNodeOptions {
+  readonly dropSessions: boolean;
+  /** Called before anything changes. Resolves to whether to proceed. */
+  readonly confirm: (survivor: Survivor, plan: RecoveryPlan) => Promise<boolean>;
+}
+
+interface RecoveryOutcome {
+  /** Closed. */
+  readonly survivor: Survivor;
+  readonly plan: RecoveryPlan;
+  readonly isRecovered: boolean;
+}
+
+interface StoppedNode {
+  readonly ports: StorageBootPorts;
+  readonly record: NodeRecord;
+}
+
+/** Runs `read` on the newest state in a directory. The node can be started again afterwards. @throws {RequestError} */
+export function readStoppedNode<T>(options: StoppedNodeOptions, read: (survivor: Survivor) => Promise<T>): Promise<T> {
+  return withDirectory(options, (node) => withSurvivor(node, read));
+}
+
+/** Makes a directory that of a cluster with one voter. @throws {RequestError} */
+export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
+  return withDirectory(options, async (node) => {
+    await refuseSeparateVolumes(node.ports.directory);
+    await refuseUnfenced(node.record, []);
+    return withSurvivor(node, async (survivor) => {
+      const plan = planRecovery(survivor, { wallMs: systemClock.wallMs(), dropSessions: options.dropSessions });
+      if (!(await options.confirm(survivor, plan))) return { survivor, plan, isRecovered: false };
+      // Time has passed, and the log may name more members.
+      await refuseUnfenced(node.record, plan.retired);
+      await recover(node.ports, survivor, plan);
+      return { survivor, plan, isRecovered: true };
+    });
+  });
+}
+
+async function withDirectory<T>(options: StoppedNodeOptions, use: (node: StoppedNode) => Promise<T>): Promise<T> {
+  const path = options.dataDirectory;
+  let directory: DataDirectory | undefined;
+  try {
+    await refuseForeignDirectory(path);
+    const keyring = await keyringOf(options);
+    directory = await DataDirectory.open(path);
+    const ports = storagePorts(options, directory, keyring);
+    if (await settleRecovery(ports.disk, path)) options.log('warn', 'completed an interrupted recovery');
+    const record = await directory.readNode();
+    if (record?.hasLog !== true) throw invalid(`${path} holds no data`, 'use another node, or restore a backup');
+    return await use({ ports, record });
+  } catch (error) {
+    throw asRequestError(error);
+  } finally {
+    await directory?.close();
+  }
+}
+
+async function withSurvivor<T>({ ports, record }: StoppedNode, use: (survivor: Survivor) => Promise<T>): Promise<T> {
+  const survivor = await openSurvivor(ports, record);
+  return use(survivor).finally(() => survivor.close());
+}
+
+/** A mistyped path must not be created, and `sudo` must not leave files that the node cannot read. */
+async function refuseForeignDirectory(path: string): Promise<void> {
+  const file = join(path, 'node.json');
+  const { uid } = await stat(file).catch((error: unknown) => {
+    throw invalid(`cannot read ${file}: ${reasonOf(error)}`, 'give --data the data directory of a stopped node');
+  });
+  if (process.getuid?.() !== 0 || uid === 0) return;
+  throw invalid(`${path} belongs to user ${uid}`, `run this command as that user: sudo -u '#${uid}' holdfast …`);
+}
+
+/** Recovery renames these directories, which a mount point does not allow. */
+async function refuseSeparateVolumes(directory: StorageBootPorts['directory']): Promise<void> {
+  const { dev } = await stat(directory.path);
+  for (const path of [directory.logDirectory, directory.engineDirectory, directory.snapshotDirectory]) {
+    const found = await lstat(path).catch(() => undefined);
+    if (found === undefined || (found.dev === dev && !found.isSymbolicLink())) continue;
+    throw invalid(
+      `${path} is a mount point or a link`,
+      'copy the data directory to one volume (cp -aL), and recover the copy',
+    );
+  }
+}

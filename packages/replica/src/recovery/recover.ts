@@ -1,0 +1,102 @@
+/** Turns one survivor into a cluster with a single voter. */
+import { invalid } from '@holdfast/protocol';
+import { type MemberRecord, recoveredSnapshot } from '@holdfast/sessions';
+import {
+  commitRecovery,
+  Log,
+  type NodeRecord,
+  noCompression,
+  recoveryWorkPaths,
+  SnapshotFiles,
+} from '@holdfast/storage';
+import { logOptions, openStorage } from '../state/storage-boot.ts';
+import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
+import { type HistoryPosition, successorOf } from './successor.ts';
+import type { Survivor } from './survivor.ts';
+
+export interface RecoveryPlan extends HistoryPosition {
+  readonly survivor: MemberRecord;
+  readonly retired: readonly MemberRecord[];
+  readonly dropSessions: boolean;
+}
+
+/** Changes nothing. @throws {RequestError} VALIDATION */
+export function planRecovery(
+  { record, machine, term }: Survivor,
+  { wallMs, dropSessions }: { readonly wallMs: number; readonly dropSessions: boolean },
+): RecoveryPlan {
+  const { nodeId, epoch = 0 } = record;
+  const survivor = machine.member(nodeId);
+  if (survivor === undefined) {
+    throw invalid(
+      `according to its own log, ${record.name} is not a member of the cluster`,
+      'recover another node, or export this one with holdfast backup create DIR --data and restore into a new cluster',
+    );
+  }
+  const retired = machine.members.filter((member) => member !== survivor);
+  return {
+    ...successorOf({ epoch, revision: machine.revision, term }, nodeId, wallMs),
+    survivor,
+    retired,
+    dropSessions,
+  };
+}
+
+/**
+ * Carries out a plan, and closes the survivor. After a crash, `settleRecovery` leaves the old node or the recovered one.
+ * @throws {StorageError | RequestError}
+ */
+export async function recover(ports: StorageBootPorts, survivor: Survivor, plan: RecoveryPlan): Promise<void> {
+  const { nodeId, peerId, address, name } = plan.survivor;
+  const record: NodeRecord = {
+    ...survivor.record,
+    epoch: plan.epoch,
+    members: [{ nodeId, peerId, address, name }],
+    addresses: [],
+    configurationIndex: survivor.machine.appliedIndex + 1,
+  };
+  const staging = stagingPorts(ports);
+  try {
+    await writeFirstState(staging, survivor, plan);
+    await survivor.close();
+    // Builds the engine, and proves that the new files open before they replace anything.
+    const { machine, engine, log } = await openStorage(staging, record);
+    await machine.close();
+    await engine.close();
+    await log.close();
+    await ports.disk.syncDirectory(staging.directory.logDirectory);
+  } catch (error) {
+    await ports.disk.remove(staging.directory.path).catch(() => {});
+    throw error;
+  }
+  await commitRecovery(ports.disk, ports.directory.path, record);
+}
+
+/** A snapshot, and an empty log after it. */
+async function writeFirstState(
+  ports: StorageBootPorts,
+  { machine, record }: Survivor,
+  plan: RecoveryPlan,
+): Promise<void> {
+  const { disk, directory, compression = noCompression, keyring, randomBytes, hashBytes } = ports;
+  const conf = { voters: [record.nodeId], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+  const meta = { index: machine.appliedIndex + 1, term: plan.term, conf };
+  const envelope = { compression, keyring, randomBytes };
+  const files = await SnapshotFiles.open(disk, directory.snapshotDirectory, record.clusterId, envelope);
+  const { chunks, release } = await machine.snapshotChunks();
+  await files.keep(meta, recoveredSnapshot(chunks, { ...plan, meta }, hashBytes)).finally(release);
+  const hardState = { term: meta.term, vote: 0, commit: meta.index };
+  const log = await Log.create(disk, { ...logOptions(ports, record), base: meta, hardState });
+  await log.close();
+}
+
+function stagingPorts(ports: StorageBootPorts): StorageBootPorts {
+  const path = recoveryWorkPaths(ports.directory.path).staging;
+  const directory = {
+    path,
+    logDirectory: `${path}/log`,
+    engineDirectory: `${path}/engine`,
+    snapshotDirectory: `${path}/snapshots`,
+  };
+  return { ...ports, directory, report: () => {} };
+}

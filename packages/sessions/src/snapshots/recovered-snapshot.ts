@@ -1,0 +1,72 @@
+/** Rewrites a survivor's snapshot into the first state of a recovered cluster. */
+import { encodeArray } from '@holdfast/protocol';
+import type { SnapshotMeta } from '@holdfast/raft';
+import type { HashBytes } from '../hash.ts';
+import { decodeState, encodeState, type MachineState } from '../machine-state.ts';
+import { MemberTable } from '../member-table.ts';
+import { ShardCounters } from '../records/shard-counters.ts';
+import type { MemberRecord } from '../types.ts';
+import { sealedItems } from './sealed-items.ts';
+import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-items.ts';
+import { encodePreamble, preambles } from './snapshot-preamble.ts';
+
+interface RecoveredState {
+  readonly meta: SnapshotMeta;
+  readonly survivor: MemberRecord;
+  readonly revision: number;
+  readonly dropSessions: boolean;
+}
+
+const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.roster];
+
+/**
+ * Everything that `recovered` does not name is kept, so a retried write is still applied once and tokens stay valid.
+ * @throws {RequestError} CORRUPT
+ */
+export function recoveredSnapshot(
+  chunks: AsyncIterable<Uint8Array>,
+  recovered: RecoveredState,
+  hashBytes: HashBytes,
+): AsyncIterable<Uint8Array> {
+  let hash = 0;
+  const item = (kind: number, payload: Uint8Array): Item => {
+    hash = hashBytes(payload, hash) >>> 0;
+    return { kind, parts: [payload] };
+  };
+  async function* items(): AsyncGenerator<Item[]> {
+    let state: MachineState | undefined;
+    for await (const { kind, payload } of sealedItems(preambles.state, chunks, hashBytes)) {
+      if (kind === itemKinds.state) {
+        state = rewrite(decodeState(payload), recovered);
+        yield [
+          item(itemKinds.preamble, encodePreamble(preambles.state, state.version)),
+          item(kind, encodeState(state)),
+        ];
+      } else if (!recovered.dropSessions || !sessionKinds.includes(kind)) {
+        yield [item(kind, payload)];
+      }
+    }
+    if (state === undefined) throw damagedSnapshot('it holds no state');
+    yield [item(itemKinds.seal, encodeArray([hash, ...state.counters.export()]))];
+  }
+  return toChunks(items());
+}
+
+function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }: RecoveredState): MachineState {
+  const { members, counters } = state;
+  const formerIds = [...members.removedIds(), ...members.all().map(({ nodeId }) => nodeId)];
+  return {
+    ...state,
+    appliedIndex: meta.index,
+    appliedTerm: meta.term,
+    revision,
+    members: MemberTable.import({
+      nextNodeId: members.nextNodeId,
+      conf: meta.conf,
+      removedIds: formerIds.filter((nodeId) => nodeId !== survivor.nodeId),
+      members: [survivor],
+    }),
+    counters: dropSessions ? new ShardCounters(counters.shards) : counters,
+    holds: [],
+  };
+}
