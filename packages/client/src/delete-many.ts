@@ -1,5 +1,14 @@
 /** Deletions of more sessions than one command may name, or end. */
-import { type Answers, type ListFilter, limits, type Operation, type Request, RequestError } from '@holdfast/protocol';
+import {
+  type Answers,
+  checkQuery,
+  invalid,
+  type ListFilter,
+  limits,
+  type Operation,
+  type Request,
+  RequestError,
+} from '@holdfast/protocol';
 import type { RequestOptions } from './options.ts';
 
 export interface DeleteManyOptions extends Omit<RequestOptions, 'requestId'> {
@@ -36,6 +45,31 @@ export async function deleteByUser(client: Executor, user: string, options: Dele
 }
 
 /**
+ * Refuses filters that match far more than their author meant. Only an explicit `{}` means every session.
+ * @throws {RequestError} VALIDATION
+ */
+function checkDeletionFilter(filter: ListFilter): void {
+  checkQuery({ type: 'count', filter });
+  const conditions = Object.entries(filter);
+  // Not compared with Object.prototype: test runners create objects in other realms.
+  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(filter) ?? filter) === null;
+  if (conditions.length === 0 && !isPlain) {
+    throw invalid('the filter is not a plain object', 'pass conditions such as { user }; is an await missing?');
+  }
+  if (conditions.length === 1 && filter.prefix === '') {
+    throw invalid('the prefix is empty, which matches every session', 'pass {} to delete every session');
+  }
+  for (const [name, value] of conditions) {
+    if (value === undefined) {
+      throw invalid(`the condition ${name} is undefined`, 'give it a value, or omit it to delete regardless of it');
+    }
+    if (/(After|Before)$/.test(name) && value >= 1e9 && value < 1e10) {
+      throw invalid(`${name} is ${value}, which looks like seconds`, 'give milliseconds since 1970');
+    }
+  }
+}
+
+/**
  * Goes over the list until it holds nothing more. A session that changed after it was listed may no longer match, so it
  * is looked at again. Sessions that are made meanwhile are deleted too, as far as a pass meets them.
  * @throws {RequestError} CONFLICT when sessions changed faster than they could be deleted
@@ -46,6 +80,7 @@ export async function deleteMatching(
   options: DeleteManyOptions,
   deletedBefore = 0,
 ): Promise<number> {
+  checkDeletionFilter(filter);
   const { onProgress, ...each } = options;
   let total = deletedBefore;
   for (let pass = 0; pass < passesMax; pass += 1) {

@@ -99,7 +99,10 @@ export const txn = write({
 /** @throws {RequestError} VALIDATION for a value that cannot be stored, and for what is no guard or operation */
 export function txnCommand(transaction: Transaction): TxnCommand {
   checkObject(transaction, 'the transaction');
-  const { guards = [], thenDo = [], elseDo = [] } = transaction;
+  const { guards = [], thenDo = [], elseDo = [], ...others } = transaction;
+  // Misspelled guards would make the transaction unconditional. A whole command, with its type, is accepted.
+  const unknown = Object.keys(others).find((name) => name !== 'type');
+  if (unknown !== undefined) throw invalid(`a transaction has no ${excerpt(unknown)}`, 'use guards, thenDo and elseDo');
   checkList(guards, 'guards');
   checkList(thenDo, 'thenDo');
   checkList(elseDo, 'elseDo');
