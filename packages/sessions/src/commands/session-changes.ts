@@ -59,10 +59,11 @@ export class AppliedChanges implements SessionChanges {
   }
 
   put(before: SessionRecord | undefined, after: SessionRecord, isTouch = false): SessionMetadata {
-    const { state, records, rosters, events, times } = this.#ports;
+    const { state, records, rosters, events, tombstones, times } = this.#ports;
     const { timeMs } = times;
     const revision = state.revision + 1;
     this.#hasChanged = true;
+    if (before !== undefined) tombstones.changed(before, after, timeMs, state.version);
     if (before !== undefined) state.counters.remove(before);
     state.counters.add(after);
     if (after.expiresAt !== null && after.expiresAt < times.earliestExpiryMs) times.earliestExpiryMs = after.expiresAt;
@@ -88,8 +89,7 @@ export class AppliedChanges implements SessionChanges {
     records.remove(before);
     rosters.move(before.id, before.user, null);
     const isDeleted = isLive(before, times.timeMs);
-    // What expired is past its time in every backup too.
-    if (isDeleted) tombstones.add(before, state.revision + 1, times.timeMs);
+    tombstones.removed(before, state.revision + 1, times.timeMs, state.version);
     this.#ended(isDeleted ? 'delete' : 'expire', before, state.revision + 1);
   }
 

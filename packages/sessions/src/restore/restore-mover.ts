@@ -13,7 +13,7 @@ import type { SessionRecord } from '../types.ts';
 import { readRestoreChunk } from './restore-chunk.ts';
 import type { RestoreStaging } from './restore-staging.ts';
 import { isMoving, type RestoreState } from './restore-state.ts';
-import type { Tombstones } from './tombstones.ts';
+import { latestExpirySince, type Tombstones } from './tombstones.ts';
 
 /** Changes are written out at so many bytes: a restore may be larger than memory. */
 const flushBytes = 16 * 1_048_576;
@@ -114,6 +114,9 @@ export class RestoreMover {
     if (deletedAfter !== null && (tombstones.get(record, timeMs)?.revision ?? 0) > deletedAfter) return 'deleted';
     const before = records.get(id, record.idHash);
     if (before !== undefined && mode === 'merge' && isLive(before, timeMs)) return 'skipped';
+    // It expired early and has not been swept yet.
+    const hasEnded = before !== undefined && deletedAfter !== null && before.revision > deletedAfter;
+    if (hasEnded && state.version >= latestExpirySince) return 'deleted';
     const after = {
       ...record,
       createdRevision: revision,

@@ -2,11 +2,13 @@ import type { Engine, EngineWrite } from '@holdfast/storage';
 import { viewOf } from '../bytes.ts';
 import { tombstoneKey, tombstoneRange } from '../engine/keys.ts';
 import { WriteBehind } from '../memory/write-behind.ts';
+import { isLive } from '../records/session-record.ts';
 import { readSlices } from '../scans/range-reader.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** That a session was deleted. */
 export interface Tombstone {
+  /** 0: not deleted so far; the tombstone only records an expiry that was shortened since. */
   readonly revision: number;
   /** Until then a backup could bring it back; from then on it would have expired. Log time. */
   readonly untilMs: number;
@@ -14,6 +16,10 @@ export interface Tombstone {
 
 /** How long the deletion of a session that never expires is remembered. */
 const keptMs = 7 * 86_400_000;
+/** From this state machine version on, a tombstone lasts until the latest expiry that its session ever had. */
+export const latestExpirySince = 3;
+/** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
+const resolutionMs = 1_000;
 /** Tombstones looked at after a flush, besides twice as many as were written: so their number stays bounded. */
 const lookedAtMin = 1_024;
 
@@ -32,7 +38,7 @@ export class Tombstones {
 
   constructor(engine: Engine) {
     this.#engine = engine;
-    // Only a restore asks for those that the engine has.
+    // Not cached: nearly every lookup is for an id that has none.
     this.#tombstones = new WriteBehind({ engine, keyOf: tombstoneKey, memoryBytes: 0 });
   }
 
@@ -45,9 +51,31 @@ export class Tombstones {
     this.#tombstones.tidy();
   }
 
-  /** @param timeMs of the deletion */
-  add({ id, idHash, expiresAt }: SessionRecord, revision: number, timeMs: number): void {
-    this.#tombstones.set(id, idHash, encodeTombstone({ revision, untilMs: expiresAt ?? timeMs + keptMs }));
+  /** Records an expiry that is being shortened: a backup may hold the longer one. */
+  changed(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): void {
+    if (version < latestExpirySince) return;
+    const untilMs = restorableUntil(before, timeMs);
+    if (untilMs <= restorableUntil(after, timeMs)) return;
+    // INCR followed by EXPIRE is one creation. Otherwise every key of a rate limiter would be remembered for days.
+    if (before.expiresAt === null && timeMs - before.createdAt < resolutionMs) return;
+    const earlier = this.get(before, timeMs);
+    if (untilMs > (earlier?.untilMs ?? 0)) this.#set(before, { revision: earlier?.revision ?? 0, untilMs });
+  }
+
+  /** Records a deletion, or an expiry that came earlier than a backup may say. */
+  removed(record: SessionRecord, revision: number, timeMs: number, version: number): void {
+    const isDeleted = isLive(record, timeMs);
+    if (version < latestExpirySince) {
+      if (isDeleted) this.#set(record, { revision, untilMs: record.expiresAt ?? timeMs + keptMs });
+      return;
+    }
+    const earlier = this.get(record, timeMs);
+    if (!isDeleted && earlier === undefined) return;
+    this.#set(record, { revision, untilMs: Math.max(earlier?.untilMs ?? 0, restorableUntil(record, timeMs)) });
+  }
+
+  #set({ id, idHash }: SessionRecord, tombstone: Tombstone): void {
+    this.#tombstones.set(id, idHash, encodeTombstone(tombstone));
     this.#written += 1;
   }
 
@@ -90,6 +118,10 @@ export class Tombstones {
       await view.release();
     }
   }
+}
+
+function restorableUntil({ expiresAt }: SessionRecord, timeMs: number): number {
+  return Math.ceil((expiresAt ?? timeMs + keptMs) / resolutionMs) * resolutionMs;
 }
 
 /** f64 revision, f64 until. */
