@@ -1,8 +1,8 @@
 /** Directories that go with this process, however it ends: when it was killed, the next one that makes some removes them. */
 import { existsSync, rmSync } from 'node:fs';
-import { lstat, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { lstat, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { invalid } from '@holdfast/protocol';
 import { acquireLock, reasonOf } from '@holdfast/storage';
 
@@ -11,6 +11,8 @@ export interface TemporaryDirectory {
   remove(): Promise<void>;
 }
 
+/** Holds the name of its directory, so that neither a user's directory nor a renamed copy is ever removed. */
+const markerFile = 'temporary';
 const removal = { recursive: true, force: true, maxRetries: 5 } as const;
 
 /**
@@ -27,6 +29,7 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
   process.once('exit', removeNow);
   // Shows others that it is in use. What cannot be locked is only not tidied up later.
   const lock = await acquireLock(path).catch(() => undefined);
+  await writeFile(join(path, markerFile), basename(path)).catch(() => undefined);
   // No reason to wait, or to fail.
   removeAbandoned(prefix).catch(() => {});
   return {
@@ -64,6 +67,7 @@ async function isOwn(path: string): Promise<boolean> {
 
 /** Locked by nobody, neither itself nor the directories of nodes in it; and somebody had locked it. */
 async function isAbandoned(path: string): Promise<boolean> {
+  if ((await readFile(join(path, markerFile), 'utf8').catch(() => '')) !== basename(path)) return false;
   const below = await readdir(path);
   const locked = [path, ...below.map((name) => join(path, name))].filter((one) => existsSync(join(one, 'lock')));
   for (const one of locked) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeAbandoned, temporaryDirectory } from '../src/temporary-directory.ts';
@@ -17,10 +17,23 @@ describe('faults met in use', () => {
     rmSync(directory, { recursive: true });
   });
 
+  /** What a killed process leaves behind. */
+  function abandon(name: string, createdAs = name): void {
+    mkdirSync(join(directory, name, 'lock'), { recursive: true });
+    writeFileSync(join(directory, name, 'temporary'), createdAs);
+  }
+
+  it('a data directory with a similar name, and a saved copy of a temporary one: kept', async () => {
+    mkdirSync(join(directory, 'some-mine', 'n1', 'lock'), { recursive: true });
+    mkdirSync(join(directory, 'some-node01', 'lock'), { recursive: true });
+    abandon('some-saved', 'some-killed');
+    await removeAbandoned('some-');
+    assert.deepEqual(readdirSync(directory).sort(), ['some-mine', 'some-node01', 'some-saved']);
+  });
+
   it('directories of killed processes: removed by the next one; those in use and others stay', async () => {
-    // As a killed process leaves them: its own lock, or that of a node below.
-    mkdirSync(join(directory, 'some-killed', 'lock'), { recursive: true });
-    mkdirSync(join(directory, 'some-older', 'n1', 'lock'), { recursive: true });
+    abandon('some-killed');
+    mkdirSync(join(directory, 'some-killed', 'n1', 'lock'), { recursive: true });
     mkdirSync(join(directory, 'some-folder'));
     mkdirSync(join(directory, 'other', 'lock'), { recursive: true });
     const used = await temporaryDirectory('some-');
@@ -37,7 +50,7 @@ describe('faults met in use', () => {
     const { getuid } = process;
     Object.assign(process, { getuid: undefined });
     try {
-      mkdirSync(join(directory, 'some-killed', 'lock'), { recursive: true });
+      abandon('some-killed');
       await removeAbandoned('some-');
       assert.deepEqual(readdirSync(directory), []);
     } finally {
