@@ -22,8 +22,15 @@ export function formatRelative(timeMs: number, nowMs: number): string {
  */
 export function printable(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: finding them is its purpose
-  return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, (character) => {
-    const known = { '\t': '\\t', '\n': '\\n', '\r': '\\r' }[character];
-    return known ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  });
+  return escapeUnicodeControls(text).replace(/[\u0000-\u001f]/g, escaped);
+}
+
+/** Escapes the terminal and bidirectional controls that `JSON.stringify` leaves alone. JSON keeps its value. */
+export function escapeUnicodeControls(text: string): string {
+  return text.replace(/[\u007f-\u009f\u2028\u2029\p{Bidi_Control}]/gu, escaped);
+}
+
+function escaped(character: string): string {
+  const known = { '\t': '\\t', '\n': '\\n', '\r': '\\r' }[character];
+  return known ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }

@@ -1,4 +1,5 @@
 /** A stream of this process as commands see it: writing to it never fails. */
+import { escapeUnicodeControls } from './format.ts';
 import type { OutputStream } from './io.ts';
 
 /** What a reader that went away looks like; anything else means that the result is lost. */
@@ -21,7 +22,8 @@ export function outputOf(stream: NodeJS.WriteStream): ProcessOutput {
       return failure !== undefined;
     },
     write: (chunk) => {
-      if (failure === undefined) stream.write(chunk);
+      if (failure !== undefined) return;
+      stream.write(stream.isTTY && typeof chunk === 'string' ? escapeUnicodeControls(chunk) : chunk);
     },
     caughtUp: async () => {
       if (failure === undefined) await flushed(stream);

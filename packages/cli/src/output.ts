@@ -1,6 +1,6 @@
 /** Results: tables for people, tab-separated lines for pipes, one document with `--json`. */
 import { formatBytes, formatTime } from '@holdfast/base';
-import { formatRelative, printable } from './format.ts';
+import { escapeUnicodeControls, formatRelative, printable } from './format.ts';
 import type { Io, SessionClient } from './io.ts';
 
 /** One value of a table: what a person reads and what a program reads. */
@@ -33,15 +33,16 @@ export class Output {
 
   /** One JSON document: indented for people, one line for programs. */
   document(value: unknown): void {
-    this.#io.stdout.write(`${JSON.stringify(value, null, this.isTTY ? 2 : undefined)}\n`);
+    this.line(escapeUnicodeControls(JSON.stringify(value, null, this.isTTY ? 2 : undefined)));
   }
 
   line(text: string): void {
     this.#io.stdout.write(`${text}\n`);
   }
 
+  /** Unchanged in a pipe or file; as text with escaped control characters on a terminal. */
   bytes(bytes: Uint8Array): void {
-    this.#io.stdout.write(bytes);
+    this.#io.stdout.write(this.isTTY ? new TextDecoder().decode(bytes).replace(/[^\t\n]+/g, printable) : bytes);
   }
 
   /** For people only; not part of the result. */

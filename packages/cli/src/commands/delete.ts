@@ -18,8 +18,8 @@ export function deleteCommand(io: Io): Command {
 unless they have more than 4 MiB of data. Ids that are not there are no error.`,
     )
     .argument('[id...]', 'session ids')
-    .option('--user <user>', 'all sessions of this user: log out everywhere')
-    .option('--prefix <prefix>', 'all sessions whose ids begin with this')
+    .option('--user <user>', 'all sessions of this user: log out everywhere', once('--user'))
+    .option('--prefix <prefix>', 'all sessions whose ids begin with this', once('--prefix'))
     .action(async (ids: readonly string[], options: DeleteOptions) => {
       const { user, prefix } = options;
       if ([ids.length > 0, user !== undefined, prefix !== undefined].filter(Boolean).length !== 1) {
@@ -28,6 +28,14 @@ unless they have more than 4 MiB of data. Ids that are not there are no error.`,
       if (user === undefined && prefix === undefined) await deleteIds(io, ids, options);
       else await deleteMany(io, options);
     });
+}
+
+/** Otherwise the last value would silently win. */
+function once(flag: string): (value: string, previous: string | undefined) => string {
+  return (value, previous) => {
+    if (previous === undefined) return value;
+    throw usageError(`${flag} is given twice`, 'run delete once for each value');
+  };
 }
 
 async function deleteIds(io: Io, ids: readonly string[], options: DeleteOptions): Promise<void> {
