@@ -8,8 +8,8 @@ import type { BackupLinks } from '../../backup/src/backup-files.ts';
 import { stateAt } from '../../backup/src/replay-backup.ts';
 import { restorePoint } from '../../backup/src/restore-point.ts';
 import { takeLink } from '../../backup/src/take-link.ts';
+import { FakeCluster } from '../../backup/test/fake-cluster.ts';
 import { Progress } from '../src/backup/progress.ts';
-import { FakeCluster } from './fake-cluster.ts';
 import { FakeIo } from './fake-io.ts';
 
 const progress = () => new Progress(new FakeIo(), 'test', 1, false);

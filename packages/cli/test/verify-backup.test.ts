@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lockBackup, openBackup } from '../../backup/src/backup-files.ts';
 import { takeLink } from '../../backup/src/take-link.ts';
+import { FakeCluster } from '../../backup/test/fake-cluster.ts';
 import { Progress } from '../src/backup/progress.ts';
-import { FakeCluster } from './fake-cluster.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('verifying a backup', () => {

@@ -10,7 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { type LogEntry, logRangeChunks, SessionMachine } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
-import type { SessionClient } from '../src/io.ts';
+import type { BackupClient } from '../src/ports.ts';
 
 export class FakeCluster {
   readonly machine: SessionMachine;
@@ -42,11 +42,11 @@ export class FakeCluster {
     return new FakeCluster(await SessionMachine.open(engine, { hashBytes: checksum }));
   }
 
-  get client(): SessionClient {
+  get client(): BackupClient {
     return {
       execute: (request: { readonly type: string }) => this.#answer(request),
       close: () => Promise.resolve(),
-    } as unknown as SessionClient;
+    } as unknown as BackupClient;
   }
 
   store(timeMs: number, ...ids: string[]): void {

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { NodeStatus } from '@holdfast/protocol';
-import { isBackupDue } from '../../backup/src/backup-duty.ts';
-import { lockBackup, openBackup } from '../../backup/src/backup-files.ts';
-import { BackupSchedule } from '../../backup/src/backup-schedule.ts';
-import { BackupSeries } from '../../backup/src/backup-series.ts';
-import type { SessionClient } from '../src/io.ts';
+import { isBackupDue } from '../src/backup-duty.ts';
+import { lockBackup, openBackup } from '../src/backup-files.ts';
+import { BackupSchedule } from '../src/backup-schedule.ts';
+import { BackupSeries } from '../src/backup-series.ts';
+import type { BackupClient } from '../src/ports.ts';
 import { FakeCluster, leader } from './fake-cluster.ts';
 
 const HOUR_MS = 3_600_000;
@@ -338,7 +338,7 @@ describe('backups that are taken again and again', () => {
           close = () => reject(new Error('the client is closed'));
         });
       };
-      begin({ ...client, execute: execute as SessionClient['execute'], close: async () => close() });
+      begin({ ...client, execute: execute as BackupClient['execute'], close: async () => close() });
       await asked;
       await schedule.stop();
       assert.equal(states.at(-1), 'null well');

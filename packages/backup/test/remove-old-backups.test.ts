@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { lockBackup } from '../../backup/src/backup-files.ts';
-import { BackupSeries } from '../../backup/src/backup-series.ts';
+import { lockBackup } from '../src/backup-files.ts';
+import { BackupSeries } from '../src/backup-series.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
 const HOUR_MS = 3_600_000;
