@@ -1,4 +1,4 @@
-# The image of a node, from a clone of the repository:
+# Build from the root of the repository:
 #
 #   docker build -f deploy/Dockerfile -t holdfast:0.2.0 .
 
@@ -9,7 +9,7 @@ RUN npm pack --pack-destination /tmp \
   && mkdir /package \
   && tar -xzf /tmp/holdfast-*.tgz -C /package --strip-components=1
 
-# Node.js without npm, which no node needs: less to download, and less to mend.
+# The runtime image omits npm: it is smaller and needs fewer patches.
 FROM debian:bookworm-slim
 LABEL org.opencontainers.image.title="Holdfast" \
   org.opencontainers.image.description="Keeps the sessions of web applications on a small cluster" \
@@ -26,13 +26,16 @@ RUN ln -s /opt/holdfast/dist/command/holdfast.js /usr/local/bin/holdfast \
   && install -d -o 1000 -g 1000 -m 0700 /var/lib/holdfast \
   && holdfast version
 
-# Most machines give this number to their first user, whose files a container may then read.
+# The first user on most hosts, so that mounted files are readable.
 USER 1000:1000
 ENV HOLDFAST_DATA=/var/lib/holdfast \
   HOLDFAST_LISTEN=0.0.0.0:7400 \
   HOLDFAST_HTTP=0.0.0.0:8400
 VOLUME /var/lib/holdfast
-EXPOSE 7400 8400
+# Restores and backup verification need scratch space, also with a read-only root file system.
+VOLUME /tmp
+# Native protocol and HTTP; Redis and Sentinel if enabled.
+EXPOSE 7400 8400 6379 26379
 HEALTHCHECK --interval=10s --timeout=5s --start-period=1m CMD ["node", "/opt/holdfast/health.mjs", "livez"]
 ENTRYPOINT ["holdfast"]
 CMD ["start"]

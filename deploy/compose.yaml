@@ -1,14 +1,14 @@
-# Three nodes on one machine, to develop and to try. From a clone of the repository:
+# Three nodes on one host, for development. From the root of the repository:
 #
-#   openssl rand -hex 32 > deploy/holdfast.token
+#   openssl rand -hex 32 > deploy/holdfast.token && chmod 644 deploy/holdfast.token
 #   docker compose -f deploy/compose.yaml up --build --wait
 #
-# Applications on this machine connect to 127.0.0.1:7400, :7401 and :7402 with that token.
+# Native clients use 127.0.0.1:7400-7402, Redis clients 127.0.0.1:6400-6402, both with that token.
 
 name: holdfast
 
 x-node: &node
-  image: holdfast
+  # No shared image name: parallel builds would race for the tag.
   build:
     context: ..
     dockerfile: deploy/Dockerfile
@@ -18,7 +18,7 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   secrets: [token]
   mem_limit: 1g
-  # A stop hands over leadership and writes what is in memory.
+  # Shutdown transfers leadership and flushes the state.
   stop_grace_period: 1m
   healthcheck:
     test: [CMD, node, /opt/holdfast/health.mjs, readyz]
@@ -31,23 +31,25 @@ x-environment: &environment
   HOLDFAST_JOIN: n1:7400,n2:7400,n3:7400
   HOLDFAST_EXPECT: 3
   HOLDFAST_REPLACE_LOST: "true"
+  HOLDFAST_REDIS: 0.0.0.0:6379
+  HOLDFAST_REDIS_SENTINEL: 0.0.0.0:26379
 
 services:
   n1:
     <<: *node
     environment: { <<: *environment, HOLDFAST_NAME: n1, HOLDFAST_ADVERTISE: "n1:7400" }
     volumes: ["n1:/var/lib/holdfast"]
-    ports: ["127.0.0.1:7400:7400", "127.0.0.1:8400:8400"]
+    ports: ["127.0.0.1:6400:6379", "127.0.0.1:7400:7400", "127.0.0.1:8400:8400"]
   n2:
     <<: *node
     environment: { <<: *environment, HOLDFAST_NAME: n2, HOLDFAST_ADVERTISE: "n2:7400" }
     volumes: ["n2:/var/lib/holdfast"]
-    ports: ["127.0.0.1:7401:7400", "127.0.0.1:8401:8400"]
+    ports: ["127.0.0.1:6401:6379", "127.0.0.1:7401:7400", "127.0.0.1:8401:8400"]
   n3:
     <<: *node
     environment: { <<: *environment, HOLDFAST_NAME: n3, HOLDFAST_ADVERTISE: "n3:7400" }
     volumes: ["n3:/var/lib/holdfast"]
-    ports: ["127.0.0.1:7402:7400", "127.0.0.1:8402:8400"]
+    ports: ["127.0.0.1:6402:6379", "127.0.0.1:7402:7400", "127.0.0.1:8402:8400"]
 
 volumes:
   n1:

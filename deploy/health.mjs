@@ -1,14 +1,14 @@
-// Asks the HTTP port of the node in this container, and exits with 0 when it says yes.
-//   node health.mjs livez     does the process answer?
-//   node health.mjs readyz    does the cluster serve through it?
+// Probes the node in this container; exits with 0 on success.
+//   node health.mjs livez     liveness
+//   node health.mjs readyz    readiness
 const [path = 'livez'] = process.argv.slice(2);
 const { HOLDFAST_HTTP, HOLDFAST_HTTP_CERT } = process.env;
 
-// As with `holdfast start`, an empty variable counts as none.
+// As with `holdfast start`, an empty variable counts as unset.
 const address = HOLDFAST_HTTP || '127.0.0.1:8400';
 const scheme = HOLDFAST_HTTP_CERT ? 'https' : 'http';
 const { get } = await import(`node:${scheme}`);
-// The certificate is for names that others call this node by.
+// The certificate does not cover this local address.
 const request = get(`${scheme}://${address}/${path}`, { rejectUnauthorized: false, timeout: 4_000 }, (response) => {
   response.pipe(process.stdout);
   process.exitCode = response.statusCode === 200 ? 0 : 1;

@@ -3,7 +3,7 @@
 #   kubectl create secret generic holdfast --from-file=token=holdfast.token
 #   kubectl apply -f deploy/kubernetes/holdfast.yaml
 #
-# Applications connect to holdfast:7400, from other namespaces to holdfast.NAMESPACE:7400.
+# Native clients connect to holdfast:7400, Redis clients to holdfast:6379.
 
 apiVersion: v1
 kind: Service
@@ -16,8 +16,11 @@ spec:
     - name: holdfast
       port: 7400
       targetPort: holdfast
+    - name: redis
+      port: 6379
+      targetPort: redis
 ---
-# Gives each pod a name of its own. Nodes look for each other before they are ready: together they become it.
+# Stable DNS names. Nodes must find each other before they can be ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -34,8 +37,14 @@ spec:
     - name: http
       port: 8400
       targetPort: http
+    - name: redis
+      port: 6379
+      targetPort: redis
+    - name: sentinel
+      port: 26379
+      targetPort: sentinel
 ---
-# Maintenance of machines takes one node at a time. Three nodes can miss one.
+# Evict one pod at a time, to keep the quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -53,9 +62,9 @@ metadata:
 spec:
   serviceName: holdfast-nodes
   replicas: 3
-  # After all pods were gone, none is ready before a majority runs: they must not wait for each other.
+  # No pod is ready without a quorum, so ordered startup would deadlock.
   podManagementPolicy: Parallel
-  # An update goes on to the next pod when this one has served for so long.
+  # The pause between pods in a rolling update.
   minReadySeconds: 10
   selector:
     matchLabels: { app.kubernetes.io/name: holdfast }
@@ -64,9 +73,9 @@ spec:
       labels: { app.kubernetes.io/name: holdfast }
     spec:
       automountServiceAccountToken: false
-      # Else the service named holdfast would set variables that look like options of the node.
+      # Service link variables would look like node options.
       enableServiceLinks: false
-      # A stop hands over leadership and writes what is in memory.
+      # Shutdown transfers leadership and flushes the state.
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -76,13 +85,14 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # The loss of a machine must not take two nodes, nor that of a zone if it can be helped.
+      # Never two voters on one host; different zones where possible.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app.kubernetes.io/name: holdfast }
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: holdfast }
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -100,7 +110,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            # With the namespace, since applications of others are told these addresses too.
+            # Clients in other namespaces use these addresses too.
             - name: HOLDFAST_ADVERTISE
               value: $(HOLDFAST_NAME).holdfast-nodes.$(NAMESPACE).svc:7400
             - name: HOLDFAST_JOIN
@@ -110,17 +120,25 @@ spec:
                 holdfast-2.holdfast-nodes.$(NAMESPACE).svc:7400
             - name: HOLDFAST_EXPECT
               value: "3"
-            # A pod whose volume is lost takes its old place: nobody else is called like it.
+            # A pod with an empty volume replaces the member of the same name.
             - name: HOLDFAST_REPLACE_LOST
               value: "true"
             - name: HOLDFAST_TOKEN_FILE
               value: /etc/holdfast/token
+            - name: HOLDFAST_REDIS
+              value: 0.0.0.0:6379
+            - name: HOLDFAST_REDIS_SENTINEL
+              value: 0.0.0.0:26379
           ports:
             - name: holdfast
               containerPort: 7400
             - name: http
               containerPort: 8400
-          # Answers before the data is read: what takes long at a start is no reason to start again.
+            - name: redis
+              containerPort: 6379
+            - name: sentinel
+              containerPort: 26379
+          # Succeeds while data is loading, so a slow start causes no restart.
           livenessProbe:
             httpGet:
               path: /livez
@@ -135,9 +153,10 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 60
+          # Tests reads: with low disks, reads and logouts still work.
           readinessProbe:
             httpGet:
-              path: /readyz
+              path: /readyz?probe=read
               port: http
             periodSeconds: 5
             timeoutSeconds: 3
@@ -163,11 +182,16 @@ spec:
             - name: token
               mountPath: /etc/holdfast
               readOnly: true
+            - name: tmp
+              mountPath: /tmp
       volumes:
+        # Scratch space for restores and backup verification.
+        - name: tmp
+          emptyDir: {}
         - name: token
           secret:
             secretName: holdfast
-            defaultMode: 256 # 0400; the group of the pod may read it too
+            defaultMode: 256 # 0400; fsGroup adds group read
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,4 +1,4 @@
-# For clusters with the Prometheus Operator: reads /metrics of every node.
+# For the Prometheus Operator: scrapes every node.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:

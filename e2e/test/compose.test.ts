@@ -1,7 +1,8 @@
 /** deploy/Dockerfile and deploy/compose.yaml. No engine is needed: a small one runs the image as they say. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { chmod, chown, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -11,6 +12,7 @@ import { canRunContainers, Engine } from '../src/containers/engine.ts';
 import { until } from '../src/waiting.ts';
 
 interface Service {
+  readonly image?: string;
   readonly environment: Readonly<Record<string, string | number>>;
   readonly volumes: readonly string[];
   readonly ports: readonly string[];
@@ -28,6 +30,24 @@ describe('deploy/compose.yaml', function () {
     await promisify(execFile)(join(root, 'e2e', 'node_modules', '.bin', 'dclint'), ['--quiet', file]).catch(
       ({ stdout, stderr }) => assert.fail(`${stdout}${stderr}`),
     );
+  });
+
+  it('builds no tag twice', async () => {
+    const { services } = parse(await readFile(file, 'utf8'), { merge: true }) as { services: Record<string, Service> };
+    assert.equal(new Set(Object.entries(services).map(([name, { image }]) => image ?? name)).size, 3);
+  });
+
+  it('documents commands whose token any container user can read, under any umask', async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'holdfast-compose-'));
+    await using _ = { [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) };
+    for (const source of [file, join(root, 'docs', 'operating', 'deploying.md')]) {
+      const lines = (await readFile(source, 'utf8')).match(/\(?(umask|openssl rand|\w+ .*token deploy\/).*/g) ?? [];
+      for (const umask of ['002', '077']) {
+        const script = [`umask ${umask}`, 'rm -rf deploy', 'mkdir deploy', ...lines].join('\n');
+        await promisify(execFile)('sh', ['-ec', script], { cwd: directory });
+        assert.equal((await stat(join(directory, 'deploy', 'holdfast.token'))).mode & 0o777, 0o644, script);
+      }
+    }
   });
 
   it('runs three nodes without root, with one place to write, for applications that know no names', async function () {
@@ -71,6 +91,9 @@ describe('deploy/compose.yaml', function () {
     const env = { HOLDFAST_NODE: nodes.join(','), HOLDFAST_TOKEN_FILE: token };
     const stored = await engine.runOutside([command, 'store', 'cart', '{"a":1}'], env);
     assert.equal(stored.code, 0, stored.stderr);
+    const request = JSON.stringify('AUTH "secret of the services"\r\nEXISTS cart\r\n');
+    const script = `net.connect(6379, '${engine.network.addressOf('n2')}').end(${request}).pipe(process.stdout)`;
+    assert.equal((await engine.runOutside(['-e', script], {})).stdout, '+OK\r\n:1\r\n');
 
     const codes = await Promise.all([...containers.values()].map((container) => container.end('SIGTERM')));
     assert.deepEqual(codes, [0, 0, 0], 'process 1 hears the signal, and stops in order');

@@ -42,6 +42,14 @@ describe('deploy/kubernetes', function () {
     }
   });
 
+  it('keeps voters on different hosts, and pods with low disks in the Service', () => {
+    const pod = manifests.find(isStatefulSet)?.spec.template.spec;
+    const labelSelector = { matchLabels: { 'app.kubernetes.io/name': 'holdfast' } };
+    const required = [{ topologyKey: 'kubernetes.io/hostname', labelSelector }];
+    assert.deepEqual(pod?.affinity, { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } });
+    assert.equal(pod?.containers[0].readinessProbe.httpGet.path, '/readyz?probe=read');
+  });
+
   it('founds one cluster, and comes back from the loss of all pods and of a volume, and from an update', async function () {
     if (!(await canRunContainers())) this.skip();
     const statefulSet = manifests.find(isStatefulSet);
@@ -69,6 +77,12 @@ describe('deploy/kubernetes', function () {
     );
     await read(first, 'store', 'kept', '{"a":1}');
     assert.doesNotMatch(first.container.output, /may read/, 'its secret is mounted as it should be');
+    assert.equal((await first.container.execute(['mktemp'])).code, 0, 'restores have scratch space');
+    const script = "net.connect(26379, '127.0.0.1').end('SENTINEL sentinels mymaster\\r\\n').pipe(process.stdout)";
+    await until('Sentinel lists a peer by its DNS name', async () => {
+      const { stdout } = await first.container.execute(['node', '-e', script]);
+      return stdout.includes('holdfast-2.holdfast-nodes.default.svc:26379');
+    });
 
     // All are deleted at once, one with its volume, and one is back first.
     await Promise.all(pods.map((pod) => pod.container.end('SIGKILL')));

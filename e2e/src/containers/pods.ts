@@ -42,16 +42,19 @@ export class Pod {
     // A new file system has a directory of its own, and belongs to root and to the group of the pod.
     await mkdir(join(volume, 'lost+found'), { mode: 0o700 });
     await mkdir(secret);
+    const tmp = join(engine.directory, `${pod.name}-tmp`);
+    await mkdir(tmp);
     await writeFile(join(secret, 'token'), 'secret of the pods\n');
     for (const [path, mode] of [
       [volume, 0o2775],
       [secret, 0o755],
+      [tmp, 0o2777],
       [join(secret, 'token'), 0o440],
     ] as const) {
       await chown(path, 0, fsGroup);
       await chmod(path, mode);
     }
-    const sources: Record<string, string> = { data: volume, token: secret };
+    const sources: Record<string, string> = { data: volume, token: secret, tmp };
     const mounts = spec.volumeMounts.map(({ name, mountPath }) => [mountPath, sources[name] ?? '']);
     return new Pod(engine, pod, spec, engine.container(pod.host, pod.env, Object.fromEntries(mounts)), volume);
   }

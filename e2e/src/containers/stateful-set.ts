@@ -20,6 +20,7 @@ export interface StatefulSet {
     readonly serviceName: string;
     readonly template: {
       readonly spec: {
+        readonly affinity?: object;
         readonly securityContext: { readonly fsGroup: number };
         readonly containers: readonly [
           {
