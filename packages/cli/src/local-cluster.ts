@@ -13,6 +13,7 @@ export interface LocalClusterOptions {
   readonly directory: string;
   /** Of the first node; the others follow. */
   readonly port: number;
+  readonly redisPort: number;
 }
 
 /** A node's process ended before it served, with what it said. */
@@ -33,8 +34,11 @@ interface LocalNode {
   readonly name: string;
   readonly address: string;
   readonly directory: string;
+  /** The requested address, and the actual one once the node is ready. */
+  redis: string;
 }
 
+const anyPort = '127.0.0.1:0';
 const pollMs = 50;
 const votersTimeoutMs = 60_000;
 
@@ -48,13 +52,19 @@ export class LocalCluster {
   #stopping = false;
   #running = 0;
 
-  constructor(io: Io, { nodes, directory, port }: LocalClusterOptions) {
+  constructor(io: Io, { nodes, directory, port, redisPort }: LocalClusterOptions) {
+    const overlaps = Math.abs(port - redisPort) < nodes;
     this.#io = io;
     this.nodes = Array.from({ length: nodes }, (_, index) => ({
       name: `n${index + 1}`,
       address: `127.0.0.1:${port + index}`,
+      redis: overlaps ? anyPort : `127.0.0.1:${redisPort + index}`,
       directory: join(directory, `n${index + 1}`),
     }));
+  }
+
+  get redisUrls(): readonly string[] {
+    return this.nodes.map(({ redis }) => `redis://${redis}`);
   }
 
   /**
@@ -109,14 +119,28 @@ export class LocalCluster {
     await this.allEnded();
   }
 
+  /** A Redis server often has the default port already. That is a warning, and the node takes a free one. */
+  async #startNode(node: LocalNode, first: LocalNode): Promise<void> {
+    try {
+      await this.#spawn(node, first);
+    } catch (error) {
+      if (!(error instanceof NodeFailed && error.hint.includes('--redis HOST:PORT'))) throw error;
+      this.#io.stderr.write(
+        `warning: ${node.redis} is not available, so ${node.name} uses another Redis port; see --redis-port\n`,
+      );
+      node.redis = anyPort;
+      await this.#spawn(node, first);
+    }
+  }
+
   /** Resolves with the node's ready line printed. */
-  #startNode(node: LocalNode, first: LocalNode): Promise<void> {
+  #spawn(node: LocalNode, first: LocalNode): Promise<void> {
     if (this.#stopping) return Promise.resolve();
     // A member ignores --join, so it does no harm to give it always.
     const join = node === first ? [] : ['--join', first.address];
     const { name, directory, address } = node;
     const process = this.#io.spawnNode([
-      ...['start', '--json', '--name', name, '--data', directory, '--listen', address],
+      ...['start', '--json', '--name', name, '--data', directory, '--listen', address, '--redis', node.redis],
       ...join,
     ]);
     this.#processes.set(name, process);
@@ -133,6 +157,7 @@ export class LocalCluster {
         const ready = readReadyLine(line);
         if (ready === undefined) return;
         served = true;
+        node.redis = ready.redis;
         if (ready.http !== undefined) this.dashboard ??= `http://${ready.http}`;
         this.#io.stdout.write(`ready ${ready.name} ${ready.address} cluster ${ready.clusterId}\n`);
         resolve();
@@ -150,7 +175,7 @@ export class LocalCluster {
           } else if (!this.#stopping) {
             this.#io.stderr.write(
               `${name} ended (${how})${printable(why)}; ${this.#running} of ${this.nodes.length} nodes run\n` +
-                `  start it again:  npx holdfast start --data ${directory}\n`,
+                `  start it again:  npx holdfast start --data ${directory} --redis ${node.redis}\n`,
             );
           }
         }),
@@ -183,17 +208,19 @@ interface ReadyNode {
   readonly name: string;
   readonly address: string;
   readonly clusterId: string;
+  readonly redis: string;
   readonly http?: string;
 }
 
 function readReadyLine(line: string): ReadyNode | undefined {
   const document = readObject(line);
   if (document?.event !== 'ready') return undefined;
-  const { name, address, clusterId, http } = document;
+  const { name, address, clusterId, http, redis } = document;
   return {
     name: `${name}`,
     address: `${address}`,
     clusterId: `${clusterId}`,
+    redis: `${redis}`,
     ...(http === undefined ? {} : { http: `${http}` }),
   };
 }

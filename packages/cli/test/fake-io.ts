@@ -219,7 +219,14 @@ export class FakeNodeProcess implements NodeProcess {
   }
   becomeReady(): void {
     const [name, address] = [this.option('--name'), this.option('--listen')];
-    const ready = { event: 'ready', name, address, clusterId: 'c1', http: `http.of.${name}` };
+    const ready = {
+      event: 'ready',
+      name,
+      address,
+      clusterId: 'c1',
+      http: `http.of.${name}`,
+      redis: this.option('--redis'),
+    };
     this.onOutputLine?.(JSON.stringify(ready));
   }
   end(code: number | null, signal: string | null = null): void {

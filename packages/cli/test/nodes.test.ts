@@ -226,6 +226,7 @@ describe('dev', () => {
     );
     assert.match(stdout, /npx holdfast status --node 127\.0\.0\.1:7500/);
     assert.match(stdout, /browser: http:\/\/http\.of\.n1\n/);
+    assert.ok(stdout.includes('redis://127.0.0.1:6379 redis://127.0.0.1:6380 redis://127.0.0.1:6381\n'), stdout);
     // Stored and read through different nodes.
     assert.deepEqual(
       io.connections.slice(1).map(({ nodes }) => nodes),

@@ -66,7 +66,7 @@ describe('faults met in use', function () {
   it('holdfast dev: outlives a closed terminal; Ctrl-C, which arrives more than once, leaves no files', async () => {
     const port = await freePort();
     const env = { ...process.env, TMPDIR: directory };
-    const args = [program, 'dev', '--nodes', '1', '--port', `${port}`];
+    const args = [program, 'dev', '--nodes', '1', '--port', `${port}`, '--redis-port', `${await freePort()}`];
     // In a group of its own, as on a terminal.
     const dev = spawn(process.execPath, args, { env, detached: true, stdio: ['ignore', 'pipe', 'ignore'] });
     const group = -(dev.pid ?? assert.fail());

@@ -13,9 +13,11 @@ interface DevOptions {
   readonly nodes: number;
   readonly data?: string;
   readonly port: number;
+  readonly redisPort: number;
 }
 
 const portMax = 65_535;
+const defaultRedisPort = 6379;
 
 export function devCommand(io: Io): Command {
   return newCommand(io, 'dev')
@@ -27,21 +29,26 @@ export function devCommand(io: Io): Command {
       pathOption('--data'),
     )
     .option('--port <port>', 'of the first node; the others follow', integerOption('--port', 1, portMax), defaultPort)
+    .option(
+      '--redis-port <port>',
+      'Redis port of the first node; the others follow',
+      integerOption('--redis-port', 1, portMax),
+      defaultRedisPort,
+    )
     .action((options: DevOptions) => runDev(io, options));
 }
 
-async function runDev(io: Io, { nodes, data, port }: DevOptions): Promise<void> {
-  if (port + nodes - 1 > portMax) {
-    throw usageError(
-      `${nodes} nodes from port ${port} on would need port ${port + nodes - 1}`,
-      'choose a lower --port',
-    );
+async function runDev(io: Io, { nodes, data, port, redisPort }: DevOptions): Promise<void> {
+  for (const [option, first] of Object.entries({ '--port': port, '--redis-port': redisPort })) {
+    const last = first + nodes - 1;
+    if (last > portMax)
+      throw usageError(`${nodes} nodes from port ${first} on would need port ${last}`, `choose a lower ${option}`);
   }
   const stopAsked = new Promise<StopReason>((resolve) => io.onStop(resolve));
   const temporary = data === undefined ? await loadedDirectory() : undefined;
   const directory = temporary?.path ?? resolve(data ?? '');
   let stoppedBy: StopReason;
-  const cluster = new LocalCluster(io, { nodes, directory, port });
+  const cluster = new LocalCluster(io, { nodes, directory, port, redisPort });
   try {
     const shown = bringUp(io, cluster).then(() =>
       printWhatNext(io, cluster, data === undefined ? undefined : directory),
@@ -113,6 +120,9 @@ function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | un
     `  npx holdfast store user:42 '{"cart":["book"]}' --ttl 30m${node}`,
     `  npx holdfast get user:42 --node ${last?.address}`,
     `  npx holdfast list${node}`,
+    '',
+    `Redis clients connect to any node: ${cluster.redisUrls.join(' ')}`,
+    `  redis-cli -u ${cluster.redisUrls[0]} set greeting hello`,
     ...(cluster.dashboard === undefined ? [] : ['', `See it in a browser: ${cluster.dashboard}`]),
     '',
     `Ctrl-C stops the cluster; ${end}.`,
