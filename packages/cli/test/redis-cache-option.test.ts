@@ -23,11 +23,11 @@ describe('the option --redis-cache', () => {
 });
 
 describe('import', () => {
-  it('refuses what is no URL of a Redis before it asks anybody, without repeating it', async () => {
+  it('rejects an invalid Redis URL before connecting, without repeating it', async () => {
     const io = new FakeIo();
     const { exitCode, stderr } = await io.run('import http://:secret@cache');
     assert.equal(exitCode, 2);
-    assert.match(stderr, /no URL of a Redis\n {2}hint: write it as redis:\/\//);
+    assert.match(stderr, /invalid Redis URL\n {2}hint: write it as redis:\/\//);
     assert.ok(!stderr.includes('secret'));
     assert.equal(io.connections.length, 0);
   });

@@ -1,4 +1,5 @@
 /** Copies a running Redis into a cluster. */
-export type { ImportClient } from './import-client.ts';
-export { type ImportOptions, type ImportProgress, type ImportReport, RedisImport } from './redis-import.ts';
-export { parseSourceUrl, type SourceAddress } from './source-address.ts';
+export type { ImportOptions, ImportProgress, ImportReport } from './options.ts';
+export { runImport } from './redis-import.ts';
+export { parseSourceUrl } from './source/address.ts';
+export type { ImportClient } from './target/client.ts';

@@ -1,20 +1,30 @@
-import { databaseSign, databasesMax, keyOf } from '@holdfast/redis/values';
+import { databaseOf, keyOf } from '@holdfast/redis/values';
 
-/** Which keys an import is about. */
+/** The keys that an import selects. */
 export interface Scope {
-  /** Undefined: all of them. */
+  /** Undefined: all databases. */
   readonly database: number | undefined;
   readonly prefix: Buffer;
 }
 
-export function databasesOf({ database }: Scope): readonly number[] {
-  return database === undefined ? Array.from({ length: databasesMax }, (_, number) => number) : [database];
+/** A scope as it is serialized in checkpoints and locks. */
+export interface StoredScope {
+  readonly database: number | null;
+  readonly prefix: Uint8Array;
 }
 
-/** The key of a session; undefined: it is outside. */
+export function encodeScope({ database, prefix }: Scope): StoredScope {
+  return { database: database ?? null, prefix: new Uint8Array(prefix) };
+}
+
+export function decodeScope({ database, prefix }: StoredScope): Scope {
+  return { database: database ?? undefined, prefix: Buffer.from(prefix) };
+}
+
+/** The Redis key of a session, or undefined if it is outside the scope. */
 export function keyWithin({ database, prefix }: Scope, id: string): Buffer | undefined {
-  const own = id.startsWith(databaseSign) ? Number(/^\d+(?=:)/.exec(id.slice(databaseSign.length))?.[0] ?? -1) : 0;
-  if (own < 0 || (database !== undefined && own !== database)) return undefined;
+  const own = databaseOf(id);
+  if (Number.isNaN(own) || (database !== undefined && own !== database)) return undefined;
   const key = keyOf(own, id);
   return key?.subarray(0, prefix.length).equals(prefix) ? key : undefined;
 }
@@ -26,8 +36,8 @@ export function covers(outer: Scope, inner: Scope): boolean {
 }
 
 export function overlap(left: Scope, right: Scope): boolean {
-  const isAlike = left.database === undefined || right.database === undefined || left.database === right.database;
-  return isAlike && (beginsWith(left, right) || beginsWith(right, left));
+  const shareDatabase = left.database === undefined || right.database === undefined || left.database === right.database;
+  return shareDatabase && (beginsWith(left, right) || beginsWith(right, left));
 }
 
 function beginsWith({ prefix }: Scope, start: Scope): boolean {

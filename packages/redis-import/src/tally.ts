@@ -1,47 +1,45 @@
-import type { Outcome } from './imported-sessions.ts';
+/** `kept`: an application has written or deleted the session, so the import left it alone. */
+export type Outcome = 'created' | 'updated' | 'deleted' | 'unchanged' | 'kept';
 
-/** Keys that were not taken, for one reason. */
-export interface Refusals {
+/** The keys that were skipped for one reason. */
+export interface SkippedKeys {
   readonly reason: string;
   readonly count: number;
-  /** Some of their names. */
+  /** A sample of their names. */
   readonly keys: readonly string[];
 }
 
-/** Names that are kept for each reason, so that none counts twice; what goes beyond is counted as it comes. */
+/** Names remembered per reason to avoid counting a key twice. Further keys are only counted. */
 const namesMax = 10_000;
-const namesToldMax = 100;
+const sampleMax = 100;
 
-/** What has become of the keys so far. */
+/** Counts the results of an import. */
 export class Tally {
   readonly outcomes: Record<Outcome, number> = { created: 0, updated: 0, deleted: 0, unchanged: 0, kept: 0 };
-  readonly #refused = new Map<string, { names: Set<string>; beyond: number }>();
+  readonly #skipped = new Map<string, { names: Set<string>; overflow: number }>();
 
-  get total(): number {
-    const { created, updated, unchanged, kept } = this.outcomes;
-    let refused = 0;
-    for (const { names, beyond } of this.#refused.values()) refused += names.size + beyond;
-    return created + updated + unchanged + kept + refused;
+  /** Records why a key is skipped, or with no reason, that it no longer is. */
+  setSkipped(database: number, key: Buffer | string, reason: string | undefined): void {
+    if (reason === undefined && this.#skipped.size === 0) return;
+    const name = database === 0 ? String(key) : `${key} (database ${database})`;
+    for (const { names } of this.#skipped.values()) names.delete(name);
+    if (reason === undefined) return;
+    const entry = this.#skipped.get(reason) ?? { names: new Set(), overflow: 0 };
+    this.#skipped.set(reason, entry);
+    if (entry.names.size < namesMax) entry.names.add(name);
+    else entry.overflow += 1;
   }
 
-  count(outcome: Outcome): void {
-    this.outcomes[outcome] += 1;
+  /** A full sync finds all skipped keys again. */
+  resetSkipped(): void {
+    this.#skipped.clear();
   }
 
-  refuse(reason: string, key: Buffer, database: number): void {
-    const refused = this.#refused.get(reason) ?? { names: new Set(), beyond: 0 };
-    this.#refused.set(reason, refused);
-    const name = database === 0 ? key.toString() : `${key.toString()} (database ${database})`;
-    if (refused.names.has(name)) return;
-    if (refused.names.size < namesMax) refused.names.add(name);
-    else refused.beyond += 1;
-  }
-
-  get refused(): Refusals[] {
-    return Array.from(this.#refused, ([reason, { names, beyond }]) => ({
+  get skipped(): SkippedKeys[] {
+    return Array.from(this.#skipped, ([reason, { names, overflow }]) => ({
       reason,
-      count: names.size + beyond,
-      keys: [...names].slice(0, namesToldMax),
-    }));
+      count: names.size + overflow,
+      keys: [...names].slice(0, sampleMax),
+    })).filter(({ count }) => count > 0);
   }
 }

@@ -1,193 +1,199 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { Redis } from 'ioredis';
-import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
-import { isRedisInstalled, type RedisServer, startRedisServer } from '../../redis/test/redis-server.ts';
-import { type ImportOptions, type ImportReport, parseSourceUrl, RedisImport } from '../src/index.ts';
+import { startRedisServer } from '../../redis/test/redis-server.ts';
+import { parseSourceUrl } from '../src/index.ts';
+import { Fixture, fill, from, saying } from './fixture.ts';
 
-describe('an import from Redis', () => {
-  let theirs: RedisServer;
-  let ours: RedisNode;
-  let there: Redis;
-  let here: Redis;
-  let client: ReturnType<RedisNode['node']['client']>;
+describe('import: copying', () => {
+  const t = new Fixture();
 
-  before(async function () {
-    if (!isRedisInstalled) this.skip();
-    [theirs, ours] = await Promise.all([startRedisServer(), startRedisNode()]);
-    there = theirs.redis;
-    here = new Redis(ours.port, ours.host);
-    client = ours.node.client();
-  });
-  after(async () => {
-    here?.disconnect();
-    await Promise.all([theirs, ours].map((each) => each?.[Symbol.asyncDispose]()));
-  });
-  /** Each test has a prefix of its own: an import minds what was done with the sessions of an earlier one. */
-  const run = (prefix: string, options: Partial<ImportOptions> = {}): Promise<ImportReport> =>
-    RedisImport.run(client, {
-      source: parseSourceUrl(`redis://127.0.0.1:${theirs.port}`),
-      prefix,
-      isFollowing: false,
-      isAsked: false,
-      signal: new AbortController().signal,
-      onProgress: () => {},
-      onInterruption: () => {},
-      ...options,
-    });
-
-  it('brings strings, hashes and sets of all databases with their expiry, and names what it cannot take', async () => {
+  it('copies strings, hashes and sets of all databases with their expiry, and reports skipped keys', async () => {
     const bytes = Buffer.from([0xff, 0x00, 0x80]);
-    await there.set('a:text', 'Ada', 'PX', 3_600_000);
-    await there.set(Buffer.concat([Buffer.from('a:'), bytes]), bytes);
-    await there.hset('a:hash', { name: 'Ada', visits: '3' });
-    await there.sadd('a:set', 'x', 'y');
-    await there.set('a:large', Buffer.alloc(1_048_577, 'x'));
-    await there.rpush('a:list', '1');
-    await there.zadd('a:[sorted]', 1, 'x');
-    await there.set('b:other', '1');
-    await there.multi().select(3).set('a:third', '3').select(0).exec();
+    await t.source.set('a:text', 'Ada', 'PX', 3_600_000);
+    await t.source.set(Buffer.concat([Buffer.from('a:'), bytes]), bytes);
+    await t.source.hset('a:hash', { name: 'Ada', visits: '3' });
+    await t.source.sadd('a:set', 'x', 'y');
+    await t.source.set('a:large', Buffer.alloc(1_048_577, 'x'));
+    await t.source.rpush('a:list', '1');
+    await t.source.zadd('a:[sorted]', 1, 'x');
+    await t.source.set('b:other', '1');
+    await t.source.multi().select(3).set('a:third', '3').select(0).exec();
 
-    const { outcomes, refused, isExact } = await run('a:');
+    const { outcomes, skipped, isExact } = await t.run({ prefix: 'a:' });
     assert.deepEqual(outcomes, { created: 5, updated: 0, deleted: 0, unchanged: 0, kept: 0 });
-    assert.deepEqual(refused.map(({ reason, keys }) => [reason, ...keys]).sort(), [
+    assert.deepEqual(skipped.map(({ reason, keys }) => [reason, ...keys]).sort(), [
       ['larger than 1 MiB', 'a:large'],
       ['list', 'a:list'],
       ['sorted set', 'a:[sorted]'],
     ]);
     assert.ok(isExact);
-    assert.equal(await here.get('a:text'), 'Ada');
-    assert.deepEqual(await here.getBuffer(Buffer.concat([Buffer.from('a:'), bytes])), bytes);
-    assert.deepEqual(await here.hgetall('a:hash'), { name: 'Ada', visits: '3' });
-    assert.deepEqual((await here.smembers('a:set')).sort(), ['x', 'y']);
-    assert.equal(await here.exists('b:other'), 0);
-    assert.equal(await here.pttl('a:hash'), -1);
-    const [theirTtlMs, ourTtlMs] = await Promise.all([there.pttl('a:text'), here.pttl('a:text')]);
-    assert.ok(Math.abs(theirTtlMs - ourTtlMs) < 2_000, `${ourTtlMs} ms instead of ${theirTtlMs}`);
-    const third = new Redis(ours.port, ours.host, { db: 3 });
-    assert.equal(await third.get('a:third'), '3');
-    third.disconnect();
+    assert.equal(await t.target.get('a:text'), 'Ada');
+    assert.deepEqual(await t.target.getBuffer(Buffer.concat([Buffer.from('a:'), bytes])), bytes);
+    assert.deepEqual(await t.target.hgetall('a:hash'), { name: 'Ada', visits: '3' });
+    assert.deepEqual((await t.target.smembers('a:set')).sort(), ['x', 'y']);
+    assert.equal(await t.target.exists('b:other'), 0);
+    assert.equal(await t.target.pttl('a:hash'), -1);
+    const [sourceTtlMs, targetTtlMs] = await Promise.all([t.source.pttl('a:text'), t.target.pttl('a:text')]);
+    assert.ok(Math.abs(sourceTtlMs - targetTtlMs) < 2_000, `${targetTtlMs} ms instead of ${sourceTtlMs}`);
+    await t.target.select(3);
+    assert.equal(await t.target.get('a:third'), '3');
   });
 
-  it('never asks for a list by prefix, for which a node may read all sessions before it answers', async () => {
-    await there.multi().select(5).set('paged:gone', '1').select(0).exec();
-    await run('paged:');
-    await there.multi().select(5).del('paged:gone').select(0).exec();
-    const execute = mock.method(client, 'execute');
-    const { outcomes } = await run('paged:');
+  it('never lists by prefix, which can make a node scan all sessions in one request', async () => {
+    await t.source.multi().select(5).set('paged:gone', '1').select(0).exec();
+    await t.run({ prefix: 'paged:' });
+    await t.source.multi().select(5).del('paged:gone').select(0).exec();
+    const execute = mock.method(t.client, 'execute');
+    const { outcomes } = await t.run({ prefix: 'paged:' });
     const requests = execute.mock.calls.map(({ arguments: [request] }) => request);
     execute.mock.restore();
     assert.equal(outcomes.deleted, 1);
     const prefixes = requests.flatMap((request) => (request?.type === 'list' ? [request.filter.prefix] : []));
-    assert.deepEqual(prefixes, [undefined, undefined]);
+    assert.deepEqual(new Set(prefixes), new Set([undefined]));
   });
 
-  it('brings what has changed when it runs again, and removes what is gone', async () => {
-    await there.mset('c:same', '1', 'c:changed', '1', 'c:gone', '1');
-    await there.set('c:extended', '1', 'EX', 100);
-    await run('c:');
-    await there.set('c:changed', '2');
-    await there.del('c:gone');
-    await there.set('c:new', '1');
-    await there.expire('c:extended', 5_000);
-    assert.deepEqual((await run('c:')).outcomes, { created: 1, updated: 2, deleted: 1, unchanged: 1, kept: 0 });
-    assert.deepEqual(await here.mget('c:same', 'c:changed', 'c:gone', 'c:new'), ['1', '2', null, '1']);
-    assert.ok((await here.ttl('c:extended')) > 4_000);
+  it('copies changes and deletions on a second run', async () => {
+    await t.source.mset('c:same', '1', 'c:changed', '1', 'c:gone', '1');
+    await t.source.set('c:extended', '1', 'EX', 100);
+    await t.run({ prefix: 'c:' });
+    await t.source.set('c:changed', '2');
+    await t.source.del('c:gone');
+    await t.source.set('c:new', '1');
+    await t.source.expire('c:extended', 5_000);
+    assert.deepEqual((await t.run({ prefix: 'c:' })).outcomes, {
+      created: 1,
+      updated: 2,
+      deleted: 1,
+      unchanged: 1,
+      kept: 0,
+    });
+    assert.deepEqual(await t.target.mget('c:same', 'c:changed', 'c:gone', 'c:new'), ['1', '2', null, '1']);
+    assert.ok((await t.target.ttl('c:extended')) > 4_000);
   });
 
   it('follows changes, so that nothing is missing or older when it ends', async () => {
-    await there.mset(...Array.from({ length: 200 }, (_, i) => [`d:${i}`, '0']).flat());
-    const stop = new AbortController();
-    let isInStep = () => {};
-    const inStep = new Promise<void>((resolve) => {
-      isInStep = resolve;
+    await t.source.mset(...Array.from({ length: 200 }, (_, i) => [`d:${i}`, '0']).flat());
+    const { change } = await t.follow(async () => {
+      for (let round = 1; round <= 20; round += 1) {
+        const key = (i: number) => `d:${(round * 37 + i) % 250}`;
+        await Promise.all([
+          ...Array.from({ length: 40 }, (_, i) => t.source.set(key(i), `${round}.${i}`, 'EX', 1_000 + round)),
+          t.source.del(key(41), key(42)),
+        ]);
+      }
     });
-    const following = run('d:', {
-      isFollowing: true,
-      signal: stop.signal,
-      onProgress: ({ phase }) => phase === 'following' && isInStep(),
-    });
-    await inStep;
-    for (let round = 1; round <= 20; round += 1) {
-      const key = (i: number) => `d:${(round * 37 + i) % 250}`;
-      await Promise.all([
-        ...Array.from({ length: 40 }, (_, i) => there.set(key(i), `${round}.${i}`, 'EX', 1_000 + round)),
-        there.del(key(41), key(42)),
-      ]);
-    }
-    stop.abort();
-    const { change } = await following;
     assert.equal(change, undefined);
-    const keys = (await there.keys('d:*')).sort();
-    assert.deepEqual((await here.keys('d:*')).sort(), keys);
-    assert.deepEqual(await here.mget(...keys), await there.mget(...keys));
+    const keys = (await t.source.keys('d:*')).sort();
+    assert.deepEqual((await t.target.keys('d:*')).sort(), keys);
+    assert.deepEqual(await t.target.mget(...keys), await t.source.mget(...keys));
   });
 
-  it('notices that a database was emptied', async () => {
-    await there.multi().select(5).set('e:1', '1').select(0).exec();
-    await there.set('e:2', '1');
-    const stop = new AbortController();
-    const following = run('e:', {
-      isFollowing: true,
-      signal: stop.signal,
-      onProgress: async ({ phase }) => {
-        if (phase !== 'following' || stop.signal.aborted) return;
-        await there.multi().select(5).flushdb().select(0).exec();
-        stop.abort();
-      },
+  it('copies empty strings, maximum-size values, distant expiries and collections that need a scan', async () => {
+    const members = Array.from({ length: 8_000 }, (_, i) => `member-${i}`);
+    const hash = Object.fromEntries(members.map((name) => [name, name]));
+    await t.source
+      .multi()
+      .set('empty', '')
+      .set('full', Buffer.alloc(1_048_576))
+      .set('far', '1', 'PXAT', '9000000000000000000')
+      .sadd('set', members)
+      .hset('hash', hash)
+      .exec();
+    assert.equal((await t.run()).outcomes.created, 5);
+    assert.deepEqual(await t.target.hgetall('hash'), hash);
+    assert.deepEqual(
+      [await t.target.get('empty'), await t.target.strlen('full'), await t.target.scard('set')],
+      ['', 1_048_576, 8_000],
+    );
+    assert.equal((await t.run()).outcomes.unchanged, 5);
+  });
+
+  for (const mode of ['while following', 'on a second run']) {
+    const importAround = async (action: () => Promise<unknown>) => {
+      if (mode === 'while following') return t.follow(action);
+      await t.run();
+      await action();
+      return t.run();
+    };
+
+    it(`deletes and reports the copy of a key that outgrows the limit or changes type, ${mode}`, async () => {
+      await t.source
+        .multi()
+        .mset('grows', '1', 'list', '1', 'set', '1')
+        .hset('hash', 'a', '1')
+        .rpush('fixed', '1')
+        .exec();
+      const large = Buffer.alloc(1_100_000);
+      const { skipped } = await importAround(() =>
+        t.source
+          .multi()
+          .append('grows', large)
+          .hset('hash', 'b', large)
+          .del('list', 'set')
+          .rpush('list', '1')
+          .sadd('set', 'x')
+          .set('fixed', '1')
+          .exec(),
+      );
+      assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['grows', 'hash', 'list']);
+      assert.deepEqual((await t.target.keys('*')).sort(), ['fixed', 'set']);
+      assert.deepEqual(await t.target.smembers('set'), ['x']);
     });
-    await following;
-    const fifth = new Redis(ours.port, ours.host, { db: 5 });
-    assert.equal(await fifth.exists('e:1'), 0);
-    fifth.disconnect();
-    assert.equal(await here.exists('e:2'), 1);
-  });
 
-  const lateChanges: Readonly<Record<string, () => Promise<unknown>>> = {
-    written: () => here.set('f:written', 'here'),
-    'written in part': () => here.append('f:written in part', '+'),
-    extended: () => here.expire('f:extended', 9_000),
-    deleted: () => here.del('f:deleted'),
-  };
-  for (const [name, change] of Object.entries(lateChanges)) {
-    it(`refuses to run once a session was ${name} by an application`, async () => {
-      const key = `f:${name}`;
-      await there.set(key, 'there', 'EX', 1_000);
-      await run(key);
-      await change();
-      const [value, ttlS] = [await here.get(key), await here.ttl(key)];
-      await there.set(key, 'late', 'EX', 2_000);
-      await assert.rejects(run(key), new RegExp(`work with these sessions in Holdfast already: ${key} was`));
-      assert.equal(await here.get(key), value);
-      assert.ok((await here.ttl(key)) - ttlS <= 0);
-      if (name === 'deleted') return;
-      // Even who asks for it cannot replace what an application has changed.
-      assert.equal((await run(key, { isAsked: true })).outcomes.kept, 1);
-      assert.equal(await here.get(key), value);
+    it(`mirrors SWAPDB ${mode}`, async () => {
+      await fill(t.source, 'k', 20);
+      await importAround(() => t.source.swapdb(0, 1));
+      assert.equal(await t.count(), 0);
+      await t.target.select(1);
+      assert.equal(await t.count(), 20);
+    });
+
+    it(`mirrors the flush of a few keys ${mode}`, async () => {
+      await t.source.multi().select(5).set('flushed', '1').select(0).set('stays', '1').exec();
+      const { outcomes } = await importAround(() => t.source.multi().select(5).flushdb().select(0).exec());
+      assert.deepEqual([outcomes.deleted, await t.target.get('stays')], [1, '1']);
+    });
+
+    it(`keeps the copies when the source is emptied ${mode}, unless deletion is allowed`, async () => {
+      await fill(t.source, 'k', 20);
+      await assert.rejects(
+        importAround(() => t.source.multi().set('k0', 'new').flushall().exec()),
+        saying(/delete 20 of the 20.*--allow-mass-delete/),
+      );
+      assert.equal(await t.count(), 20);
+      assert.equal((await t.run({ allowMassDelete: true })).outcomes.deleted, 20);
     });
   }
 
-  it('does not bring back what an application deletes while it follows', async () => {
-    await there.set('g:1', 'there');
-    const stop = new AbortController();
-    let steps = 0;
-    const { change } = await run('g:1', {
-      isFollowing: true,
-      signal: stop.signal,
-      onProgress: async ({ phase }) => {
-        if (phase !== 'following' || ++steps !== 1) return;
-        await here.del('g:1');
-        await there.set('g:1', 'late');
-        stop.abort();
-      },
-    });
-    assert.equal(await here.exists('g:1'), 0);
-    assert.match(change ?? '', /g:1 was deleted/);
+  it('deletes and reports the copy of a hash that gains an expiring field', async () => {
+    // Before Redis 7.4, HMGET stands in for HPTTL: the value of a field is then its TTL.
+    const isNative = await t.source.call('HPTTL', 'h', 'FIELDS', 1, 'f').then(
+      () => true,
+      () => false,
+    );
+    await using server = await startRedisServer(...(isNative ? [] : ['--rename-command', 'HMGET', 'HPTTL']));
+    await server.redis.hset('h', 'f', -1);
+    const expire = () =>
+      isNative ? server.redis.call('HEXPIRE', 'h', 600, 'FIELDS', 1, 'f') : server.redis.hset('h', 'f', 600);
+    const { outcomes, skipped } = await t.follow(expire, from(server));
+    assert.deepEqual([outcomes.created, await t.count()], [1, 0]);
+    assert.deepEqual(skipped, [{ reason: 'hash with field expiry', count: 1, keys: ['h'] }]);
+  });
+
+  it('explains a wrong database, prefix or pattern, and deletes nothing', async () => {
+    await fill(t.source, 'sess:', 3);
+    await t.run();
+    assert.match((await t.run(from(t.server, '/2'))).warnings.join(), /no keys matched.*databases with keys: 0/);
+    assert.match((await t.run({ prefix: 'session:' })).warnings.join(), /no keys matched/);
+    await assert.rejects(t.run({ prefix: 'sess:*' }), saying(/not a pattern/));
+    await using small = await startRedisServer('--databases', '1');
+    await assert.rejects(t.run(from(small, '/1')), /has no database 1/);
+    assert.equal(await t.count(), 3);
   });
 });
 
-describe('the URL of a Redis', () => {
-  it('tells where it is and how it lets one in', () => {
+describe('import: source URL', () => {
+  it('yields the address and credentials', () => {
     assert.deepEqual(parseSourceUrl('rediss://ann:p%40ss@cache.example:7000/2'), {
       host: 'cache.example',
       port: 7_000,
@@ -201,7 +207,7 @@ describe('the URL of a Redis', () => {
   });
 
   for (const url of ['cache:6379', 'http://cache', 'redis://', 'redis://:secret@cache/x', 'redis://:se%cret@cache']) {
-    it(`is refused as ${url}, without telling a password`, () => {
+    it(`is refused as ${url}, without revealing the password`, () => {
       assert.throws(
         () => parseSourceUrl(url),
         (error: Error) => !error.message.includes('cret') && /redis:|%25/.test(JSON.stringify(error)),

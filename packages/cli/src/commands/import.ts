@@ -1,6 +1,6 @@
 /** `import URL`: copies a running Redis into the cluster. */
 import { formatTime } from '@holdfast/base';
-import { type ImportReport, parseSourceUrl, RedisImport } from '@holdfast/redis-import';
+import { type ImportReport, parseSourceUrl, runImport } from '@holdfast/redis-import';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
@@ -14,59 +14,72 @@ interface ImportFlags extends ClusterOptions {
   readonly prefix?: string;
   readonly follow?: true;
   readonly again?: true;
+  readonly source?: string;
+  readonly allowMassDelete?: true;
   readonly redisCa?: string;
+  readonly redisCert?: string;
+  readonly redisKey?: string;
 }
 
-/** Names of keys that were not taken, on a terminal. */
+/** Skipped keys listed per reason. */
 const namesMax = 5;
 
 export function importCommand(io: Io): Command {
   return clusterCommand(io, 'import')
     .description(
-      'Copies the keys of a running Redis into the cluster, with their expiry. Run it again to bring over what has changed, ' +
-        'or let it go on with --follow until the application has moved. What applications change in the cluster is never overwritten.',
+      'Copies the keys of a running Redis into the cluster, with their expiry. Run it again to copy changes, ' +
+        'or use --follow until the cutover. Keys written by an application or imported from another source are never overwritten.',
     )
     .argument(
       '<url>',
       'redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE or rediss://… (or - for HOLDFAST_REDIS_URL)',
     )
-    .option('--prefix <prefix>', 'only keys that begin with this')
-    .option('--follow', 'go on with what changes; Ctrl-C ends it when all is there')
-    .option('--again', 'import although applications work with the sessions in the cluster already')
-    .option('--redis-ca <file>', 'certificates to trust for rediss://, as PEM', pathOption('--redis-ca'))
+    .option('--prefix <prefix>', 'import only keys with this literal prefix')
+    .option('--follow', 'keep copying changes; Ctrl-C copies the remaining ones and exits')
+    .option('--source <name>', 'which source this Redis is (default: detected from its IDs and address)')
+    .option('--again', 'import even though an application already uses the keys in the cluster')
+    .option('--allow-mass-delete', 'delete imported keys even if Redis has lost most of them')
+    .option('--redis-ca <file>', 'CA certificates for rediss:// (PEM)', pathOption('--redis-ca'))
+    .option('--redis-cert <file>', 'client certificate for rediss:// (PEM)', pathOption('--redis-cert'))
+    .option('--redis-key <file>', 'private key of the client certificate (PEM)', pathOption('--redis-key'))
     .action((url: string, flags: ImportFlags) => importRedis(io, url, flags));
 }
 
 async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<void> {
   const isJson = flags.json === true;
-  // A password on the command line is seen by all users of the machine.
+  // A password on the command line is visible to all users of the machine.
   const source = parseSourceUrl(url === '-' ? (io.env.HOLDFAST_REDIS_URL ?? '') : url);
   const stop = new AbortController();
   let stopped: StopReason | undefined;
   const progress = new ImportProgressLine(io, !isJson);
+  const notify = (message: string) => {
+    progress.end();
+    if (!isJson) io.stderr.write(`${printable(message)}\n`);
+  };
   if (flags.follow === true) {
     io.onStop((reason) => {
       stopped = reason;
       stop.abort();
-      progress.end();
-      if (!isJson) io.stderr.write('bringing over what is left; Ctrl-C again ends at once\n');
+      notify('copying the remaining changes; press Ctrl-C again to abort');
     });
   }
   await withClient(io, flags, async (client) => {
     let report: ImportReport;
     try {
-      report = await RedisImport.run(client, {
+      report = await runImport(client, {
         source,
         caFile: flags.redisCa,
+        certFile: flags.redisCert,
+        keyFile: flags.redisKey,
+        sourceName: flags.source,
         prefix: flags.prefix,
-        isFollowing: flags.follow === true,
-        isAsked: flags.again === true,
+        follow: flags.follow,
+        again: flags.again,
+        allowMassDelete: flags.allowMassDelete,
         signal: stop.signal,
         onProgress: progress.show,
-        onInterruption: (problem) => {
-          progress.end();
-          if (!isJson) io.stderr.write(`waiting: ${printable(problem)}\n`);
-        },
+        onWait: (problem) => notify(`waiting: ${problem}`),
+        onWarning: (message) => notify(`warning: ${message}`),
       });
     } finally {
       progress.end();
@@ -76,11 +89,20 @@ async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<voi
   if (stopped !== undefined) exitAfter(stopped);
 }
 
-function print(output: Output, { outcomes, refused, upToDateAtMs, isExact, change }: ImportReport): void {
-  const refusedCount = refused.reduce((sum, { count }) => sum + count, 0);
+function print(output: Output, report: ImportReport): void {
+  const { sourceName, outcomes, skipped, upToDateAtMs, isExact, change, warnings } = report;
+  const skippedCount = skipped.reduce((sum, { count }) => sum + count, 0);
   if (output.json) {
     const upToDateAt = formatTime(upToDateAtMs);
-    output.document({ ...outcomes, refused, upToDateAt, exact: isExact, changedHere: change ?? null });
+    output.document({
+      ...outcomes,
+      refused: skipped,
+      upToDateAt,
+      exact: isExact,
+      changedHere: change ?? null,
+      source: sourceName,
+      warnings,
+    });
     return;
   }
   const { created, updated, deleted, unchanged, kept } = outcomes;
@@ -90,16 +112,14 @@ function print(output: Output, { outcomes, refused, upToDateAtMs, isExact, chang
     ['deleted', text(deleted)],
     ['unchanged', text(unchanged)],
     ['kept', text(kept)],
-    ['not taken', text(refusedCount)],
+    ['not taken', text(skippedCount)],
     ['up to date', output.time(upToDateAtMs)],
   ]);
-  if (kept > 0) output.hint('kept: sessions that others have written in the cluster');
-  for (const { reason, count, keys } of refused) {
+  if (kept > 0) output.hint('kept: keys that an application has written or deleted in the cluster');
+  for (const { reason, count, keys } of skipped) {
     const more = count > namesMax ? ', …' : '';
     const names = keys.slice(0, namesMax).map(printable).join(', ');
     output.hint(`not taken, ${printable(reason)}: ${count} (${names}${more})`);
   }
-  if (!isExact)
-    output.hint('this Redis does not tell its changes: stop what writes there, then run the import once more');
-  if (change !== undefined) output.hint(`an application works with the cluster already: ${printable(change)}`);
+  if (change !== undefined) output.hint(`an application already uses these keys in the cluster: ${printable(change)}`);
 }

@@ -1,9 +1,9 @@
-/** How far an import is, for whoever watches stderr. */
+/** Shows the progress of an import on stderr. */
 import type { ImportProgress } from '@holdfast/redis-import';
 import type { Io } from '../io.ts';
 
 const redrawMs = 200;
-/** Without a terminal. */
+/** Interval between lines when stderr is not a terminal. */
 const lineMs = 10_000;
 
 export class ImportProgressLine {
@@ -24,7 +24,7 @@ export class ImportProgressLine {
     const { isTTY } = this.#io.stderr;
     const nowMs = this.#io.nowMs();
     const isDue = nowMs - this.#shownAtMs >= (isTTY ? redrawMs : lineMs);
-    // That it is in step now is worth a line of its own.
+    // A change of phase is shown immediately.
     if (!isDue && progress.phase === this.#phase) return;
     this.#shownAtMs = nowMs;
     this.#phase = progress.phase;
@@ -32,20 +32,20 @@ export class ImportProgressLine {
     this.#io.stderr.write(isTTY ? `\r${text}\u001b[K` : `${text}\n`);
   };
 
-  /** Leaves the line to what comes next. */
+  /** Clears the line for other output. */
   end(): void {
     if (this.#isShown && this.#io.stderr.isTTY && this.#shownAtMs > 0) this.#io.stderr.write('\r\u001b[K');
   }
 
   #copying({ done, total }: ImportProgress, nowMs: number): string {
     const perSecond = Math.round((done * 1_000) / Math.max(1, nowMs - this.#startedAtMs));
-    // Keys may come while they are counted.
+    // Keys may be added during the copy.
     const of = total === undefined ? '' : ` of ${Math.max(total, done)}`;
-    return `copying: ${done}${of} keys, ${perSecond} a second`;
+    return `copying: ${done}${of} keys, ${perSecond} per second`;
   }
 }
 
-function following({ behind, upToDateAtMs }: ImportProgress, nowMs: number): string {
+function following({ pending, upToDateAtMs }: ImportProgress, nowMs: number): string {
   const lag = upToDateAtMs === undefined ? '' : `, ${(Math.max(0, nowMs - upToDateAtMs) / 1_000).toFixed(1)} s behind`;
-  return `following: ${behind} changed keys to bring over${lag}`;
+  return `following: ${pending} changed keys pending${lag}`;
 }

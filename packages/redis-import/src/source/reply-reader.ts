@@ -1,10 +1,10 @@
-/** Replies of a Redis from its bytes, in both versions of the protocol. */
+/** Incremental parser for RESP2 and RESP3 replies. */
 import { ReplyError } from '@holdfast/redis/values';
 
-/** Text that is data comes as bytes, words such as OK as text; maps and sets are flat lists. */
+/** Bulk strings are buffers, simple strings are strings; maps and sets are flat arrays. */
 export type SourceReply = Buffer | string | number | null | ReplyError | Pushed | readonly SourceReply[];
 
-/** What nobody asked for: a message of the server. */
+/** A RESP3 push message. */
 export class Pushed {
   readonly items: readonly SourceReply[];
   constructor(items: readonly SourceReply[]) {
@@ -14,14 +14,14 @@ export class Pushed {
 
 const lineEndBytes = 2;
 
-/** A reply ends beyond the bytes that are there. */
-const unfinished = new Error('a reply has not come whole yet');
+/** Thrown internally when a reply extends beyond the buffered bytes. */
+const unfinished = new Error('incomplete reply');
 
 export class SourceReplyReader {
   #chunks: Buffer[] = [];
   #bytes = Buffer.alloc(0);
   #waitingBytes = 0;
-  /** So many must be there before it pays to look again. */
+  /** Parsing resumes once this many bytes are buffered. */
   #neededBytes = 1;
   #neededUpTo = 0;
   #at = 0;
@@ -31,7 +31,7 @@ export class SourceReplyReader {
     this.#waitingBytes += chunk.length;
   }
 
-  /** The next reply; undefined: not all of it has come. */
+  /** The next reply, or undefined if it is incomplete. */
   next(): SourceReply | undefined {
     if (this.#bytes.length - this.#at + this.#waitingBytes < this.#neededBytes) return undefined;
     if (this.#chunks.length > 0) {
@@ -55,9 +55,9 @@ export class SourceReplyReader {
   }
 
   #read(): SourceReply {
-    const sign = String.fromCharCode(this.#bytes[this.#at] ?? 0);
+    const type = String.fromCharCode(this.#bytes[this.#at] ?? 0);
     const line = this.#line();
-    switch (sign) {
+    switch (type) {
       case '+':
       case ',':
       case '#':
@@ -80,7 +80,7 @@ export class SourceReplyReader {
       case '>':
         return new Pushed(this.#items(Number(line)));
       default:
-        throw new Error('it does not answer as Redis does');
+        throw new Error('the reply is not in the Redis protocol');
     }
   }
 
@@ -96,7 +96,7 @@ export class SourceReplyReader {
     if (length < 0) return null;
     const end = this.#at + length;
     if (end + lineEndBytes > this.#bytes.length) {
-      // Large values come in thousands of chunks: look again when all are there.
+      // Large values arrive in many chunks: wait for all of them.
       this.#neededUpTo = end + lineEndBytes;
       throw unfinished;
     }

@@ -1,13 +1,13 @@
 import { invalid } from '@holdfast/protocol';
 
-/** Where a running Redis is, and how it lets us in. */
+/** Address and credentials of the source. */
 export interface SourceAddress {
   readonly host: string;
   readonly port: number;
   readonly isEncrypted: boolean;
   readonly user: string | undefined;
   readonly password: string | undefined;
-  /** Undefined: all that hold keys. */
+  /** Undefined: all databases. */
   readonly database: number | undefined;
 }
 
@@ -18,10 +18,10 @@ const example = 'write it as redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATA
 export function parseSourceUrl(text: string): SourceAddress {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^rediss?:$/.test(url.protocol) || url.hostname === '') {
-    throw invalid('that is no URL of a Redis', example);
+    throw invalid('invalid Redis URL', example);
   }
   const path = url.pathname.replace(/^\//, '');
-  if (!/^\d{0,5}$/.test(path)) throw invalid('what follows the port is no number of a database', example);
+  if (!/^\d{0,5}$/.test(path)) throw invalid('the path of the Redis URL must be a database number', example);
   const decoded = (part: string) => (part === '' ? undefined : decode(part));
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),

@@ -1,0 +1,83 @@
+/** Decides which source a server is, and which imported sessions belong to it. */
+import { invalid } from '@holdfast/protocol';
+import { keyWithin } from './scope.ts';
+import type { ServerState } from './source/server.ts';
+import { type Checkpoint, type SourceIdentity, sourceNameOf } from './target/checkpoints.ts';
+import { type Marker, sourceIdOf } from './target/marker.ts';
+
+export class Ownership {
+  readonly name: string;
+  readonly sourceId: string;
+  /** A run ID or replication ID proves that the server holds the data set of an earlier import. */
+  isVerified: boolean;
+  /** Neither the operator nor a checkpoint says which source this is. */
+  isUnidentified: boolean;
+  readonly #lastSeen: SourceIdentity | undefined;
+  readonly #names: ReadonlyMap<string, string>;
+  readonly #legacy: readonly Checkpoint[];
+  readonly #owned: Set<string>;
+
+  /**
+   * Identifies the server by the given name, else by its IDs, else by its address. A new source is named by its address.
+   * @param checkpoints newest first
+   * @throws {RequestError} VALIDATION if several sources match
+   */
+  constructor(server: ServerState, checkpoints: readonly Checkpoint[], givenName: string | undefined) {
+    const { address, ids } = server;
+    const known = checkpoints.flatMap(({ source }) => source ?? []);
+    const byId = known.filter((source) => source.ids.some((id) => ids.includes(id)));
+    const matches = byId.length > 0 ? byId : known.filter((source) => source.address === address);
+    const candidates = [...new Set(matches.map(({ name }) => name))];
+    if (givenName === undefined && candidates.length > 1) {
+      throw invalid(
+        `${address} matches several imported sources: ${candidates.join(', ')}`,
+        'choose one with --source',
+      );
+    }
+    const name = givenName ?? candidates[0] ?? address;
+    this.name = name;
+    this.#lastSeen = known.find((source) => source.name === name);
+    this.sourceId = sourceIdOf(name);
+    this.isVerified = byId.some((source) => source.name === name);
+    this.isUnidentified = givenName === undefined && this.#lastSeen === undefined;
+    this.#names = new Map([...known, { name }].map((source) => [sourceIdOf(source.name), source.name]));
+    this.#legacy = checkpoints.filter(({ source }) => source === undefined);
+    this.#owned = new Set([name]);
+  }
+
+  /** @throws {RequestError} VALIDATION if the last import was from this server's successor */
+  refuseFormerPrimary({ address, replicationId }: ServerState): void {
+    if (this.#lastSeen === undefined || this.#lastSeen.formerPrimaryId !== replicationId) return;
+    throw invalid(
+      `${address} is out of date: ${this.#lastSeen.address} replaced it in a failover`,
+      `import from the current primary, or override with --source ${this.name}`,
+    );
+  }
+
+  /** The name of the source that a session came from. */
+  ownerOf(id: string, { sourceId }: Marker): string {
+    if (sourceId !== undefined) return this.#names.get(sourceId) ?? 'unknown';
+    // A legacy import replaced all imported keys in its scope, so the newest one is the owner.
+    const checkpoint = this.#legacy.find(({ scope }) => keyWithin(scope, id) !== undefined);
+    return checkpoint === undefined ? 'legacy' : sourceNameOf(checkpoint);
+  }
+
+  owns(id: string, marker: Marker): boolean {
+    return this.includes(this.ownerOf(id, marker));
+  }
+
+  includes(owner: string): boolean {
+    return this.#owned.has(owner);
+  }
+
+  /** Takes over the sessions of a legacy import. */
+  adopt(owner: string): void {
+    this.#owned.add(owner);
+  }
+
+  /** Called once the server has passed the safety checks. */
+  confirm(): void {
+    this.isVerified = true;
+    this.isUnidentified = false;
+  }
+}

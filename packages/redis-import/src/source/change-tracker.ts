@@ -1,0 +1,72 @@
+/** Collects changed keys through CLIENT TRACKING (Redis 6 and later). None is missed while the connection stays open. */
+import { ReplyError } from '@holdfast/redis/values';
+import type { SourceConnection } from './connection.ts';
+import type { SourceReply } from './reply-reader.ts';
+
+/** Beyond this backlog, a full sync replaces the list of keys. */
+const pendingMax = 1_000_000;
+
+export class ChangeTracker {
+  /** Key names in latin1, oldest change first. */
+  readonly #pending = new Set<string>();
+  #connection: SourceConnection | undefined;
+  /** Some changes are not known by key. */
+  needsFullSync = true;
+
+  /** @param connection a dedicated connection that delivers its push messages to `onPush` */
+  async start(connection: SourceConnection, prefix: Buffer): Promise<void> {
+    for (const command of [
+      ['HELLO', 3],
+      ['CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', prefix],
+    ]) {
+      if ((await connection.tryCall(command)) instanceof ReplyError) return connection.close();
+    }
+    this.#connection = connection;
+  }
+
+  /** False if the source does not support or permit tracking. */
+  get isActive(): boolean {
+    return this.#connection !== undefined;
+  }
+
+  get size(): number {
+    return this.#pending.size;
+  }
+
+  /**
+   * Waits for the invalidations of all writes acknowledged so far. Redis sends them after the replies of the same event
+   * loop iteration, hence two round trips. An error reply serves as well as PONG.
+   */
+  async flush(): Promise<void> {
+    await this.#connection?.tryCall(['PING']);
+    await this.#connection?.tryCall(['PING']);
+  }
+
+  /** Removes and returns the oldest keys. */
+  take(count: number): Buffer[] {
+    const keys: Buffer[] = [];
+    for (const name of this.#pending) {
+      if (keys.length === count) break;
+      this.#pending.delete(name);
+      keys.push(Buffer.from(name, 'latin1'));
+    }
+    return keys;
+  }
+
+  /** Called at the start of a full sync, which covers all earlier changes. */
+  reset(): void {
+    this.#pending.clear();
+    this.needsFullSync = false;
+  }
+
+  readonly onPush = ([kind, keys]: readonly SourceReply[]): void => {
+    if (String(kind) !== 'invalidate' || this.needsFullSync) return;
+    // FLUSHDB and FLUSHALL send no keys.
+    if (!Array.isArray(keys) || this.#pending.size + keys.length > pendingMax) {
+      this.#pending.clear();
+      this.needsFullSync = true;
+      return;
+    }
+    for (const key of keys as readonly Buffer[]) this.#pending.add(key.toString('latin1'));
+  };
+}

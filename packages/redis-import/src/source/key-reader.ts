@@ -1,0 +1,187 @@
+/**
+ * Reads keys and encodes them as the Redis port does. Replies count against the source's `maxmemory` and can cause
+ * evictions, so only one batch of bounded size is in flight.
+ */
+import { isRequestError, limits } from '@holdfast/protocol';
+import { encodeText, encodeValue, fieldNameOf, ReplyError } from '@holdfast/redis/values';
+import type { SourceCommand, SourceConnection } from './connection.ts';
+import { SourceUnavailable } from './errors.ts';
+import { isCollection, measureKeys, type SizedKey } from './key-sizes.ts';
+import type { SourceReply } from './reply-reader.ts';
+
+export interface SourceKey {
+  readonly key: Buffer;
+  /** Absent if the key does not exist or is skipped. */
+  readonly data?: Uint8Array;
+  /** Unix time in milliseconds on the source's clock; null: no expiry. */
+  readonly expiresAt: number | null;
+  readonly skipReason?: string;
+}
+
+export interface SourceClock {
+  readonly nowMs: number;
+  /** False before Redis 7, where expiry times are derived from PTTL and vary between reads. */
+  readonly hasExactExpiry: boolean;
+}
+
+type Content = Pick<SourceKey, 'data' | 'skipReason'>;
+
+/** A larger value is a batch of its own. */
+const batchBytesMax = 256 * 1_024;
+const attemptsMax = 10;
+const tooLarge: Content = { skipReason: 'larger than 1 MiB' };
+const noSuchKey = -2;
+
+export class KeyReader implements SourceClock {
+  readonly hasExactExpiry: boolean;
+  readonly #connection: SourceConnection;
+  readonly #hasFieldExpiry: boolean;
+  /** The source's clock minus this process's monotonic clock. */
+  readonly #offsetMs: number;
+
+  private constructor(connection: SourceConnection, [time, expiry, fieldExpiry]: readonly SourceReply[]) {
+    const [seconds = 0, microseconds = 0] = Array.isArray(time) ? time.map(Number) : [Date.now() / 1_000];
+    this.#connection = connection;
+    this.#offsetMs = seconds * 1_000 + microseconds / 1_000 - performance.now();
+    this.hasExactExpiry = typeof expiry === 'number';
+    this.#hasFieldExpiry = !(fieldExpiry instanceof ReplyError && /unknown|unsupported/i.test(fieldExpiry.message));
+  }
+
+  /** @param probeKey a key name that the user may read; it need not exist */
+  static async open(connection: SourceConnection, probeKey: Buffer): Promise<KeyReader> {
+    const probes = [['TIME'], ['PEXPIRETIME', probeKey], ['HPTTL', probeKey, 'FIELDS', 1, '']];
+    return new KeyReader(connection, await connection.pipeline(probes));
+  }
+
+  get nowMs(): number {
+    return performance.now() + this.#offsetMs;
+  }
+
+  /** Reads from the selected database. A key that grows or changes type after it was measured is read again. */
+  async *read(keys: readonly Buffer[]): AsyncGenerator<SourceKey[]> {
+    let remaining = keys;
+    for (let attempt = 0; remaining.length > 0; attempt += 1) {
+      if (attempt === attemptsMax)
+        throw new SourceUnavailable(this.#connection.address, `${remaining[0]} keeps changing type`);
+      const sized = await measureKeys(this.#connection, remaining);
+      // A string that keeps growing would always exceed its measured length.
+      if (attempt > 0) for (const entry of sized) entry.bytes = Math.max(entry.bytes, limits.valueBytesMax);
+      const unread = sized.filter((entry) => !isReadable(entry));
+      if (unread.length > 0) yield unread.map(withoutValue);
+      const changed: Buffer[] = [];
+      for (const batch of batches(sized.filter(isReadable))) yield await this.#readBatch(batch, changed);
+      remaining = changed;
+    }
+  }
+
+  async #readBatch(batch: readonly SizedKey[], changed: Buffer[]): Promise<SourceKey[]> {
+    const expiryCommand = this.hasExactExpiry ? 'PEXPIRETIME' : 'PTTL';
+    const replies = await this.#connection.callAll(
+      batch.flatMap((entry) => [readCommand(entry), [expiryCommand, entry.key]]),
+    );
+    const baseMs = this.hasExactExpiry ? 0 : Math.round(this.nowMs);
+    const contents = await Promise.all(batch.map((entry, i) => this.#content(entry, replies[2 * i] ?? null)));
+    return batch.flatMap(({ key }, i): SourceKey[] => {
+      const [content, expiry] = [contents[i], Number(replies[2 * i + 1])];
+      if (expiry === noSuchKey) return [{ key, expiresAt: null }];
+      const expiresAt = expiry < 0 ? null : Math.min(baseMs + expiry, Number.MAX_SAFE_INTEGER);
+      if (content !== undefined) return [{ key, expiresAt, ...content }];
+      changed.push(key);
+      return [];
+    });
+  }
+
+  /** Undefined if the key no longer matches its measurement. */
+  async #content(entry: SizedKey, reply: SourceReply): Promise<Content | undefined> {
+    if (Buffer.isBuffer(reply)) return reply.length > entry.bytes ? undefined : { data: encodeText(reply) };
+    // Keyed by name, because a scan may return an element twice.
+    const elements = new Map<string, readonly [name: Buffer, value: Buffer]>();
+    let bytes = 0;
+    for (let page: SourceReply = reply; ; ) {
+      if (!Array.isArray(page)) return undefined;
+      const [cursor, items] = (needsScan(entry) ? page : ['0', page]) as [Buffer | string, Buffer[]];
+      for (const [name, value] of pairs(entry.type, items)) {
+        const text = name.toString('latin1');
+        if (!elements.has(text)) bytes += name.length + value.length;
+        elements.set(text, [name, value]);
+      }
+      if (bytes > limits.valueBytesMax) return tooLarge;
+      if (String(cursor) === '0') break;
+      page = await this.#connection.call(readCommand(entry, String(cursor)));
+    }
+    if (elements.size === 0) return undefined;
+    // Sorted, so that equal collections have equal digests.
+    if (entry.type === 'set') return encodeCollection(new Set([...elements.keys()].sort()));
+    const fields = [...elements.values()];
+    if (
+      await this.#hasExpiringField(
+        entry.key,
+        fields.map(([name]) => name),
+      )
+    )
+      return { skipReason: 'hash with field expiry' };
+    const encoded = fields.map(([name, value]) => [fieldNameOf(name), encodeText(value)] as const);
+    return encodeCollection(new Map(encoded.sort(([left], [right]) => (left < right ? -1 : 1))));
+  }
+
+  async #hasExpiringField(key: Buffer, fields: readonly Buffer[]): Promise<boolean> {
+    if (!this.#hasFieldExpiry) return false;
+    const ttls = await this.#connection.call(['HPTTL', key, 'FIELDS', fields.length, ...fields]);
+    return Array.isArray(ttls) && ttls.some((ttl) => ttl !== null && Number(ttl) >= 0);
+  }
+}
+
+function isReadable(entry: SizedKey): boolean {
+  return !entry.isTooLarge && (entry.type === 'string' || isCollection(entry));
+}
+
+function withoutValue({ key, type, isTooLarge }: SizedKey): SourceKey {
+  if (type === 'none') return { key, expiresAt: null };
+  return { key, expiresAt: null, ...(isTooLarge ? tooLarge : { skipReason: type === 'zset' ? 'sorted set' : type }) };
+}
+
+function* batches(entries: readonly SizedKey[]): Generator<SizedKey[]> {
+  let batch: SizedKey[] = [];
+  let bytes = 0;
+  for (const entry of entries) {
+    if (batch.length > 0 && bytes + entry.bytes > batchBytesMax) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(entry);
+    bytes += entry.bytes;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function needsScan({ bytes }: SizedKey): boolean {
+  return bytes > batchBytesMax;
+}
+
+function readCommand(entry: SizedKey, cursor = '0'): SourceCommand {
+  const { key, type, bytes, elements } = entry;
+  // The range is inclusive: one extra byte reveals that the string has grown.
+  if (type === 'string') return ['GETRANGE', key, 0, bytes];
+  if (!needsScan(entry)) return [type === 'hash' ? 'HGETALL' : 'SMEMBERS', key];
+  const count = Number.isFinite(bytes) ? Math.max(1, Math.floor((elements * batchBytesMax) / bytes)) : 10;
+  return [type === 'hash' ? 'HSCAN' : 'SSCAN', key, cursor, 'COUNT', count];
+}
+
+/** The fields of a hash with their values, or the members of a set with empty values. */
+function* pairs(type: string, items: readonly Buffer[]): Generator<[Buffer, Buffer]> {
+  const empty = Buffer.alloc(0);
+  for (const [i, item] of items.entries()) {
+    if (type === 'set') yield [item, empty];
+    else if (i % 2 === 0) yield [item, items[i + 1] ?? empty];
+  }
+}
+
+function encodeCollection(value: Map<string, Uint8Array> | Set<string>): Content {
+  try {
+    const data = encodeValue(value);
+    return data.length > limits.valueBytesMax ? tooLarge : { data };
+  } catch (error) {
+    if (isRequestError(error) && error.code === 'TOO_LARGE') return tooLarge;
+    throw error;
+  }
+}

@@ -1,0 +1,103 @@
+/** What kind of server the source is. ACLs often deny INFO, so HELLO and DBSIZE serve as fallbacks. */
+import { invalid } from '@holdfast/protocol';
+import type { SourceConnection } from './connection.ts';
+import { SourceUnavailable } from './errors.ts';
+
+export interface ServerState {
+  readonly address: string;
+  /** Run ID and replication IDs. Servers that share one hold the same data set. Empty without INFO. */
+  readonly ids: readonly string[];
+  readonly replicationId: string | undefined;
+  /** The replication ID of the primary that this server replaced. */
+  readonly formerPrimaryId: string | undefined;
+  readonly isReplica: boolean;
+  /** Number of SWAPDB calls, which client tracking does not report. Undefined without INFO. */
+  readonly swaps: number | undefined;
+}
+
+/** Bounds the probing of a proxy that accepts any database number. */
+const probedDatabasesMax = 1_024;
+
+/** @throws {RequestError | SourceUnavailable} if the server does not hold a complete and current data set */
+export async function inspectServer(connection: SourceConnection): Promise<ServerState> {
+  const { address } = connection;
+  const info = await readInfo(connection, 'server', 'replication', 'commandstats');
+  const fields = info ?? (await readHello(connection));
+  const mode = fields.get('redis_mode') ?? fields.get('server_mode') ?? fields.get('mode');
+  if (fields.get('server_name') === 'holdfast') {
+    throw invalid(
+      `${address} is a Holdfast node`,
+      'use the URL of the Redis server; to copy a cluster, use backup and restore',
+    );
+  }
+  if (mode === 'cluster')
+    throw invalid(`${address} is part of a Redis Cluster`, 'only a standalone Redis can be imported');
+  if (mode === 'sentinel') {
+    const monitored = [...((await readInfo(connection, 'sentinel'))?.values() ?? [])];
+    const primaries = monitored.flatMap((line) => /address=([^,]+)/.exec(line)?.[1] ?? []);
+    const list = primaries.length > 0 ? `: ${primaries.join(', ')}` : '';
+    throw invalid(`${address} is a Sentinel and holds no keys`, `import from the primary${list}`);
+  }
+  const isReplica = fields.get('role') === 'slave' || fields.get('role') === 'replica';
+  if (isReplica && info === undefined) {
+    throw invalid(
+      `${address} is a replica in an unknown state`,
+      'import from the primary, or grant the Redis user +info',
+    );
+  }
+  if (isReplica && fields.get('master_link_status') !== 'up') {
+    const primary = `${fields.get('master_host')}:${fields.get('master_port')}`;
+    throw new SourceUnavailable(
+      address,
+      'it is a replica that is disconnected from its primary',
+      `import from the primary: ${primary}`,
+    );
+  }
+  const id = (name: string) => (/[^0]/.test(fields.get(name) ?? '') ? fields.get(name) : undefined);
+  return {
+    address,
+    ids: ['run_id', 'master_replid', 'master_replid2'].flatMap((name) => id(name) ?? []),
+    replicationId: id('master_replid'),
+    formerPrimaryId: id('master_replid2'),
+    isReplica,
+    swaps: info && Number(/^calls=(\d+)/.exec(info.get('cmdstat_swapdb') ?? '')?.[1] ?? 0),
+  };
+}
+
+/** Key counts of the non-empty databases. Without INFO, only `selected` is probed if it is given. */
+export async function countKeys(
+  connection: SourceConnection,
+  selected: number | undefined,
+): Promise<Map<number, number>> {
+  const counts = new Map<number, number>();
+  const info = await readInfo(connection, 'keyspace');
+  if (info !== undefined) {
+    for (const [name, line] of info) {
+      if (/^db\d+$/.test(name)) counts.set(Number(name.slice(2)), Number(/keys=(\d+)/.exec(line)?.[1]));
+    }
+    return counts;
+  }
+  const last = selected ?? probedDatabasesMax - 1;
+  for (let database = selected ?? 0; database <= last && (await connection.select(database)); database += 1) {
+    const count = Number(await connection.call(['DBSIZE']));
+    if (count > 0) counts.set(database, count);
+  }
+  return counts;
+}
+
+async function readInfo(connection: SourceConnection, ...sections: string[]): Promise<Map<string, string> | undefined> {
+  const replies = await connection.pipeline(sections.map((section) => ['INFO', section]));
+  if (!Buffer.isBuffer(replies[0])) return undefined;
+  return new Map(
+    Array.from(replies.join('\n').matchAll(/^(\w+):(.*)$/gm), ([, name = '', value = '']) => [name, value]),
+  );
+}
+
+async function readHello(connection: SourceConnection): Promise<Map<string, string>> {
+  const reply = await connection.tryCall(['HELLO', 2]);
+  if (!Array.isArray(reply))
+    throw invalid(`${connection.address} supports neither INFO nor HELLO`, 'enable INFO on the source');
+  const fields = new Map<string, string>();
+  for (let i = 0; i < reply.length; i += 2) fields.set(String(reply[i]), String(reply[i + 1]));
+  return fields;
+}

@@ -1,0 +1,130 @@
+/** Compares the imported sessions with the source before a full sync writes anything, and refuses likely mistakes. */
+import { invalid, type ListItem } from '@holdfast/protocol';
+import { databaseOf } from '@holdfast/redis/values';
+import type { ImportContext } from './context.ts';
+import type { Ownership } from './ownership.ts';
+import { keyWithin } from './scope.ts';
+import type { SourceConnection } from './source/connection.ts';
+import type { SourceClock } from './source/key-reader.ts';
+import { listSessions } from './target/client.ts';
+import { markerOf } from './target/marker.ts';
+
+/** The imported sessions of one source in one database. */
+interface Group {
+  readonly owner: string;
+  readonly database: number;
+  isLegacy: boolean;
+  total: number;
+  /** Keys that this server does not have in that database. */
+  readonly missing: Buffer[];
+}
+
+/** Fewer deletions than this on a verified source are taken for ordinary logouts. */
+const massDeletionMin = 10;
+const pageSize = 1_000;
+
+export class SyncPlanner {
+  readonly #context: ImportContext;
+  readonly #connection: SourceConnection;
+  readonly #clock: SourceClock;
+  readonly #ownership: Ownership;
+
+  constructor(context: ImportContext, connection: SourceConnection, clock: SourceClock, ownership: Ownership) {
+    this.#context = context;
+    this.#connection = connection;
+    this.#clock = clock;
+    this.#ownership = ownership;
+  }
+
+  /**
+   * @param databases the non-empty databases of the source
+   * @returns this source's sessions by database, with the keys to delete
+   * @throws {RequestError} VALIDATION
+   */
+  async plan(databases: readonly number[]): Promise<readonly Group[]> {
+    const byName = new Map<string, Group>();
+    for await (const items of listSessions(this.#context.client)) {
+      for (const [group, keys] of this.#assign(items, byName)) {
+        group.total += keys.length;
+        group.missing.push(
+          ...(databases.includes(group.database) ? await this.#missingIn(group.database, keys) : keys),
+        );
+      }
+    }
+    const groups = [...byName.values()];
+    for (const owner of new Set(groups.map((group) => group.owner))) {
+      if (!this.#ownership.includes(owner))
+        this.#checkOtherSource(
+          owner,
+          groups.filter((group) => group.owner === owner),
+        );
+    }
+    const own = groups.filter(({ owner }) => this.#ownership.includes(owner));
+    if (this.#context.options.allowMassDelete !== true)
+      for (const group of own) await this.#checkDeletions(group, databases);
+    this.#ownership.confirm();
+    return own;
+  }
+
+  #assign(items: readonly ListItem[], groups: Map<string, Group>): Map<Group, Buffer[]> {
+    const assigned = new Map<Group, Buffer[]>();
+    for (const { id, metadata } of items) {
+      const [key, marker] = [keyWithin(this.#context.scope, id), markerOf(metadata)];
+      if (key === undefined || marker === undefined) continue;
+      // Such a copy is about to expire by itself.
+      if (marker.expiresAt !== null && marker.expiresAt <= this.#clock.nowMs) continue;
+      const [owner, database] = [this.#ownership.ownerOf(id, marker), databaseOf(id)];
+      const name = `${database}:${owner}`;
+      const group = groups.get(name) ?? { owner, database, isLegacy: true, total: 0, missing: [] };
+      group.isLegacy &&= marker.sourceId === undefined;
+      groups.set(name, group);
+      if (!assigned.has(group)) assigned.set(group, []);
+      assigned.get(group)?.push(key);
+    }
+    return assigned;
+  }
+
+  #checkOtherSource(owner: string, groups: readonly Group[]): void {
+    const total = groups.reduce((sum, group) => sum + group.total, 0);
+    const shared = total - groups.reduce((sum, { missing }) => sum + missing.length, 0);
+    if (groups.every(({ isLegacy }) => isLegacy) && shared * 2 > total) {
+      this.#ownership.adopt(owner);
+    } else if (shared > 0 && this.#ownership.isUnidentified) {
+      throw invalid(
+        `${this.#connection.address} is not a known source, but has ${shared} of the ${total} keys imported from ${owner}`,
+        `if it is the same Redis, add --source ${owner}; otherwise give it a new name with --source`,
+      );
+    } else {
+      this.#context.warn(
+        `keys imported from ${owner} are left unchanged; if this is the same Redis, add --source ${owner}`,
+      );
+    }
+  }
+
+  async #checkDeletions({ owner, database, total, missing }: Group, databases: readonly number[]): Promise<void> {
+    const { isVerified } = this.#ownership;
+    const isSuspicious = ({ length }: readonly Buffer[]) =>
+      length * 2 > total && (length >= massDeletionMin || !isVerified);
+    let lost = missing;
+    // Keys that SWAPDB or MOVE put into another database are not lost.
+    for (const other of databases) {
+      if (other !== database && isSuspicious(lost)) lost = await this.#missingIn(other, lost);
+    }
+    if (!isSuspicious(lost)) return;
+    throw invalid(
+      `refusing to delete ${missing.length} of the ${total} keys imported from ${owner}, which database ${database} no longer has`,
+      'if Redis was emptied on purpose, add --allow-mass-delete; if this is a different Redis, give it a new name with --source',
+    );
+  }
+
+  async #missingIn(database: number, keys: readonly Buffer[]): Promise<Buffer[]> {
+    await this.#connection.select(database);
+    const missing: Buffer[] = [];
+    for (let start = 0; start < keys.length; start += pageSize) {
+      const page = keys.slice(start, start + pageSize);
+      const counts = await this.#connection.callAll(page.map((key) => ['EXISTS', key]));
+      missing.push(...page.filter((_, i) => counts[i] === 0));
+    }
+    return missing;
+  }
+}

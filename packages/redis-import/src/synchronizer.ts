@@ -1,0 +1,160 @@
+/** Keeps the cluster in sync with one connected source: a full sync first, then tracked changes. */
+import { invalid } from '@holdfast/protocol';
+import { databasesMax } from '@holdfast/redis/values';
+import type { ImportContext } from './context.ts';
+import { KeyCopier, pageSize } from './key-copier.ts';
+import type { ImportProgress } from './options.ts';
+import type { Ownership } from './ownership.ts';
+import { countKeys, inspectServer, type ServerState } from './source/server.ts';
+import type { Source } from './source/source.ts';
+import { SyncPlanner } from './sync-plan.ts';
+import { writeCheckpoint } from './target/checkpoints.ts';
+import { SessionWriter } from './target/session-writer.ts';
+
+const checkpointIntervalMs = 10_000;
+/** A source that is flushed or swapped continually must not keep the import from finishing. */
+const passesMax = 3;
+
+export class Synchronizer {
+  readonly #context: ImportContext;
+  readonly #source: Source;
+  readonly #ownership: Ownership;
+  readonly #copier: KeyCopier;
+  /** The databases in which to look for a changed key: invalidations do not name one. */
+  readonly #databases = new Set<number>();
+  #server: ServerState;
+  #phase: ImportProgress['phase'] = 'copying';
+  #done = 0;
+  #total: number | undefined;
+  #saved: { readonly atMs: number; readonly state: string } | undefined;
+  upToDateAtMs: number | undefined;
+
+  constructor(context: ImportContext, source: Source, ownership: Ownership) {
+    this.#context = context;
+    this.#source = source;
+    this.#ownership = ownership;
+    this.#server = source.server;
+    const writer = new SessionWriter(context.client, source.reader, context.lock, ownership);
+    this.#copier = new KeyCopier(context, source, writer, (count) => {
+      this.#done += count;
+      this.#reportProgress();
+    });
+  }
+
+  get isExact(): boolean {
+    const { tracker } = this.#source;
+    return tracker.isActive && !tracker.needsFullSync && !this.#server.isReplica;
+  }
+
+  /** Copies everything that the source acknowledged before this call. */
+  async sync(isFinal: boolean): Promise<void> {
+    const { tracker } = this.#source;
+    this.#warnOfLimitations();
+    if (!tracker.isActive || (isFinal && this.#server.swaps === undefined)) tracker.needsFullSync = true;
+    for (let pass = 0; pass < passesMax; pass += 1) {
+      if (tracker.needsFullSync) await this.#fullSync();
+      await this.#copyChanges();
+      if (!tracker.needsFullSync) break;
+    }
+    await this.#context.applicationWrites.poll();
+    this.#context.lock.assertHeld();
+    await this.#checkpoint(!isFinal);
+    this.#reportProgress();
+  }
+
+  async #fullSync(): Promise<void> {
+    const { scope, tally } = this.#context;
+    const { connection, reader, tracker } = this.#source;
+    const startedMs = Date.now();
+    tracker.reset();
+    tally.resetSkipped();
+    const counts = await this.#refreshDatabases();
+    const selected = [...counts].filter(([database]) => this.#databases.has(database));
+    this.#phase = 'copying';
+    this.#done = 0;
+    this.#total = scope.prefix.length > 0 ? undefined : selected.reduce((sum, [, count]) => sum + count, 0);
+    const imported = await new SyncPlanner(this.#context, connection, reader, this.#ownership).plan([...counts.keys()]);
+    // Only now: a server that the planner refuses must not become a known source.
+    await this.#checkpoint(true);
+    for (const { database, missing } of imported) await this.#copier.deleteMissing(database, missing);
+    for (const [database] of selected) await this.#copier.copyDatabase(database, imported.length === 0);
+    if (this.#done === 0 && this.upToDateAtMs === undefined) this.#reportNoMatch([...counts.keys()]);
+    this.upToDateAtMs = startedMs;
+    this.#phase = 'following';
+  }
+
+  async #copyChanges(): Promise<void> {
+    const { connection, tracker } = this.#source;
+    const startedMs = Date.now();
+    await tracker.flush();
+    const server = await inspectServer(connection);
+    if (server.swaps !== this.#server.swaps) {
+      this.#context.warn('SWAPDB ran on the source: comparing all keys again');
+      tracker.needsFullSync = true;
+    }
+    this.#server = server;
+    for (let remaining = tracker.size; remaining > 0 && !tracker.needsFullSync; remaining -= pageSize) {
+      const keys = tracker.take(Math.min(remaining, pageSize));
+      // After `take`, so that every database in which these keys changed is known.
+      await this.#refreshDatabases();
+      for (const database of this.#databases) await this.#copier.copyChanged(database, keys);
+    }
+    if (tracker.isActive && !tracker.needsFullSync) this.upToDateAtMs = startedMs;
+  }
+
+  async #refreshDatabases(): Promise<Map<number, number>> {
+    const { scope, tally } = this.#context;
+    const counts = await countKeys(this.#source.connection, scope.database);
+    for (const database of counts.keys()) {
+      if (scope.database !== undefined && database !== scope.database) continue;
+      if (database < databasesMax) this.#databases.add(database);
+      else tally.setSkipped(database, 'all keys', `in databases beyond ${databasesMax - 1}`);
+    }
+    return counts;
+  }
+
+  /** Writes at once if more than the position has changed, otherwise at intervals. */
+  async #checkpoint(isOpen: boolean): Promise<void> {
+    const { client, scope, applicationWrites } = this.#context;
+    const { position, change } = applicationWrites;
+    const { address, ids, formerPrimaryId = null } = this.#server;
+    const source = { name: this.#ownership.name, address, ids, formerPrimaryId };
+    const [atMs, state] = [performance.now(), JSON.stringify([source, isOpen, change])];
+    if (state === this.#saved?.state && atMs - this.#saved.atMs < checkpointIntervalMs) return;
+    await writeCheckpoint(client, { scope, source, position, isOpen, change });
+    this.#saved = { atMs, state };
+  }
+
+  #warnOfLimitations(): void {
+    const { options, warn } = this.#context;
+    if (this.#server.isReplica) warn('the source is a replica and may lag: import from the primary for the cutover');
+    if (!this.#source.tracker.isActive) {
+      warn(
+        'change tracking needs Redis 6 and +client|tracking: without it, stop all writers before the final comparison',
+      );
+    } else if (options.follow === true && this.#server.swaps === undefined) {
+      warn('detecting SWAPDB needs +info: without it, all keys are compared again when the import stops');
+    }
+  }
+
+  #reportNoMatch(databases: readonly number[]): void {
+    const { options, scope, warn } = this.#context;
+    if (options.prefix?.includes('*')) {
+      throw invalid(`no key begins with ${options.prefix}`, '--prefix is literal text, not a pattern: remove the *');
+    }
+    const others = databases.filter((database) => scope.database !== undefined && database !== scope.database);
+    warn(
+      `no keys matched: check the URL and --prefix${others.length > 0 ? `; databases with keys: ${others.join(', ')}` : ''}`,
+    );
+  }
+
+  #reportProgress(): void {
+    this.#context.options.onProgress({
+      phase: this.#phase,
+      done: this.#done,
+      total: this.#total,
+      pending: this.#source.tracker.size,
+      upToDateAtMs: this.upToDateAtMs,
+    });
+  }
+}

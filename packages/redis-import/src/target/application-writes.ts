@@ -1,0 +1,130 @@
+/**
+ * Detects application writes to the imported keys in the cluster's event history. They mean that the cutover has
+ * happened: the source is out of date, and importing from it could undo logouts.
+ */
+import { formatTime } from '@holdfast/base';
+import { type EventPlace, invalid, isBefore, type SessionEvent } from '@holdfast/protocol';
+import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
+import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
+import { type ImportClient, ignoring, listSessions, requestOptions } from './client.ts';
+import { isLockRenewal } from './import-lock.ts';
+import { hasImportedExpiry, isUnmodified, markerOf } from './marker.ts';
+
+const writtenMax = 100_000;
+const watch = { type: 'watch', filter: { touches: true }, waitMs: 0 } as const;
+const historyLost =
+  "the cluster's event history is incomplete: keys that an application deleted there may be imported again";
+
+export class ApplicationWrites {
+  readonly #client: ImportClient;
+  readonly #scope: Scope;
+  readonly #warn: (message: string) => void;
+  readonly #written = new Set<string>();
+  position: EventPlace;
+  /** Describes the first application write during this run. */
+  change: string | undefined;
+
+  private constructor(client: ImportClient, scope: Scope, warn: (message: string) => void, position: EventPlace) {
+    this.#client = client;
+    this.#scope = scope;
+    this.#warn = warn;
+    this.position = position;
+  }
+
+  static async watch(client: ImportClient, scope: Scope, warn: (message: string) => void): Promise<ApplicationWrites> {
+    return new ApplicationWrites(client, scope, warn, await currentPosition(client));
+  }
+
+  /** Whether an application wrote or deleted this session during this run, as of the last `poll`. */
+  has(id: string): boolean {
+    return this.#written.has(id);
+  }
+
+  async poll(): Promise<void> {
+    const next = await this.#replay(this.position, (event) => {
+      this.change ??= describe(event);
+      this.#written.add(event.id);
+      if (this.#written.size > writtenMax) throw alreadyInUse(this.change);
+    });
+    if (next === undefined) this.#warn(historyLost);
+    this.position = next ?? (await currentPosition(this.#client));
+  }
+
+  /** @throws {RequestError} VALIDATION if an application has written since an earlier import of these keys */
+  async refuseAfterCutover(newestFirst: readonly Checkpoint[]): Promise<void> {
+    const checked: Scope[] = [];
+    for (const checkpoint of newestFirst) {
+      const { scope } = checkpoint;
+      const isSuperseded = checked.some((newer) => covers(newer, scope) || covers(newer, this.#scope));
+      if (isSuperseded || !overlap(scope, this.#scope)) continue;
+      const change = checkpoint.change ?? (await this.#findChange(checkpoint));
+      if (change !== undefined) {
+        // Keep refusing after the event has left the history.
+        if (covers(this.#scope, scope)) await writeCheckpoint(this.#client, { ...checkpoint, change });
+        throw alreadyInUse(change);
+      }
+      checked.push(scope);
+    }
+  }
+
+  async #findChange(checkpoint: Checkpoint): Promise<string | undefined> {
+    const { scope, source, position, isOpen } = checkpoint;
+    let change: string | undefined;
+    const next = await this.#replay(position, (event) => {
+      // The updates and deletions of an interrupted legacy import look like an application's.
+      const isAmbiguous = source === undefined && isOpen && event.type !== 'touch' && hasImportedExpiry(event.metadata);
+      if (!isAmbiguous && keyWithin(scope, event.id) !== undefined) change ??= describe(event);
+    });
+    return change ?? (next === undefined ? this.#findModifiedSession(checkpoint) : undefined);
+  }
+
+  /** The fallback after the history was compacted. It cannot detect deletions. */
+  async #findModifiedSession({ scope, position }: Checkpoint): Promise<string | undefined> {
+    for await (const items of listSessions(this.#client, {}, true)) {
+      for (const { id, data, metadata } of items) {
+        if (data === null || keyWithin(scope, id) === undefined || keyWithin(this.#scope, id) === undefined) continue;
+        const isModified =
+          markerOf(metadata) === undefined
+            ? metadata.revision >= position.revision
+            : !isUnmodified({ id, data, metadata });
+        if (isModified) return describe({ type: 'update', id, timeMs: metadata.lastAccessedAt });
+      }
+    }
+    this.#warn(historyLost);
+    return undefined;
+  }
+
+  /** Visits the application writes up to now. @returns the next position, or undefined if the history was compacted */
+  async #replay(start: EventPlace, visit: (event: SessionEvent) => void): Promise<EventPlace | undefined> {
+    const end = await currentPosition(this.#client);
+    let importRevision = 0;
+    for (let from = start; isBefore(from, end); ) {
+      const page = await ignoring('COMPACTED', this.#client.execute<'watch'>({ ...watch, from }, requestOptions));
+      if (page === undefined) return undefined;
+      for (const event of page.events) {
+        const { type, id, revision, metadata } = event;
+        if (isLockRenewal(event)) importRevision = revision;
+        const isImport = revision === importRevision || (type === 'create' && hasImportedExpiry(metadata));
+        if (!isImport && type !== 'expire' && keyWithin(this.#scope, id) !== undefined) visit(event);
+      }
+      from = page.next;
+    }
+    return end;
+  }
+}
+
+async function currentPosition(client: ImportClient): Promise<EventPlace> {
+  return (await client.execute<'watch'>({ ...watch, from: null }, requestOptions)).next;
+}
+
+function alreadyInUse(change: string): Error {
+  return invalid(
+    `an application already uses these keys in Holdfast: ${change}`,
+    'Redis is out of date after the cutover; --again imports anyway, and restores keys that were deleted in Holdfast',
+  );
+}
+
+function describe({ type, id, timeMs }: Pick<SessionEvent, 'type' | 'id' | 'timeMs'>): string {
+  const verb = { create: 'created', update: 'changed', delete: 'deleted', touch: 'extended', expire: 'expired' }[type];
+  return `${id} was ${verb} ${formatTime(timeMs)}`;
+}

@@ -1,0 +1,74 @@
+/** The state that an import leaves for later runs: one session per source and scope, outside all Redis databases. */
+import { createHash } from 'node:crypto';
+import { decodeStored, type EventPlace, encodeValue, formatPlace, parsePlace, storeCommand } from '@holdfast/protocol';
+import { databaseSign } from '@holdfast/redis/values';
+import { decodeScope, encodeScope, type Scope, type StoredScope } from '../scope.ts';
+import { type ImportClient, listSessions, requestOptions } from './client.ts';
+
+/** How a source was last seen; see `ServerState`. */
+export interface SourceIdentity {
+  readonly name: string;
+  readonly address: string;
+  readonly ids: readonly string[];
+  readonly formerPrimaryId: string | null;
+}
+
+export interface Checkpoint {
+  readonly scope: Scope;
+  /** Undefined in legacy checkpoints, which were written before version 0.2. */
+  readonly source: SourceIdentity | undefined;
+  /** The cluster's events before this position have been examined. */
+  readonly position: EventPlace;
+  /** The import may have written after `position`. */
+  readonly isOpen: boolean;
+  /** Describes the first application write that was detected. */
+  readonly change: string | undefined;
+}
+
+interface Stored extends StoredScope {
+  readonly source?: SourceIdentity | null;
+  readonly place: string;
+  readonly isOpen: boolean;
+  readonly change: string | null;
+}
+
+const idPrefix = `${databaseSign}import:`;
+const tag = 'redis-import-record';
+
+/** Newest first. */
+export async function readCheckpoints(client: ImportClient): Promise<Checkpoint[]> {
+  const checkpoints: Checkpoint[] = [];
+  for await (const items of listSessions(client, { tag }, true)) {
+    for (const { id, data } of items) {
+      if (data === null || !id.startsWith(idPrefix)) continue;
+      const { source, place, isOpen, change, ...scope } = decodeStored(data) as Stored;
+      checkpoints.push({
+        scope: decodeScope(scope),
+        source: source ?? undefined,
+        position: parsePlace(place),
+        isOpen,
+        change: change ?? undefined,
+      });
+    }
+  }
+  return checkpoints.sort((left, right) => right.position.revision - left.position.revision);
+}
+
+export async function writeCheckpoint(client: ImportClient, checkpoint: Checkpoint): Promise<void> {
+  const { scope, source = null, position, isOpen, change = null } = checkpoint;
+  const id = idPrefix + hashOf(scope) + (source === null ? '' : `:${source.name}`);
+  const stored: Stored = { ...encodeScope(scope), source, place: formatPlace(position), isOpen, change };
+  await client.execute<'store'>(storeCommand(id, encodeValue(stored), { tags: [tag] }), requestOptions);
+}
+
+/** Each legacy checkpoint counts as a source of its own. */
+export function sourceNameOf({ source, scope }: Checkpoint): string {
+  return source?.name ?? `legacy-${hashOf(scope).slice(0, 6)}`;
+}
+
+function hashOf({ database, prefix }: Scope): string {
+  return createHash('sha1')
+    .update(`${database ?? '*'}:`)
+    .update(prefix)
+    .digest('hex');
+}

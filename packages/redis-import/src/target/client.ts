@@ -1,0 +1,51 @@
+import {
+  type Answers,
+  type FailureCode,
+  isRequestError,
+  type ListItem,
+  type Operation,
+  type Request,
+} from '@holdfast/protocol';
+
+/** The part of the cluster's client that an import uses. */
+export interface ImportClient {
+  /** @throws {RequestError} */
+  execute<O extends Operation>(
+    request: Extract<Request, { type: O }>,
+    options?: { readonly timeoutMs?: number },
+  ): Promise<Answers[O]>;
+  clusterNowMs(): number | undefined;
+}
+
+/** Long enough to outlast an election or a load spike. */
+export const requestOptions = { timeoutMs: 30_000 } as const;
+
+/**
+ * Lists sessions page by page. There is deliberately no prefix filter: prefixes have no index, so a node might scan all
+ * sessions to fill a single page.
+ */
+export async function* listSessions(
+  client: ImportClient,
+  filter: { readonly tag?: string } = {},
+  withData = false,
+): AsyncGenerator<readonly ListItem[]> {
+  let cursor: string | null = null;
+  do {
+    const page: Answers['list'] = await client.execute<'list'>(
+      { type: 'list', filter, limit: 1_000, withData, cursor },
+      requestOptions,
+    );
+    yield page.items;
+    cursor = page.cursor;
+  } while (cursor !== null);
+}
+
+/** Resolves to undefined if the request fails with this code. */
+export async function ignoring<T>(code: FailureCode, request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (isRequestError(error) && error.code === code) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * Prevents concurrent imports of the same keys from the same source, which could overwrite a new value with an old one.
+ * Each import keeps a session with a TTL alive; among overlapping ones, the lowest revision holds the lock.
+ */
+import { randomUUID } from 'node:crypto';
+import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  decodeStored,
+  encodeValue,
+  invalid,
+  isRequestError,
+  type RequestOf,
+  type SessionEvent,
+  storeCommand,
+} from '@holdfast/protocol';
+import { databaseSign } from '@holdfast/redis/values';
+import { decodeScope, encodeScope, overlap, type Scope, type StoredScope } from '../scope.ts';
+import { type ImportClient, listSessions, requestOptions } from './client.ts';
+
+interface Stored extends StoredScope {
+  readonly source: string;
+  readonly holder: string;
+}
+
+const idPrefix = `${databaseSign}import-lock:`;
+const tag = 'redis-import-lock';
+const ttlMs = 10_000;
+const renewalMs = 500;
+const pollMs = 100;
+
+export class LockExpired extends Error {
+  override readonly name = 'LockExpired';
+  override readonly message = 'the import lock expired while the cluster or this process was stalled';
+  readonly code = 'UNREACHABLE';
+  readonly hint = 'run the import again; copied keys are kept';
+}
+
+export function isLockRenewal({ type, id }: SessionEvent): boolean {
+  return type === 'touch' && id.startsWith(idPrefix);
+}
+
+export class ImportLock {
+  readonly #client: ImportClient;
+  readonly #id = idPrefix + randomUUID();
+  #timer: NodeJS.Timeout | undefined;
+  #isExpired = false;
+
+  constructor(client: ImportClient) {
+    this.#client = client;
+  }
+
+  /** As the first operation of a transaction, this fences it and identifies its events as the import's. */
+  get renewal(): RequestOf<'touch'> {
+    return { type: 'touch', id: this.#id, ttlMs: null };
+  }
+
+  /** Waits for the lock of a killed import to expire. @throws {RequestError} VALIDATION if its holder is alive */
+  async acquire(source: string, scope: Scope, onWait: (holder: string) => void): Promise<void> {
+    const own: Stored = { ...encodeScope(scope), source, holder: `process ${process.pid} on ${hostname()}` };
+    const command = storeCommand(this.#id, encodeValue(own), { ttlMs, tags: [tag] });
+    const { revision } = await this.#client.execute<'store'>(command, requestOptions);
+    this.#isExpired = false;
+    this.#timer ??= setInterval(() => this.#renew(), renewalMs);
+    const expiries = new Map<string, number | null>();
+    for (;;) {
+      const rival = await this.#findRival(source, scope, revision);
+      if (rival === undefined) return;
+      if (!expiries.has(rival.id)) onWait(rival.holder);
+      else if (expiries.get(rival.id) !== rival.expiresAt) {
+        throw invalid(
+          `another import of these keys is running (${rival.holder})`,
+          'stop it, or wait until it finishes',
+        );
+      }
+      expiries.set(rival.id, rival.expiresAt);
+      await sleep(pollMs);
+    }
+  }
+
+  assertHeld(): void {
+    if (this.#isExpired) throw new LockExpired();
+  }
+
+  /** Never fails: a lock that cannot be deleted expires. */
+  async release(): Promise<void> {
+    if (this.#timer === undefined) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    await this.#client.execute<'delete'>({ type: 'delete', ids: [this.#id] }, { timeoutMs: ttlMs }).catch(() => {});
+  }
+
+  #renew(): void {
+    this.#client.execute<'touch'>(this.renewal, { timeoutMs: ttlMs }).catch((error: unknown) => {
+      if (isRequestError(error) && error.code === 'NOT_FOUND') this.#isExpired = true;
+    });
+  }
+
+  async #findRival(
+    source: string,
+    scope: Scope,
+    revision: number,
+  ): Promise<{ id: string; holder: string; expiresAt: number | null } | undefined> {
+    for await (const items of listSessions(this.#client, { tag }, true)) {
+      for (const { id, data, metadata } of items) {
+        if (data === null || !id.startsWith(idPrefix) || metadata.revision >= revision) continue;
+        const other = decodeStored(data) as Stored;
+        if (other.source === source && overlap(decodeScope(other), scope))
+          return { id, holder: other.holder, expiresAt: metadata.expiresAt };
+      }
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * The tag on every imported session. It records the source and what was written, so that any later run can decide from
+ * the session alone whether an application has modified it.
+ */
+import { createHash } from 'node:crypto';
+import type { Session, SessionMetadata } from '@holdfast/protocol';
+
+export interface Marker {
+  /** Undefined in legacy markers, which were written before version 0.2 and also lack `ttlMs`. */
+  readonly sourceId: string | undefined;
+  /** Expiry on the source's clock. */
+  readonly expiresAt: number | null;
+  readonly ttlMs: number | null;
+  readonly digest: string;
+}
+
+const format = /^redis-import:([\w-]{8}):(-|\w+):(-|\w+):([\w-]+)$/;
+const legacyFormat = /^redis-import:(-|\d+):([\w-]+)$/;
+/** Keeps the tag within 64 bytes. */
+const radix = 36;
+const legacyToleranceMs = 10_000;
+
+export function sourceIdOf(name: string): string {
+  return createHash('sha1').update(name).digest('base64url').slice(0, 8);
+}
+
+/** Covers the ID, because renaming or regenerating a session preserves its tags. */
+export function digestOf(id: string, data: Uint8Array): string {
+  return createHash('sha1').update(id).update(data).digest('base64url').slice(0, 16);
+}
+
+export function tagOf({ sourceId, expiresAt, ttlMs, digest }: Marker & { readonly sourceId: string }): string {
+  return `redis-import:${sourceId}:${expiresAt?.toString(radix) ?? '-'}:${ttlMs?.toString(radix) ?? '-'}:${digest}`;
+}
+
+export function markerOf({ tags }: SessionMetadata): Marker | undefined {
+  const tag = tags.find((each) => each.startsWith('redis-import:')) ?? '';
+  const parse = (text: string, base: number) => (text === '-' ? null : Number.parseInt(text, base));
+  const [, sourceId, expiry = '-', ttl = '-', digest] = format.exec(tag) ?? [];
+  if (digest !== undefined) return { sourceId, expiresAt: parse(expiry, radix), ttlMs: parse(ttl, radix), digest };
+  const [, legacyExpiry = '-', legacyDigest] = legacyFormat.exec(tag) ?? [];
+  if (legacyDigest === undefined) return undefined;
+  return { sourceId: undefined, expiresAt: parse(legacyExpiry, 10), ttlMs: null, digest: legacyDigest };
+}
+
+/**
+ * Whether the session has a marker and the expiry that the import gave it. An import recreates an expiring session
+ * instead of updating it, so the TTL counts from `createdAt` until an application touches it, however long the write took.
+ */
+export function hasImportedExpiry(metadata: SessionMetadata): boolean {
+  const { createdAt, expiresAt, ttlMs } = metadata;
+  const marker = markerOf(metadata);
+  if (marker === undefined) return false;
+  if (expiresAt === null || marker.expiresAt === null) return expiresAt === marker.expiresAt;
+  const countsFromCreation = expiresAt - createdAt === ttlMs;
+  if (marker.sourceId !== undefined) return countsFromCreation && ttlMs === marker.ttlMs;
+  // Legacy imports updated in place, which leaves only an approximate comparison.
+  return countsFromCreation || Math.abs(marker.expiresAt - expiresAt) <= legacyToleranceMs;
+}
+
+/** Partial updates preserve tags, so the data must be compared too. */
+export function isUnmodified({ id, data, metadata }: Session): boolean {
+  const marker = markerOf(metadata);
+  return hasImportedExpiry(metadata) && marker?.digest === digestOf(marker?.sourceId === undefined ? '' : id, data);
+}

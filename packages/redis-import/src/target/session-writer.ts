@@ -1,0 +1,111 @@
+/** Writes keys to the cluster. It replaces or deletes only unmodified sessions that came from the same source. */
+import {
+  type Guard,
+  limits,
+  type RequestOf,
+  type SessionMetadata,
+  storeCommand,
+  type TxnOperation,
+} from '@holdfast/protocol';
+import type { Ownership } from '../ownership.ts';
+import type { SourceClock, SourceKey } from '../source/key-reader.ts';
+import type { Outcome } from '../tally.ts';
+import { type ImportClient, ignoring, requestOptions } from './client.ts';
+import { type ImportLock, LockExpired } from './import-lock.ts';
+import { digestOf, isUnmodified, markerOf, tagOf } from './marker.ts';
+
+/** `absent`: the key exists on neither side. `foreign`: the session came from another source. */
+type WriteResult = Outcome | 'absent' | 'foreign';
+
+/** A TTL starts when the write is applied. A copy that would outlive its key by more than this is rewritten. */
+const expiryLagMsMax = 3_000;
+
+export class SessionWriter {
+  readonly #client: ImportClient;
+  readonly #clock: SourceClock;
+  readonly #lock: ImportLock;
+  readonly #ownership: Ownership;
+
+  constructor(client: ImportClient, clock: SourceClock, lock: ImportLock, ownership: Ownership) {
+    this.#client = client;
+    this.#clock = clock;
+    this.#lock = lock;
+    this.#ownership = ownership;
+  }
+
+  /** @param isProbablyNew try to create the session without reading it first */
+  async write(id: string, key: SourceKey, isProbablyNew: boolean): Promise<WriteResult> {
+    this.#lock.assertHeld();
+    const startedMs = this.#clock.nowMs;
+    const store = isProbablyNew ? this.#storeCommand(id, key, true) : undefined;
+    const created = store && (await ignoring('CONFLICT', this.#client.execute<'store'>(store, requestOptions)));
+    const result = created === undefined ? await this.#reconcile(id, key, true) : 'created';
+    if (key.expiresAt !== null && this.#clock.nowMs - startedMs > expiryLagMsMax) await this.#reconcile(id, key, false);
+    return result;
+  }
+
+  async #reconcile(id: string, key: SourceKey, mayCreate: boolean): Promise<WriteResult> {
+    const metadata = await ignoring(
+      'NOT_FOUND',
+      this.#client.execute<'meta'>({ type: 'meta', id, stale: false }, requestOptions),
+    );
+    if (metadata === undefined) return mayCreate ? this.#create(id, key) : 'absent';
+    const marker = markerOf(metadata);
+    if (marker === undefined) return 'kept';
+    if (!this.#ownership.owns(id, marker)) return key.data === undefined ? 'absent' : 'foreign';
+    if (this.#isCurrent(id, metadata, key)) return 'unchanged';
+    const result = await this.#replace(id, metadata.revision, key);
+    // The copy may have expired between the read and the write; otherwise an application changed it.
+    const hasExpired = metadata.expiresAt !== null && metadata.expiresAt <= this.#clusterNowMs + expiryLagMsMax;
+    return result ?? (hasExpired && mayCreate ? this.#create(id, key) : 'kept');
+  }
+
+  async #create(id: string, key: SourceKey): Promise<WriteResult> {
+    const store = this.#storeCommand(id, key, false);
+    if (store === undefined) return 'absent';
+    return (await this.#commit({ type: 'absent', id }, [store])) ? 'created' : 'kept';
+  }
+
+  /** Undefined if the session is no longer at this revision. */
+  async #replace(id: string, revision: number, key: SourceKey): Promise<WriteResult | undefined> {
+    const session = await ignoring(
+      'NOT_FOUND',
+      this.#client.execute<'get'>({ type: 'get', id, stale: false }, requestOptions),
+    );
+    if (session === undefined) return undefined;
+    if (!isUnmodified(session)) return 'kept';
+    const store = this.#storeCommand(id, key, false);
+    // An expiring session is recreated: see `hasImportedExpiry`.
+    const operations: TxnOperation[] = store?.ttlMs === null ? [] : [{ type: 'delete', ids: [id] }];
+    if (store !== undefined) operations.push(store);
+    if (!(await this.#commit({ type: 'revision', id, revision }, operations))) return undefined;
+    return store === undefined ? 'deleted' : 'updated';
+  }
+
+  async #commit(guard: Guard, operations: readonly TxnOperation[]): Promise<boolean> {
+    const txn = { type: 'txn', guards: [guard], thenDo: [this.#lock.renewal, ...operations], elseDo: [] } as const;
+    const reply = await ignoring('NOT_FOUND', this.#client.execute<'txn'>(txn, requestOptions));
+    if (reply === undefined) throw new LockExpired();
+    return reply.succeeded;
+  }
+
+  /** Undefined if the key is missing, skipped or expired. */
+  #storeCommand(id: string, { data, expiresAt }: SourceKey, ifAbsent: boolean): RequestOf<'store'> | undefined {
+    const ttlMs = expiresAt === null ? null : Math.min(Math.ceil(expiresAt - this.#clock.nowMs), limits.ttlMsMax);
+    if (data === undefined || (ttlMs !== null && ttlMs < 1)) return undefined;
+    const tag = tagOf({ sourceId: this.#ownership.sourceId, expiresAt, ttlMs, digest: digestOf(id, data) });
+    return storeCommand(id, data, { ...(ttlMs !== null && { ttlMs }), ifAbsent, tags: [tag] });
+  }
+
+  #isCurrent(id: string, metadata: SessionMetadata, { data, expiresAt }: SourceKey): boolean {
+    const marker = markerOf(metadata);
+    if (data === undefined || marker?.digest !== digestOf(id, data)) return false;
+    if (expiresAt === null || marker.expiresAt === null) return expiresAt === marker.expiresAt;
+    const lagMs = (metadata.expiresAt ?? 0) - this.#clusterNowMs - (expiresAt - this.#clock.nowMs);
+    return lagMs <= expiryLagMsMax && Math.abs(marker.expiresAt - expiresAt) < (this.#clock.hasExactExpiry ? 1 : 1_000);
+  }
+
+  get #clusterNowMs(): number {
+    return this.#client.clusterNowMs() ?? Date.now();
+  }
+}
