@@ -334,6 +334,12 @@ importers:
       '@holdfast/base':
         specifier: workspace:*
         version: link:../base
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      '@holdfast/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -470,6 +476,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/frontend':
+        specifier: workspace:*
+        version: link:../frontend
       '@holdfast/http':
         specifier: workspace:*
         version: link:../http

@@ -14,6 +14,9 @@ const CODES = 256;
 /** Failures by which a cluster that works says no. */
 const answers: ReadonlySet<FailureCode> = new Set(['NOT_FOUND', 'CONFLICT', 'USER_LIMIT']);
 
+/** Tokens with counters of their own. Further ones share the name `(other)`. */
+const TOKENS_MAX = 1_000;
+
 /** How often an operation ended that way since the start. */
 export interface RequestCount {
   /** `unknown`: this version has no operation of the code that was asked for. */
@@ -28,6 +31,8 @@ export class RequestMeter {
   /** Of queries that take a look-up: what scans, or waits for something to happen, says nothing about the node. */
   readonly reads = new Durations();
   readonly writes = new Durations();
+  /** By token name. NOT_FOUND, CONFLICT and USER_LIMIT count as `ok`. */
+  readonly byToken = new Map<string, Record<'ok' | 'forbidden' | 'error', number>>();
   /** By operation code: among which of them it counts. */
   readonly #durations: (Durations | undefined)[] = [];
   readonly #served = new Float64Array(CODES);
@@ -55,6 +60,18 @@ export class RequestMeter {
     }
     counts[operationCode] = (counts[operationCode] ?? 0) + 1;
     this.#durations[operationCode]?.add(tookMs);
+  }
+
+  countForToken(token: string, failureCode: FailureCode | undefined): void {
+    let counts = this.byToken.get(token);
+    if (counts === undefined) {
+      const name = this.byToken.size < TOKENS_MAX ? token : '(other)';
+      counts = this.byToken.get(name) ?? { ok: 0, forbidden: 0, error: 0 };
+      this.byToken.set(name, counts);
+    }
+    if (failureCode === undefined || answers.has(failureCode)) counts.ok += 1;
+    else if (failureCode === 'FORBIDDEN') counts.forbidden += 1;
+    else counts.error += 1;
   }
 
   /** Reads and writes since the start, without those that the cluster could not do. */

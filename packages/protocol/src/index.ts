@@ -67,3 +67,4 @@ export type * from './operations/table.ts';
 export type { Kind, Shape } from './operations/txn-part.ts';
 export { txnShapes } from './operations/txn-parts.ts';
 export type * from './overview/overview.ts';
+export * from './request-sink.ts';

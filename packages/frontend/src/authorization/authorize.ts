@@ -1,0 +1,46 @@
+/** Applies a principal's role and scope to a request, by what the operation declares. */
+import {
+  type AccessLevel,
+  type AnyDefinition,
+  type EventFilter,
+  isInScope,
+  narrowToScope,
+  type Request,
+  RequestError,
+} from '@holdfast/protocol';
+import type { Principal } from '../principal.ts';
+import { hasAccess, missingAccess, outsideScope } from './rights.ts';
+
+export type ClientDefinition = Exclude<AnyDefinition, { kind: 'system write' }>;
+
+export function accessOf({ access }: ClientDefinition, request: Request): AccessLevel {
+  return typeof access === 'function' ? access(request) : access;
+}
+
+/**
+ * Returns the request to execute: the same object, or a copy whose filter is narrowed to the scope.
+ * @throws {RequestError} FORBIDDEN
+ */
+export function authorize<R extends Request>(principal: Principal, definition: ClientDefinition, request: R): R {
+  const access = accessOf(definition, request);
+  if (!hasAccess(principal, access)) throw new RequestError(missingAccess(principal, request.type, access));
+  const { scope } = principal;
+  if (scope === undefined) return request;
+  switch (definition.keys) {
+    case 'none':
+    // The state machine confines these: see `scoped-users.ts`.
+    case 'user':
+      return request;
+    case 'named':
+      if (definition.idsOf?.(request).every((id) => isInScope(scope, id)) === true) return request;
+      throw new RequestError(outsideScope(principal, request.type, 'a key'));
+    case 'filter': {
+      const filter = 'filter' in request ? narrowToScope<EventFilter>(scope, request.filter) : undefined;
+      if (filter !== undefined && (filter.id === undefined || isInScope(scope, filter.id)))
+        return { ...request, filter };
+      throw new RequestError(outsideScope(principal, request.type, 'keys'));
+    }
+    case 'all':
+      throw new RequestError(outsideScope(principal, request.type, 'keys'));
+  }
+}

@@ -1,0 +1,47 @@
+/** What roles and scopes allow. Every refusal names the missing right. */
+import { type AccessLevel, type Failure, isInScope, type Scope } from '@holdfast/protocol';
+import type { Principal, Role } from '../principal.ts';
+
+const levels: Readonly<Record<AccessLevel, number>> = { monitor: 0, read: 1, write: 2, admin: 3 };
+const granted: Readonly<Record<Role, number>> = {
+  monitor: levels.monitor,
+  read: levels.read,
+  app: levels.write,
+  admin: levels.admin,
+  root: levels.admin,
+};
+
+export function hasAccess({ role }: Principal, access: AccessLevel): boolean {
+  return granted[role] >= levels[access];
+}
+
+export function mayUseKey({ scope }: Principal, id: string): boolean {
+  return scope === undefined || isInScope(scope, id);
+}
+
+/** @param action the name of an operation or a Redis command */
+export function missingAccess({ name, role }: Principal, action: string, access: AccessLevel): Failure {
+  return {
+    code: 'FORBIDDEN',
+    problem: `'${action}' needs ${access} access, but token ${name} has the role ${role}`,
+    hint: `use a token with the role ${access === 'write' ? 'app' : access}`,
+  };
+}
+
+/** The key itself is not named: refusals are logged, and a session id is a credential. */
+export function outsideScope(
+  { name, scope }: Principal,
+  action: string,
+  what: 'a key' | 'a channel' | 'a database' | 'keys',
+): Failure {
+  return {
+    code: 'FORBIDDEN',
+    problem: `'${action}' needs access to ${what} outside the scope of token ${name} (${describeScope(scope)})`,
+    hint: 'stay within that scope, or use a token without one',
+  };
+}
+
+function describeScope(scope: Scope | undefined): string {
+  if (scope === undefined) return 'all keys';
+  return `${scope.prefix === '' ? '' : `prefix ${JSON.stringify(scope.prefix)} in `}database ${scope.db}`;
+}

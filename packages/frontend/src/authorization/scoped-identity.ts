@@ -1,0 +1,19 @@
+import { createHash } from 'node:crypto';
+import { clientIdBytes, type RequestIdentity, type Scope } from '@holdfast/protocol';
+
+/** By client id: a connection passes the same bytes with every write. */
+const derived = new WeakMap<Uint8Array, { readonly scope: Scope; readonly clientId: Uint8Array }>();
+
+/**
+ * Gives each scope client ids of its own. Clients choose their ids, so one could otherwise read the replies cached for
+ * another, or occupy its sequence numbers. The token's name is left out: a retry is recognized after a token is replaced.
+ */
+export function scopedIdentity(scope: Scope, identity: RequestIdentity): RequestIdentity {
+  let known = derived.get(identity.clientId);
+  if (known?.scope.db !== scope.db || known.scope.prefix !== scope.prefix) {
+    const digest = createHash('sha256').update(identity.clientId).update(`${scope.db}:${scope.prefix}`).digest();
+    known = { scope, clientId: new Uint8Array(digest.subarray(0, clientIdBytes)) };
+    derived.set(identity.clientId, known);
+  }
+  return { ...identity, clientId: known.clientId };
+}

@@ -1,0 +1,57 @@
+/** User names are shared by all scopes, so a write that affects a user's other sessions carries its scope into the log. */
+import {
+  type Answers,
+  type ClientCommand,
+  type ListedUser,
+  limits,
+  narrowToScope,
+  operationCodes,
+  RequestError,
+  type RequestSink,
+  type Scope,
+  type ScopedCommand,
+} from '@holdfast/protocol';
+
+/** The users whose sessions a command may count or delete without naming them. */
+export function affectedUsers(command: ClientCommand): readonly string[] {
+  if (command.type === 'delete-by-user') return [command.user];
+  if (command.type === 'txn') return [...new Set([...command.thenDo, ...command.elseDo].flatMap(affectedUsers))];
+  const labels = 'labels' in command ? command.labels : command;
+  return labels !== null && 'userLimit' in labels && labels.userLimit !== null && labels.user !== null
+    ? [labels.user]
+    : [];
+}
+
+/**
+ * Wraps a command for which `affectedUsers` is not empty.
+ * @throws {RequestError} when the sessions cannot be listed; nothing was written
+ */
+export async function scopedCommand(
+  sink: RequestSink,
+  scope: Scope,
+  command: ClientCommand,
+  body: Uint8Array,
+  timeoutMs: number,
+): Promise<ScopedCommand> {
+  const users = await Promise.all(affectedUsers(command).map((user) => listUser(sink, scope, user, timeoutMs)));
+  const type = command.type === 'delete-by-user' ? 'scoped-delete' : 'scoped-write';
+  return { type, prefix: scope.prefix, db: scope.db, users, operationCode: operationCodes[command.type], body };
+}
+
+function listUser(sink: RequestSink, scope: Scope, user: string, timeoutMs: number): Promise<ListedUser> {
+  const filter = { ...narrowToScope(scope, {}), user };
+  return new Promise((resolve, reject) => {
+    sink.submitQuery(
+      { type: 'list', filter, limit: limits.sessionsPerUserMax, cursor: null },
+      timeoutMs,
+      {
+        reply(_number, _operation, answer) {
+          const { items, cursor } = answer as Answers['list'];
+          resolve({ user, ids: items.map(({ id }) => id), isComplete: cursor === null });
+        },
+        fail: (_number, failure) => reject(new RequestError(failure)),
+      },
+      0,
+    );
+  });
+}

@@ -1,0 +1,81 @@
+import type { Clock, Logger, Timer } from '@holdfast/base';
+import type { Operation, Request } from '@holdfast/protocol';
+import type { Principal } from '../principal.ts';
+
+const WINDOW_MS = 10_000;
+/** Refusals logged in one window for one token, so that one noisy client does not hide the others, and in total. */
+const PER_TOKEN_MAX = 10;
+const TOTAL_MAX = 100;
+
+/** Repeated steps of an action whose start is logged. */
+const steps: ReadonlySet<Operation> = new Set(['backup-read', 'restore-chunk', 'restore-status']);
+/** The only fields of a request that are logged: others may hold data or token verifiers. */
+const loggedFields: ReadonlySet<string> = new Set([
+  'name',
+  'role',
+  'prefix',
+  'db',
+  'expiresAtMs',
+  'nodeId',
+  'oldId',
+  'newId',
+  'to',
+  'forMs',
+  'mode',
+  'rotate',
+]);
+
+/** Logs administrative actions and refusals to the node's log. Every record has the field `audit`. */
+export class AuditLog {
+  readonly #clock: Clock;
+  readonly #log: Logger;
+  readonly #logged = new Map<string | null, number>();
+  #total = 0;
+  #suppressed = 0;
+  #window: Timer | undefined;
+
+  constructor(clock: Clock, log: Logger) {
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  /** @param outcome `ok`, or an error code */
+  action({ name, address }: Principal, action: string, outcome: string, details = ''): void {
+    const fields = { audit: 'action', token: name, address, action, outcome, ...(details !== '' && { details }) };
+    this.#log('info', `audit: ${action} by ${name} from ${address}: ${outcome}`, fields);
+  }
+
+  /** An operation that needs admin access has completed. */
+  operation(principal: Principal, request: Request, outcome: string): void {
+    // NOT_READY sends the client to another node, which logs the action.
+    if (steps.has(request.type) || outcome === 'NOT_READY') return;
+    const details = Object.entries(request)
+      .filter(([field, value]) => loggedFields.has(field) && typeof value !== 'object')
+      .map(([field, value]) => `${field}=${JSON.stringify(value)}`);
+    this.action(principal, request.type, outcome, details.join(' '));
+  }
+
+  /** A failed authentication or authorization. @param token null when the caller is not known */
+  refusal(token: string | null, address: string, problem: string): void {
+    this.#window ??= this.#clock.after(WINDOW_MS, () => this.flush());
+    const count = this.#logged.get(token) ?? 0;
+    if (count >= PER_TOKEN_MAX || this.#total >= TOTAL_MAX) {
+      this.#suppressed += 1;
+      return;
+    }
+    this.#logged.set(token, count + 1);
+    this.#total += 1;
+    this.#log('warn', `audit: refused ${address}: ${problem}`, { audit: 'refusal', token, address });
+  }
+
+  /** Ends the rate limit's window, and reports how many refusals it left out. */
+  flush(): void {
+    const count = this.#suppressed;
+    if (count > 0) this.#log('warn', `audit: ${count} more refusals were not logged`, { audit: 'suppressed', count });
+    this.#window?.cancel();
+    this.#window = undefined;
+    this.#logged.clear();
+    this.#total = 0;
+    this.#suppressed = 0;
+  }
+}

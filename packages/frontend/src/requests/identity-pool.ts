@@ -1,0 +1,77 @@
+import { ClientIdentity, EarlierIdentity, type Identity, parseRequestId } from '@holdfast/client/internal';
+import { clientIdBytes, limits } from '@holdfast/protocol';
+
+/** Each has a window of 1,024 writes. Together they fill a node's proposal queue. */
+const IDENTITIES_MAX = 8;
+
+interface PoolPorts {
+  readonly randomBytes: (size: number) => Uint8Array;
+  readonly birthTimeMs: () => number;
+}
+
+/** What makes the attempts of one write take effect once. */
+export interface Ticket {
+  readonly identity: Identity;
+  readonly sequence: number;
+}
+
+/** Each token has its own pool: a request id reveals its client id to the caller. */
+export class IdentityPools {
+  readonly #ports: PoolPorts;
+  readonly #pools = new Map<string, { identities: Identity[]; usedAtMs: number }>();
+
+  constructor(ports: PoolPorts) {
+    this.#ports = ports;
+  }
+
+  /** Numbers a new write; undefined while all of the token's windows are full. */
+  begin(token: string, keptBytesMax: number | undefined, nowMs: number): Ticket | undefined {
+    const pool = this.#pools.get(token) ?? this.#create(token, nowMs);
+    pool.usedAtMs = nowMs;
+    for (let i = 0; i < IDENTITIES_MAX; i += 1) {
+      const identity = pool.identities[i] ?? this.#newIdentity();
+      pool.identities[i] = identity;
+      const sequence = identity.begin(keptBytesMax);
+      if (sequence !== undefined) return { identity, sequence };
+    }
+    return undefined;
+  }
+
+  /**
+   * The ticket of an earlier write, which any node may have issued.
+   * @throws {RequestError} VALIDATION
+   */
+  resume(token: string, requestId: string): Ticket {
+    const id = parseRequestId(requestId);
+    const own = this.#pools.get(token)?.identities.find(({ clientId }) => Buffer.compare(clientId, id.clientId) === 0);
+    return { identity: own ?? new EarlierIdentity(id), sequence: id.sequence };
+  }
+
+  /** The creation time of a client id. A request id may omit it. */
+  bornMs(identity: Identity): number {
+    return identity.bornMs ?? this.#ports.birthTimeMs();
+  }
+
+  /**
+   * Replaces a client id that the cluster no longer accepts.
+   * @param bornMs the cluster's time, if the refusal revealed it
+   */
+  renew(token: string, identity: Identity, bornMs: number | undefined): void {
+    const identities = this.#pools.get(token)?.identities ?? [];
+    const at = identities.indexOf(identity);
+    if (at >= 0) identities[at] = this.#newIdentity(bornMs);
+  }
+
+  #newIdentity(bornMs = this.#ports.birthTimeMs()): Identity {
+    return new ClientIdentity(bornMs, this.#ports.randomBytes(clientIdBytes));
+  }
+
+  /** Also drops idle pools, such as those of revoked tokens. */
+  #create(token: string, nowMs: number) {
+    for (const [name, { usedAtMs }] of this.#pools)
+      if (nowMs - usedAtMs > limits.clientIdleMs) this.#pools.delete(name);
+    const pool = { identities: [] as Identity[], usedAtMs: nowMs };
+    this.#pools.set(token, pool);
+    return pool;
+  }
+}

@@ -1,0 +1,218 @@
+import type { Clock, Logger } from '@holdfast/base';
+import type { RequestMeter } from '@holdfast/monitoring';
+import {
+  type ClientCommand,
+  decodeCommandBody,
+  decodeQuery,
+  definitionOf,
+  definitionOfCode,
+  describe,
+  encodeCommandBody,
+  type Failure,
+  failureOf,
+  invalid,
+  limits,
+  operationCodes,
+  type Query,
+  type ReplyTarget,
+  type Request,
+  RequestError,
+  type RequestIdentity,
+  type RequestSink,
+  type WireRequest,
+} from '@holdfast/protocol';
+import { accessOf, authorize, type ClientDefinition } from '../authorization/authorize.ts';
+import { scopedIdentity } from '../authorization/scoped-identity.ts';
+import { affectedUsers, scopedCommand } from '../authorization/scoped-users.ts';
+import type { Principal } from '../principal.ts';
+import { AuditLog } from './audit-log.ts';
+import { IdentityPools } from './identity-pool.ts';
+import { Submission } from './submission.ts';
+
+export interface RequestServicePorts {
+  readonly clock: Clock;
+  readonly randomBytes: (size: number) => Uint8Array;
+  readonly meter: RequestMeter;
+  readonly log: Logger;
+}
+
+/** A native client numbers and retries its writes itself. */
+interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'bornMs'> {
+  readonly principal: Principal;
+}
+
+const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
+const detached: RequestSink = {
+  submitWrite: (_identity, _code, _body, _timeoutMs, target, number) => target.fail(number, starting),
+  submitQuery: (_query, _timeoutMs, target, number) => target.fail(number, starting),
+};
+
+/**
+ * The only way from a listener to the replica. It checks every request against the limits, authorizes it, and records its
+ * outcome. Each submission is answered exactly once, possibly before the call returns. One service lasts for the whole
+ * process, across in-process restarts of the member.
+ */
+export class RequestService {
+  readonly clock: Clock;
+  readonly meter: RequestMeter;
+  readonly audit: AuditLog;
+  /** Retry identities for callers whose protocol has none. */
+  readonly identities: IdentityPools;
+  readonly #closing = new AbortController();
+  #sink = detached;
+  #birthTimeMs = (): number => 0;
+
+  constructor({ clock, randomBytes, meter, log }: RequestServicePorts) {
+    this.clock = clock;
+    this.meter = meter;
+    this.audit = new AuditLog(clock, log);
+    this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#birthTimeMs() });
+  }
+
+  /** Aborts when the node has stopped for good. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /**
+   * Directs requests to a member.
+   * @param birthTimeMs the cluster time at which a new client id is created
+   */
+  attach(sink: RequestSink, birthTimeMs: () => number): void {
+    this.#sink = sink;
+    this.#birthTimeMs = birthTimeMs;
+  }
+
+  /** Releases a member that has stopped. */
+  detach(): void {
+    this.attach(detached, () => 0);
+  }
+
+  close(): void {
+    this.#closing.abort(new RequestError({ code: 'NOT_READY', problem: 'this node is stopping' }));
+    this.audit.flush();
+  }
+
+  /** Submits a request of the native protocol. A write's bytes go into the log as they are. */
+  submitEncoded(client: NativeClient, wire: WireRequest, target: ReplyTarget): void {
+    const { number, operationCode, body, sequence, lowestUnanswered } = wire;
+    const submission = new Submission(this, client.principal, operationCode, target);
+    const timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
+    const definition = definitionOfCode(operationCode);
+    try {
+      if (definition?.kind === 'query') {
+        const query = admit(submission, definition, decodeQuery(operationCode, body));
+        this.#sink.submitQuery(query, timeoutMs, submission, number);
+      } else if (definition?.kind === 'write') {
+        const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
+        if (sequence < 1 || lowestUnanswered < 1) {
+          throw invalid('the write has no sequence number', 'number writes from 1 up, so that each is applied once');
+        }
+        const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
+        this.#propose(submission, identity, command, body, timeoutMs, number);
+      } else {
+        submission.fail(number, {
+          code: 'NOT_SUPPORTED',
+          problem: `clients cannot ask for operation ${operationCode}`,
+        });
+      }
+    } catch (error) {
+      submission.fail(number, failureOf(error));
+    }
+  }
+
+  /** Fails a request that its connection has no capacity for, and counts it. */
+  reject(principal: Principal, { operationCode, number }: WireRequest, failure: Failure, target: ReplyTarget): void {
+    new Submission(this, principal, operationCode, target).fail(number, failure);
+  }
+
+  /** Makes one attempt. A `Requester` adds retries. */
+  submitQuery(principal: Principal, query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
+    const definition = definitionOf(query.type) as ClientDefinition;
+    const submission = new Submission(this, principal, definition.code, target);
+    try {
+      this.#sink.submitQuery(admit(submission, definition, query), timeoutMs, submission, number);
+    } catch (error) {
+      submission.fail(number, failureOf(error));
+    }
+  }
+
+  /** Makes one attempt. A `Requester` adds the identity and retries. */
+  submitWrite(
+    principal: Principal,
+    identity: RequestIdentity,
+    command: ClientCommand,
+    timeoutMs: number,
+    target: ReplyTarget,
+  ): void {
+    const definition = definitionOf(command.type) as ClientDefinition;
+    const submission = new Submission(this, principal, definition.code, target);
+    try {
+      admit(submission, definition, command);
+      this.#propose(submission, identity, command, encodeCommandBody(command), timeoutMs, 0);
+    } catch (error) {
+      submission.fail(0, failureOf(error));
+    }
+  }
+
+  /** Records a refusal by a listener's own table: of a Redis command, or of an HTTP route. */
+  refuse({ name, address }: Principal, failure: Failure): RequestError {
+    this.meter.countForToken(name, failure.code);
+    this.audit.refusal(name, address, describe(failure));
+    return new RequestError(failure);
+  }
+
+  #propose(
+    submission: Submission,
+    given: RequestIdentity,
+    command: ClientCommand,
+    body: Uint8Array,
+    timeoutMs: number,
+    number: number,
+  ): void {
+    const { scope } = submission.principal;
+    const identity = scope === undefined ? given : scopedIdentity(scope, given);
+    if (scope === undefined || affectedUsers(command).length === 0) {
+      this.#sink.submitWrite(identity, operationCodes[command.type], body, timeoutMs, submission, number);
+    } else {
+      void this.#proposeScoped(
+        submission,
+        identity,
+        scopedCommand(this.#sink, scope, command, body, timeoutMs),
+        timeoutMs,
+        number,
+      );
+    }
+  }
+
+  async #proposeScoped(
+    submission: Submission,
+    identity: RequestIdentity,
+    wrapping: ReturnType<typeof scopedCommand>,
+    timeoutMs: number,
+    number: number,
+  ): Promise<void> {
+    try {
+      const command = await wrapping;
+      const leftMs = Math.max(1, timeoutMs - submission.elapsedMs);
+      this.#sink.submitWrite(
+        identity,
+        operationCodes[command.type],
+        encodeCommandBody(command),
+        leftMs,
+        submission,
+        number,
+      );
+    } catch (error) {
+      submission.fail(number, failureOf(error));
+    }
+  }
+}
+
+/** @throws {RequestError} VALIDATION, TOO_LARGE, FORBIDDEN */
+function admit<R extends Request>(submission: Submission, definition: ClientDefinition, request: R): R {
+  definition.check?.(request);
+  const authorized = authorize(submission.principal, definition, request);
+  if (accessOf(definition, request) === 'admin') submission.audited = request;
+  return authorized;
+}

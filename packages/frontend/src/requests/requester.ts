@@ -1,0 +1,105 @@
+import type { RequestOptions } from '@holdfast/client';
+import { Operations, type ReadAnswer } from '@holdfast/client/internal';
+import {
+  type AccessLevel,
+  type Answers,
+  encodeAnswer,
+  invalid,
+  isQuick,
+  isWrite,
+  type Operation,
+  type ReplyTarget,
+  type Request,
+  RequestError,
+} from '@holdfast/protocol';
+import { hasAccess, missingAccess } from '../authorization/rights.ts';
+import type { Principal } from '../principal.ts';
+import type { RequestService } from './request-service.ts';
+import { RetriedRequest } from './retried-request.ts';
+
+/** Lets the replica's own failure, which names the cause, arrive before a plain timeout. */
+const GRACE_MS = 300;
+
+/**
+ * The request service, bound to one principal. It has the methods of a client, but no connection and no state, so a listener
+ * can create one for each request. Concurrent requests are not ordered.
+ */
+export class Requester extends Operations {
+  readonly service: RequestService;
+  readonly principal: Principal;
+  readonly #timeoutMs: number;
+
+  /** @param timeoutMs the default for each request */
+  constructor(service: RequestService, principal: Principal, timeoutMs = 5_000) {
+    super(timeoutMs, service.closing);
+    this.service = service;
+    this.principal = principal;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /**
+   * Checks the role before a listener does work of its own.
+   * @throws {RequestError} FORBIDDEN
+   */
+  require(access: AccessLevel, action: string): void {
+    if (!hasAccess(this.principal, access))
+      throw this.service.refuse(this.principal, missingAccess(this.principal, action, access));
+  }
+
+  /** Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn. */
+  send(request: Request, target: ReplyTarget): void {
+    new RetriedRequest(this.service, this.principal, request, target).start(this.#timeoutMs);
+  }
+
+  protected submit(
+    request: Request,
+    options: RequestOptions,
+    read: ReadAnswer,
+    absentAsUndefined: boolean,
+  ): Promise<unknown> {
+    const { service, principal } = this;
+    const { timeoutMs = this.#timeoutMs, requestId, signal } = options;
+    const answer = new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      if (requestId !== undefined && !isWrite(request)) {
+        throw invalid(`${request.type} changes nothing, so it has no request id`, 'ask again without one');
+      }
+      const repeated = requestId === undefined ? undefined : service.identities.resume(principal.name, requestId);
+      new RetriedRequest(service, principal, request, {
+        reply(_number, operation, value) {
+          try {
+            // Encoding copies the answer out of the replica's memory.
+            resolve(read(request.type, encodeAnswer(operation, value as Answers[Operation])));
+          } catch (error) {
+            reject(error);
+          }
+        },
+        fail(_number, failure) {
+          if (absentAsUndefined && failure.code === 'NOT_FOUND') resolve(undefined);
+          else reject(new RequestError(failure));
+        },
+      }).start(timeoutMs, repeated);
+    });
+    return isQuick(request.type) ? answer : this.#within(answer, timeoutMs, signal);
+  }
+
+  /** The replica enforces the deadline of writes and lookups, but does not interrupt a scan or a watch. */
+  #within(answer: Promise<unknown>, timeoutMs: number, signal: AbortSignal | undefined): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const release = (): void => {
+        timer.cancel();
+        signal?.removeEventListener('abort', onAbort);
+      };
+      const giveUp = (reason: unknown): void => {
+        release();
+        reject(reason);
+      };
+      const onAbort = (): void => giveUp(signal?.reason);
+      const timer = this.service.clock.after(timeoutMs + GRACE_MS, () =>
+        giveUp(new RequestError({ code: 'TIMEOUT', timeoutMs })),
+      );
+      signal?.addEventListener('abort', onAbort);
+      answer.then(resolve, reject).finally(release);
+    });
+  }
+}
