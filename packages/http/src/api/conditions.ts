@@ -1,44 +1,106 @@
+/** `If-Match` and `If-None-Match`, as in RFC 9110 section 13. The entity tag of a session is its revision. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { excerpt, invalid } from '@holdfast/protocol';
+import { excerpt, invalid, isRequestError, RequestError } from '@holdfast/protocol';
+import type { Answer } from '../exchange/answer.ts';
+import { Refusal } from '../exchange/refusal.ts';
+import type { Call, Operation } from './operation.ts';
 import type { Parameters } from './parameter.ts';
 
-/** What the query can say too. */
-interface Conditions {
+/** What a write can check atomically. The query may give these too. */
+interface Guard {
   readonly ifRevision?: number;
-  readonly ifAbsent?: true;
+  readonly ifAbsent?: boolean;
 }
 
-/**
- * The conditions that headers say; undefined: none. One that means nothing to the operation is refused: whoever gave it
- * relies on it.
- * @throws {RequestError} VALIDATION
- */
-export function readConditions(headers: IncomingHttpHeaders, parameters: Parameters): Conditions | undefined {
-  const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = headers;
-  if (ifMatch === undefined && ifNoneMatch === undefined) return undefined;
-  if (ifMatch !== undefined && !('ifRevision' in parameters)) throw meaningless('If-Match');
-  if (ifNoneMatch !== undefined && !('ifAbsent' in parameters)) throw meaningless('If-None-Match');
-  if (ifNoneMatch !== undefined && ifNoneMatch.trim() !== '*') {
-    throw invalid(`If-None-Match is ${excerpt(ifNoneMatch)}`, 'give *: only if there is no such session');
-  }
-  return {
-    ...(ifMatch !== undefined && { ifRevision: revisionIn(ifMatch, 'If-Match') }),
-    ...(ifNoneMatch !== undefined && { ifAbsent: true }),
-  };
-}
+/** Tags that are not revisions are left out: they match nothing. */
+type Tags = '*' | readonly number[];
+type AnyCall = Call<Parameters, unknown>;
+
+const attemptsMax = 100;
+/** Revisions begin at 1. */
+const neverHolds: Guard = { ifRevision: 0 };
 
 export function etagOf(revision: number): string {
   return `"${revision}"`;
 }
 
-/** Proxies that compress answers make weak tags of strong ones, and shells eat the quotes. */
-function revisionIn(tag: string, header: string): number {
-  const digits = /^\s*(?:W\/)?("?)(\d{1,16})\1\s*$/.exec(tag)?.[2];
-  const revision = Number(digits);
-  if (digits !== undefined && Number.isSafeInteger(revision)) return revision;
-  throw invalid(`${header} is ${excerpt(tag)}`, 'give the ETag of one answer: the revision in quotes, such as "12"');
+/**
+ * Runs an operation under the preconditions in its headers. One that a write cannot check is refused, not ignored.
+ * @throws {RequestError} VALIDATION; CONFLICT, with status 412 if a precondition fails
+ */
+export async function runConditionally({ method, query = {}, run }: Operation, call: AnyCall): Promise<Answer> {
+  const { headers } = call.asked;
+  if (headers['if-match'] === undefined && headers['if-none-match'] === undefined) return run(call);
+  if (method === 'GET') return conditionalRead(await run(call), call.id, headers);
+  const match = parseTags(headers['if-match'], 'If-Match');
+  const noneMatch = parseTags(headers['if-none-match'], 'If-None-Match');
+  if (match !== undefined && !('ifRevision' in query)) throw unsupported('If-Match');
+  if (noneMatch !== undefined && !('ifAbsent' in query)) throw unsupported('If-None-Match');
+  return conditionalWrite(run, call, match, noneMatch);
 }
 
-function meaningless(header: string): Error {
-  return invalid(`${header} means nothing here`, 'leave it out, or use a transaction: POST /v1/txn');
+function conditionalRead(answer: Answer, id: string, headers: IncomingHttpHeaders): Answer {
+  const { etag } = answer.headers;
+  if (typeof etag !== 'string') return answer;
+  const currentRevision = Number(etag.slice(1, -1));
+  if (!matches(parseTags(headers['if-match'], 'If-Match') ?? '*', currentRevision)) {
+    throw new Refusal(412, { code: 'CONFLICT', id, currentRevision });
+  }
+  // Not parsed strictly: a malformed validator only costs a full response.
+  const cached = headers['if-none-match'];
+  return cached === '*' || cached?.includes(etag) ? { status: 304, headers: { etag }, body: '' } : answer;
+}
+
+/** Guards the write with one revision that satisfies the headers, and retries while the current one does too. */
+async function conditionalWrite(
+  run: Operation['run'],
+  call: AnyCall,
+  match: Tags | undefined,
+  noneMatch: Tags | undefined,
+): Promise<Answer> {
+  const { ifRevision, ifAbsent, ...query } = call.query as Guard;
+  const { requestId, ...readOptions } = call.options;
+  const guardFor = (revision: number | null): Guard => {
+    if ((match !== undefined && !matches(match, revision)) || matches(noneMatch ?? [], revision)) return neverHolds;
+    if ((ifRevision ?? revision) !== revision || (ifAbsent === true && revision !== null)) return neverHolds;
+    return revision === null ? { ifAbsent: true } : { ifRevision: revision };
+  };
+  const only = noneMatch === '*' ? null : match !== '*' && match?.length === 1 ? match[0] : undefined;
+  // Sent even if it cannot hold: a repeated request must get the result of its first attempt.
+  let guard = guardFor(only === undefined ? ((await call.client.meta(call.id, readOptions))?.revision ?? null) : only);
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    try {
+      return await run({ ...call, query: { ...query, ...guard } });
+    } catch (error) {
+      if (!isRequestError(error) || error.failure.code !== 'CONFLICT') throw error;
+      guard = guardFor(error.failure.currentRevision);
+      if (guard === neverHolds) throw new Refusal(412, error.failure);
+      // The cluster remembers this result under the request id.
+      if (requestId !== undefined) throw error;
+    }
+  }
+  throw new RequestError({ code: 'OVERLOADED', problem: 'the write was aborted after repeated conflicts' });
+}
+
+/** @param revision null: the session does not exist */
+function matches(tags: Tags, revision: number | null): boolean {
+  return revision !== null && (tags === '*' || tags.includes(revision));
+}
+
+/** Accepts weak and unquoted revisions: compressing proxies weaken tags, and shells remove quotes. */
+function parseTags(value: string | undefined, header: string): Tags | undefined {
+  if (value === undefined || value === '*') return value;
+  const tags = [...value.matchAll(/[\s,]*(?:W\/)?(?:"([^"]*)"|(\d+))\s*(?:,[\s,]*|$)/gy)];
+  if (tags.length === 0 || tags.map(([text]) => text).join('') !== value) {
+    throw invalid(`${header} is ${excerpt(value)}`, 'give *, or ETags in quotes, such as "12", "15"');
+  }
+  const opaque = tags.map(([, quoted, bare]) => quoted ?? bare ?? '');
+  return opaque
+    .filter((tag) => /^\d+$/.test(tag))
+    .map(Number)
+    .filter(Number.isSafeInteger);
+}
+
+function unsupported(header: string): Error {
+  return invalid(`${header} is not supported by this operation`, 'leave it out, or use a transaction: POST /v1/txn');
 }

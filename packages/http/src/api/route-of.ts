@@ -1,10 +1,8 @@
-import { invalid, isRequestError, limits } from '@holdfast/protocol';
-import type { Answer } from '../exchange/answer.ts';
-import { Refusal } from '../exchange/refusal.ts';
-import type { Asked, Route } from '../exchange/route.ts';
+import { invalid, limits } from '@holdfast/protocol';
+import type { Route } from '../exchange/route.ts';
 import { describe } from '../openapi/describe.ts';
 import type { Subject } from '../subject.ts';
-import { readConditions } from './conditions.ts';
+import { runConditionally } from './conditions.ts';
 import type { Call, Operation } from './operation.ts';
 import { integer, type Parameter, type Parameters, readQuery, text } from './parameter.ts';
 
@@ -21,7 +19,7 @@ const timeout: Parameter<number> = {
 };
 
 export function routeOf(operation: Operation, subject: Subject): Route {
-  const { method, path, query, body, isRepeatable = false, run } = operation;
+  const { method, path, query, body, isRepeatable = false } = operation;
   const isOfOne = path.includes('{id}');
   const parameters: Parameters = {
     ...(isOfOne && { id: text }),
@@ -35,33 +33,19 @@ export function routeOf(operation: Operation, subject: Subject): Route {
     access: 'members',
     description: describe(operation, parameters),
     async answer(asked) {
-      const conditions = method === 'GET' ? undefined : readConditions(asked.headers, parameters);
       const { timeoutMs, requestId, ...given } = readQuery(asked.query, parameters);
       const { id, ...others } = given;
       const call = {
         client: subject.client(),
         id: isOfOne ? idOf(asked.parts.id, id as string | undefined) : '',
-        query: { ...(isOfOne ? others : given), ...conditions },
+        query: isOfOne ? others : given,
         body: await body?.read(asked),
         options: { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId !== undefined && { requestId }) },
         asked,
       };
-      try {
-        return unlessKnown(await run(call as Call<Parameters, unknown>), asked);
-      } catch (error) {
-        // Where a header said the condition, HTTP has a status of its own.
-        if (conditions === undefined || !isRequestError(error) || error.code !== 'CONFLICT') throw error;
-        throw new Refusal(412, error.failure);
-      }
+      return runConditionally(operation, call as Call<Parameters, unknown>);
     },
   };
-}
-
-/** Nothing to somebody who reads what has not changed since. Writes give `*` there, which fits no tag. */
-function unlessKnown(answer: Answer, { headers }: Asked): Answer {
-  const { etag } = answer.headers;
-  if (typeof etag !== 'string' || !headers['if-none-match']?.includes(etag)) return answer;
-  return { status: 304, headers: { etag }, body: '' };
 }
 
 /** @throws {RequestError} VALIDATION for two ids */

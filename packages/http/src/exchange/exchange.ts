@@ -7,6 +7,7 @@ import { admit, type Door, refuseForeignPages } from './admission.ts';
 import { type Answer, failed, json } from './answer.ts';
 import { type Bodies, dropRest } from './body.ts';
 import { whenEnded } from './ending.ts';
+import { reconnectAnswer } from './event-source.ts';
 import type { Method } from './route.ts';
 import type { Router } from './router.ts';
 
@@ -19,7 +20,9 @@ export interface Ports {
 
 /** Answers whatever is asked. Never fails: there would be nobody to tell. */
 export async function exchange(request: IncomingMessage, response: ServerResponse, ports: Ports): Promise<void> {
-  const answer = await answerOf(request, response, ports).catch(failed);
+  const answer = await answerOf(request, response, ports).catch(
+    (error: unknown) => reconnectAnswer(request, error) ?? failed(error),
+  );
   try {
     if (!request.complete) await dropRest(request);
     await send(request, response, answer);

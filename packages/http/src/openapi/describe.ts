@@ -55,14 +55,14 @@ const idInPath = {
 const ifMatch = {
   name: 'If-Match',
   in: 'header',
-  description: 'The ETag of an answer: only if the session is at this revision; else 412',
+  description: 'ETags, or `*` for any: only if the session exists at one of these revisions; else 412',
   schema: { type: 'string' },
 };
 const ifNoneMatch = {
   name: 'If-None-Match',
   in: 'header',
-  description: '`*`: only if there is no such session; else 412',
-  schema: { type: 'string', const: '*' },
+  description: '`*`: only if there is no such session. ETags: only if it is at none of these revisions. Else 412',
+  schema: { type: 'string' },
 };
 
 const ifChanged = {

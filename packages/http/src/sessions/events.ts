@@ -6,11 +6,11 @@ import { formatPlace, invalid, parsePlace, RequestError } from '@holdfast/protoc
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
 import { errorDocument } from '../exchange/answer.ts';
+import { failureEvent, streamType } from '../exchange/event-source.ts';
 
-const streamType = 'text/event-stream';
 const linesType = 'application/x-ndjson';
 /** Proxies end what is silent for a minute. */
-const SIGN_EVERY_MS = 15_000;
+const HEARTBEAT_MS = 15_000;
 /** Each waits in one of the places that a client has for requests under way: there are 1,024. */
 const LISTENERS_MAX = 512;
 
@@ -35,7 +35,7 @@ export const events = operation({
     await watch.begin();
     const isLines = /\b(x-ndjson|jsonl|json)\b/.test(asked.headers.accept ?? '');
     const headers = { 'content-type': isLines ? linesType : streamType, 'x-accel-buffering': 'no' };
-    return { status: 200, headers, body: told(watch, isLines ? lines : stream) };
+    return { status: 200, headers, body: eventStream(watch, isLines) };
   },
 });
 
@@ -66,35 +66,44 @@ function takeSeat(client: ClientApi, signal: AbortSignal): void {
 interface Form {
   readonly event: (event: WatchEvent<unknown>) => string;
   /** That the watch goes on, and has come so far although nothing passed its filter. */
-  readonly sign: (position: string) => string;
+  readonly heartbeat: (position: string) => string;
   readonly failure: (error: unknown) => string;
 }
 
 /** An event without data is not handed out, but its id is what a browser goes on from. */
 const stream: Form = {
   event: (event) => `id: ${event.next}\ndata: ${JSON.stringify(eventDocument(event))}\n\n`,
-  sign: (position) => `id: ${position}\n\n`,
-  failure: (error) => `event: failed\ndata: ${JSON.stringify(errorDocument(error))}\n\n`,
+  heartbeat: (position) => `id: ${position}\n\n`,
+  failure: failureEvent,
 };
 const lines: Form = {
   event: (event) => `${JSON.stringify(eventDocument(event))}\n`,
-  sign: () => '',
+  // JSON allows leading whitespace, whereas an empty line would break readers that parse every line.
+  heartbeat: () => ' ',
   failure: (error) => `${JSON.stringify(errorDocument(error))}\n`,
 };
 
-async function* told(watch: WatchApi<unknown>, form: Form): AsyncGenerator<string> {
-  yield form.sign(watch.position ?? '');
+/** The response body, as NDJSON or as server-sent events. */
+export async function* eventStream(
+  watch: Pick<WatchApi<unknown>, 'next' | 'return' | 'position'>,
+  isLines: boolean,
+  heartbeatMs = HEARTBEAT_MS,
+): AsyncGenerator<string> {
+  const form = isLines ? lines : stream;
+  if (!isLines) yield form.heartbeat(watch.position ?? '');
   try {
     let next = watch.next();
     for (;;) {
-      const found = await within(next, SIGN_EVERY_MS);
-      if (found === undefined) yield form.sign(watch.position ?? '');
-      else if (found.done === true) return;
+      const found = await within(next, heartbeatMs);
+      if (found === undefined) yield form.heartbeat(watch.position ?? '');
+      else if (found.done === true) break;
       else {
         yield form.event(found.value);
         next = watch.next();
       }
     }
+    // Completes the line that heartbeats may have begun.
+    if (isLines) yield form.failure(new RequestError({ code: 'NOT_READY', problem: 'this node is stopping' }));
   } catch (error) {
     yield form.failure(error);
   } finally {

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { useHttpNode } from './http-node.ts';
+
+describe('conditional HTTP requests', () => {
+  const http = useHttpNode();
+  const path = '/v1/sessions/s';
+
+  /** TAG stands for the current ETag. */
+  const cases = [
+    ['PUT', 'if-match', '*', 200, 412],
+    ['PATCH', 'if-match', '*', 200, 412],
+    ['DELETE', 'if-match', '*', 200, 412],
+    ['PUT', 'if-match', '"9999", "a,b" ,TAG,', 200, 412],
+    ['DELETE', 'if-match', '"9999", W/TAG', 200, 412],
+    ['DELETE', 'if-match', '"9998", "9999"', 412, 412],
+    ['PUT', 'if-match', '"other"', 412, 412],
+    ['DELETE', 'if-match', '', 400, 400],
+    ['PUT', 'if-match', 'TAG, *', 400, 400],
+    ['PUT', 'if-none-match', '"9999", TAG', 412, 200],
+    ['PUT', 'if-none-match', '"9999"', 200, 200],
+    ['GET', 'if-match', '"9999"', 412, 404],
+    ['GET', 'if-match', '"9999", TAG', 200, 404],
+    ['GET', 'if-none-match', '*', 304, 404],
+  ] as const;
+  for (const [method, header, value, ifPresent, ifAbsent] of cases) {
+    it(`${method} with ${header}: ${value} returns ${ifPresent}, and ${ifAbsent} without the session`, async () => {
+      const { etag = '' } = (await http.ask(`PUT ${path}`, {})).headers;
+      const body = method.startsWith('P') ? { set: { n: 1 } } : undefined;
+      const send = () => http.ask(`${method} ${path}`, body, { [header]: value.replace('TAG', etag) });
+      assert.equal((await send()).status, ifPresent);
+      const isChanged = (await http.ask(`GET ${path}`)).headers.etag !== etag;
+      assert.equal(isChanged, method !== 'GET' && ifPresent === 200);
+      await http.ask(`DELETE ${path}`);
+      assert.equal((await send()).status, ifAbsent);
+    });
+  }
+
+  it('lets one of several concurrent writers pass a list, and all of them pass *', async () => {
+    const { etag } = (await http.ask(`PUT ${path}`, {})).headers;
+    const race = async (value: string) => {
+      const replies = await Promise.all([1, 2, 3, 4].map((n) => http.ask(`PUT ${path}`, { n }, { 'if-match': value })));
+      return replies.map(({ status }) => status).sort();
+    };
+    assert.deepEqual(await race(`"9999", ${etag}`), [200, 412, 412, 412]);
+    assert.deepEqual(await race('*'), [200, 200, 200, 200]);
+  });
+
+  it('requires the condition in the query as well', async () => {
+    await http.ask(`PUT ${path}`, {});
+    assert.equal((await http.ask(`DELETE ${path}?ifRevision=9999`, undefined, { 'if-match': '*' })).status, 412);
+  });
+
+  it('deletes nothing for an empty or mistaken condition', async () => {
+    await http.ask(`PUT ${path}`, {});
+    for (const rest of [
+      '',
+      '/',
+      '?user=',
+      '?prefix=',
+      '?prefix=s&tag=',
+      '?usr=a',
+      '?createdAfter=',
+      '?createdAfter=1790000000',
+    ]) {
+      assert.ok((await http.ask(`DELETE /v1/sessions${rest}`)).status >= 400, rest);
+    }
+    assert.equal((await http.ask(`GET ${path}`)).status, 200);
+  });
+});

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { HttpPort } from '../src/http-port.ts';
+import { eventStream } from '../src/sessions/events.ts';
+import { ask } from './http-node.ts';
+import { startingNode } from './starting-node.ts';
+
+describe('an event stream', () => {
+  it('makes an EventSource reconnect while the node starts, but not after a permanent error', async () => {
+    const port = await HttpPort.open({ listen: '127.0.0.1:0' }, startingNode);
+    assert.ok(port);
+    try {
+      const get = (query: string, accept: string) => ask(port.address, `GET /v1/events${query}`, undefined, { accept });
+      const { status, headers, bytes } = await get('', 'text/event-stream');
+      assert.deepEqual([status, headers['content-type']], [200, 'text/event-stream']);
+      assert.match(String(bytes), /^retry: 1000\nevent: failed\ndata: .*NOT_READY.*\n\n$/);
+      assert.equal((await get('?usr=ann', 'text/event-stream')).status, 400);
+      assert.equal((await get('', 'application/x-ndjson')).status, 503);
+    } finally {
+      await port.close();
+    }
+  });
+
+  it('sends NDJSON heartbeats that leave every line a JSON document', async () => {
+    let end = (): void => {};
+    const ended = new Promise<IteratorReturnResult<undefined>>((resolve) => {
+      end = () => resolve({ done: true, value: undefined });
+    });
+    const chunks: string[] = [];
+    for await (const chunk of eventStream({ position: '1.0', next: () => ended, return: () => ended }, true, 1)) {
+      assert.notEqual(chunk, '');
+      if (chunks.push(chunk) === 3) end();
+    }
+    const [line = '', ...rest] = chunks.join('').split('\n');
+    assert.deepEqual([JSON.parse(line).error.retryable, rest], [true, ['']]);
+  });
+});
