@@ -36,6 +36,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 10,
     load: async () => (await import('./all-killed.ts')).proveAllKilled,
   },
+  'lost-quorum': {
+    does: 'Destroys two of three disks after SIZE writes, recovers the survivor and adds two nodes; plain and encrypted.',
+    passesIf: "every write in the survivor's log is there, no revision repeats, and the client was not restarted",
+    minutes: 1,
+    size: 5_000,
+    load: async () => (await import('./lost-quorum.ts')).proveLostQuorum,
+  },
   join: {
     does: 'Adds a fourth node from a snapshot of SIZE sessions.',
     passesIf: 'all nodes have every session and equal hashes',

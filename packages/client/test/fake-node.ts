@@ -52,6 +52,7 @@ export class FakeNode {
   token: Uint8Array | undefined;
   members: Welcome['members'] = [];
   name = 'n1';
+  extensions: Welcome['extensions'];
   /** Who leads, as it says. */
   leader: string | null = null;
   /** Instead of a welcome. */
@@ -108,6 +109,7 @@ export class FakeNode {
           logTimeMs: this.logTimeMs,
           leader: this.leader,
           members: this.members,
+          ...(this.extensions && { extensions: this.extensions }),
           nonce,
           tokenRequired: token !== undefined,
           proof: token === undefined ? null : handshakeProof(token, 'node', known),

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { checkHistory, type FinalState, type History } from '@holdfast/linearizability';
 import { Cluster } from './cluster.ts';
+import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
 import type { Profile } from './faults/profile.ts';
 import { Violation } from './invariants/violation.ts';
@@ -49,8 +50,8 @@ export class Simulation {
   readonly world: World;
   readonly cluster: Cluster;
   readonly #operator: Operator;
-  readonly #nemesis: Nemesis;
-  readonly #workload: Workload;
+  #nemesis: Nemesis;
+  #workload: Workload;
   #healedAtMs: number | undefined;
   #recoveredAtMs: number | undefined;
   #finals: readonly FinalState[] = [];
@@ -72,7 +73,9 @@ export class Simulation {
     process.on('unhandledRejection', onRejection);
     try {
       await this.#grow();
-      await this.#suffer();
+      this.#workload.start();
+      await this.#suffer(world.profile.faultMs);
+      if (world.profile.faults.has('lost-quorum')) await this.#loseQuorum();
       await this.#recover();
       await this.#compare();
       this.#checkHistory();
@@ -102,12 +105,30 @@ export class Simulation {
     await this.#until(() => this.#operator.isSettled, withinMs, 'the cluster grows');
   }
 
-  async #suffer(): Promise<void> {
-    const { scheduler, profile } = this.world;
-    this.#workload.start();
+  async #suffer(forMs: number): Promise<void> {
+    const { scheduler } = this.world;
     this.#nemesis.start();
-    const endMs = scheduler.nowMs + profile.faultMs;
+    const endMs = scheduler.nowMs + forMs;
     await scheduler.run(() => scheduler.nowMs >= endMs);
+  }
+
+  async #loseQuorum(): Promise<void> {
+    const { world, cluster } = this;
+    const target = { world, cluster, operator: this.#operator };
+    const disaster = destroyQuorum(target);
+    if (disaster === undefined) return;
+    this.#nemesis.stop();
+    if (!disaster.isLossless) {
+      // This history ends here. The next begins without sessions.
+      this.#workload.stop();
+      await this.#until(() => this.#workload.isIdle, LIVENESS_MS, 'clients give up');
+      this.#checkHistory();
+      this.#workload = new Workload(world, cluster.machines);
+      this.#workload.start();
+    }
+    await this.#complete(recoverCluster(world, disaster), LIVENESS_MS, 'the survivor is recovered');
+    this.#nemesis = new Nemesis(target);
+    await this.#suffer(world.profile.faultMs / 3);
   }
 
   async #recover(): Promise<void> {

@@ -6,7 +6,10 @@ import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
 import type { FaultKind } from './profile.ts';
 
-const faults: Readonly<Record<FaultKind, Fault>> = {
+/** A lost quorum happens once, between two phases of a run. */
+type RecurringKind = Exclude<FaultKind, 'lost-quorum'>;
+
+const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
   ...processFaults,
   ...diskFaults,
@@ -24,7 +27,7 @@ export class Nemesis {
   }
 
   start(): void {
-    for (const kind of this.#target.world.profile.faults) this.#plan(kind);
+    for (const kind of this.#target.world.profile.faults) if (kind !== 'lost-quorum') this.#plan(kind);
   }
 
   /** Ends every fault. */
@@ -33,7 +36,7 @@ export class Nemesis {
     for (const end of [...this.#open]) end();
   }
 
-  #plan(kind: FaultKind): void {
+  #plan(kind: RecurringKind): void {
     const { scheduler, profile, random } = this.#target.world;
     scheduler.after(random.nemesis.between(0, 2 * profile.faultEveryMs), () => {
       if (this.#isOver) return;
@@ -42,7 +45,7 @@ export class Nemesis {
     });
   }
 
-  #begin(kind: FaultKind): void {
+  #begin(kind: RecurringKind): void {
     const { scheduler, random, trace } = this.#target.world;
     trace.line('nemesis', () => kind);
     const undo = faults[kind](this.#target);

@@ -29,6 +29,7 @@ export const faultKinds = [
   'transfer',
   'membership',
   'upgrade',
+  'lost-quorum',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -82,7 +83,10 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const drawn = random.pick([3, 3, 3, 3, 5, 5, 5, 5, 1, 4, 7]);
   const nodes = options.nodes ?? drawn;
   const share = random.pick([0.2, 0.5, 0.8]);
-  const faults = new Set(options.faults ?? faultKinds.filter(() => random.chance(share)));
+  // Rare, because a recovery also repairs whatever the other faults have left stuck.
+  const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1);
+  const isDrawn = (kind: FaultKind) => (kind === 'lost-quorum' ? losesQuorum : random.chance(share));
+  const faults = new Set(options.faults ?? faultKinds.filter(isDrawn));
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
   return {

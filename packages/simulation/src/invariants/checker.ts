@@ -69,6 +69,16 @@ export class Checker {
     this.mirror(nodeId).wentBack();
   }
 
+  /** A recovery has replayed this node's log. */
+  replayed(nodeId: NodeId, machine: SessionMachine): void {
+    const { appliedIndex, appliedTerm } = machine;
+    const nextTerm = this.committed.term(appliedIndex + 1);
+    if (nextTerm !== undefined && this.mirror(nodeId).holds(appliedIndex + 1, nextTerm)) {
+      throw new Violation('recovery keeps the whole log', `node ${nodeId} recovers only up to entry ${appliedIndex}`);
+    }
+    if (this.committed.term(appliedIndex) === appliedTerm) this.#digests.checkState(nodeId, machine);
+  }
+
   /** A replica begins to run. */
   begins(nodeId: NodeId, replica: Replica): Seen {
     const { raft, machine } = replica;

@@ -48,11 +48,10 @@ export interface RunningNode {
 
 /** Opens what the disk holds and starts a node on it. @throws what the product throws when it refuses to start */
 export async function startNode(world: World, machine: Place, member: Member, life: Life): Promise<RunningNode> {
-  const { nodeId, name } = member;
+  const { nodeId } = member;
   const ports = storagePorts(world, machine, member, life);
   member.bootCounter += 1;
-  const { bootCounter } = member;
-  const record = { clusterId: CLUSTER_ID, nodeId, name, shards: SHARDS, backend: 'memory', bootCounter } as NodeRecord;
+  const record = recordOf(member);
   if (!member.hasLog) {
     await createLog(ports, record);
     member.hasLog = true;
@@ -68,7 +67,12 @@ export function directoryOf({ nonce }: Member): string {
   return `/${nonce}`;
 }
 
-function storagePorts({ random, profile }: World, machine: Place, member: Member, life: Life): StorageBootPorts {
+export function recordOf({ nodeId, name, nonce, hasLog, bootCounter }: Member): NodeRecord {
+  const cluster = { clusterId: CLUSTER_ID, shards: SHARDS, members: [], configurationIndex: 0 };
+  return { ...cluster, nodeId, name, nonce, hasLog, bootCounter, backend: 'memory', listen: name, advertise: null };
+}
+
+export function storagePorts({ random, profile }: World, machine: Place, member: Member, life: Life): StorageBootPorts {
   const path = directoryOf(member);
   return {
     disk: machine.disk.mount(),

@@ -18,6 +18,9 @@ export interface Counts {
   /** Writes refused for want of room on disks. */
   noSpace: number;
   membershipChanges: number;
+  /** From a survivor with every committed entry, and from one without. */
+  losslessRecoveries: number;
+  lossyRecoveries: number;
 }
 
 /** What all parts of one simulation share. Everything in it comes from one seed. */
@@ -27,7 +30,8 @@ export class World {
   readonly scheduler: Scheduler;
   readonly trace: Trace;
   readonly network: Network;
-  readonly checker = new Checker();
+  /** Replaced by a recovery. */
+  checker = new Checker();
   /** One stream of numbers for each concern, so that a draw here does not change what happens there. */
   readonly random: Readonly<
     Record<'product' | 'turns' | 'disk' | 'network' | 'nemesis' | 'operator' | 'clients', Random>
@@ -43,6 +47,8 @@ export class World {
     unknown: 0,
     noSpace: 0,
     membershipChanges: 0,
+    losslessRecoveries: 0,
+    lossyRecoveries: 0,
   };
   /** Of all machines. */
   readonly clocks: MachineClock[] = [];

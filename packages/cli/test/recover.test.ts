@@ -1,0 +1,126 @@
+/** `recover` and `backup create --data` on the directories of real, encrypted nodes. The tests are steps of one outage. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client } from '@holdfast/client';
+import { type RunningNode, startNode } from '@holdfast/node';
+import { connectClient } from '../src/connect.ts';
+import { FakeIo } from './fake-io.ts';
+
+describe('a cluster that loses its quorum', function () {
+  this.timeout(60_000);
+  const nodes = new Map<string, RunningNode>();
+  let root: string;
+  let address: string;
+  let client: Client;
+  let watchEnd: Promise<unknown>;
+  const at = (name: string) => join(root, name);
+
+  async function start(name: string, ...members: string[]): Promise<string> {
+    const listen = existsSync(at(name)) ? {} : { listen: '127.0.0.1:0' };
+    const node = await startNode({
+      name,
+      dataDirectory: at(name),
+      encryptionKeyFile: at('keys'),
+      join: members,
+      log: () => {},
+      ...listen,
+    });
+    nodes.set(name, node);
+    return node.address;
+  }
+
+  async function stop(name: string): Promise<void> {
+    await nodes.get(name)?.stop();
+    nodes.delete(name);
+  }
+
+  function holdfast(args: readonly string[], typedLine = '') {
+    const io = Object.assign(new FakeIo(), { typedLine, connect: connectClient });
+    return io.run([...args, '--encryption-key-file', at('keys')]);
+  }
+
+  async function refuses(args: readonly string[], exitCode: number, message: RegExp): Promise<void> {
+    const result = await holdfast(args);
+    assert.match(result.stderr, message);
+    assert.equal(result.exitCode, exitCode);
+  }
+
+  before(async () => {
+    root = await mkdtemp(join(tmpdir(), 'holdfast-recover-'));
+    await new FakeIo().run(['key', 'create', at('keys')]);
+    address = await start('n1');
+    await start('n2', address);
+    client = new Client({ nodes: [address], timeoutMs: 30_000 });
+    await client.store('a', 1);
+    const watch = client.watch({ id: 'watched' });
+    await watch.begin();
+    watchEnd = watch.next().catch((error: { code: string }) => error.code);
+    assert.equal((await holdfast(['backup', 'create', at('chain'), '--node', address])).exitCode, 0);
+  });
+
+  after(async () => {
+    await client.close();
+    await Promise.all([...nodes.keys()].map(stop));
+    await rm(root, { recursive: true, force: true });
+  });
+
+  it('refuses a running node, a wrong path, and a cluster that still answers', async () => {
+    await refuses(['recover', '--yes', '--data', at('n2')], 2, /in use/);
+    await refuses(['recover', '--yes', '--data', at('typo')], 2, /data directory of a stopped node/);
+    assert.equal(existsSync(at('typo')), false);
+    await stop('n2');
+    await refuses(['recover', '--yes', '--data', at('n2')], 2, new RegExp(`still answers at ${address}`));
+  });
+
+  it('fails a backup and a restore within --timeout', async () => {
+    for (const command of [
+      ['backup', 'create', at('never')],
+      ['restore', at('chain'), '--merge'],
+    ]) {
+      const { stderr } = await holdfast([...command, '--node', address, '--timeout', '200ms', '--json']);
+      assert.match(stderr, /NO_QUORUM|within \d{1,3} ms/);
+    }
+  });
+
+  it('prints the plan and changes nothing until it is confirmed', async () => {
+    await stop('n1');
+    const files = await readdir(at('n1'));
+    const { stdout, stderr, exitCode } = await holdfast(['recover', '--data', at('n1')], 'y');
+    assert.equal(exitCode, 2);
+    assert.match(stdout, /retires\s+n2 .*sessions\s+1, kept/s);
+    assert.match(stderr, /logouts are undone.*revocations.*Fence.*not confirmed/s);
+    const dry = await holdfast(['recover', '--data', at('n1'), '--dry-run', '--json']);
+    assert.equal(JSON.parse(dry.stdout).recovered, false);
+    assert.match((await new FakeIo().run(['recover', '--yes', '--data', at('n1')])).stderr, /--encryption-key-file/);
+    assert.deepEqual(await readdir(at('n1')), files);
+  });
+
+  it('backs up the stopped node, for a restore into another cluster', async () => {
+    assert.equal((await holdfast(['backup', 'create', at('export'), '--data', at('n1')])).exitCode, 0);
+    await refuses(['backup', 'create', at('export'), '--data', at('n1')], 2, /there is a backup/);
+    const { stdout, stderr } = await holdfast(['restore', at('export'), '--node', await start('other')]);
+    assert.match(stdout, /restored\s+1/);
+    assert.match(stderr, /restart applications/);
+  });
+
+  it('serves its running clients again, with new revisions', async () => {
+    assert.equal((await holdfast(['recover', '--data', at('n1')], 'recover')).exitCode, 0);
+    await start('n1');
+    assert.equal((await client.get('a'))?.data, 1);
+    assert.ok((await client.store('b', 2)).revision > 2 ** 40);
+    assert.equal(await watchEnd, 'COMPACTED');
+    await refuses(['backup', 'create', at('chain'), '--incremental', '--node', address], 1, /take a full backup/);
+  });
+
+  it('takes a former member back only as a new one', async () => {
+    await assert.rejects(start('n2'), /recovered without this node/);
+    await assert.rejects(start('n2', address), /recovered without this node/);
+    await refuses(['recover', '--yes', '--data', at('n2')], 2, /recovered without this node/);
+    await rm(at('n2'), { recursive: true });
+    await using reader = new Client({ nodes: [await start('n2', address)] });
+    assert.equal((await reader.get('b'))?.data, 2);
+  });
+});
