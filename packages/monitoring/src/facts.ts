@@ -16,6 +16,11 @@ const factTypes = {
   reachableAddresses: 'strings',
   unreachableAddresses: 'strings',
 
+  /** The state machine version in use, and the newest that this node supports. */
+  machineVersion: 'number',
+  machineVersionMax: 'number',
+  holdUpgrade: 'boolean',
+
   leaseReads: 'boolean',
   encryptedAtRest: 'boolean',
   diskReserveDisabled: 'boolean',

@@ -70,6 +70,8 @@ export interface NodeConfig {
   readonly diskReserveBytes?: number;
   /** Time between sweeps of expired sessions; 0: only by command. Default 10,000. */
   readonly cleanupIntervalMs?: number;
+  /** Keeps the cluster at its current state machine version, so that nodes can be rolled back. Default false. */
+  readonly holdUpgrade?: boolean;
   /**
    * A heartbeat goes out every two ticks, and an election begins after 10 to 19 without one: longer where messages take
    * tens of milliseconds. The same on all nodes. Default 50.

@@ -1,7 +1,7 @@
 /** What a member is made of. Everything that touches the world is passed in. */
 import type { BackupStatus } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import type { ReplicaParts } from '@holdfast/replica';
+import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { ClientDoor } from './clients/client-door.ts';
 import type { OwnRedisPort } from './gateways/redis-peers.ts';
@@ -27,6 +27,7 @@ export interface MemberIdentity {
 export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored' | 'settings'> {
   readonly identity: MemberIdentity;
   readonly host: Host;
+  readonly copyGuard: Pick<CopyGuard, 'check'>;
   /** Where clients come in. */
   readonly door: ClientDoor;
   /** Members this node was told of when it joined; replicated state takes over when it gets here. */

@@ -1,9 +1,9 @@
 /** Starting one real node: binds the parts to disk, network, clock and random numbers. */
 
 import { Meters } from '@holdfast/monitoring';
-import { createLog, openStorage, type StorageBootPorts, type Stored } from '@holdfast/replica';
+import { CopyGuard, createLog, openStorage, type StorageBootPorts, type Stored } from '@holdfast/replica';
 import { DataDirectory, type NodeRecord, setEngineAside, settleRecovery } from '@holdfast/storage';
-import { createHost, generatePrivateKey, type Host } from '@holdfast/transport';
+import { createHost, generatePrivateKey, type Host, peerIdOf } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
@@ -12,6 +12,7 @@ import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { createMember } from './start/create-member.ts';
 import { isEngineDamage, startRepairing } from './start/engine-repair.ts';
 import { identify } from './start/identify.ts';
+import { KeyProbe, previousAddresses } from './start/key-probe.ts';
 import { watchLock } from './start/lock-watch.ts';
 import { lossShownBy, SelfReplacement } from './start/replacement.ts';
 import { addressOf, refuseChanges, refuseNoKey } from './start/start-checks.ts';
@@ -96,16 +97,31 @@ async function start(
   });
   const ports = { ...storagePorts(config, directory, keyring), logSyncs: gateways.meters.logSyncs };
   if (await settleRecovery(ports.disk, directory.path)) config.log('warn', 'completed an interrupted recovery');
-  const replacement = new SelfReplacement({ ...ports, directory: directory.path, config, clock: systemClock });
+  const copyGuard = new CopyGuard({
+    disk: ports.disk,
+    directory: directory.path,
+    hasSameKey: (at) => probe.hasSameKey(at),
+  });
+  const replacement = new SelfReplacement({
+    copyGuard,
+    ...ports,
+    directory: directory.path,
+    config,
+    clock: systemClock,
+  });
   const resumed = await replacement.resume();
   const known = resumed ?? (await directory.readNode());
   refuseChanges(config, known);
   const privateKey = await directory.privateKey(generatePrivateKey, known !== undefined);
   refuseNoKey(privateKey, directory.keyFile);
+  const probe = new KeyProbe(peerIdOf(privateKey));
+  // Before this node listens or uses its key: the original's cluster sees nothing of a copy.
+  await copyGuard.check(previousAddresses(known));
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
   const host = await createHost({ listen, privateKey, gossip: true });
   opened.push(() => host.close());
+  probe.answerOn(host);
   // After its own port: where that is taken, the one for HTTP mostly is too, and says nothing more.
   await gateways.open(listen, config.advertise ?? known?.advertise ?? undefined);
   const door = new ClientDoor(host);
@@ -114,7 +130,7 @@ async function start(
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
   const current = isRefused ? await replacement.replace(known, told, host, address) : known;
-  const identified = await identify(config, current, host, address, directory);
+  const identified = await identify(config, current, host, address, directory, copyGuard);
   const beganMs = systemClock.monotonicMs();
   const { record, stored } = await openOrReplace(ports, identified, directory, replacement, config, host, address);
   config.log('info', 'log and engine are open', { tookMs: Math.round(systemClock.monotonicMs() - beganMs) });
@@ -127,7 +143,7 @@ async function start(
     config.log('warn', 'the members could not be noted', { problem: String(error) }),
   );
   opened.push(() => knownMembers.settled());
-  const member = createMember(config, record, host, door, address, ports, stored, knownMembers, gateways);
+  const member = createMember(config, record, host, door, address, ports, stored, knownMembers, gateways, copyGuard);
   gateways.member = member;
   // What it had is gone with it: until another life begins, the node is starting.
   opened.push(() => {

@@ -1,9 +1,11 @@
 /** Whole members in one process, on a network and disks in memory and in virtual time. */
+
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import { Meters } from '@holdfast/monitoring';
 import type { BackupStatus } from '@holdfast/protocol';
 import { createLog, type DiskSpaceOptions, openStorage, type StorageBootPorts } from '@holdfast/replica';
+import { builtInVersions } from '@holdfast/sessions';
 import { Ballast, MemoryDisk, type MemoryDiskOptions, type NodeRecord } from '@holdfast/storage';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Random } from '../../replica/test/random.ts';
@@ -26,6 +28,9 @@ export interface StartOptions {
   /** Of backups that its application takes. Default: it takes none. */
   readonly backupStatus?: () => BackupStatus | null;
   readonly backupEveryMs?: number;
+  /** The newest state machine version that its release supports. Default: that of this release. */
+  readonly versionMax?: number;
+  readonly holdUpgrade?: boolean;
 }
 
 /** A machine: its disk, and what runs there now. */
@@ -102,7 +107,8 @@ export class MemberCluster {
     machine.address = address;
     const host = this.network.createHost(machine.peerId, address);
     const door = new ClientDoor(host);
-    const ports = this.#storagePorts(machine);
+    const versions = { ...builtInVersions, max: options.versionMax ?? builtInVersions.max };
+    const ports = { ...this.#storagePorts(machine), versions };
     const isNew = machine.record === undefined;
     const known = machine.record ?? (await this.#join(machine, host, address, join));
     const record = { ...known, bootCounter: known.bootCounter + 1 };
@@ -133,6 +139,7 @@ export class MemberCluster {
       host,
       door,
       knownMembers: members,
+      copyGuard: { check: async () => {} },
       knownAtIndex: configurationIndex,
       onKnownMembers: (now, index) => knownMembers.note(now, index),
       addresses: {
@@ -148,6 +155,7 @@ export class MemberCluster {
         backupLogBytesMax: 0,
         cleanupIntervalMs: 0,
         tickMs,
+        holdUpgrade: options.holdUpgrade,
         diskSpace: reserveBytes === undefined ? undefined : diskSpaceOf(machine, reserveBytes),
       },
       snapshotBytesPerSecond: 0,

@@ -50,6 +50,7 @@ describe('node descriptors', () => {
     own = descriptor(1, { role: 'leader' });
     other = network.createHost('peer-2');
     node = new NodeDescriptors({
+      isOtherProcess: (nodeId, bootCounter) => linksUp.has(nodeId) && bootCounter !== 1,
       gossip: network.createHost('peer-1').gossip,
       clusterId: 'cluster',
       clock,
@@ -119,6 +120,13 @@ describe('node descriptors', () => {
     assert.equal(of(2)?.descriptor?.appliedIndex, 50);
     await say(other, descriptor(2, { appliedIndex: 60, bootCounter: 2 }), 1);
     assert.equal(of(2)?.descriptor?.appliedIndex, 60);
+  });
+
+  it('are ignored from a copy of a connected member', async () => {
+    node.start();
+    linksUp.add(2);
+    await say(other, descriptor(2, { address: '10.0.0.2:7400', bootCounter: 2 }), 1);
+    assert.deepEqual([of(2)?.descriptor, directory.get(2)], [undefined, member(2)]);
   });
 
   it('count only when signed by the member they describe', async () => {

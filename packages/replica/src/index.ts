@@ -1,6 +1,7 @@
 /** One copy of the replicated state: the loop around Raft, writes, reads and storage, without a network of its own. */
 
 export type { Environment } from './environment.ts';
+export { CopiedDirectoryError, CopyGuard } from './members/copy-guard.ts';
 export { bestHeir } from './members/heirs.ts';
 export type { TransferOutcome } from './members/leadership-transfers.ts';
 export type { Membership } from './members/membership.ts';

@@ -65,6 +65,8 @@ export interface ReplicaSettings {
    * clocks run alike. All nodes or none. Default false.
    */
   readonly leaseReads?: boolean | undefined;
+  /** Keeps the cluster at its current state machine version. Default false. */
+  readonly holdUpgrade?: boolean | undefined;
   /** Proposed and not yet applied by the leader; more is refused with OVERLOADED. Default 32 MiB. */
   readonly uncommittedBytesMax?: number | undefined;
   /** Handed out to be applied and not yet applied. Default 16 MiB. */

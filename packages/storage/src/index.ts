@@ -3,6 +3,7 @@ export type { RemainingFiles } from './backup/file-names.ts';
 export type { BackupLink } from './backup/manifest.ts';
 export { checksum } from './bytes/bytes.ts';
 export type { Agreement } from './directory/agreement.ts';
+export { COPY_MARKER_FILE, readCopyMarker, writeCopyMarker } from './directory/copy-marker.ts';
 export { DataDirectory } from './directory/data-directory.ts';
 export { acquireLock } from './directory/directory-lock.ts';
 export {

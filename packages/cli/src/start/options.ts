@@ -13,6 +13,7 @@ export interface StartOptions {
   readonly join?: readonly string[];
   readonly expect?: number;
   readonly replaceLost?: true;
+  readonly holdUpgrade?: true;
   readonly tokenFile?: string;
   readonly http?: string;
   readonly httpCert?: string;
@@ -107,6 +108,7 @@ export function withStartOptions(command: Command): Command {
         'a database of Redis is a cache: beyond the size, and unused for so long, its keys go (repeatable)',
         cacheOption,
       )
+      .option('--hold-upgrade', 'keep the current state machine version, so that nodes can be rolled back')
       .option('--name <name>', 'name of the node')
       .option('--backend <backend>', 'storage engine: memory, disk, or a path or package (default disk)')
       .option(

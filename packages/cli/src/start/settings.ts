@@ -23,6 +23,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
     ...(options.expect === undefined ? {} : { expect: options.expect }),
     ...(options.http === 'none' ? {} : { http: httpOf(options) }),
     ...redisOf(options),
+    ...(options.holdUpgrade ? { holdUpgrade: true } : {}),
     ...(name === undefined ? {} : { name }),
     ...(backend === undefined ? {} : { backend }),
     ...(encryptionKeyFile === undefined ? {} : { encryptionKeyFile: resolve(encryptionKeyFile) }),

@@ -63,6 +63,7 @@ export class ClusterServices {
       ...common,
       clusterId: qualifiedClusterId(identity),
       gossip: host.gossip,
+      isOtherProcess: (nodeId, bootCounter) => network.links.isOtherProcess(nodeId, bootCounter),
       own: () => this.view.descriptor(),
     });
     this.check = new ConsistencyCheck({

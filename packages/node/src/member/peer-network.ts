@@ -1,5 +1,6 @@
 import type { NodeId } from '@holdfast/raft';
 import type { ReplicaParts } from '@holdfast/replica';
+import { duplicateCheck } from '../members/duplicate-check.ts';
 import { MemberDirectory } from '../members/member-directory.ts';
 import { MemberFinder } from '../members/member-finder.ts';
 import type { PeerRefusal } from '../peers/peer-handshake.ts';
@@ -23,6 +24,7 @@ export class PeerNetwork {
   readonly isLinkUp = (nodeId: NodeId): boolean => this.links.isUp(nodeId);
   readonly #context: MemberContext;
   readonly #snapshots: SnapshotServer;
+  readonly #onDuplicate: (refusedBy: NodeId) => void;
 
   constructor(context: MemberContext) {
     this.#context = context;
@@ -36,11 +38,12 @@ export class PeerNetwork {
 
     const queries = new PeerQueries({ ...common, clusterId: qualifiedClusterId(self) });
     this.queries = queries;
+    this.#onDuplicate = duplicateCheck(context, queries);
     this.links = new PeerLinks({
       ...common,
       facts: () => replica.frameFacts(),
       confirm: confirmByMembers(queries, directory, nodeId),
-      admit: (id, claim) => trust.admit(id, claim),
+      admit: (id, claim, isConnectedElsewhere) => trust.admit(id, claim, isConnectedElsewhere),
     });
     this.#snapshots = new SnapshotServer({
       ...common,
@@ -95,6 +98,7 @@ export class PeerNetwork {
 
   /** What a peer remembers of this node decides whether it may continue. Other refusals are transient. */
   #onRefused(by: NodeId, refusal: PeerRefusal): void {
+    if (refusal === 'DUPLICATE') this.#onDuplicate(by);
     if (refusal !== 'ROLLED_BACK' && refusal !== 'STALE_BOOT' && refusal !== 'REMOVED') return;
     this.#context.replica.trust.onRefused(by, refusal);
   }

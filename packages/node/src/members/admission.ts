@@ -5,6 +5,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { PeerQueries } from '../peers/peer-query.ts';
 import { isLearner, isVoter } from './cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
+import { keyInUse } from './key-in-use.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 
 const TIMEOUT_MS = 5_000;
@@ -41,6 +42,8 @@ export class Admission {
   admit(request: JoinRequest): Promise<JoinReply> {
     const { raft, queries } = this.#ports;
     if (raft.isLeader) return this.#admitHere(request);
+    // Here too: the leader may run an earlier release, or be cut off from that member.
+    this.#refuseConflicts(request);
     if (raft.lead === NONE) throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster has no leader now' });
     return queries.ask(raft.lead, { kind: 'allocate-member', ...request }, FORWARD_TIMEOUT_MS);
   }
@@ -48,6 +51,7 @@ export class Admission {
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader has changed meanwhile' });
+    this.#refuseConflicts(request);
     this.#refuseTakenName(request);
     const { nodeId } = await commands.run({ type: 'allocate-member', ...request }, { timeoutMs: TIMEOUT_MS });
     await membership.addLearner(nodeId, TIMEOUT_MS);
@@ -65,6 +69,27 @@ export class Admission {
       configurationIndex: directory.configurationIndex,
       members,
     };
+  }
+
+  /**
+   * A joiner replaces the member whose key it has, so that member must be down, and be the one that was meant.
+   * @throws {RequestError} NOT_READY for the key of a running member; VALIDATION
+   */
+  #refuseConflicts({ peerId, name, address }: JoinRequest): void {
+    const { directory, machine, isReachable } = this.#ports;
+    const running = directory.members().filter(({ nodeId }) => isReachable(nodeId));
+    const original = running.find((member) => member.peerId === peerId);
+    if (original !== undefined) throw keyInUse(original.address);
+    const owner = directory.byPeerId(peerId);
+    if (owner !== undefined && owner.name !== name && othersOfName(machine(), name, peerId).length > 0) {
+      const problem = `this node has the name of ${name} but the peer.key of ${owner.name}`;
+      throw new RequestError({ code: 'VALIDATION', problem, hint: 'use the name and the key of the same member' });
+    }
+    const occupant = running.find((member) => member.address === address);
+    if (occupant !== undefined) {
+      const problem = `${occupant.name} is running at ${address}, which this node advertises`;
+      throw new RequestError({ code: 'VALIDATION', problem, hint: "give this node's own address with --advertise" });
+    }
   }
 
   /**

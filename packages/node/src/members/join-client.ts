@@ -1,7 +1,7 @@
 /** How a new node becomes a member: asks one of the addresses it was given until it has an id. */
 
 import { type Failure, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
-import type { Clock } from '@holdfast/replica';
+import type { Clock, CopyGuard } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
 import { Conversation } from '../peers/conversation.ts';
@@ -15,6 +15,7 @@ import {
   joinProofParts,
   joinProtocol,
 } from './join-protocol.ts';
+import { addressUsingKey } from './key-in-use.ts';
 
 const dialMs = 3_000;
 const frameTimeoutMs = 5_000;
@@ -36,6 +37,8 @@ export interface JoinOptions {
   readonly token: Uint8Array | undefined;
   /** For a node that knows its cluster already (a replaced disk): any other is refused. */
   readonly clusterId?: string;
+  /** Checks addresses at which this node's key appears to be in use. */
+  readonly copyGuard?: CopyGuard;
   readonly clock: Clock;
   readonly randomBytes: (size: number) => Uint8Array;
   readonly signal: AbortSignal;
@@ -64,6 +67,8 @@ export async function requestJoin(host: Host, options: JoinOptions): Promise<Joi
         // All nodes may be named, by one name or by many, and this one is among them.
         const isPassed = error instanceof SelfError && places.length > 1;
         const failure = error instanceof RequestError && !isPassed ? error.failure : unreachable(address, error);
+        const suspect = error instanceof SelfError ? address : addressUsingKey(failure);
+        if (suspect !== undefined) await options.copyGuard?.check([suspect]);
         // The next address would say the same, or the command is wrong: no use in asking on.
         if (!isRetryable(failure)) throw error instanceof RequestError ? error : new RequestError(failure);
         failures.push(failure);

@@ -62,6 +62,8 @@ export interface NodeDescriptorsOptions {
   /** This node's descriptor as of now. */
   readonly own: () => NodeDescriptor;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
+  /** A copy of a connected member signs with the same key, and must not redirect its address. */
+  readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
 }
 
 interface Heard {
@@ -151,6 +153,7 @@ export class NodeDescriptors {
     }
     const { descriptor, sequence } = decoded;
     if (descriptor.peerId !== from || descriptor.nodeId !== member.nodeId) return;
+    if (this.#options.isOtherProcess(member.nodeId, descriptor.bootCounter)) return;
     const last = this.#heard.get(member.nodeId);
     if (last !== undefined && !isNewer(descriptor, sequence, last)) return;
     this.#heard.set(member.nodeId, { descriptor, sequence, atMs: clock.monotonicMs() });

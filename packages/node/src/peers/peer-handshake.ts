@@ -41,6 +41,8 @@ export type PeerRefusal =
   | 'STALE_BOOT'
   /** The opener's disk holds less than it promised: it must be replaced. */
   | 'ROLLED_BACK'
+  /** Another process of this member is connected. Version 0.1.0 cannot decode this, and redials. */
+  | 'DUPLICATE'
   | 'OVERLOADED'
   | 'UPGRADE_REQUIRED';
 const refusals = [
@@ -52,6 +54,7 @@ const refusals = [
   'LEAVING',
   'STALE_BOOT',
   'ROLLED_BACK',
+  'DUPLICATE',
   'OVERLOADED',
   'UPGRADE_REQUIRED',
 ] as const satisfies PeerRefusal[];

@@ -43,6 +43,11 @@ export class PeerLink {
     return this.#lanes.control.isOpen;
   }
 
+  /** The incoming control lane is open, so the peer was heard within the last few seconds. */
+  get isHeard(): boolean {
+    return this.#incoming.has('control');
+  }
+
   get bootCounter(): number {
     return this.#bootCounter;
   }

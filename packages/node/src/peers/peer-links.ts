@@ -52,7 +52,7 @@ export interface PeerLinksOptions {
    */
   readonly confirm?: (nodeId: NodeId, peerId: string) => Promise<boolean>;
   /** The last word on a peer that is otherwise let in, both ways: for what the node durably remembers of it. */
-  readonly admit?: (nodeId: NodeId, peer: PeerClaim) => PeerRefusal | undefined;
+  readonly admit?: (nodeId: NodeId, peer: PeerClaim, isConnectedElsewhere?: boolean) => PeerRefusal | undefined;
 }
 
 /**
@@ -103,6 +103,12 @@ export class PeerLinks {
   /** Messages can be sent to that node now. */
   isUp(nodeId: NodeId): boolean {
     return this.#links.get(nodeId)?.isUp === true;
+  }
+
+  /** Whether that node is connected under another boot counter. */
+  isOtherProcess(nodeId: NodeId, bootCounter: number): boolean {
+    const link = this.#links.get(nodeId);
+    return link?.isHeard === true && link.bootCounter !== bootCounter;
   }
 
   /**
@@ -247,8 +253,10 @@ export class PeerLinks {
     if (directory.get(hello.from) === undefined) await confirm?.(hello.from, peerId);
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
-    if (hello.bootCounter < (this.#links.get(hello.from)?.bootCounter ?? 0)) return 'STALE_BOOT';
-    return admit?.(hello.from, hello) ?? hello;
+    const link = this.#links.get(hello.from);
+    // A restart at the same address does not wait for the old connection to time out.
+    const refusal = admit?.(hello.from, hello, link?.isHeard === true && hello.address !== member.address);
+    return refusal ?? (hello.bootCounter < (link?.bootCounter ?? 0) ? 'STALE_BOOT' : hello);
   }
 
   #settle(lane: LaneName, channel: Channel, verdict: PeerHello | PeerRefusal): void {

@@ -1,5 +1,5 @@
 /** What a member is made of: from settings, and from what the disk holds. */
-import type { DiskSpaceOptions, StorageBootPorts, Stored } from '@holdfast/replica';
+import type { CopyGuard, DiskSpaceOptions, StorageBootPorts, Stored } from '@holdfast/replica';
 import { Ballast, ballastSizeBytes, logSegmentSizeBytes, type NodeRecord, readKeyFile } from '@holdfast/storage';
 import { atTurnEnd, type Host } from '@holdfast/transport';
 import type { ClientDoor } from '../clients/client-door.ts';
@@ -21,6 +21,7 @@ export function createMember(
   stored: Stored,
   knownMembers: KnownMembers,
   gateways: Gateways,
+  copyGuard: CopyGuard,
 ): Member {
   const { clusterId, epoch = 0, nodeId, nonce, name, bootCounter } = record;
   const { encryptionKeyFile } = config;
@@ -40,6 +41,7 @@ export function createMember(
       backupLogBytesMax: config.backupLogBytesMax ?? defaults.backupLogBytesMax,
       cleanupIntervalMs: config.cleanupIntervalMs ?? defaults.cleanupIntervalMs,
       diskSpace: diskSpaceOf(config, ports),
+      holdUpgrade: config.holdUpgrade === true && !isBootstrap(record),
       tickMs: config.tickMs,
       leaseReads: config.leaseReads,
       uncommittedBytesMax: config.uncommittedBytesMax,
@@ -48,6 +50,7 @@ export function createMember(
       readKeys: encryptionKeyFile === undefined ? undefined : () => readKeyFile(encryptionKeyFile),
     },
     host,
+    copyGuard,
     door,
     knownMembers: record.members,
     knownAtIndex: record.configurationIndex,
@@ -68,6 +71,11 @@ export function createMember(
       backupEveryMs: config.backupEveryMs,
     },
   });
+}
+
+/** A new cluster has no earlier release to roll back to, and starts at the newest version. */
+function isBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
+  return bootCounter === 1 && configurationIndex <= 1;
 }
 
 function diskSpaceOf(

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { RequestError } from '@holdfast/protocol';
+import type { CopyGuard } from '@holdfast/replica';
 import { checkBackend, type DataDirectory, type NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { withTimeout } from '@holdfast/transport/timers';
@@ -24,6 +25,7 @@ export async function identify(
   host: Host,
   address: string,
   directory: DataDirectory,
+  copyGuard: CopyGuard,
 ): Promise<NodeRecord> {
   const advertise = config.advertise ?? known?.advertise ?? null;
   // The port that was given, so that a node started on port 0 keeps it.
@@ -53,6 +55,7 @@ export async function identify(
     requestJoin(host, {
       addresses,
       placesOf,
+      copyGuard,
       name,
       advertise: address,
       nonce,

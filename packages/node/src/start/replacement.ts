@@ -1,6 +1,6 @@
 /** A node whose data is lost asks the cluster for a new id and is filled again; its old data is moved aside. */
 import { describe as describeFailure, type Failure, hintFor, isRetryable, RequestError } from '@holdfast/protocol';
-import type { Clock } from '@holdfast/replica';
+import { type Clock, CopiedDirectoryError, type CopyGuard } from '@holdfast/replica';
 import {
   beginReplacement,
   completeReplacement,
@@ -30,6 +30,7 @@ export interface SelfReplacementPorts {
   /** Of the data. */
   readonly directory: string;
   readonly config: Pick<NodeConfig, 'join' | 'token' | 'signal' | 'log'>;
+  readonly copyGuard: CopyGuard;
   readonly clock: Clock;
   readonly randomBytes: (count: number) => Uint8Array;
 }
@@ -93,6 +94,7 @@ export class SelfReplacement {
     const { clusterId, epoch, nodeId, shards, members, configurationIndex } = await requestJoin(host, {
       addresses,
       placesOf,
+      copyGuard: this.#ports.copyGuard,
       name: known.name,
       advertise: address,
       nonce: begun.nonce,
@@ -102,6 +104,7 @@ export class SelfReplacement {
       randomBytes,
       signal: withTimeout(config.signal, JOIN_TIMEOUT_MS),
     }).catch((error: unknown) => {
+      if (error instanceof CopiedDirectoryError) throw error;
       throw error instanceof RequestError ? notGranted(loss, addresses, error.failure) : error;
     });
     const { nonce } = begun;

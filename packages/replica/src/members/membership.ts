@@ -105,6 +105,13 @@ export class Membership {
     const check = () => {
       this.#checkCandidate(newId);
       this.#checkLeaving(oldId, newId);
+      // With the arguments swapped, this would remove the successor and keep the lost member.
+      if (conf().voters.includes(newId) && !this.#isReachable(newId)) {
+        throw refused(
+          `node ${newId} is down and cannot replace a member`,
+          'name the lost member first: replace OLD NEW',
+        );
+      }
     };
     const change = () => {
       const add = { type: 'ConfChangeAddNode', nodeId: newId } as const;

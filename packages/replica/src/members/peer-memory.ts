@@ -58,6 +58,12 @@ export class PeerMemory {
     return [...this.#peers.values()].map((peer) => ({ ...peer }));
   }
 
+  /** Whether the claim is that of the process that was admitted last. */
+  isCurrent(nodeId: NodeId, { bootCounter, life }: PeerClaim): boolean {
+    const known = this.#peers.get(nodeId);
+    return known?.bootCounter === bootCounter && known.life === life;
+  }
+
   /**
    * Judges a peer when a link to it is made, before any message of it counts.
    *

@@ -9,6 +9,8 @@ import type { PeerMemoryFile } from './peer-memory-file.ts';
 export type PeerObjection =
   | ClaimRefusal
   | 'REMOVED'
+  /** Another process of this member is connected. */
+  | 'DUPLICATE'
   /** Removed, but not enough others know it durably yet: it must stay, for their votes. */
   | 'LEAVING';
 
@@ -58,9 +60,14 @@ export class PeerTrust {
     return this.#ports.removedIds().includes(nodeId);
   }
 
-  /** Judges a peer by what it says of itself. Undefined: it may take part. */
-  admit(nodeId: NodeId, claim: PeerClaim): PeerObjection | undefined {
+  /**
+   * Judges a peer by what it says of itself. Undefined: it may take part.
+   * @param isConnectedElsewhere this member is already connected from another address
+   */
+  admit(nodeId: NodeId, claim: PeerClaim, isConnectedElsewhere = false): PeerObjection | undefined {
     if (this.isRemoved(nodeId)) return this.#ports.areMembersKnown() ? 'REMOVED' : 'LEAVING';
+    // Before the claim is remembered: the higher boot counter of a copy would lock the original out.
+    if (isConnectedElsewhere && !this.#ports.file.memory.isCurrent(nodeId, claim)) return 'DUPLICATE';
     const refusal = this.#ports.file.memory.admit(nodeId, claim);
     if (refusal !== undefined) {
       const { bootCounter, term, lastIndex } = claim;
@@ -78,6 +85,7 @@ export class PeerTrust {
   /** A peer has not admitted this node. Unless that is for now, it must not go on: what it promised is no longer true. */
   onRefused(by: NodeId, objection: PeerObjection): void {
     if (objection === 'LEAVING') return;
+    if (objection === 'DUPLICATE') return;
     if (objection === 'REMOVED') {
       this.#ports.onFatal(removed());
       return;

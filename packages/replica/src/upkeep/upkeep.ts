@@ -36,6 +36,7 @@ export class Upkeep {
     });
     this.versions = new VersionSwitch({
       nodeId: identity.nodeId,
+      isHeld: settings.holdUpgrade === true,
       clock,
       machine,
       commands,
@@ -43,6 +44,11 @@ export class Upkeep {
       hasLeader: () => raft.lead !== NONE,
       report,
     });
+    meters.facts.provide('upgrade', () => ({
+      machineVersion: machine().version,
+      machineVersionMax: machine().versions.max,
+      holdUpgrade: settings.holdUpgrade === true,
+    }));
   }
 
   start(): void {

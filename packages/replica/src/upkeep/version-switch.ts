@@ -8,6 +8,7 @@ const COMMAND_TIMEOUT_MS = 5_000;
 
 export interface VersionSwitchPorts {
   readonly nodeId: number;
+  readonly isHeld: boolean;
   readonly clock: Clock;
   readonly machine: () => SessionMachine;
   readonly commands: SystemCommands;
@@ -18,7 +19,8 @@ export interface VersionSwitchPorts {
 
 /**
  * Rolling upgrades: registers in the log the newest state machine version this node can run and, on the leader,
- * switches to the newest that all members can run.
+ * switches to the newest that all members can run. A node that holds the upgrade registers the current version instead,
+ * which binds leaders of every release, also while the node is down.
  */
 export class VersionSwitch {
   readonly #ports: VersionSwitchPorts;
@@ -46,10 +48,10 @@ export class VersionSwitch {
 
   /** Does what is to be done now. @throws {RequestError} what a command of it failed with */
   async look(timeoutMs = COMMAND_TIMEOUT_MS): Promise<void> {
-    const { nodeId, machine, commands, isLeader, hasLeader, report } = this.#ports;
+    const { nodeId, isHeld, machine, commands, isLeader, hasLeader, report } = this.#ports;
     if (!hasLeader()) return;
     const own = machine().member(nodeId);
-    const { max } = machine().versions;
+    const max = isHeld ? machine().version : machine().versions.max;
     if (own !== undefined && own.machineVersion !== max) {
       const { name, address } = own;
       const update = { type: 'update-member', nodeId, name, address, machineVersion: max } as const;

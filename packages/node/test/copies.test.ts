@@ -1,0 +1,135 @@
+/** Copied data directories and keys, with whole nodes on real disks and loopback. */
+import assert from 'node:assert/strict';
+import { cp, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { Client } from '@holdfast/client';
+import type { MemberInfo } from '@holdfast/protocol';
+import { createHost } from '@holdfast/transport';
+import { type NodeConfig, type RunningNode, startNode } from '../src/index.ts';
+import { KeyProbe } from '../src/start/key-probe.ts';
+
+describe('a copied data directory', function () {
+  this.timeout(60_000);
+  const names = ['n1', 'n2', 'n3'];
+  const elsewhere = { listen: '127.0.0.1:0' };
+  const running = new Map<string, RunningNode>();
+  let root = '';
+
+  const addressOf = (name: string) => running.get(name)?.address ?? assert.fail(`${name} is not running`);
+  const copyOf = (name: string) => ({ code: 'NOT_AUTHORISED', message: new RegExp(`is a copy.*${addressOf(name)}`) });
+  const joining = () => ({ ...elsewhere, join: [addressOf('n1')] });
+  const copy = (from: string, to: string) =>
+    cp(join(root, from), join(root, to), { recursive: true, filter: (path) => basename(path) !== 'lock' });
+
+  async function start(directory: string, config: Partial<NodeConfig> = {}): Promise<void> {
+    const common = { dataDirectory: join(root, directory), join: [], backend: 'memory', log: () => {} };
+    running.set(directory, await startNode({ ...common, ...config }));
+  }
+
+  async function stop(name: string): Promise<void> {
+    await running.get(name)?.stop();
+    running.delete(name);
+  }
+
+  async function members(): Promise<readonly MemberInfo[]> {
+    await using client = new Client({ nodes: [addressOf('n1')], timeoutMs: 20_000 });
+    await client.store('barrier', {});
+    return (await client.execute<'members'>({ type: 'members' })).items;
+  }
+
+  /** Restarts a node, and copies its directory while it is stopped. */
+  async function restart(name: string, copies: readonly string[], config: Partial<NodeConfig> = {}): Promise<void> {
+    await stop(name);
+    for (const to of copies) await copy(name, to);
+    await start(name, config);
+  }
+
+  before(async () => {
+    root = await mkdtemp(join(tmpdir(), 'holdfast-copies-'));
+    for (const name of names) await start(name, { name, ...(name === 'n1' ? elsewhere : joining()) });
+  });
+  after(async () => {
+    await Promise.all([...running.keys()].map(stop));
+    await rm(root, { recursive: true });
+  });
+
+  it('is refused beside its original, and afterwards also while the original is down', async () => {
+    const before = await members();
+    for (const name of names) {
+      await restart(name, [`${name}-copy`]);
+      const refusal = copyOf(name);
+      await assert.rejects(start(`${name}-copy`, elsewhere), refusal);
+      await stop(name);
+      await assert.rejects(start(`${name}-copy`, elsewhere), refusal);
+      await start(name);
+    }
+    assert.deepEqual(await members(), before);
+  });
+
+  it('is refused when the original has moved since, whether its log is intact or lost', async () => {
+    await restart('n3', ['intact', 'damaged'], elsewhere);
+    const before = await members();
+    assert.equal(before.find(({ name }) => name === 'n3')?.address, addressOf('n3'));
+    await rm(join(root, 'damaged', 'log'), { recursive: true });
+    await assert.rejects(start('intact', elsewhere), copyOf('n3'));
+    await assert.rejects(start('damaged', elsewhere), copyOf('n3'));
+    assert.deepEqual(await members(), before);
+  });
+
+  it('cannot join with only the key of a running member', async () => {
+    const before = await members();
+    for (const name of names) {
+      await copy(`${name}/peer.key`, `${name}-key/peer.key`);
+      await assert.rejects(start(`${name}-key`, joining()), copyOf(name));
+    }
+    assert.deepEqual(await members(), before);
+  });
+
+  it('cannot join with the advertised address of a running member', async () => {
+    const config = { ...joining(), name: 'n4', advertise: addressOf('n2') };
+    await assert.rejects(start('n4', config), { code: 'VALIDATION', message: /n2 is running at/ });
+  });
+
+  it('cannot join with the name of one member and the key of another', async () => {
+    await stop('n3');
+    await copy('n3/peer.key', 'mixed/peer.key');
+    await assert.rejects(start('mixed', { ...joining(), name: 'n2' }), /name of n2 but the peer.key of n3/);
+    await start('n3');
+  });
+
+  it('takes over once the original is stopped and the marker is deleted', async () => {
+    await restart('n2', ['moved']);
+    await assert.rejects(start('moved', elsewhere), copyOf('n2'));
+    await stop('n2');
+    await rm(join(root, 'moved', 'copy.json'));
+    await start('moved', elsewhere);
+    assert.equal((await members()).findLast(({ name }) => name === 'n2')?.address, addressOf('moved'));
+  });
+
+  it('keeps a successor when the arguments of replace are swapped', async () => {
+    await stop('n3');
+    await start('successor', { ...joining(), name: 'successor' });
+    const before = await members();
+    const idOf = (name: string) => before.find((member) => member.name === name)?.nodeId ?? 0;
+    await using client = new Client({ nodes: [addressOf('n1')], timeoutMs: 20_000 });
+    const swapped = client.execute({ type: 'replace-member', oldId: idOf('successor'), newId: idOf('n3') });
+    await assert.rejects(swapped, /is down and cannot replace/);
+  });
+});
+
+describe('the key probe', () => {
+  it('distinguishes another process with this key from this process and from other keys', async () => {
+    const host = await createHost({ listen: '127.0.0.1:0' });
+    const stranger = await createHost({});
+    try {
+      const own = new KeyProbe(host.peerId);
+      own.answerOn(host);
+      const probes = [new KeyProbe(host.peerId), own, new KeyProbe(stranger.peerId)];
+      const results = await Promise.all(probes.map((probe) => probe.hasSameKey(host.address ?? '')));
+      assert.deepEqual(results, [true, false, false]);
+    } finally {
+      await Promise.all([host.close(), stranger.close()]);
+    }
+  });
+});
