@@ -159,6 +159,14 @@ export function checkConfig(config: NodeConfig): void {
   for (const address of [listen, config.redis?.listen]) {
     if (address !== undefined && !isNear(address) && token === undefined) refuseOpen(address);
   }
+  for (const { database, sizeBytesMax, unusedMsMax = 1 } of config.redis?.caches ?? []) {
+    if (!(Number.isInteger(database) && database >= 1 && database <= 15)) {
+      refuse(`database ${database} cannot be a cache`, 'choose 1 to 15: database 0 holds the sessions');
+    }
+    if (!(sizeBytesMax > 0 && unusedMsMax > 0)) {
+      refuse(`the limits of cache ${database} are not valid`, 'give sizeBytesMax and unusedMsMax as positive numbers');
+    }
+  }
   const redisAdvertise = config.redis?.advertise;
   if (redisAdvertise !== undefined && !/^(?!0\.0\.0\.0:|\[::\]:)\S+:[1-9]\d*$/.test(redisAdvertise)) {
     refuse(`--redis-advertise ${redisAdvertise} is no address to connect to`, 'give the HOST:PORT that clients reach');

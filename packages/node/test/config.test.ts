@@ -39,6 +39,8 @@ describe('the configuration of a node', () => {
     [{ advertise: 'node1:0' }, /port 0/, /the port/],
     [{ uncommittedBytesMax: 4_194_303 }, /4194303 bytes/, /4M/],
     [{ unappliedBytesMax: 5.5e6 + 0.5 }, /5500000.5 bytes/, /4M/],
+    [{ redis: { listen: 'localhost:0', caches: [{ database: 0, sizeBytesMax: 9 }] } }, /database 0/, /sessions/],
+    [{ redis: { listen: 'localhost:0', caches: [{ database: 1, sizeBytesMax: 0 }] } }, /cache 1/, /positive/],
     [{ shards: 0 }, /--shards is 0/, /from 1 to 4096/],
     [{ shards: 4_097 }, /--shards is 4097/, /from 1 to 4096/],
     [{ shards: 1.5 }, /--shards is 1.5/, /whole/],
