@@ -18,6 +18,8 @@ export interface ProgressSink {
   at(done: number, what: string): void;
   /** Whether it is all done, or given up. */
   end(): void;
+  /** Called every few seconds after `end` while the cluster finishes the job. */
+  waiting?(reason: string): void;
 }
 
 /** For whoever does not look. */

@@ -1,4 +1,6 @@
+import { formatTime } from '@holdfast/base';
 import { invalid, type RestoreOutcome } from '@holdfast/protocol';
+import { tombstoneKeptMs } from '@holdfast/sessions';
 import { bytesOf, type KeyOptions, linksOf, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
 import { stateAt } from './replay-backup.ts';
@@ -47,6 +49,7 @@ export async function restoreBackup(
   try {
     // Deleted in this same cluster after that moment: that counts, unless it is not to.
     const deletedAfter = clusterId === point.full.clusterId && !includeDeleted ? state.revision : null;
+    if (!includeDeleted) warnOfUndoneLogouts(state.logTimeMs, clusterId !== point.full.clusterId, options);
     const plan = { mode: mode ?? 'merge', deletedAfter };
     const outcome = await restoreSessions(client, state.items, plan, progressOf('restore', state.sessions));
     return {
@@ -57,6 +60,16 @@ export async function restoreBackup(
     };
   } finally {
     await state.close();
+  }
+}
+
+/** Before anything is staged, so that the operator can still interrupt. */
+function warnOfUndoneLogouts(backupTimeMs: number, isOtherCluster: boolean, { warn }: KeyOptions): void {
+  if (isOtherCluster) {
+    warn?.(`the backup is of another cluster: logouts and deletions after ${formatTime(backupTimeMs)} are undone`);
+  } else if (Date.now() - backupTimeMs > tombstoneKeptMs) {
+    const until = formatTime(Date.now() - tombstoneKeptMs);
+    warn?.(`sessions without an expiry come back if they were deleted between the backup and ${until}`);
   }
 }
 

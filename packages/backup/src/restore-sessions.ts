@@ -1,15 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { formatBytes } from '@holdfast/base';
-import { RequestError, type RestoreOutcome } from '@holdfast/protocol';
+import type { RestoreOutcome } from '@holdfast/protocol';
 import { encodeRestoreChunk, restoreItemBytes } from '@holdfast/sessions';
+import { commitRestore } from './commit-restore.ts';
 import type { BackupClient, ProgressSink } from './ports.ts';
 
 /** Sessions sent at once: few log entries, and none that holds up others for long. One session may be larger. */
 const chunkBytes = 393_216;
 const stepTimeoutMs = 60_000;
-/** Between two questions whether all sessions have taken their places. */
-const pollMs = 100;
-const switchTimeoutMs = 3_600_000;
 
 export interface RestorePlan {
   readonly mode: 'replace' | 'merge';
@@ -49,8 +47,7 @@ export async function restoreSessions(
   } finally {
     progress.end();
   }
-  await client.execute<'restore-commit'>({ type: 'restore-commit', restoreId, chunks: number }, timeout);
-  return outcomeOf(client, restoreId);
+  return commitRestore(client, { restoreId, chunks: number }, progress);
 }
 
 async function* groupsOf(items: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array[]> {
@@ -67,19 +64,4 @@ async function* groupsOf(items: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
     bytes += size;
   }
   if (group.length > 0) yield group;
-}
-
-/** The switch is committed: it happens, whatever this process sees of it. */
-async function outcomeOf(client: BackupClient, restoreId: string): Promise<RestoreOutcome> {
-  const query = { type: 'restore-status', restoreId } as const;
-  for (let waitedMs = 0; waitedMs < switchTimeoutMs; waitedMs += pollMs) {
-    const outcome = await client.execute<'restore-status'>(query, { timeoutMs: stepTimeoutMs });
-    if (outcome.state === 'done') return outcome;
-    if (outcome.state === 'unknown') break;
-    await new Promise((resolve) => setTimeout(resolve, pollMs));
-  }
-  throw new RequestError({
-    code: 'INTERNAL',
-    problem: 'the cluster took the backup over and does not tell the outcome',
-  });
 }

@@ -20,15 +20,28 @@ describe('restoring a backup', () => {
   });
   afterEach(() => rm(directory, { recursive: true, force: true }));
 
-  async function restored(skipped: number, skippedDeleted: number, mode: string): Promise<string> {
+  async function restored(skipped: number, skippedDeleted: number, mode: string, clusterId = 'c'): Promise<string> {
     const io = new FakeIo();
     const outcome = { state: 'done', restored: 1, skipped, skippedDeleted, revision: 9 };
-    const answers: Record<string, unknown> = { stats: { totalSessions: 0 }, 'restore-status': outcome };
+    const answers: Record<string, unknown> = {
+      status: { clusterId },
+      stats: { totalSessions: 0 },
+      'restore-status': outcome,
+    };
     io.answer = ({ type }) => answers[type] ?? {};
     const { exitCode, stderr } = await io.run(['restore', directory, mode, '--yes']);
     assert.equal(exitCode, 0, stderr);
     return stderr;
   }
+
+  it('warns of logouts that it undoes', async () => {
+    assert.match(
+      await restored(0, 0, '--merge', 'new'),
+      /^warning: .*logouts and deletions after 1970\S+ are undone$/m,
+    );
+    assert.match(await restored(0, 0, '--merge'), /^warning: sessions without an expiry come back/m);
+    assert.doesNotMatch(await restored(0, 0, '--include-deleted'), /warning/);
+  });
 
   it('tells why sessions stayed away, and how those that were deleted come back', async () => {
     const both = await restored(3, 2, '--replace');

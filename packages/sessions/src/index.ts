@@ -6,6 +6,7 @@ export { shardOf } from './hash.ts';
 export type { StateFacts } from './machine-state.ts';
 export { expiryAfterTouch } from './records/session-record.ts';
 export { encodeRestoreChunk, restoreItemBytes } from './restore/restore-chunk.ts';
+export { tombstoneKeptMs } from './restore/tombstones.ts';
 export { SessionMachine } from './session-machine.ts';
 export { logRangeChunks, readLogRange } from './snapshots/log-range.ts';
 export { recoveredSnapshot } from './snapshots/recovered-snapshot.ts';

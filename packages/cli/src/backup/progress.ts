@@ -1,5 +1,6 @@
 /** How far a long job is, for whoever watches stderr. */
 import type { ProgressSink } from '@holdfast/backup';
+import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 
 const redrawMs = 100;
@@ -45,6 +46,10 @@ export class Progress implements ProgressSink {
   /** Leaves the line of the bar to what comes next. */
   end(): void {
     if (this.#isShown && this.#io.stderr.isTTY && this.#drawnAtMs > 0) this.#io.stderr.write('\r\u001b[K');
+  }
+
+  waiting(reason: string): void {
+    if (this.#isShown) this.#io.stderr.write(`${this.#title} waiting: ${printable(reason)}\n`);
   }
 
   #text(part: number, what: string, nowMs: number): string {

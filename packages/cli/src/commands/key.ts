@@ -1,6 +1,6 @@
 /** `key`: files of encryption keys, and which keys the nodes use. */
 import { resolve } from 'node:path';
-import { type KeyReport, RequestError } from '@holdfast/protocol';
+import { isRequestError, type KeyReport, RequestError } from '@holdfast/protocol';
 import { addKey, createKeyFile, describeStorageFailure, StorageError } from '@holdfast/storage/key-file';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
@@ -9,6 +9,7 @@ import { Output, text } from '../output.ts';
 import { pathOption, usageError } from '../parse.ts';
 
 const pollEveryMs = 500;
+const pollAttemptsMax = 12;
 
 interface FileOptions {
   readonly json?: true;
@@ -73,7 +74,7 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
   const reports: KeyReport[] = [];
   const silent = await eachNode(io, options, async (ask) => {
     let report = await ask(true);
-    for (let shown = ''; isRotating(report); report = await ask(false)) {
+    for (let shown = ''; isRotating(report); report = await poll(ask)) {
       const progress = `${report.node}: ${report.rotation?.phase}, ${report.rotation?.records} records`;
       if (progress !== shown) output.hint(progress);
       shown = progress;
@@ -90,9 +91,22 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
     reports.push(report);
   });
   printReports(output, reports);
+  if (!output.json) output.hint('backups are not re-encrypted: keep the old keys as long as you keep old backups');
   if (silent.length === 0) return;
   const problem = `these may still use older keys: ${silent.map(([name]) => name).join(', ')}; start them, then rotate again`;
   throw new RequestError({ code: 'UNREACHABLE', addresses: silent.map(([, address]) => address), problem });
+}
+
+/** A node that rewrites its files may answer late; its rotation continues regardless. */
+async function poll(ask: (rotate: boolean) => Promise<KeyReport>): Promise<KeyReport> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await ask(false);
+    } catch (error) {
+      const isBusy = isRequestError(error) && ['TIMEOUT', 'OVERLOADED', 'NOT_READY'].includes(error.code);
+      if (!isBusy || attempt === pollAttemptsMax) throw error;
+    }
+  }
 }
 
 function isRotating({ rotation }: KeyReport): boolean {

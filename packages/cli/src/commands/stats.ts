@@ -1,7 +1,9 @@
 /** `stats` and `cleanup`: the store as a whole. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Answers, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
-import type { Io } from '../io.ts';
+import type { Io, SessionClient } from '../io.ts';
 import { type Cell, Output, size, text } from '../output.ts';
 
 export function statsCommand(io: Io): Command {
@@ -43,10 +45,15 @@ function shardRows(output: Output, shards: Readonly<Record<string, number>>): [s
 
 export function cleanupCommand(io: Io): Command {
   return clusterCommand(io, 'cleanup')
-    .description('Removes every expired session now. Expired sessions are never returned, cleaned up or not.')
-    .action(async (options: ClusterOptions) => {
+    .description(
+      'Removes every expired session now. Expired sessions are never returned, cleaned up or not. Without --timeout, it waits as long as the cluster responds.',
+    )
+    .action(async (options: ClusterOptions, command: Command) => {
       await withClient(io, options, async (client) => {
-        const { removed, removedSinceLastCleanup } = await client.execute<'cleanup'>({ type: 'cleanup' });
+        const { removed, removedSinceLastCleanup } =
+          command.getOptionValueSource('timeout') === 'default'
+            ? await cleanUpWhileResponsive(client)
+            : await client.execute<'cleanup'>({ type: 'cleanup' });
         const output = new Output(io, options.json === true);
         if (output.json) {
           output.document({ removed, removedSinceLastCleanup });
@@ -58,4 +65,17 @@ export function cleanupCommand(io: Io): Command {
         ]);
       });
     });
+}
+
+/** A large cleanup takes minutes. A cheap linearizable read beside it detects an unavailable cluster. */
+async function cleanUpWhileResponsive(client: SessionClient): Promise<Answers['cleanup']> {
+  const done = new AbortController();
+  const probe = async (): Promise<never> => {
+    for (;;) {
+      await sleep(250, undefined, { signal: done.signal });
+      await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 });
+    }
+  };
+  const cleanup = client.execute<'cleanup'>({ type: 'cleanup' }, { timeoutMs: limits.timeoutMsMax });
+  return Promise.race([cleanup, probe()]).finally(() => done.abort());
 }

@@ -30,7 +30,6 @@ export interface ServedState extends IncomingState {
 }
 
 const installing: Failure = { code: 'NOT_READY', problem: 'this node is taking over the state of another' };
-const restoring: Failure = { code: 'NOT_READY', problem: 'a restored backup is being taken over' };
 /** The leader tells a peer again that it needs a state: it may not have heard, or found nobody to fetch it from. */
 const ANNOUNCE_AGAIN_MS = 3_000;
 /** A member that is asked for a state newer than its own waits this long to get there. */
@@ -78,7 +77,7 @@ export class StateSnapshots {
   /** Why nothing may be read from the state here; undefined when all may. */
   get replacing(): Failure | undefined {
     if (this.#isInstalling) return installing;
-    return this.#ports.machine().restores.isMoving ? restoring : undefined;
+    return this.#ports.machine().restores.refusal;
   }
 
   /** The core, as leader, has announced to a peer that it needs a state. */

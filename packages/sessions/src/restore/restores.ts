@@ -1,4 +1,4 @@
-import { RequestError, type RestoreOutcome } from '@holdfast/protocol';
+import { type Failure, RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { MachineState } from '../machine-state.ts';
 import type { RestoreMover } from './restore-mover.ts';
 import { isMoving } from './restore-state.ts';
@@ -21,10 +21,18 @@ export class Restores {
     return isMoving(this.#state.restore);
   }
 
+  /** What requests get while `isMoving`. */
+  get refusal(): Failure | undefined {
+    const { restore } = this.#state;
+    if (!isMoving(restore)) return undefined;
+    const percent = Math.floor((100 * restore.moved) / Math.max(1, restore.chunks));
+    return { code: 'NOT_READY', problem: `a restore is being applied (${percent} %)` };
+  }
+
   /** @throws {RequestError} NOT_READY */
   refuseWhileMoving(): void {
-    if (!this.isMoving) return;
-    throw new RequestError({ code: 'NOT_READY', problem: 'a restored backup is being taken over' });
+    const { refusal } = this;
+    if (refusal !== undefined) throw new RequestError(refusal);
   }
 
   /** @throws what the engine threw; {RequestError} CORRUPT */

@@ -15,7 +15,7 @@ export interface Tombstone {
 }
 
 /** How long the deletion of a session that never expires is remembered. */
-const keptMs = 7 * 86_400_000;
+export const tombstoneKeptMs = 7 * 86_400_000;
 /** From this state machine version on, a tombstone lasts until the latest expiry that its session ever had. */
 export const latestExpirySince = 3;
 /** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
@@ -66,7 +66,7 @@ export class Tombstones {
   removed(record: SessionRecord, revision: number, timeMs: number, version: number): void {
     const isDeleted = isLive(record, timeMs);
     if (version < latestExpirySince) {
-      if (isDeleted) this.#set(record, { revision, untilMs: record.expiresAt ?? timeMs + keptMs });
+      if (isDeleted) this.#set(record, { revision, untilMs: record.expiresAt ?? timeMs + tombstoneKeptMs });
       return;
     }
     const earlier = this.get(record, timeMs);
@@ -121,7 +121,7 @@ export class Tombstones {
 }
 
 function restorableUntil({ expiresAt }: SessionRecord, timeMs: number): number {
-  return Math.ceil((expiresAt ?? timeMs + keptMs) / resolutionMs) * resolutionMs;
+  return Math.ceil((expiresAt ?? timeMs + tombstoneKeptMs) / resolutionMs) * resolutionMs;
 }
 
 /** f64 revision, f64 until. */

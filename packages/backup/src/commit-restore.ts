@@ -1,0 +1,48 @@
+/** The last step of a restore. Nodes answer nothing while they apply it, which takes as long as the backup is large. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
+import type { BackupClient, ProgressSink } from './ports.ts';
+
+const pollMs = 5_000;
+/** Two minutes in which no node says that it is busy. */
+const unansweredPollsMax = 120_000 / pollMs;
+const pollsMax = (6 * 3_600_000) / pollMs;
+
+/**
+ * Commits the staged chunks and waits until they are applied.
+ * @throws {RequestError} nothing was changed then, unless it is OUTCOME_UNKNOWN
+ */
+export async function commitRestore(
+  client: Pick<BackupClient, 'execute'>,
+  { restoreId, chunks }: { readonly restoreId: string; readonly chunks: number },
+  progress: ProgressSink,
+  pause: () => Promise<void> = () => sleep(100),
+): Promise<RestoreOutcome> {
+  const commit = (timeoutMs: number) =>
+    client.execute<'restore-commit'>({ type: 'restore-commit', restoreId, chunks }, { timeoutMs });
+  await commit(60_000).catch((error: unknown) => {
+    if (failureOf(error).code !== 'OUTCOME_UNKNOWN') throw error;
+  });
+  const query = { type: 'restore-status', restoreId } as const;
+  for (let polls = 0, unanswered = 0; polls < pollsMax && unanswered < unansweredPollsMax; polls += 1) {
+    unanswered += 1;
+    try {
+      const outcome = await client.execute<'restore-status'>(query, { timeoutMs: pollMs });
+      if (outcome.state === 'done') return outcome;
+      if (outcome.state === 'unknown') break;
+      // The commit was lost or is still in flight. Only one of the two can take effect.
+      await commit(pollMs);
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure.code === 'NOT_READY') unanswered = 0;
+      progress.waiting?.(failure.code === 'NOT_READY' ? failure.problem : describe(failure));
+    }
+    await pause();
+  }
+  throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: restoreId });
+}
+
+function failureOf(error: unknown): Failure {
+  if (isRequestError(error)) return error.failure;
+  throw error;
+}
