@@ -84,11 +84,12 @@ describe('import: ownership of keys', () => {
     );
   });
 
-  it('reacquires an expired lock before it writes', async () => {
+  it('reacquires an expired lock', async () => {
     const waits: string[] = [];
     await t.follow(
       async () => {
         await t.client.deleteMatching({ tag: 'redis-import-lock' });
+        await until(async () => waits.length > 0);
         await t.source.set('k', '1');
       },
       { onWait: (problem) => waits.push(problem) },
@@ -163,6 +164,26 @@ describe('import: ownership of keys', () => {
     await writeCheckpoint(t.client, { ...early, isOpen: true });
     await t.target.del('k1');
     await assert.rejects(t.run(), /k1 was deleted/);
+  });
+
+  it('never mistakes a burst of its own updates for application writes', async () => {
+    await fill(t.source, 'k', 600);
+    await t.run();
+    await Promise.all(Array.from({ length: 600 }, (_, i) => t.source.expire(`k${i}`, 600)));
+    const { outcomes, change } = await t.run();
+    assert.deepEqual([outcomes.updated, change], [600, undefined]);
+  });
+
+  it('detects a deletion after only the touches were compacted', async () => {
+    await t.source.set('k', '1');
+    await t.run();
+    await t.target.del('k');
+    const compacted = t.intercept(async (request) => {
+      if (request.type === 'watch' && request.filter.touches)
+        throw new RequestError({ code: 'COMPACTED', revision: 1 });
+      return request;
+    });
+    await assert.rejects(t.run(compacted), /k was deleted/);
   });
 
   it('detects a partial update after the event history was compacted', async () => {

@@ -7,13 +7,17 @@ import { type EventPlace, invalid, isBefore, type SessionEvent } from '@holdfast
 import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
 import { type ImportClient, ignoring, listSessions, requestOptions } from './client.ts';
-import { isLockRenewal } from './import-lock.ts';
-import { hasImportedExpiry, isUnmodified, markerOf } from './marker.ts';
+import { deletionTag, hasImportedExpiry, isUnmodified, markerOf } from './marker.ts';
 
 const writtenMax = 100_000;
-const watch = { type: 'watch', filter: { touches: true }, waitMs: 0 } as const;
 const historyLost =
   "the cluster's event history is incomplete: keys that an application deleted there may be imported again";
+
+interface Replay {
+  readonly end: EventPlace;
+  /** What compaction has removed. Touches are retained separately, and usually go first. */
+  readonly lost: 'nothing' | 'touches' | 'changes';
+}
 
 export class ApplicationWrites {
   readonly #client: ImportClient;
@@ -41,13 +45,13 @@ export class ApplicationWrites {
   }
 
   async poll(): Promise<void> {
-    const next = await this.#replay(this.position, (event) => {
+    const { end, lost } = await this.#replay(this.position, (event) => {
       this.change ??= describe(event);
       this.#written.add(event.id);
       if (this.#written.size > writtenMax) throw alreadyInUse(this.change);
     });
-    if (next === undefined) this.#warn(historyLost);
-    this.position = next ?? (await currentPosition(this.#client));
+    if (lost === 'changes') this.#warn(historyLost);
+    this.position = end;
   }
 
   /** @throws {RequestError} VALIDATION if an application has written since an earlier import of these keys */
@@ -70,12 +74,14 @@ export class ApplicationWrites {
   async #findChange(checkpoint: Checkpoint): Promise<string | undefined> {
     const { scope, source, position, isOpen } = checkpoint;
     let change: string | undefined;
-    const next = await this.#replay(position, (event) => {
+    const { lost } = await this.#replay(position, (event) => {
       // The updates and deletions of an interrupted legacy import look like an application's.
       const isAmbiguous = source === undefined && isOpen && event.type !== 'touch' && hasImportedExpiry(event.metadata);
       if (!isAmbiguous && keyWithin(scope, event.id) !== undefined) change ??= describe(event);
     });
-    return change ?? (next === undefined ? this.#findModifiedSession(checkpoint) : undefined);
+    if (lost !== 'nothing') change ??= await this.#findModifiedSession(checkpoint);
+    if (lost === 'changes' && change === undefined) this.#warn(historyLost);
+    return change;
   }
 
   /** The fallback after the history was compacted. It cannot detect deletions. */
@@ -90,31 +96,31 @@ export class ApplicationWrites {
         if (isModified) return describe({ type: 'update', id, timeMs: metadata.lastAccessedAt });
       }
     }
-    this.#warn(historyLost);
     return undefined;
   }
 
-  /** Visits the application writes up to now. @returns the next position, or undefined if the history was compacted */
-  async #replay(start: EventPlace, visit: (event: SessionEvent) => void): Promise<EventPlace | undefined> {
+  /** Visits the application writes from `start` up to now. */
+  async #replay(start: EventPlace, visit: (event: SessionEvent) => void, touches = true): Promise<Replay> {
     const end = await currentPosition(this.#client);
-    let importRevision = 0;
     for (let from = start; isBefore(from, end); ) {
-      const page = await ignoring('COMPACTED', this.#client.execute<'watch'>({ ...watch, from }, requestOptions));
-      if (page === undefined) return undefined;
+      const query = { type: 'watch', from, filter: { touches }, waitMs: 0 } as const;
+      const page = await ignoring('COMPACTED', this.#client.execute<'watch'>(query, requestOptions));
+      if (page === undefined) return touches ? this.#replay(from, visit, false) : { end, lost: 'changes' };
       for (const event of page.events) {
-        const { type, id, revision, metadata } = event;
-        if (isLockRenewal(event)) importRevision = revision;
-        const isImport = revision === importRevision || (type === 'create' && hasImportedExpiry(metadata));
-        if (!isImport && type !== 'expire' && keyWithin(this.#scope, id) !== undefined) visit(event);
+        if (isApplicationWrite(event) && keyWithin(this.#scope, event.id) !== undefined) visit(event);
       }
       from = page.next;
     }
-    return end;
+    return { end, lost: touches ? 'nothing' : 'touches' };
   }
 }
 
+function isApplicationWrite({ type, metadata }: SessionEvent): boolean {
+  return type === 'create' ? !hasImportedExpiry(metadata) : type !== 'expire' && !metadata.tags.includes(deletionTag);
+}
+
 async function currentPosition(client: ImportClient): Promise<EventPlace> {
-  return (await client.execute<'watch'>({ ...watch, from: null }, requestOptions)).next;
+  return (await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 }, requestOptions)).next;
 }
 
 function alreadyInUse(change: string): Error {

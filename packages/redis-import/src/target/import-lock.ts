@@ -5,15 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  decodeStored,
-  encodeValue,
-  invalid,
-  isRequestError,
-  type RequestOf,
-  type SessionEvent,
-  storeCommand,
-} from '@holdfast/protocol';
+import { decodeStored, encodeValue, invalid, isRequestError, storeCommand } from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
 import { decodeScope, encodeScope, overlap, type Scope, type StoredScope } from '../scope.ts';
 import { type ImportClient, listSessions, requestOptions } from './client.ts';
@@ -36,31 +28,24 @@ export class LockExpired extends Error {
   readonly hint = 'run the import again; copied keys are kept';
 }
 
-export function isLockRenewal({ type, id }: SessionEvent): boolean {
-  return type === 'touch' && id.startsWith(idPrefix);
-}
-
 export class ImportLock {
   readonly #client: ImportClient;
   readonly #id = idPrefix + randomUUID();
   #timer: NodeJS.Timeout | undefined;
-  #isExpired = false;
+  /** On the monotonic clock, counted from when the last successful renewal was sent. */
+  #heldUntilMs = 0;
 
   constructor(client: ImportClient) {
     this.#client = client;
-  }
-
-  /** As the first operation of a transaction, this fences it and identifies its events as the import's. */
-  get renewal(): RequestOf<'touch'> {
-    return { type: 'touch', id: this.#id, ttlMs: null };
   }
 
   /** Waits for the lock of a killed import to expire. @throws {RequestError} VALIDATION if its holder is alive */
   async acquire(source: string, scope: Scope, onWait: (holder: string) => void): Promise<void> {
     const own: Stored = { ...encodeScope(scope), source, holder: `process ${process.pid} on ${hostname()}` };
     const command = storeCommand(this.#id, encodeValue(own), { ttlMs, tags: [tag] });
+    const sentMs = performance.now();
     const { revision } = await this.#client.execute<'store'>(command, requestOptions);
-    this.#isExpired = false;
+    this.#heldUntilMs = sentMs + ttlMs;
     this.#timer ??= setInterval(() => this.#renew(), renewalMs);
     const expiries = new Map<string, number | null>();
     for (;;) {
@@ -79,7 +64,7 @@ export class ImportLock {
   }
 
   assertHeld(): void {
-    if (this.#isExpired) throw new LockExpired();
+    if (performance.now() >= this.#heldUntilMs) throw new LockExpired();
   }
 
   /** Never fails: a lock that cannot be deleted expires. */
@@ -90,10 +75,14 @@ export class ImportLock {
     await this.#client.execute<'delete'>({ type: 'delete', ids: [this.#id] }, { timeoutMs: ttlMs }).catch(() => {});
   }
 
-  #renew(): void {
-    this.#client.execute<'touch'>(this.renewal, { timeoutMs: ttlMs }).catch((error: unknown) => {
-      if (isRequestError(error) && error.code === 'NOT_FOUND') this.#isExpired = true;
-    });
+  async #renew(): Promise<void> {
+    const sentMs = performance.now();
+    try {
+      await this.#client.execute<'touch'>({ type: 'touch', id: this.#id, ttlMs: null }, { timeoutMs: ttlMs });
+      this.#heldUntilMs = sentMs + ttlMs;
+    } catch (error) {
+      if (isRequestError(error) && error.code === 'NOT_FOUND') this.#heldUntilMs = 0;
+    }
   }
 
   async #findRival(

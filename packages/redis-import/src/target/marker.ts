@@ -14,6 +14,9 @@ export interface Marker {
   readonly digest: string;
 }
 
+/** Set in the transaction that deletes a copy, so that the events show that an import deleted it. */
+export const deletionTag = 'redis-import-deletion';
+
 const format = /^redis-import:([\w-]{8}):(-|\w+):(-|\w+):([\w-]+)$/;
 const legacyFormat = /^redis-import:(-|\d+):([\w-]+)$/;
 /** Keeps the tag within 64 bytes. */
@@ -44,7 +47,7 @@ export function markerOf({ tags }: SessionMetadata): Marker | undefined {
 }
 
 /**
- * Whether the session has a marker and the expiry that the import gave it. An import recreates an expiring session
+ * Whether the session has a marker and the expiry that the import gave it. An import recreates a session
  * instead of updating it, so the TTL counts from `createdAt` until an application touches it, however long the write took.
  */
 export function hasImportedExpiry(metadata: SessionMetadata): boolean {

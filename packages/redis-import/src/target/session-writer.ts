@@ -1,6 +1,6 @@
 /** Writes keys to the cluster. It replaces or deletes only unmodified sessions that came from the same source. */
 import {
-  type Guard,
+  encodeValue,
   limits,
   type RequestOf,
   type SessionMetadata,
@@ -11,8 +11,8 @@ import type { Ownership } from '../ownership.ts';
 import type { SourceClock, SourceKey } from '../source/key-reader.ts';
 import type { Outcome } from '../tally.ts';
 import { type ImportClient, ignoring, requestOptions } from './client.ts';
-import { type ImportLock, LockExpired } from './import-lock.ts';
-import { digestOf, isUnmodified, markerOf, tagOf } from './marker.ts';
+import type { ImportLock } from './import-lock.ts';
+import { deletionTag, digestOf, isUnmodified, markerOf, tagOf } from './marker.ts';
 
 /** `absent`: the key exists on neither side. `foreign`: the session came from another source. */
 type WriteResult = Outcome | 'absent' | 'foreign';
@@ -35,11 +35,9 @@ export class SessionWriter {
 
   /** @param isProbablyNew try to create the session without reading it first */
   async write(id: string, key: SourceKey, isProbablyNew: boolean): Promise<WriteResult> {
-    this.#lock.assertHeld();
     const startedMs = this.#clock.nowMs;
-    const store = isProbablyNew ? this.#storeCommand(id, key, true) : undefined;
-    const created = store && (await ignoring('CONFLICT', this.#client.execute<'store'>(store, requestOptions)));
-    const result = created === undefined ? await this.#reconcile(id, key, true) : 'created';
+    const isCreated = isProbablyNew && (await this.#create(id, key)) === 'created';
+    const result = isCreated ? 'created' : await this.#reconcile(id, key, true);
     if (key.expiresAt !== null && this.#clock.nowMs - startedMs > expiryLagMsMax) await this.#reconcile(id, key, false);
     return result;
   }
@@ -61,9 +59,10 @@ export class SessionWriter {
   }
 
   async #create(id: string, key: SourceKey): Promise<WriteResult> {
-    const store = this.#storeCommand(id, key, false);
+    const store = this.#storeCommand(id, key);
     if (store === undefined) return 'absent';
-    return (await this.#commit({ type: 'absent', id }, [store])) ? 'created' : 'kept';
+    this.#lock.assertHeld();
+    return (await ignoring('CONFLICT', this.#client.execute<'store'>(store, requestOptions))) ? 'created' : 'kept';
   }
 
   /** Undefined if the session is no longer at this revision. */
@@ -74,27 +73,26 @@ export class SessionWriter {
     );
     if (session === undefined) return undefined;
     if (!isUnmodified(session)) return 'kept';
-    const store = this.#storeCommand(id, key, false);
-    // An expiring session is recreated: see `hasImportedExpiry`.
-    const operations: TxnOperation[] = store?.ttlMs === null ? [] : [{ type: 'delete', ids: [id] }];
-    if (store !== undefined) operations.push(store);
-    if (!(await this.#commit({ type: 'revision', id, revision }, operations))) return undefined;
+    const store = this.#storeCommand(id, key);
+    const { ttlMs } = session.metadata;
+    // The session is recreated, not updated: see `hasImportedExpiry`.
+    const thenDo: TxnOperation[] = [
+      storeCommand(id, encodeValue(null), { ...(ttlMs !== null && { ttlMs }), tags: [deletionTag] }),
+      { type: 'delete', ids: [id] },
+      ...(store === undefined ? [] : [store]),
+    ];
+    this.#lock.assertHeld();
+    const txn = { type: 'txn', guards: [{ type: 'revision', id, revision }], thenDo, elseDo: [] } as const;
+    if (!(await this.#client.execute<'txn'>(txn, requestOptions)).succeeded) return undefined;
     return store === undefined ? 'deleted' : 'updated';
   }
 
-  async #commit(guard: Guard, operations: readonly TxnOperation[]): Promise<boolean> {
-    const txn = { type: 'txn', guards: [guard], thenDo: [this.#lock.renewal, ...operations], elseDo: [] } as const;
-    const reply = await ignoring('NOT_FOUND', this.#client.execute<'txn'>(txn, requestOptions));
-    if (reply === undefined) throw new LockExpired();
-    return reply.succeeded;
-  }
-
   /** Undefined if the key is missing, skipped or expired. */
-  #storeCommand(id: string, { data, expiresAt }: SourceKey, ifAbsent: boolean): RequestOf<'store'> | undefined {
+  #storeCommand(id: string, { data, expiresAt }: SourceKey): RequestOf<'store'> | undefined {
     const ttlMs = expiresAt === null ? null : Math.min(Math.ceil(expiresAt - this.#clock.nowMs), limits.ttlMsMax);
     if (data === undefined || (ttlMs !== null && ttlMs < 1)) return undefined;
     const tag = tagOf({ sourceId: this.#ownership.sourceId, expiresAt, ttlMs, digest: digestOf(id, data) });
-    return storeCommand(id, data, { ...(ttlMs !== null && { ttlMs }), ifAbsent, tags: [tag] });
+    return storeCommand(id, data, { ...(ttlMs !== null && { ttlMs }), ifAbsent: true, tags: [tag] });
   }
 
   #isCurrent(id: string, metadata: SessionMetadata, { data, expiresAt }: SourceKey): boolean {
