@@ -28,6 +28,7 @@ const BALLAST_BYTES = 10_000;
 export interface ClusterOptions {
   readonly seed: number;
   readonly logKeepBytes?: number;
+  readonly logSegmentBytes?: number;
   /** Default 0: none is kept for backups. */
   readonly backupLogBytesMax?: number;
   readonly cleanupIntervalMs?: number;
@@ -300,6 +301,7 @@ export class ReplicaCluster {
       yieldTurn: () => Promise.resolve(),
       ...(versions === undefined ? {} : { versions }),
       logKeepBytes: this.#options.logKeepBytes ?? 64 * 1_048_576,
+      ...(this.#options.logSegmentBytes && { logSegmentBytes: this.#options.logSegmentBytes }),
       ...(this.fetchLost === undefined ? {} : { fetchState: this.fetchLost }),
     };
   }

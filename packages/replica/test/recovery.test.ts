@@ -1,0 +1,159 @@
+import assert from 'node:assert/strict';
+import {
+  checksum,
+  type DiskCopy,
+  MemoryDisk,
+  type NodeRecord,
+  readNodeRecord,
+  recoveryArchivePath,
+  settleRecovery,
+  writeNodeRecord,
+} from '@holdfast/storage';
+import { openSurvivor, planRecovery, recover, type StorageBootPorts } from '../src/index.ts';
+import { successorOf } from '../src/recovery/successor.ts';
+import { Random } from './random.ts';
+import { ReplicaCluster } from './replica-cluster.ts';
+import { revisionOf, store, TestClient } from './test-client.ts';
+
+const wallMs = Date.UTC(2030, 0, 1);
+
+describe('recovery from one survivor', function () {
+  this.timeout(60_000);
+  const random = new Random(1);
+  let original: DiskCopy;
+  let path: string;
+  let lastWrite: ReturnType<TestClient['next']>;
+
+  /** The leader loses its followers. Its log ends with a write that is not committed. */
+  before(async () => {
+    const cluster = await ReplicaCluster.start(3, { seed: 1, logSegmentBytes: 4_096 });
+    const client = new TestClient(cluster);
+    revisionOf(await cluster.complete(cluster.write(1, client.next(), store('a', 1, { user: 'ann' })), 'a write'));
+    cluster.crash(2);
+    cluster.crash(3);
+    lastWrite = client.next();
+    assert.equal((await cluster.complete(cluster.write(1, lastWrite, store('tail', 2)), 'a write')).ok, false);
+    cluster.crash(1);
+    const { disk } = cluster.node(1);
+    path =
+      disk
+        .paths()
+        .find((file) => file.includes('/log/'))
+        ?.split('/log/')[0] ?? assert.fail();
+    const identity = { clusterId: 'c0ffee', nodeId: 1, name: 'n1', nonce: 'd1', listen: 'n1:1', advertise: null };
+    const storage = { shards: 4, backend: 'memory', bootCounter: 1, hasLog: true };
+    await writeNodeRecord(disk, path, { ...identity, ...storage, members: [], configurationIndex: 0 });
+    original = disk.copy();
+    cluster.stop();
+  });
+
+  async function open(disk: MemoryDisk, at = path) {
+    const ports: StorageBootPorts = {
+      disk: disk.mount(),
+      directory: {
+        path: at,
+        logDirectory: `${at}/log`,
+        engineDirectory: `${at}/engine`,
+        snapshotDirectory: `${at}/snapshots`,
+      },
+      randomBytes: (count) => random.bytes(count),
+      hashBytes: checksum,
+      yieldTurn: () => Promise.resolve(),
+      logKeepBytes: 8_192,
+      logSegmentBytes: 4_096,
+    };
+    await settleRecovery(ports.disk, at);
+    const record: NodeRecord = (await readNodeRecord(ports.disk, at)) ?? assert.fail('node.json is missing');
+    return { ports, ...(await openSurvivor(ports, record)) };
+  }
+
+  async function runRecovery(disk: MemoryDisk, dropSessions = false): Promise<void> {
+    const survivor = await open(disk);
+    await recover(survivor.ports, survivor, planRecovery(survivor, { wallMs, dropSessions }));
+  }
+
+  async function assertRecovered(disk: MemoryDisk): Promise<void> {
+    const { machine, record } = await open(disk);
+    assert.deepEqual([machine.conf.voters, machine.removedMemberIds], [[1], [2, 3]]);
+    assert.deepEqual([machine.get('a')?.revision, machine.get('tail')?.revision], [1, 2]);
+    assert.equal(machine.replyTo(lastWrite)?.ok, true);
+    assert.ok(machine.revision > 2 ** 40);
+    const archived = await open(disk, recoveryArchivePath(path, record.epoch ?? 0));
+    assert.deepEqual([archived.machine.conf.voters, archived.machine.revision], [[1, 2, 3], 2]);
+  }
+
+  for (const failure of ['power cut', 'kill', 'I/O error'] as const) {
+    it(`leaves the old node or the recovered one after a failure at any step: ${failure}`, async () => {
+      const outcomes = new Set<string>();
+      for (let step = 1, left = 0; left <= 0; step += 1) {
+        left = step;
+        let interrupt = () => {};
+        let isArmed = true;
+        const disk: MemoryDisk = new MemoryDisk({
+          fault: (operation) => {
+            if (!isArmed || ['read', 'list', 'size', 'close'].includes(operation) || --left !== 0) return undefined;
+            if (failure === 'I/O error') return 'EIO';
+            if (failure === 'kill') disk.kill();
+            else disk.crash(random.next);
+            interrupt();
+            return 'EIO';
+          },
+        });
+        disk.restore(original);
+        await new Promise<void>((resolve, reject) => {
+          interrupt = resolve;
+          runRecovery(disk).then(resolve, (error) => (left > 0 ? reject(error) : resolve()));
+        });
+        isArmed = false;
+        disk.kill();
+        const { record, machine } = await open(disk);
+        outcomes.add(record.epoch === undefined ? 'old' : 'recovered');
+        if (record.epoch === undefined) {
+          assert.deepEqual(machine.conf.voters, [1, 2, 3], `step ${step}`);
+          await runRecovery(disk);
+        }
+        disk.crash(random.next);
+        await assertRecovered(disk);
+      }
+      assert.deepEqual([...outcomes], ['old', 'recovered']);
+    });
+  }
+
+  it('drops all sessions on request, also in a second recovery', async () => {
+    const disk = new MemoryDisk();
+    disk.restore(original);
+    await runRecovery(disk);
+    await runRecovery(disk, true);
+    const { machine } = await open(disk);
+    assert.deepEqual(
+      [await machine.count(), await machine.count({ user: 'ann' }), machine.get('a')],
+      [0, 0, undefined],
+    );
+    assert.ok(machine.revision > 2 ** 41);
+  });
+});
+
+describe('the first epoch, revision and term after a recovery', () => {
+  const last = { epoch: 0, revision: 5_000, term: 7 };
+  const first = successorOf(last, 3, wallMs);
+
+  it('supersede an earlier recovery from another survivor, and what that has written since', () => {
+    const second = successorOf({ ...last, revision: 10 }, 1, wallMs + 600_000);
+    assert.ok(second.epoch > first.epoch);
+    assert.ok(second.revision > first.revision + 600 * 100_000);
+    assert.notEqual(second.term, first.term);
+  });
+
+  it('differ for simultaneous recoveries', () => {
+    assert.notEqual(successorOf(last, 2, wallMs).epoch, first.epoch);
+  });
+
+  it('grow although the clock went back', () => {
+    const second = successorOf(first, 1, 0);
+    assert.ok(second.epoch > first.epoch && second.term > first.term && second.revision > first.revision + 2 ** 40);
+  });
+
+  it('are refused before revisions overflow', () => {
+    assert.throws(() => successorOf(last, 1, Date.UTC(2100, 0, 1)), /exhaust the revisions/);
+  });
+});
