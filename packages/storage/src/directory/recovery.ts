@@ -6,14 +6,25 @@
  * 3. The old data moves to `before-recovery-EPOCH`, and `recovery.json` records that.
  * 4. The new data moves in, `node.json` is replaced, and `recovery.json` is removed.
  */
+
 import type { Disk } from '../disk/disk.ts';
+import { COPY_MARKER_FILE } from './copy-marker.ts';
 import { readJsonFile, replaceJsonFile, unusable } from './json-file.ts';
 import { isNodeRecord, NODE_FILE, type NodeRecord, writeNodeRecord } from './node-record.ts';
 import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 
 const JOURNAL = 'recovery.json';
 const DAMAGED_HINT = 'nothing was deleted: the old files are in this directory, or in its before-recovery directory';
-const DATA = ['log', 'engine', 'engine.damaged', 'engine.discarded', 'snapshots', 'peers', 'replacement.json'];
+const DATA = [
+  'log',
+  'engine',
+  'engine.damaged',
+  'engine.discarded',
+  'snapshots',
+  'peers',
+  'replacement.json',
+  COPY_MARKER_FILE,
+];
 
 /** Where the new data is built, and where the survivor's log is replayed. */
 export function recoveryWorkPaths(directory: string): { readonly staging: string; readonly replay: string } {
