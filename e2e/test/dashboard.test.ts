@@ -17,9 +17,9 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
     await page.goto(n1?.dashboard ?? '');
     await heading('Healthy: tolerates 1 node failure');
-    // The same page, told by another node.
+    // The same page, reported by another node.
     await page.getByRole('link', { name: 'n2' }).click();
-    await page.getByText('told by n2').waitFor();
+    await page.getByText('reported by n2').waitFor();
 
     await n1?.kill();
     await heading('Available, but one more failure loses the quorum');
@@ -29,8 +29,8 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     await page.getByRole('row', { name: /^n3 .+ down/ }).waitFor();
 
     await n2?.kill();
-    await heading('n2 does not answer');
-    await page.getByText(/All below is \d+ s old/).waitFor();
+    await heading('n2 is not responding');
+    await page.getByText(/The data below is \d+ s old/).waitFor();
     await page.getByRole('button', { name: `Copy: holdfast status --node ${n1?.address},${n3?.address}` }).waitFor();
     await page.close();
   });

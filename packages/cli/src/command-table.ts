@@ -146,6 +146,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/import.ts')).importCommand(io),
   },
   {
+    name: 'doctor',
+    summary: 'check cluster health and suggest fixes',
+    elsewhere: ['diagnose'],
+    load: async (io) => (await import('./commands/doctor.ts')).doctorCommand(io),
+  },
+  {
     name: 'status',
     summary: 'print the cluster and its nodes',
     elsewhere: ['health', 'healthy', 'healthcheck', 'ping', 'ready'],
@@ -195,7 +201,7 @@ export const commandTable: readonly CommandEntry[] = [
   {
     name: 'check',
     summary: 'compare the nodes, shard by shard',
-    elsewhere: ['verify', 'compare', 'doctor', 'hashkv'],
+    elsewhere: ['verify', 'compare', 'hashkv'],
     load: async (io) => (await import('./commands/cluster.ts')).checkCommand(io),
   },
   {

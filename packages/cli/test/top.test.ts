@@ -105,7 +105,7 @@ describe('top', () => {
       throw new RequestError({ code: 'TIMEOUT', timeoutMs: 5_000 });
     };
     await io.run('top --count 2');
-    assert.match(io.screen.pictures.at(-1)?.[0] ?? '', /^no answer, this is old: /);
+    assert.match(io.screen.pictures.at(-1)?.[0] ?? '', /^no response, showing stale data: /);
   });
 
   it('ends by Ctrl-C at once, also while no node answers', async () => {
@@ -140,6 +140,6 @@ describe('top', () => {
     const io = new FakeIo();
     const { exitCode, stderr } = await io.run('top');
     assert.equal(exitCode, 1);
-    assert.match(stderr, /^error: .*first release.* holdfast status/);
+    assert.match(stderr, /^error: .*too old.* holdfast status/);
   });
 });

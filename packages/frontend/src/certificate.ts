@@ -50,9 +50,13 @@ export class Certificate {
     return this.#first.checkHost(name) !== undefined;
   }
 
+  get validity(): { readonly notBeforeMs: number; readonly notAfterMs: number } {
+    return { notBeforeMs: Date.parse(this.#first.validFrom), notAfterMs: Date.parse(this.#first.validTo) };
+  }
+
   /** Why no browser or client would take it at that time; undefined when it is valid. */
   problemAt(timeMs: number): string | undefined {
-    const [fromMs, toMs] = [Date.parse(this.#first.validFrom), Date.parse(this.#first.validTo)];
+    const { notBeforeMs: fromMs, notAfterMs: toMs } = this.validity;
     if (timeMs > toMs) return `the certificate in ${this.#file} has expired at ${formatTime(toMs)}`;
     if (timeMs < fromMs) return `the certificate in ${this.#file} is valid only from ${formatTime(fromMs)} on`;
     return undefined;

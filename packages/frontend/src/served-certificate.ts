@@ -53,6 +53,10 @@ export class ServedCertificate {
     return this.#certificate.pem;
   }
 
+  get validity(): Certificate['validity'] {
+    return this.#certificate.validity;
+  }
+
   isFor(name: string): boolean {
     return this.#certificate.isFor(name);
   }

@@ -7,6 +7,9 @@ const factTypes = {
   memoryLimitBytes: 'number',
   sessionMemoryLimitBytes: 'number',
 
+  /** Where Redis clients reach the node. */
+  redisAddress: 'string',
+
   httpCertificateNotBeforeMs: 'number',
   httpCertificateNotAfterMs: 'number',
   redisCertificateNotBeforeMs: 'number',
@@ -37,9 +40,9 @@ interface Types {
 type FactName = keyof typeof factTypes;
 
 /** A fact is absent when it does not apply, or when the node's version does not report it. */
-export type NodeFacts = { readonly [Name in FactName]?: Types[(typeof factTypes)[Name]] };
+export type NodeFacts = { readonly [Name in FactName]?: Types[(typeof factTypes)[Name]] | undefined };
 
-/** The facts of this node. Only members can request them, and they are not part of the overview document. */
+/** The facts of this node. Only members can request them; clients see what is derived from them. */
 export class FactSources {
   readonly #sources = new Map<string, () => NodeFacts>();
 

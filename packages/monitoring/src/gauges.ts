@@ -16,6 +16,8 @@ export interface ProcessGauges {
   readonly startedAtMs: number;
   /** All memory that the process has in the machine, also that of its other threads. */
   readonly memoryBytes: number;
+  /** The same without mapped files, where the system reports it. */
+  readonly anonymousMemoryBytes?: number | undefined;
   /** What the machine has, or the container that limits this process. */
   readonly memoryBytesMax: number;
   readonly heapBytes: number;

@@ -5,13 +5,21 @@ import type { NodeFigures } from '../src/overview/node-figures.ts';
 
 interface Told {
   readonly role?: Figured['role'];
+  readonly atMs?: number;
   readonly behind?: number;
   readonly figures?: Partial<NodeFigures>;
 }
 
-function node(nodeId: number, { role = 'follower', behind = 0, figures = {} }: Told = {}): Figured {
+function node(nodeId: number, { role = 'follower', atMs = 0, behind = 0, figures = {} }: Told = {}): Figured {
   const member = { nodeId, name: `n${nodeId}`, address: `n${nodeId}:7400`, peerId: `p${nodeId}` };
-  return { member, descriptor: undefined, isUp: true, role, heard: { behind, figures: figures as NodeFigures } };
+  return {
+    member,
+    descriptor: undefined,
+    isFresh: true,
+    isUp: true,
+    role,
+    heard: { atMs, behind, figures: figures as NodeFigures },
+  };
 }
 
 describe('what is remembered of a cluster', () => {
@@ -41,6 +49,34 @@ describe('what is remembered of a cluster', () => {
     assert.deepEqual([everyMs, sessions.length], [5_000, 120]);
     assert.deepEqual(sessions.slice(-6), [null, 4, 9, null, null, 0]);
     assert.deepEqual([readsPerSecond.at(-1), writesPerSecond.at(-1)], [60, 8]);
+  });
+
+  for (const source of ['counters', 'counters with lost reports', 'the rates of version 0.1.0']) {
+    it(`counts a burst in full whenever it happens, from ${source}`, async () => {
+      const everyS = source.includes('lost') ? 4 : 2;
+      for (let burstS = 10; burstS < 20; burstS += 1) {
+        memory = new ClusterMemory(clock);
+        const startMs = clock.monotonicMs();
+        const totalAt = (second: number) => (second > burstS ? 1_500 : 0);
+        await lookFor(30, (second) => {
+          const reportS = second - (second % everyS);
+          const writesPerSecond = (totalAt(reportS) - totalAt(reportS - 2)) / 2;
+          const writesTotal = source.startsWith('counters') ? totalAt(reportS) : null;
+          return [node(1, { atMs: startMs + reportS * 1_000, figures: { writesPerSecond, writesTotal } })];
+        });
+        const total = memory.history.writesPerSecond.reduce<number>((sum, rate) => sum + 5 * (rate ?? 0), 0);
+        assert.equal(total, 1_500, `burst at ${burstS} s`);
+      }
+    });
+  }
+
+  it('keeps a steady rate steady across a counter reset, and records the highest latency', async () => {
+    await lookFor(30, (second) => {
+      const figures = { startedAtMs: second < 17 ? 0 : 1, readsTotal: 100 * (second % 17), readsPerSecond: 100 };
+      return [1, 2].map((id) => node(id, { atMs: clock.monotonicMs(), figures: { ...figures, readP99Ms: 4 * id } }));
+    });
+    assert.deepEqual(new Set(memory.history.readsPerSecond), new Set([null, 200]));
+    assert.deepEqual(new Set(memory.history.readP99Ms), new Set([null, 8]));
   });
 
   it('tells a node that falls further behind from one that catches up', async () => {

@@ -23,6 +23,11 @@ const message: FiguresMessage = {
     networkMs: 1.5,
     diskMs: 1,
     applyingMs: null,
+    readsTotal: 900,
+    writesTotal: 70,
+    redisCommandsTotal: 12,
+    redisCommandsPerSecond: 0.5,
+    redisClients: 3,
   },
 };
 

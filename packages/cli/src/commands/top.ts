@@ -21,10 +21,10 @@ interface TopOptions extends ClusterOptions {
 export function topCommand(io: Io): Command {
   return clusterCommand(io, 'top')
     .description(
-      'Shows the whole cluster, once a second, until q or Ctrl-C: whether all is well and what to do, figures of each ' +
-        'node, and what happened. With --json one document a line. It needs no majority.',
+      'Shows cluster health, node metrics and recent events, refreshed every second until q or Ctrl-C. ' +
+        'With --json, prints one document per line. Works without a quorum.',
     )
-    .option('--count <n>', 'end after so many looks', integerOption('--count', 1, Number.MAX_SAFE_INTEGER))
+    .option('--count <n>', 'exit after this many updates', integerOption('--count', 1, Number.MAX_SAFE_INTEGER))
     .action(async (options: TopOptions) => {
       const stop = new AbortController();
       let stopped: StopReason | undefined;
@@ -83,7 +83,7 @@ async function ask(client: SessionClient): Promise<Overview> {
     return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {
     if (!isRequestError(error) || error.code !== 'NOT_SUPPORTED') throw error;
-    const problem = 'the asked node is of the first release, which has no overview: ask another, or holdfast status';
+    const problem = 'this node is too old to support top; query another node or use holdfast status';
     throw new RequestError({ code: 'NOT_SUPPORTED', problem });
   }
 }
@@ -91,5 +91,7 @@ async function ask(client: SessionClient): Promise<Overview> {
 function linesFor(io: Io, overview: Overview, { columns, rows }: Screen, problem: string): readonly string[] {
   const frame = { columns, rows: problem === '' ? rows : rows - 1, hasColours: !io.env.NO_COLOR };
   const lines = pictureOf(overview, frame);
-  return problem === '' ? lines : [`no answer, this is old: ${printable(problem)}`.slice(0, columns), ...lines];
+  return problem === ''
+    ? lines
+    : [`no response, showing stale data: ${printable(problem)}`.slice(0, columns), ...lines];
 }

@@ -52,7 +52,7 @@ function figures({ clusterId, toldBy, leader, term, atMs, ...cluster }: Overview
     ['writes/s', now(history.writesPerSecond), history.writesPerSecond],
   ] as const;
   const width = Math.max(...rows.map(([, figure]) => figure.length));
-  const where = `cluster ${printable(clusterId)}  through ${printable(toldBy)}  leader ${printable(leader ?? 'none')}`;
+  const where = `cluster ${printable(clusterId)}  via ${printable(toldBy)}  leader ${printable(leader ?? 'none')}`;
   return [
     cut(`${where}  term ${term}  ${clockTime(atMs)}`, frame),
     ...rows.map(([name, figure, samples]) =>

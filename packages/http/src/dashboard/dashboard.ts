@@ -17,7 +17,7 @@ const html = `<!doctype html>
 <div id="page"></div>
 <div id="hint" role="tooltip" hidden></div>
 <div id="notice" role="status"></div>
-<noscript>This page needs JavaScript. In a terminal, "holdfast status" tells the same.</noscript>
+<noscript>The dashboard requires JavaScript. Alternatively, run "holdfast status".</noscript>
 <script>${script}</script>
 </body>
 </html>

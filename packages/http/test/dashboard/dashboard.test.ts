@@ -45,15 +45,16 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
       toldBy: markup,
       leader: markup,
       verdict: { level: 'bad', title: markup, findings: [finding] },
-      nodes: [nodeOf(markup, { version: markup, address: markup, http: markup, backupProblem: markup })],
+      nodes: [nodeOf(markup, { version: markup, address: markup, http: markup, redis: markup, backupProblem: markup })],
       happened: [{ atMs: 0, kind: markup, text: markup, detail: markup }],
+      checks: [{ name: markup, level: 'notice', summary: markup, findings: [{ ...finding, level: 'notice' }] }],
       writeParts: [{ name: markup, medianMs: 1 }],
     });
     port.sessions = [sessionOf(markup, markup)];
     for (const address of ['', '#/sessions', `#/sessions/${encodeURIComponent(markup)}`, '#/backups', '#/events']) {
       await open(address);
       await page.getByText(markup).first().waitFor();
-      if (address.startsWith('#/sessions/')) await page.getByRole('button', { name: 'Show it' }).click();
+      if (address.startsWith('#/sessions/')) await page.getByRole('button', { name: 'Show data' }).click();
       assert.equal(await page.locator('img, #page script').count(), 0, address);
       assert.notEqual(await page.title(), '1', address);
     }
@@ -63,17 +64,17 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     const nodes = [nodeOf('n1'), nodeOf('n2', { http: '0.0.0.0:8402' }), silentNode('n3')];
     port.overview = overviewOf({ nodes, leader: null, writeParts: [] });
     await open();
-    await heading('All is well');
+    await heading('Healthy');
     assert.equal(await page.getByRole('link', { name: 'n2' }).getAttribute('href'), 'http://127.0.0.1:8402/');
     const cells = await page.getByRole('row', { name: /n3/ }).getByRole('gridcell').allInnerTexts();
     assert.match(cells[1] ?? '', /^down\s+for 4\d s$/);
-    assert.deepEqual(new Set(cells.slice(2).map((cell) => cell.replace(/\s+/g, ' '))), new Set(['– not known']));
+    assert.deepEqual(new Set(cells.slice(2).map((cell) => cell.replace(/\s+/g, ' '))), new Set(['– unknown']));
   });
 
   it('can be used by keyboard alone', async () => {
     port.sessions = [sessionOf('s1', 'ann'), sessionOf('s2', 'bob')];
     await open();
-    await heading('All is well');
+    await heading('Healthy');
     const press = async (...keys: readonly string[]) => {
       for (const key of keys) await page.keyboard.press(key);
     };
@@ -126,8 +127,22 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     const sessions = Array.from({ length: 120 }, (_, at) => (at < 95 ? null : at));
     port.overview = overviewOf({ history: { ...overviewOf().history, sessions } });
     await open();
-    await page.getByRole('slider', { name: 'Sessions, the last 2 min' }).waitFor();
-    await page.getByRole('slider', { name: 'Reads a second, the last 10 min' }).waitFor();
+    await page.getByRole('slider', { name: 'Sessions, last 2 min' }).waitFor();
+    await page.getByRole('slider', { name: 'Reads per second, last 10 min' }).waitFor();
+  });
+
+  it('shows latency history with axes, Redis traffic and health notices', async () => {
+    const history = { ...overviewOf().history, writeP99Ms: [3, 37, 4], redisCommandsPerSecond: [0, 300, 0] };
+    const nodes = [nodeOf('n1', { redis: '10.0.0.1:6379', redisClients: 50, redisCommandsPerSecond: 0 })];
+    port.overview = overviewOf({ history, nodes });
+    await open();
+    const latency = page.getByRole('slider', { name: 'Write latency' });
+    await latency.getByText('Peak 37 ms').waitFor();
+    assert.deepEqual(await latency.locator('.axis.y span').allInnerTexts(), ['40 ms', '20 ms', '0 ms']);
+    assert.match((await latency.locator('.axis.x span').allTextContents()).join(' '), /\d:\d\d:\d\d.+\d:\d\d:\d\d$/s);
+    await page.getByRole('slider', { name: 'Redis commands' }).getByText('Peak 300').waitFor();
+    await page.getByText('10.0.0.1:6379, 50 connections').waitFor();
+    await page.getByText('No node takes scheduled backups.').waitFor();
   });
 
   it('tells that the node starts, and then the cluster', async () => {
@@ -136,7 +151,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await heading('This node is starting');
     await page.getByText('this node reads its log').waitFor();
     port.overview = overviewOf();
-    await heading('All is well');
+    await heading('Healthy');
   });
 
   it('has nothing that axe finds fault with, on any page and in both themes', async () => {

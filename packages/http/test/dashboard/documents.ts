@@ -48,7 +48,17 @@ export function overviewOf(changes: Partial<Overview> = {}): Overview {
     atMs,
     clusterId: 'fd64199afb7ec10d',
     toldBy: 'n1',
-    verdict: { level: 'good', title: 'All is well: any node may fail', findings: [] },
+    verdict: { level: 'good', title: 'Healthy: tolerates 1 node failure', findings: [] },
+    checks: [
+      {
+        name: 'backups',
+        level: 'notice',
+        summary: 'none',
+        findings: [
+          { code: 'backup-unscheduled', level: 'notice', text: 'No node takes scheduled backups.', command: null },
+        ],
+      },
+    ],
     leader: 'n1',
     term: 5,
     sessions: 124_806,

@@ -1,4 +1,4 @@
-import type { BackupStatus, ClusterStatus, DiskRoom, MemberInfo } from '@holdfast/protocol';
+import type { BackupStatus, ClusterStatus, DiskRoom, MemberInfo, NodeStatus } from '@holdfast/protocol';
 import type { ConfState, NodeId, RawNode } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
@@ -77,19 +77,7 @@ export class ClusterView {
   status(): ClusterStatus {
     const { self, raft, directory } = this.#ports;
     const { commitIndex } = raft;
-    const nodes = this.nodes().map(({ member, descriptor, isUp, role }) => ({
-      name: member.name,
-      peerId: member.peerId,
-      address: member.address,
-      role,
-      state: isUp ? ('up' as const) : ('down' as const),
-      appliedIndex: descriptor?.appliedIndex ?? null,
-      lag: descriptor === undefined ? null : Math.max(0, commitIndex - descriptor.appliedIndex),
-      sessions: descriptor?.sessions ?? null,
-      version: descriptor?.version ?? null,
-      disk: descriptor?.disk ?? null,
-      backup: descriptor?.backup ?? null,
-    }));
+    const nodes = this.nodes().map((node) => nodeStatus(node, commitIndex));
     const leader = directory.get(raft.lead)?.name ?? null;
     return { clusterId: self.clusterId, leader, term: raft.term, commitIndex, nodes };
   }
@@ -110,6 +98,25 @@ export class ClusterView {
     if (isVoter(machine().conf, nodeId)) return raft.lead === nodeId ? 'leader' : 'follower';
     return isLearner(machine().conf, nodeId) ? 'learner' : null;
   }
+}
+
+/** Of a stale descriptor, only the last known version and the outcome of the last backup are shown. */
+export function nodeStatus({ member, descriptor, isFresh, isUp, role }: SeenNode, commitIndex: number): NodeStatus {
+  const fresh = isFresh ? descriptor : undefined;
+  const backup = descriptor?.backup ?? null;
+  return {
+    name: member.name,
+    peerId: member.peerId,
+    address: member.address,
+    role,
+    state: isUp ? 'up' : 'down',
+    appliedIndex: fresh?.appliedIndex ?? null,
+    lag: fresh === undefined ? null : Math.max(0, commitIndex - fresh.appliedIndex),
+    sessions: fresh?.sessions ?? null,
+    version: descriptor?.version ?? null,
+    disk: fresh?.disk ?? null,
+    backup: backup === null || isFresh ? backup : { ...backup, runningMs: null },
+  };
 }
 
 export function isVoter({ voters, votersOutgoing }: ConfState, nodeId: NodeId): boolean {

@@ -7,7 +7,8 @@ import type { MemberDirectory } from './member-directory.ts';
 /** An election takes less. */
 const LOST_AFTER_MS = 3_000;
 const PROGRESS_EVERY_MS = 10_000;
-const HELP = 'start them; if addresses have changed, start any node with --join HOST:PORT of another that runs';
+const HELP =
+  'start them with their original data, adding --join HOST:PORT if addresses have changed; if the data is lost, see holdfast recover --help';
 
 export interface MajorityWatchPorts {
   readonly clock: Clock;
@@ -91,7 +92,7 @@ export class MajorityWatch {
 
   #tellLoss(): void {
     this.#isLossTold = true;
-    const text = `there is no majority: reads and writes are refused until there is; ${this.#reason()}`;
+    const text = `quorum lost: reads and writes are refused; ${this.#reason()}`;
     this.#ports.happenings.tell('warn', 'majority', text, null, { majority: false });
   }
 
@@ -100,7 +101,7 @@ export class MajorityWatch {
     this.#isLossTold = false;
     const seconds = Math.round((clock.monotonicMs() - this.#lostAtMs) / 1_000);
     const leader = directory.get(lead)?.name ?? `node ${lead}`;
-    const text = `there is a majority again, after ${seconds} s; ${leader} leads`;
+    const text = `quorum restored after ${seconds} s; the leader is ${leader}`;
     happenings.tell('warn', 'majority', text, `${seconds} s`, { majority: true, leader, seconds });
   }
 

@@ -50,6 +50,8 @@ export interface NodeView {
   readonly member: Member;
   /** The newest it has said; undefined when it was not heard yet. */
   readonly descriptor: NodeDescriptor | undefined;
+  /** The descriptor is recent. A node can be up, by its Raft connection, while its gossip does not arrive. */
+  readonly isFresh: boolean;
   readonly isUp: boolean;
 }
 
@@ -125,10 +127,10 @@ export class NodeDescriptors {
     const nowMs = clock.monotonicMs();
     const self = own();
     return directory.members().map((member) => {
-      if (member.nodeId === self.nodeId) return { member, descriptor: self, isUp: true };
+      if (member.nodeId === self.nodeId) return { member, descriptor: self, isFresh: true, isUp: true };
       const heard = this.#heard.get(member.nodeId);
       const isHeard = heard !== undefined && nowMs - heard.atMs <= heardMs;
-      return { member, descriptor: heard?.descriptor, isUp: isHeard || isLinkUp(member.nodeId) };
+      return { member, descriptor: heard?.descriptor, isFresh: isHeard, isUp: isHeard || isLinkUp(member.nodeId) };
     });
   }
 

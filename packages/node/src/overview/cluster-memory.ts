@@ -5,7 +5,8 @@ import type { Clock } from '@holdfast/replica';
 import type { SeenNode } from '../members/cluster-view.ts';
 import type { HeardFigures } from './figures-exchange.ts';
 import { LagWatch } from './lag-watch.ts';
-import { SampleRing } from './sample-ring.ts';
+import { RateHistory } from './rate-history.ts';
+import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
 import { Since } from './since.ts';
 
 /** A learner this close to the commit index could vote. */
@@ -13,12 +14,12 @@ const CAUGHT_UP_ENTRIES = 64;
 /** From here on people feel it: a write waits for a disk. */
 const SLOW_FSYNC_MS = 250;
 
-/** A member, with what it told last; a node knows its own figures as they are now. */
+/** A member, with its metrics if they are current. */
 export interface Figured extends SeenNode {
   readonly heard: HeardFigures | undefined;
 }
 
-type Rate = 'readsPerSecond' | 'writesPerSecond';
+type Latency = 'readP99Ms' | 'writeP99Ms';
 
 /** What one look at the cluster does not show: how it was, and since when something has been so. */
 export class ClusterMemory {
@@ -26,14 +27,25 @@ export class ClusterMemory {
   readonly #lag = new LagWatch();
   readonly #waitsToVote = new Since();
   readonly #diskSlow = new Since();
-  readonly #samples = new SampleRing();
+  readonly #samples = new SampleRing<Record<'sessions' | Latency, number | null>>();
+  readonly #reads = new RateHistory('reads');
+  readonly #writes = new RateHistory('writes');
+  readonly #redisCommands = new RateHistory('redisCommands');
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   get history(): History {
-    return this.#samples.history;
+    return {
+      everyMs: SAMPLE_EVERY_MS,
+      sessions: this.#samples.series(({ sessions }) => sessions),
+      readsPerSecond: this.#reads.series,
+      writesPerSecond: this.#writes.series,
+      redisCommandsPerSecond: this.#redisCommands.series,
+      readP99Ms: this.#samples.series(({ readP99Ms }) => readP99Ms),
+      writeP99Ms: this.#samples.series(({ writeP99Ms }) => writeP99Ms),
+    };
   }
 
   sinceOf(nodeId: NodeId): Pick<JudgedNode, 'waitsToVoteSinceMs' | 'diskSlowSinceMs' | 'fallsBehindSinceMs'> {
@@ -60,13 +72,17 @@ export class ClusterMemory {
     this.#waitsToVote.keep(isUp);
     this.#diskSlow.keep(isUp);
     this.#lag.look(behind, { monotonicMs, wallMs });
-    const [readsPerSecond, writesPerSecond] = [sum(up, 'readsPerSecond'), sum(up, 'writesPerSecond')];
-    this.#samples.add({ sessions, readsPerSecond, writesPerSecond }, monotonicMs);
+    const reports = new Map(up.flatMap(({ member, heard }) => (heard === undefined ? [] : [[member.nodeId, heard]])));
+    for (const rate of [this.#reads, this.#writes, this.#redisCommands]) rate.record(reports, monotonicMs);
+    this.#samples.set(monotonicMs, {
+      sessions,
+      readP99Ms: slowest(up, 'readP99Ms'),
+      writeP99Ms: slowest(up, 'writeP99Ms'),
+    });
   }
 }
 
-/** Of all nodes that tell; null: none does. */
-function sum(nodes: readonly Figured[], rate: Rate): number | null {
-  const told = nodes.flatMap(({ heard }) => heard?.figures[rate] ?? []);
-  return told.length === 0 ? null : told.reduce((total, each) => total + each, 0);
+function slowest(nodes: readonly Figured[], latency: Latency): number | null {
+  const reported = nodes.flatMap(({ heard }) => heard?.figures[latency] ?? []);
+  return reported.length === 0 ? null : Math.max(...reported);
 }

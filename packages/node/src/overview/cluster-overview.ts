@@ -1,14 +1,16 @@
-import { type Health, type JudgedNode, judge } from '@holdfast/monitoring';
+import { type Health, type JudgedNode, judge, type NodeFacts } from '@holdfast/monitoring';
 import type { NodeOverview, Overview, Verdict } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
-import type { ClusterView } from '../members/cluster-view.ts';
+import { type ClusterView, nodeStatus } from '../members/cluster-view.ts';
 import type { MemberDirectory } from '../members/member-directory.ts';
+import { AddressProbes, type AddressProbesPorts } from './address-probes.ts';
 import { ClusterMemory, type Figured } from './cluster-memory.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { FiguresExchange, type HeardFigures } from './figures-exchange.ts';
 import type { Happenings } from './happenings.ts';
+import type { NodeFigures } from './node-figures.ts';
 import { OwnFigures, type OwnFiguresPorts } from './own-figures.ts';
 import { PeerFacts, type PeerFactsPorts } from './peer-facts.ts';
 
@@ -16,7 +18,7 @@ const LOOK_EVERY_MS = 1_000;
 /** Figures are told, and rates counted, at every second look. */
 const LOOKS_PER_TELLING = 2;
 
-export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts {
+export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, AddressProbesPorts {
   readonly self: {
     readonly clusterId: string;
     readonly nodeId: NodeId;
@@ -43,6 +45,7 @@ export class ClusterOverview {
   readonly #watch: ClusterWatch;
   readonly #memory: ClusterMemory;
   readonly #peerFacts: PeerFacts;
+  readonly #addresses: AddressProbes;
   #looks = 0;
   #timer: Timer | undefined;
 
@@ -58,6 +61,7 @@ export class ClusterOverview {
       own: () => this.#figures.current,
     });
     this.#peerFacts = new PeerFacts(ports);
+    this.#addresses = new AddressProbes(ports);
     this.#memory = new ClusterMemory(ports.clock);
     this.#watch = new ClusterWatch({ ...ports, nodes: () => view.nodes() });
   }
@@ -85,8 +89,8 @@ export class ClusterOverview {
     const { self, clock } = this.#ports;
     const nowMs = clock.wallMs();
     return this.#nodes().some(
-      ({ member, isUp, heard }) =>
-        isUp && member.nodeId !== self.nodeId && (heard?.figures.drainedUntilMs ?? 0) <= nowMs,
+      (node) =>
+        node.isUp && node.member.nodeId !== self.nodeId && (this.#lastReport(node)?.drainedUntilMs ?? 0) <= nowMs,
     );
   }
 
@@ -119,7 +123,7 @@ export class ClusterOverview {
       sessions: totalSessions,
       sessionBytes: totalSizeBytes,
       shards: Object.values(shardDistribution),
-      nodes: nodes.map((node) => this.#told(node)),
+      nodes: nodes.map((node) => this.#nodeOverview(node)),
       history: this.#memory.history,
       happened: happenings.list,
       writeParts: writePartsOf(nodes.find(({ role }) => role === 'leader')?.heard),
@@ -137,16 +141,29 @@ export class ClusterOverview {
   }
 
   #nodes(): readonly Figured[] {
-    const { self, view, raft } = this.#ports;
+    const { self, view, raft, clock } = this.#ports;
     return view.nodes().map((node) => {
       if (node.member.nodeId !== self.nodeId) return { ...node, heard: this.#exchange.of(node.member.nodeId) };
       const { current: figures } = this.#figures;
-      return { ...node, heard: { figures, behind: Math.max(0, raft.commitIndex - (figures.appliedIndex ?? 0)) } };
+      const behind = Math.max(0, raft.commitIndex - (figures.appliedIndex ?? 0));
+      return { ...node, heard: { figures, behind, atMs: clock.monotonicMs() } };
     });
   }
 
-  #told({ member, role, isUp, descriptor, heard }: Figured): NodeOverview {
+  #lastReport({ member, heard }: Figured): NodeFigures | undefined {
+    return heard?.figures ?? this.#exchange.lastOf(member.nodeId);
+  }
+
+  #facts({ member: { nodeId }, isUp }: Figured): NodeFacts | null {
+    const { self, meters } = this.#ports;
+    if (nodeId === self.nodeId) return meters.facts.current;
+    return isUp ? this.#peerFacts.of(nodeId) : null;
+  }
+
+  #nodeOverview(node: Figured): NodeOverview {
     const { self, raft, distance } = this.#ports;
+    const { member, role, isUp, descriptor, heard } = node;
+    const { lag, disk } = nodeStatus(node, raft.commitIndex);
     const isSelf = member.nodeId === self.nodeId;
     const { roundTripMs, clockOffsetMs } = isSelf ? here : distance(member.nodeId);
     // What a node that is down told last is no longer so.
@@ -155,17 +172,16 @@ export class ClusterOverview {
     return {
       name: member.name,
       address: member.address,
-      http: heard?.figures.http ?? null,
+      http: this.#lastReport(node)?.http ?? null,
       role,
       state: isUp ? 'up' : 'down',
       downSinceMs: isUp ? null : this.#watch.down.of(member.nodeId),
-      // One that is down has to catch up from there; one of the first release tells no more.
-      behind: now?.behind ?? (descriptor ? Math.max(0, raft.commitIndex - descriptor.appliedIndex) : null),
+      behind: now?.behind ?? lag,
       roundTripMs: isUp ? rounded(roundTripMs) : null,
       fsyncP99Ms: figures?.fsyncP99Ms ?? null,
       memoryBytes: figures?.memoryBytes ?? null,
       diskFreeBytes: figures?.diskFreeBytes ?? null,
-      disk: descriptor?.disk ?? null,
+      disk,
       clockOffsetMs: isUp ? rounded(clockOffsetMs) : null,
       version: descriptor?.version ?? null,
       startedAtMs: figures?.startedAtMs ?? null,
@@ -176,20 +192,23 @@ export class ClusterOverview {
       writeP99Ms: figures?.writeP99Ms ?? null,
       backupAtMs: descriptor?.backup?.timeMs ?? null,
       backupProblem: descriptor?.backup?.problem ?? null,
+      redis: this.#facts(node)?.redisAddress ?? null,
+      redisClients: figures?.redisClients ?? null,
+      redisCommandsPerSecond: figures?.redisCommandsPerSecond ?? null,
     };
   }
 
   #judged(node: Figured): JudgedNode {
-    const { self, meters } = this.#ports;
     const { nodeId } = node.member;
+    const last = this.#lastReport(node);
     return {
-      ...this.#told(node),
+      ...this.#nodeOverview(node),
       ...this.#memory.sinceOf(nodeId),
-      drainedUntilMs: node.heard?.figures.drainedUntilMs ?? null,
-      occupant: null,
-      facts: nodeId === self.nodeId ? meters.facts.current : this.#peerFacts.of(nodeId),
-      backup: node.descriptor?.backup ?? null,
-      backupEveryMs: node.heard?.figures.backupEveryMs ?? null,
+      drainedUntilMs: last?.drainedUntilMs ?? null,
+      occupant: this.#addresses.occupantOf(nodeId),
+      facts: this.#facts(node),
+      backup: nodeStatus(node, this.#ports.raft.commitIndex).backup,
+      backupEveryMs: last?.backupEveryMs ?? null,
     };
   }
 
@@ -203,6 +222,7 @@ export class ClusterOverview {
     }
     const nodes = this.#nodes();
     this.#peerFacts.poll(nodes.filter(({ member, isUp }) => isUp && member.nodeId !== self.nodeId));
+    this.#addresses.poll(nodes);
     this.#memory.look(nodes, replica.machine.stats().totalSessions);
     this.#timer = clock.after(LOOK_EVERY_MS, () => this.#remember());
   }
@@ -213,10 +233,10 @@ function writePartsOf(leader: HeardFigures | undefined): Overview['writeParts'] 
   if (leader === undefined) return [];
   const { waitingMs, networkMs, diskMs, applyingMs } = leader.figures;
   const parts = [
-    { name: 'waiting for a turn', medianMs: waitingMs },
-    { name: 'network to a majority and back', medianMs: networkMs },
-    { name: 'disk of a majority', medianMs: diskMs },
-    { name: 'applying and answering', medianMs: applyingMs },
+    { name: 'queueing', medianMs: waitingMs },
+    { name: 'network round trip', medianMs: networkMs },
+    { name: 'quorum fsync', medianMs: diskMs },
+    { name: 'apply and reply', medianMs: applyingMs },
   ];
   return parts
     .flatMap(({ name, medianMs }) => (medianMs === null ? [] : [{ name, medianMs }]))

@@ -1,9 +1,14 @@
 import type { NodeId } from '@holdfast/raft';
+import type { Clock } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
 import type { MemberDirectory } from '../members/member-directory.ts';
 import { decodeFigures, encodeFigures, type FiguresMessage, type NodeFigures } from './node-figures.ts';
 
+/** Three publishing intervals. */
+const STALE_AFTER_MS = 6_000;
+
 export interface FiguresExchangePorts {
+  readonly clock: Clock;
   /** Undefined on a host without gossip: then only this node is known. */
   readonly gossip: Gossip | undefined;
   readonly clusterId: string;
@@ -18,6 +23,8 @@ export interface HeardFigures {
   readonly figures: NodeFigures;
   /** Entries behind the commit index of this node when it was heard. */
   readonly behind: number | null;
+  /** When it was received, by the monotonic clock. */
+  readonly atMs: number;
 }
 
 /**
@@ -39,9 +46,15 @@ export class FiguresExchange {
     this.#ports.gossip?.subscribe(this.#topic, (message, from) => this.#receive(message, from));
   }
 
-  /** Undefined for a node that has told nothing. */
+  /** The last report of a node, however old: only for values that do not change by themselves. */
+  lastOf(nodeId: NodeId): NodeFigures | undefined {
+    return this.#heard.get(nodeId)?.figures;
+  }
+
+  /** Undefined unless the node has reported recently. */
   of(nodeId: NodeId): HeardFigures | undefined {
-    return this.#heard.get(nodeId);
+    const heard = this.#heard.get(nodeId);
+    return heard !== undefined && this.#ports.clock.monotonicMs() - heard.atMs <= STALE_AFTER_MS ? heard : undefined;
   }
 
   publish(): void {
@@ -52,7 +65,7 @@ export class FiguresExchange {
   }
 
   #receive(bytes: Uint8Array, from: string): void {
-    const { directory, commitIndex } = this.#ports;
+    const { directory, commitIndex, clock } = this.#ports;
     const member = directory.byPeerId(from);
     if (member === undefined) return;
     let message: FiguresMessage;
@@ -65,7 +78,7 @@ export class FiguresExchange {
     if (last !== undefined && !isNewer(message, last.message)) return;
     const { figures } = message;
     const behind = figures.appliedIndex === null ? null : Math.max(0, commitIndex() - figures.appliedIndex);
-    this.#heard.set(member.nodeId, { message, figures, behind });
+    this.#heard.set(member.nodeId, { message, figures, behind, atMs: clock.monotonicMs() });
   }
 }
 

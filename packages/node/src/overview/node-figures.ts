@@ -27,6 +27,13 @@ export interface NodeFigures {
   readonly networkMs: number | null;
   readonly diskMs: number | null;
   readonly applyingMs: number | null;
+  /** Counters since the process started. Version 0.1.0 sends none of the following. */
+  readonly readsTotal: number | null;
+  readonly writesTotal: number | null;
+  /** The Redis values are null without a Redis listener. */
+  readonly redisCommandsTotal: number | null;
+  readonly redisCommandsPerSecond: number | null;
+  readonly redisClients: number | null;
 }
 
 /** In the order of the wire, behind `http`. A later version adds at the end. */
@@ -47,6 +54,11 @@ const numbers = [
   'networkMs',
   'diskMs',
   'applyingMs',
+  'readsTotal',
+  'writesTotal',
+  'redisCommandsTotal',
+  'redisCommandsPerSecond',
+  'redisClients',
 ] as const satisfies readonly (keyof NodeFigures)[];
 
 export interface FiguresMessage {

@@ -62,6 +62,7 @@ export class Observation {
       ...ports,
       ...environment,
       self: identity,
+      host,
       gossip: host.gossip,
       raft,
       process,

@@ -7,6 +7,8 @@ export interface ProcessFigures {
   /** `host:port` at which this node answers HTTP; null when it does not. */
   readonly http: () => string | null;
   readonly memoryBytes: () => number;
+  /** Whether a TCP connection to `host:port` succeeds. Never rejects. Default: addresses are not probed. */
+  readonly canConnect?: (address: string) => Promise<boolean>;
   /** How often a backup is to be taken; undefined: nobody takes any. */
   readonly backupEveryMs: number | undefined;
 }
@@ -24,6 +26,7 @@ interface Counted {
   readonly atMs: number;
   readonly reads: number;
   readonly writes: number;
+  readonly redisCommands: number;
 }
 
 /** What this node knows of itself. */
@@ -31,31 +34,34 @@ export class OwnFigures {
   readonly #ports: OwnFiguresPorts;
   readonly #startedAtMs: number;
   #counted: Counted;
-  #rates: Pick<NodeFigures, 'readsPerSecond' | 'writesPerSecond'> = { readsPerSecond: null, writesPerSecond: null };
+  #countedBefore: Counted;
 
   constructor(ports: OwnFiguresPorts) {
     this.#ports = ports;
     this.#startedAtMs = ports.clock.wallMs();
     this.#counted = this.#countedNow();
+    this.#countedBefore = this.#counted;
   }
 
   /** Called every few seconds: rates are those since the last call. */
   count(): void {
-    const [before, now] = [this.#counted, this.#countedNow()];
-    const seconds = (now.atMs - before.atMs) / 1_000;
-    if (seconds <= 0) return;
-    this.#counted = now;
-    this.#rates = {
-      readsPerSecond: Math.round((now.reads - before.reads) / seconds),
-      writesPerSecond: Math.round((now.writes - before.writes) / seconds),
-    };
+    this.#countedBefore = this.#counted;
+    this.#counted = this.#countedNow();
   }
 
   get current(): NodeFigures {
     const { meters, process, replica, clients, drainedUntilMs } = this.#ports;
     const { requests, logSyncs, writeParts } = meters;
+    const { reads, writes, redisCommands } = this.#countedNow();
+    const hasRedis = meters.facts.current.redisAddress !== undefined;
     return {
-      ...this.#rates,
+      readsPerSecond: this.#rate('reads'),
+      writesPerSecond: this.#rate('writes'),
+      readsTotal: reads,
+      writesTotal: writes,
+      redisCommandsTotal: hasRedis ? redisCommands : null,
+      redisCommandsPerSecond: hasRedis ? this.#rate('redisCommands') : null,
+      redisClients: hasRedis ? meters.redis.connections : null,
       http: process.http(),
       appliedIndex: replica.machine.appliedIndex,
       startedAtMs: this.#startedAtMs,
@@ -74,9 +80,15 @@ export class OwnFigures {
     };
   }
 
+  #rate(counter: Exclude<keyof Counted, 'atMs'>): number | null {
+    const seconds = (this.#counted.atMs - this.#countedBefore.atMs) / 1_000;
+    if (seconds <= 0) return null;
+    return Math.round(((this.#counted[counter] - this.#countedBefore[counter]) / seconds) * 10) / 10;
+  }
+
   #countedNow(): Counted {
     const { clock, meters } = this.#ports;
-    return { atMs: clock.monotonicMs(), ...meters.requests.done };
+    return { atMs: clock.monotonicMs(), ...meters.requests.done, redisCommands: meters.redis.commandsTotal };
   }
 }
 

@@ -1,39 +1,30 @@
-import type { History } from '@holdfast/protocol';
-
-const EVERY_MS = 5_000;
+export const SAMPLE_EVERY_MS = 5_000;
 const SAMPLES = 120;
 
-/** Null: not known. */
-interface Sample {
-  readonly sessions: number | null;
-  readonly readsPerSecond: number | null;
-  readonly writesPerSecond: number | null;
-}
+/** One value for each five-second interval of the last ten minutes. A pause of the process leaves a gap. */
+export class SampleRing<Sample> {
+  /** By interval number since the origin of the monotonic clock. */
+  readonly #samples = new Map<number, Sample>();
+  #newest = 0;
 
-const nothing: Sample = { sessions: null, readsPerSecond: null, writesPerSecond: null };
-
-/** The last ten minutes of the cluster, as this node saw them. */
-export class SampleRing {
-  readonly #samples: Sample[] = Array.from({ length: SAMPLES }, () => nothing);
-  /** Which of all samples since time began the newest is: a pause of the process leaves a gap. */
-  #newest = Number.NEGATIVE_INFINITY;
-
-  /** May be called more often: the newest of each five seconds stays. */
-  add(sample: Sample, nowMs: number): void {
-    const number = Math.floor(nowMs / EVERY_MS);
-    const missed = Math.min(SAMPLES, Math.max(0, number - this.#newest));
-    for (let i = 0; i < missed; i += 1) this.#samples.push(nothing);
-    this.#samples.splice(0, missed);
-    this.#samples[SAMPLES - 1] = sample;
-    this.#newest = number;
+  get(atMs: number): Sample | undefined {
+    return this.#samples.get(Math.floor(atMs / SAMPLE_EVERY_MS));
   }
 
-  get history(): History {
-    return {
-      everyMs: EVERY_MS,
-      sessions: this.#samples.map(({ sessions }) => sessions),
-      readsPerSecond: this.#samples.map(({ readsPerSecond }) => readsPerSecond),
-      writesPerSecond: this.#samples.map(({ writesPerSecond }) => writesPerSecond),
-    };
+  set(nowMs: number, sample: Sample): void {
+    this.#newest = Math.floor(nowMs / SAMPLE_EVERY_MS);
+    this.#samples.set(this.#newest, sample);
+    for (const number of this.#samples.keys()) {
+      if (number > this.#newest - SAMPLES) break;
+      this.#samples.delete(number);
+    }
+  }
+
+  /** Oldest first, with null for gaps. */
+  series(read: (sample: Sample) => number | null): (number | null)[] {
+    return Array.from({ length: SAMPLES }, (_, at) => {
+      const sample = this.#samples.get(this.#newest - SAMPLES + 1 + at);
+      return sample === undefined ? null : read(sample);
+    });
   }
 }

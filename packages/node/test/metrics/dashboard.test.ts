@@ -22,6 +22,8 @@ describe('the Grafana dashboard', function () {
     try {
       const page = await scrape(nodes.first.http);
       const told = new Set([...page.matchAll(/^[a-z_]+/gm)].map(([name]) => name));
+      // This counter has no series before the first command.
+      if (page.includes('# TYPE holdfast_redis_commands_total ')) told.add('holdfast_redis_commands_total');
       assert.ok(queries.length > 20);
       for (const { title, expr } of queries) {
         const names = expr.match(/\b(holdfast|process)_[a-z_]+/g) ?? [];

@@ -88,6 +88,10 @@ export interface NodeOverview {
   /** When the last backup by this node was taken. */
   readonly backupAtMs: number | null;
   readonly backupProblem: string | null;
+  /** `host:port` of its Redis listener. The Redis fields are null without one, and absent in version 0.1.0. */
+  readonly redis?: string | null;
+  readonly redisClients?: number | null;
+  readonly redisCommandsPerSecond?: number | null;
 }
 
 /** Ten minutes, as samples at equal distances. Null: nothing was measured then. */
@@ -96,13 +100,18 @@ export interface History {
   readonly sessions: readonly (number | null)[];
   readonly readsPerSecond: readonly (number | null)[];
   readonly writesPerSecond: readonly (number | null)[];
+  /** This and the following fields are absent in version 0.1.0. */
+  readonly redisCommandsPerSecond?: readonly (number | null)[];
+  /** On the slowest node, over the minute before each sample. */
+  readonly readP99Ms?: readonly (number | null)[];
+  readonly writeP99Ms?: readonly (number | null)[];
 }
 
 export interface Happening {
   readonly atMs: number;
   /** Such as `leader`, `member`, `majority`, `disk`, `backup`, `admin`. */
   readonly kind: string;
-  /** One sentence, such as "n1 leads since n3 fell silent". */
+  /** One sentence, such as "n3 is unreachable". */
   readonly text: string;
   /** A duration, an address or a term. */
   readonly detail: string | null;

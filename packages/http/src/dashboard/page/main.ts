@@ -66,7 +66,7 @@ function header(): Child {
       ),
     ),
     overview !== undefined &&
-      piece('span', { class: 'told' }, `told by ${overview.toldBy}${isOld ? ` ${duration(ageMs)} ago` : ''}`),
+      piece('span', { class: 'told' }, `reported by ${overview.toldBy}${isOld ? ` ${duration(ageMs)} ago` : ''}`),
   );
 }
 

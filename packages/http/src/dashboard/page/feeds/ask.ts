@@ -23,11 +23,13 @@ export class Refusal extends Error {
 export async function ask(path: string, options: RequestInit = {}): Promise<Response> {
   const response = await fetch(path, options).catch(() => {
     options.signal?.throwIfAborted();
-    throw new Refusal({ code: 'UNREACHABLE', message: 'this node does not answer' });
+    throw new Refusal({ code: 'UNREACHABLE', message: 'this node is not responding' });
   });
   if (response.ok) return response;
   const { error } = (await response.json().catch(() => ({}))) as ErrorDocument;
-  throw new Refusal(error ?? { code: 'INTERNAL', message: `the answer was ${response.status} ${response.statusText}` });
+  throw new Refusal(
+    error ?? { code: 'INTERNAL', message: `unexpected response: HTTP ${response.status} ${response.statusText}` },
+  );
 }
 
 /** Any error as one that can be shown. */

@@ -13,7 +13,7 @@ export async function* documents<T>(
   onSign: () => void = () => {},
 ): AsyncGenerator<T> {
   const silence = new AbortController();
-  const fallSilent = () => silence.abort(new Refusal({ code: 'TIMEOUT', message: 'this node does not answer' }));
+  const fallSilent = () => silence.abort(new Refusal({ code: 'TIMEOUT', message: 'this node is not responding' }));
   let timer = setTimeout(fallSilent, silentMsMax);
   try {
     const response = await ask(path, { signal: AbortSignal.any([signal, silence.signal]) });
@@ -49,6 +49,6 @@ function read<T>(text: string): T {
 function broken(...signals: readonly AbortSignal[]): () => never {
   return () => {
     for (const signal of signals) signal.throwIfAborted();
-    throw new Refusal({ code: 'UNREACHABLE', message: 'this node does not answer' });
+    throw new Refusal({ code: 'UNREACHABLE', message: 'this node is not responding' });
   };
 }

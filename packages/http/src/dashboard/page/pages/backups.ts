@@ -8,16 +8,13 @@ import { panel } from '../parts/panel.ts';
 import { type Row, table } from '../parts/table.ts';
 import type { Page } from './page.ts';
 
-const columns = [{ name: 'Node' }, { name: 'Newest backup' }, { name: 'Trouble' }];
+const columns = [{ name: 'Node' }, { name: 'Last backup' }, { name: 'Error' }];
 
 const commands = [
-  ['Take one now', 'holdfast backup create ./backup'],
-  ['Read every byte of it', 'holdfast backup verify ./backup'],
-  ['See which moments it holds', 'holdfast backup inspect ./backup'],
-  [
-    'Have the nodes take one each hour',
-    'holdfast start --data DIR --backup-dir /backups --backup-every 1h --backup-keep 8',
-  ],
+  ['Create a backup', 'holdfast backup create ./backup'],
+  ['Verify its integrity', 'holdfast backup verify ./backup'],
+  ['List its restore points', 'holdfast backup inspect ./backup'],
+  ['Schedule hourly backups', 'holdfast start --data DIR --backup-dir /backups --backup-every 1h --backup-keep 8'],
   ['Restore into an empty cluster', 'holdfast restore ./backup'],
 ] as const;
 
@@ -28,23 +25,23 @@ export const backupsPage: Page = {
     piece('h1', { tabindex: -1 }, 'Backups'),
     overview !== undefined &&
       panel(
-        'Newest backup of each node',
+        'Last backup by node',
         table(
-          'Newest backup of each node',
+          'Last backup by node',
           columns,
           overview.nodes.map((node) => rowOf(node, nowMs)),
         ),
       ),
     overview !== undefined &&
       panel(
-        'What happened',
+        'Backup history',
         happened(
           overview.happened.filter(({ kind }) => kind === 'backup'),
           nowMs,
         ),
       ),
     panel(
-      'In a terminal',
+      'Commands',
       piece(
         'dl',
         { class: 'commands' },

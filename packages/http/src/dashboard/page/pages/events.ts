@@ -16,7 +16,7 @@ const SILENT_MS_MAX = 30_000;
 
 const columns = [
   { name: 'Time' },
-  { name: 'What' },
+  { name: 'Event' },
   { name: 'Session' },
   { name: 'User' },
   { name: 'Revision', isFigure: true },
@@ -27,7 +27,7 @@ export function eventsPage(conditions: URLSearchParams): Page {
   const end = new AbortController();
   let events: readonly SessionEvent[] = [];
   let refusal: Refusal | undefined;
-  let isHeld = false;
+  let isPaused = false;
   let from: string | undefined;
 
   const serves = () => {
@@ -41,7 +41,7 @@ export function eventsPage(conditions: URLSearchParams): Page {
         for await (const event of documents<SessionEvent>(`v1/events?${query}`, SILENT_MS_MAX, end.signal, serves)) {
           events = [event, ...events].slice(0, KEPT);
           from = event.next;
-          if (!isHeld) redraw();
+          if (!isPaused) redraw();
         }
       } catch (error) {
         refusal = refusalOf(error);
@@ -59,30 +59,30 @@ export function eventsPage(conditions: URLSearchParams): Page {
     title: 'Events',
     leave: () => end.abort(),
     draw: ({ nowMs }) => {
-      if (!isHeld) shown = events;
+      if (!isPaused) shown = events;
       return [
         piece('h1', { tabindex: -1 }, 'Events'),
         searchForm('events', ['user', 'prefix'], conditions),
         piece(
           'div',
           { class: 'above' },
-          piece('p', {}, 'Changes of sessions from now on, the newest first. Touches are left out.'),
+          piece('p', {}, 'Live session changes, newest first. TTL refreshes are not shown.'),
           piece(
             'button',
             {
               type: 'button',
-              'aria-pressed': isHeld ? 'true' : 'false',
+              'aria-pressed': isPaused ? 'true' : 'false',
               onclick: () => {
-                isHeld = !isHeld;
+                isPaused = !isPaused;
                 redraw();
               },
             },
-            'Hold',
+            'Pause',
           ),
         ),
         refusal !== undefined && refused(refusal),
         shown.length === 0
-          ? piece('p', { role: 'status' }, 'Nothing yet.')
+          ? piece('p', { role: 'status' }, 'No events yet.')
           : piece(
               'section',
               { class: 'panel' },

@@ -1,58 +1,76 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
-import { bytes, count, duration, millis, rate } from '../markup/figures.ts';
+import { bytes, count, many, millis, rate } from '../markup/figures.ts';
 import { type Child, piece } from '../markup/piece.ts';
 import { chart } from '../parts/chart.ts';
-import { moment, unknown } from '../parts/exact.ts';
+import { checks } from '../parts/checks.ts';
+import { unknown } from '../parts/exact.ts';
 import { happened } from '../parts/happened.ts';
 import { nodes } from '../parts/nodes.ts';
 import { panel } from '../parts/panel.ts';
 import { shards, shardsTitle } from '../parts/shards.ts';
 import type { Page } from './page.ts';
 
-/** What the cluster does, and what happened. */
+/** Throughput, latency, nodes, health checks and recent events. */
 export const overviewPage: Page = {
   title: 'Overview',
   draw: ({ overview, nowMs }) => {
     if (overview === undefined) return [];
     return [
-      piece('div', { class: 'numbers' }, ...numbers(overview, nowMs)),
+      piece('div', { class: 'numbers' }, ...charts(overview)),
       panel('Nodes', nodes(overview, nowMs)),
       piece(
         'div',
         { class: 'columns' },
-        panel('What happened', happened(overview.happened, nowMs)),
+        piece(
+          'div',
+          {},
+          overview.checks !== undefined && panel('Health checks', checks(overview.checks)),
+          panel('Cluster events', happened(overview.happened, nowMs)),
+        ),
         piece(
           'div',
           {},
           overview.shards.length > 0 && panel(shardsTitle(overview.shards), shards(overview.shards)),
-          panel('Where a write spends its time, last minute', writeParts(overview.writeParts)),
+          panel('Median write latency by phase, last minute', writeParts(overview.writeParts)),
+          redisListeners(overview.nodes),
         ),
       ),
     ];
   },
 };
 
-function numbers({ sessions, sessionBytes, nodes, history, atMs }: Overview, nowMs: number): readonly Child[] {
+function charts({ sessions, sessionBytes, nodes, history, atMs }: Overview): readonly Child[] {
   const { everyMs } = history;
-  const line = (name: string, values: readonly (number | null)[], write: (value: number) => string, note?: string) =>
-    chart(name, { values, everyMs, endMs: atMs, write, note });
+  const period = { everyMs, endMs: atMs };
+  const reported = (field: keyof NodeOverview) =>
+    nodes.map((node) => node[field]).filter((value) => typeof value === 'number');
+  const throughput = (title: string, field: `${'reads' | 'writes' | 'redisCommands'}PerSecond`, beside: string) =>
+    panel(
+      title,
+      big(reported(field).length === 0 ? unknown : rate(sum(reported(field))), beside),
+      chart(title, { ...period, values: history[field] ?? [], write: rate }),
+    );
+  const latency = (title: string, field: 'readP99Ms' | 'writeP99Ms') =>
+    panel(
+      title,
+      big(reported(field).length === 0 ? unknown : millis(Math.max(...reported(field))), 'slowest node, last minute'),
+      chart(title, { ...period, values: history[field] ?? [], write: millis }),
+    );
+  const note = growth(history.sessions, everyMs);
+  const redisClients = reported('redisClients');
   return [
     panel(
       'Sessions',
       big(count(sessions), bytes(sessionBytes)),
-      line('Sessions', history.sessions, count, growth(history.sessions, everyMs)),
+      chart('Sessions', { ...period, values: history.sessions, write: count, note }),
     ),
-    panel(
-      'Writes a second',
-      big(sum(nodes, 'writesPerSecond'), slowest(nodes, 'writeP99Ms')),
-      line('Writes a second', history.writesPerSecond, rate),
-    ),
-    panel(
-      'Reads a second',
-      big(sum(nodes, 'readsPerSecond'), slowest(nodes, 'readP99Ms')),
-      line('Reads a second', history.readsPerSecond, rate),
-    ),
-    lastBackup(nodes, nowMs),
+    throughput('Writes per second', 'writesPerSecond', 'all nodes'),
+    throughput('Reads per second', 'readsPerSecond', 'all nodes'),
+    redisClients.length === 0
+      ? panel('Redis', piece('p', {}, 'No node reports a Redis listener. Enable one with --redis HOST:PORT.'))
+      : throughput('Redis commands per second', 'redisCommandsPerSecond', many(sum(redisClients), 'connection')),
+    latency('Write latency, p99', 'writeP99Ms'),
+    latency('Read latency, p99', 'readP99Ms'),
   ];
 }
 
@@ -60,15 +78,8 @@ function big(value: Child, beside: Child): Child {
   return piece('p', { class: 'big' }, piece('strong', {}, value), ' ', piece('span', {}, beside));
 }
 
-/** Of all nodes that tell; not known when none does. */
-function sum(nodes: readonly NodeOverview[], what: 'readsPerSecond' | 'writesPerSecond'): Child {
-  const known = nodes.flatMap((node) => node[what] ?? []);
-  return known.length === 0 ? unknown : rate(known.reduce((total, value) => total + value, 0));
-}
-
-function slowest(nodes: readonly NodeOverview[], what: 'readP99Ms' | 'writeP99Ms'): Child {
-  const known = nodes.flatMap((node) => node[what] ?? []);
-  return known.length === 0 ? null : `p99 ${millis(Math.max(...known))}`;
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
 }
 
 /** How many more there are than a minute ago. */
@@ -76,27 +87,21 @@ function growth(sessions: readonly (number | null)[], everyMs: number): string |
   const now = sessions.at(-1) ?? null;
   const before = sessions.at(-1 - Math.round(60_000 / everyMs)) ?? null;
   if (now === null || before === null) return undefined;
-  if (now === before) return 'as many as a minute ago';
+  if (now === before) return 'No change in the last minute';
   return `${now > before ? '+' : '−'}${count(Math.abs(now - before))} in the last minute`;
 }
 
-function lastBackup(nodes: readonly NodeOverview[], nowMs: number): Child {
-  const [newest] = nodes
-    .filter(({ backupAtMs }) => backupAtMs !== null)
-    .sort((a, b) => (b.backupAtMs ?? 0) - (a.backupAtMs ?? 0));
-  const problems = nodes.filter(({ backupProblem }) => backupProblem !== null);
-  const atMs = newest?.backupAtMs ?? null;
-  return panel(
-    'Last backup',
-    atMs === null ? big(unknown, null) : big(duration(nowMs - atMs), `ago, by ${newest?.name}`),
-    atMs === null ? piece('p', {}, 'No node has told of a backup.') : piece('p', {}, moment(atMs, nowMs)),
-    problems.length > 0 && piece('p', { class: 'alarm' }, `Trouble on ${problems.map(({ name }) => name).join(', ')}`),
-    piece('p', {}, piece('a', { href: '#/backups' }, atMs === null ? 'How to take one' : 'All backups')),
-  );
+function redisListeners(nodes: readonly NodeOverview[]): Child {
+  const rows = nodes.flatMap(({ name, redis, redisClients }) => {
+    if (typeof redis !== 'string') return [];
+    const clients = typeof redisClients === 'number' && `, ${many(redisClients, 'connection')}`;
+    return [piece('dt', {}, name), piece('dd', {}, piece('code', {}, redis), clients)];
+  });
+  return rows.length > 0 && panel('Redis listeners', piece('dl', { class: 'details' }, ...rows));
 }
 
 function writeParts(parts: Overview['writeParts']): Child {
-  if (parts.length === 0) return piece('p', {}, 'Not known: nothing was written, or nobody leads.');
+  if (parts.length === 0) return piece('p', {}, 'No data: the leader has received no recent writes from clients.');
   const longest = Math.max(...parts.map(({ medianMs }) => medianMs));
   return piece(
     'dl',

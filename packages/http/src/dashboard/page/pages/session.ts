@@ -40,11 +40,11 @@ export function sessionPage(id: string): Page {
       data = JSON.stringify(await readData(id), null, 2);
     });
   const remove = async () => {
-    const text = 'Whoever uses it is logged out, and what is in it is lost. That cannot be undone.';
+    const text = 'Its user will be logged out and its data deleted. This cannot be undone.';
     if (!(await question({ title: 'Delete this session?', text, yes: 'Delete' }))) return;
     await attempt(async () => {
       await deleteSession(id);
-      notice('The session is deleted.');
+      notice('Session deleted.');
       [known, data] = [undefined, undefined];
       location.hash = '#/sessions';
     });
@@ -58,9 +58,9 @@ export function sessionPage(id: string): Page {
       piece('h1', { tabindex: -1, class: 'id' }, id),
       refusal !== undefined && refused(refusal),
       known?.isStale === true &&
-        piece('p', { role: 'status' }, 'There is no majority: this is what the node has of it.'),
-      known !== undefined && panel('What is known of it', details(known, nowMs)),
-      known !== undefined && panel('What is in it', contents(data, reveal)),
+        piece('p', { role: 'status' }, 'No quorum: showing the local copy, which may be stale.'),
+      known !== undefined && panel('Metadata', details(known, nowMs)),
+      known !== undefined && panel('Data', contents(data, reveal)),
       known !== undefined && actions(known.metadata.user, remove, load),
     ],
   };
@@ -72,8 +72,8 @@ function contents(data: string | undefined, reveal: () => unknown): Child {
   return piece(
     'div',
     { class: 'above' },
-    piece('p', {}, 'It may be private. To read it counts as an access.'),
-    piece('button', { type: 'button', onclick: reveal }, 'Show it'),
+    piece('p', {}, 'Session data may be sensitive. Viewing it counts as an access.'),
+    piece('button', { type: 'button', onclick: reveal }, 'Show data'),
   );
 }
 
@@ -97,7 +97,7 @@ function details({ metadata }: Known, nowMs: number): Child {
     ['Last access', when(lastAccessedAt, nowMs)],
     ['Expires', expiresAt === null ? 'never' : when(expiresAt, nowMs)],
     ['Time to live', ttlMs === null ? 'none' : `${duration(ttlMs)} after each access`],
-    ['Lifetime', lifetimeMs === null ? 'not limited' : `${duration(lifetimeMs)} at most`],
+    ['Maximum lifetime', lifetimeMs === null ? 'unlimited' : duration(lifetimeMs)],
     ['Size', `${bytes(sizeBytes)}, read ${many(accessCount, 'time')}`],
     ['Revision', String(revision)],
   ];

@@ -12,7 +12,7 @@ import { listAddress, sessionAddress } from './address.ts';
 import type { Page } from './page.ts';
 
 const columns = [
-  { name: 'Id' },
+  { name: 'ID' },
   { name: 'User' },
   { name: 'Tags' },
   { name: 'Size', isFigure: true },
@@ -53,14 +53,14 @@ export function sessionsPage(conditions: URLSearchParams): Page {
       // A list needs a majority. One session does not, for who knows its id.
       refusal !== undefined &&
         prefix !== null &&
-        piece('a', { href: sessionAddress(prefix) }, `Look at ${prefix} as this node has it`),
+        piece('a', { href: sessionAddress(prefix) }, `View the local copy of ${prefix}`),
       piece(
         'div',
         { class: 'above' },
         piece(
           'p',
           { role: 'status' },
-          isAsking ? 'Searching …' : refusal === undefined ? found(items.length, cursor) : '',
+          isAsking ? 'Searching…' : refusal === undefined ? found(items.length, cursor) : '',
         ),
         user !== null &&
           items.length > 0 &&
@@ -87,8 +87,8 @@ export function sessionsPage(conditions: URLSearchParams): Page {
 }
 
 function found(shown: number, cursor: SessionPage['cursor']): string {
-  if (shown === 0) return 'No session meets these conditions.';
-  return cursor === null ? many(shown, 'session') : `The first ${count(shown)} sessions, in no particular order`;
+  if (shown === 0) return 'No matching sessions.';
+  return cursor === null ? many(shown, 'session') : `First ${count(shown)} sessions, unsorted`;
 }
 
 function rowOf({ id, metadata }: SessionItem, nowMs: number): Row {

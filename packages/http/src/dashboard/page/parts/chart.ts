@@ -21,15 +21,17 @@ interface Samples {
 /** A line from 0 up, with a gap where nothing was measured. The pointer and the arrow keys read single samples. */
 export function chart(name: string, { values: all, everyMs, endMs, write, note }: Samples): Child {
   const values = sinceFirst(all, everyMs);
-  const top = Math.max(0, ...values.filter((value) => value !== null));
+  const peak = Math.max(0, ...values.filter((value) => value !== null));
+  const top = axisMaximum(peak);
   const last = values.length - 1;
-  if (last < 1) return piece('div', { class: 'chart' }, piece('p', { class: 'below' }, 'Nothing was measured yet.'));
+  if (last < 1 || values.every((value) => value === null))
+    return piece('div', { class: 'chart' }, piece('p', { class: 'below' }, 'No data yet.'));
   const span = `${Math.round((last * everyMs) / 60_000)} min`;
   const x = (at: number) => (at / last) * WIDTH;
   const at = looked.get(name);
   const tell = (at: number) => {
     const value = values[at] ?? null;
-    return `${value === null ? 'not known' : write(value)} at ${time(endMs - (last - at) * everyMs, endMs)}`;
+    return `${value === null ? 'no data' : write(value)} at ${time(endMs - (last - at) * everyMs, endMs)}`;
   };
   const look = (to: number | undefined) => {
     if (to === undefined) looked.delete(name);
@@ -42,13 +44,14 @@ export function chart(name: string, { values: all, everyMs, endMs, write, note }
       class: 'chart',
       role: 'slider',
       tabindex: 0,
-      'aria-label': `${name}, the last ${span}`,
+      'aria-label': `${name}, last ${span}`,
       'aria-valuemin': 0,
       'aria-valuemax': last,
       'aria-valuenow': at ?? last,
       'aria-valuetext': tell(at ?? last),
       onpointermove: ({ clientX, currentTarget }: PointerEvent) => {
-        const { left, width } = (currentTarget as Element).getBoundingClientRect();
+        const plot = (currentTarget as Element).querySelector('svg') as Element;
+        const { left, width } = plot.getBoundingClientRect();
         look(Math.round(((clientX - left) / width) * last));
       },
       onpointerleave: () => look(undefined),
@@ -60,9 +63,10 @@ export function chart(name: string, { values: all, everyMs, endMs, write, note }
         look(to);
       },
     },
+    axis('y', [top, top / 2, 0].map(write)),
     piece(
       'svg',
-      { viewBox: `0 -1 ${WIDTH} ${HEIGHT + 2}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
+      { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
       ...runsOf(values).map(({ from, run }) => {
         const points = run.map((value, i) => `${x(from + i).toFixed(1)} ${heightOf(value, top).toFixed(1)}`);
         const line = `M${points.join('L')}`;
@@ -74,10 +78,25 @@ export function chart(name: string, { values: all, everyMs, endMs, write, note }
           piece('path', { class: 'line', d: line }),
         );
       }),
+      ...[0, HEIGHT / 2].map((y) => piece('line', { class: 'gridline', x1: 0, x2: WIDTH, y1: y, y2: y })),
       at !== undefined && piece('line', { class: 'looked', x1: x(at), x2: x(at), y1: 0, y2: HEIGHT }),
     ),
-    piece('p', { class: 'below' }, at === undefined ? (note ?? `at most ${write(top)} in ${span}`) : tell(at)),
+    axis(
+      'x',
+      [endMs - last * everyMs, endMs].map((atMs) => time(atMs, endMs)),
+    ),
+    piece('p', { class: 'below' }, at === undefined ? (note ?? `Peak ${write(peak)} in the last ${span}`) : tell(at)),
   );
+}
+
+function axis(direction: 'x' | 'y', labels: readonly string[]): Child {
+  return piece('div', { class: `axis ${direction}` }, ...labels.map((label) => piece('span', {}, label)));
+}
+
+/** The next round number whose half is a whole number too. */
+function axisMaximum(peak: number): number {
+  const step = 2 * 10 ** Math.floor(Math.log10(Math.max(1, peak / 2)));
+  return Math.max(1, Math.ceil(peak / step)) * step;
 }
 
 /** Without the time before the node ran, which would leave a sliver of a line; a minute at least. */
@@ -87,7 +106,7 @@ function sinceFirst(values: Samples['values'], everyMs: number): Samples['values
 }
 
 function heightOf(value: number, top: number): number {
-  return top === 0 ? HEIGHT : HEIGHT - (value / top) * HEIGHT;
+  return HEIGHT - (value / top) * HEIGHT;
 }
 
 /** Samples without a gap between them. */

@@ -19,10 +19,10 @@ async function copy({ currentTarget }: Event, text: string): Promise<void> {
   const code = (currentTarget as Element).previousElementSibling;
   try {
     await navigator.clipboard.writeText(text);
-    notice('Copied. Paste it into a terminal.');
+    notice('Copied to the clipboard.');
   } catch {
     // Browsers may forbid it. Then the text is chosen, for the keys that copy.
     if (code !== null) getSelection()?.selectAllChildren(code);
-    notice('Chosen. Press Ctrl-C to copy it.');
+    notice('Command selected. Press Ctrl-C to copy it.');
   }
 }

@@ -6,7 +6,7 @@ export const unknown: Child = piece(
   'span',
   { class: 'unknown' },
   piece('span', { 'aria-hidden': 'true' }, '–'),
-  piece('span', { class: 'spoken' }, 'not known'),
+  piece('span', { class: 'spoken' }, 'unknown'),
 );
 
 /** A point in time, short, with the exact one as a hint. In a list, the Tab key reaches the first and arrows the others. */

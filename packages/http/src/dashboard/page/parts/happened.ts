@@ -4,7 +4,7 @@ import { moment } from './exact.ts';
 
 /** Newest first, as the node tells them. */
 export function happened(all: readonly Happening[], nowMs: number): Child {
-  if (all.length === 0) return piece('p', {}, 'Nothing that this node has seen.');
+  if (all.length === 0) return piece('p', {}, 'No events since this node started.');
   return piece(
     'ol',
     { class: 'happened', 'data-arrows': true },

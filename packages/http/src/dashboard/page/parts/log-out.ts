@@ -8,7 +8,7 @@ import { question } from './question.ts';
 export async function askToLogOut(user: string): Promise<boolean> {
   const isMeant = await question({
     title: `Log out ${user} everywhere?`,
-    text: 'All sessions of this user are deleted, with what is in them. That cannot be undone.',
+    text: 'All of this user’s sessions will be deleted. This cannot be undone.',
     yes: 'Log out',
   });
   if (!isMeant) return false;

@@ -1,14 +1,14 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
 import { bytes, count, duration, exactTime, millis, rate } from '../markup/figures.ts';
 import { type Child, piece } from '../markup/piece.ts';
-import { doorOf } from './doors.ts';
 import { unknown } from './exact.ts';
+import { dashboardUrl } from './node-links.ts';
 import { type Column, type Row, table } from './table.ts';
 
 const columns: readonly Column[] = [
   { name: 'Node' },
   { name: 'Role' },
-  ...['Behind', 'Round trip', 'fsync p99', 'Reads/s', 'Writes/s', 'Clients', 'Memory', 'Disk free', 'Clock'].map(
+  ...['Lag', 'Round trip', 'fsync p99', 'Reads/s', 'Writes/s', 'Clients', 'Memory', 'Disk free', 'Clock offset'].map(
     (name) => ({ name, isFigure: true }),
   ),
   { name: 'Version', isFigure: true },
@@ -26,7 +26,7 @@ export function nodes({ nodes: all, toldBy }: Overview, nowMs: number): Child {
 function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
   const { name, address, http, state, role, downSinceMs, startedAtMs, disk, version } = node;
   const isDown = state === 'down';
-  const door = doorOf(node);
+  const url = dashboardUrl(node);
   const since = isDown ? downSinceMs : startedAtMs;
   return {
     key: address,
@@ -37,10 +37,10 @@ function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
           'span',
           { class: 'name' },
           piece('span', { class: 'dot', 'aria-hidden': 'true' }),
-          isHere || door === undefined ? name : piece('a', { href: door }, name),
+          isHere || url === undefined ? name : piece('a', { href: url }, name),
         ),
         below: address,
-        hint: http === null ? address : `${address}, HTTP at ${http}${isHere ? ': this page' : ''}`,
+        hint: http === null ? address : `${address}, HTTP at ${http}${isHere ? ' (this node)' : ''}`,
       },
       {
         shown: piece('span', { class: role === 'leader' ? 'badge' : undefined }, isDown ? 'down' : (role ?? unknown)),
@@ -52,13 +52,13 @@ function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
       figure(node.fsyncP99Ms, millis, exactMs),
       flow(node.readsPerSecond, node.readP99Ms),
       flow(node.writesPerSecond, node.writeP99Ms),
-      figure(node.clients, count, (value) => `${value} clients`),
+      figure(node.clients, count, (value) => `${value} client connections`),
       figure(node.memoryBytes, bytes, exactBytes),
       {
         ...figure(node.diskFreeBytes, bytes, exactBytes),
         below: disk === null || disk === 'ok' ? undefined : piece('strong', { class: 'alarm' }, disk),
       },
-      figure(node.clockOffsetMs, signed, (value) => `${exactMs(value)} ahead of the node that tells this`),
+      figure(node.clockOffsetMs, signed, (value) => `${exactMs(value)} relative to the reporting node`),
       { shown: version ?? unknown },
     ],
   };
@@ -78,7 +78,7 @@ function flow(perSecond: number | null, p99Ms: number | null): Row['cells'][numb
     ...figure(
       perSecond,
       rate,
-      (value) => `${value.toFixed(2)} a second${p99Ms === null ? '' : `, p99 ${exactMs(p99Ms)}`}`,
+      (value) => `${value.toFixed(2)} per second${p99Ms === null ? '' : `, p99 ${exactMs(p99Ms)}`}`,
     ),
     below: p99Ms === null ? undefined : `p99 ${millis(p99Ms)}`,
   };

@@ -2,7 +2,7 @@ import { type Child, piece } from '../markup/piece.ts';
 import { type ConditionedPage, conditionsAddress } from '../pages/address.ts';
 
 /** What may be asked for, in the words of the HTTP API. */
-const labels = { user: 'User', prefix: 'Id begins with', tag: 'Tag', shard: 'Shard' } as const;
+const labels = { user: 'User', prefix: 'ID prefix', tag: 'Tag', shard: 'Shard' } as const;
 
 /** Leads to the same page under other conditions, so that each search has an address. */
 export function searchForm(

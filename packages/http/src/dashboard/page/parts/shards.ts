@@ -25,7 +25,7 @@ export function shards(sizes: readonly number[]): Child {
 
 function distance(ratio: number): string {
   const percent = Math.round(Math.abs(ratio - 1) * 100);
-  return percent === 0 ? 'the average' : `${percent} % ${ratio > 1 ? 'above' : 'below'} the average`;
+  return percent === 0 ? 'average' : `${percent}% ${ratio > 1 ? 'above' : 'below'} average`;
 }
 
 export function shardsTitle(sizes: readonly number[]): string {

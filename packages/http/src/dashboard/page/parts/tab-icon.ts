@@ -2,6 +2,7 @@ import { type Level, shapes } from './sign.ts';
 
 const colours: Readonly<Record<Level, string>> = {
   good: '#1a8a4a',
+  notice: '#7a8496',
   warning: '#c27803',
   bad: '#d0342c',
   unknown: '#7a8496',

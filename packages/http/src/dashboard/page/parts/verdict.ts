@@ -3,10 +3,10 @@ import type { ClusterFeed } from '../feeds/cluster-feed.ts';
 import { duration, many } from '../markup/figures.ts';
 import { type Child, piece } from '../markup/piece.ts';
 import { command } from './command.ts';
-import { otherDoors } from './doors.ts';
+import { otherDashboards } from './node-links.ts';
 import { type Level, sign } from './sign.ts';
 
-/** May one sleep? The sentence on top, and what helps. */
+/** The health banner: a headline and its findings. */
 export interface Stand {
   readonly level: Level;
   readonly title: string;
@@ -17,9 +17,8 @@ export interface Stand {
 export function standOf(feed: ClusterFeed): Stand {
   const { overview, refusal, isOld } = feed;
   if (overview !== undefined && !isOld) return overview.verdict;
-  if (overview === undefined && refusal === undefined)
-    return { level: 'unknown', title: 'Asking this node …', findings: [] };
-  const [level, happens] = ways[refusal?.code ?? 'TIMEOUT'] ?? ['bad', 'cannot tell of the cluster'];
+  if (overview === undefined && refusal === undefined) return { level: 'unknown', title: 'Connecting…', findings: [] };
+  const [level, happens] = ways[refusal?.code ?? 'TIMEOUT'] ?? ['bad', 'cannot report the cluster status'];
   const title = `${overview?.toldBy ?? 'This node'} ${happens}`;
   return { level, title, findings: [overview === undefined ? ofStranger(feed) : ofSilent(feed, overview)] };
 }
@@ -27,19 +26,19 @@ export function standOf(feed: ClusterFeed): Stand {
 /** Of not telling anything, by the code of the refusal. */
 const ways: Readonly<Record<string, readonly [Level, string]>> = {
   NOT_READY: ['warning', 'is starting'],
-  TIMEOUT: ['bad', 'does not answer'],
-  UNREACHABLE: ['bad', 'does not answer'],
+  TIMEOUT: ['bad', 'is not responding'],
+  UNREACHABLE: ['bad', 'is not responding'],
 };
 
 function ofStranger({ refusal }: ClusterFeed): Stand['findings'][number] {
   const why = [refusal?.message, refusal?.hint].filter((text) => text !== undefined && text !== '');
-  return { text: `Why: ${why.join('; ')}. This page asks again each second.`, command: 'holdfast status' };
+  return { text: `Cause: ${why.join('; ')}. Retrying every second.`, command: 'holdfast status' };
 }
 
 function ofSilent({ ageMs }: ClusterFeed, { nodes, toldBy, verdict }: Overview): Stand['findings'][number] {
   const others = nodes.filter(({ name }) => name !== toldBy).map(({ address }) => address);
   return {
-    text: `All below is ${duration(ageMs)} old. Then it said: ${verdict.title}. This page asks again each second.`,
+    text: `The data below is ${duration(ageMs)} old. The last status was “${verdict.title}”. Retrying every second.`,
     command: others.length === 0 ? null : `holdfast status --node ${others.join(',')}`,
   };
 }
@@ -56,7 +55,7 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
   }
   return piece(
     'section',
-    { class: 'verdict', 'data-level': level, 'aria-label': 'State of the cluster' },
+    { class: 'verdict', 'data-level': level, 'aria-label': 'Cluster health' },
     sign(level),
     piece(
       'div',
@@ -72,12 +71,12 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
           return piece('li', {}, piece('p', {}, text), helps !== null && isLast && command(helps));
         }),
       ),
-      feed.isOld && otherDoors(feed.overview),
+      feed.isOld && otherDashboards(feed.overview),
     ),
   );
 }
 
 function facts({ leader, nodes, term }: Overview): string {
   const up = nodes.filter(({ state }) => state === 'up').length;
-  return `${leader === null ? 'Nobody leads' : `${leader} leads`} in term ${term}. ${up} of ${many(nodes.length, 'node')} up.`;
+  return `${leader === null ? 'No leader' : `Leader ${leader}`}, term ${term}. ${up} of ${many(nodes.length, 'node')} up.`;
 }

@@ -2,7 +2,7 @@ import type { NodeOverview, Overview } from '@holdfast/protocol';
 import { type Child, piece } from '../markup/piece.ts';
 
 /** Where another node serves this same page; undefined when that is not known, or it is down. */
-export function doorOf({ http, address, state }: NodeOverview): string | undefined {
+export function dashboardUrl({ http, address, state }: NodeOverview): string | undefined {
   if (http === null || state === 'down') return undefined;
   // Who listens on all addresses is reached at the one that it has for the others.
   const host = address.slice(0, address.lastIndexOf(':'));
@@ -10,9 +10,10 @@ export function doorOf({ http, address, state }: NodeOverview): string | undefin
 }
 
 /** For when the node behind this page can tell nothing any more. */
-export function otherDoors(overview: Overview | undefined): Child {
-  const doors = overview?.nodes.filter((node) => node.name !== overview.toldBy && doorOf(node) !== undefined) ?? [];
-  if (doors.length === 0) return null;
-  const links = doors.map((node) => piece('a', { href: doorOf(node) }, node.name));
-  return piece('p', { class: 'doors' }, 'Look through another node: ', ...links);
+export function otherDashboards(overview: Overview | undefined): Child {
+  const others =
+    overview?.nodes.filter((node) => node.name !== overview.toldBy && dashboardUrl(node) !== undefined) ?? [];
+  if (others.length === 0) return null;
+  const links = others.map((node) => piece('a', { href: dashboardUrl(node) }, node.name));
+  return piece('p', { class: 'node-links' }, 'Open the dashboard on another node: ', ...links);
 }

@@ -1,0 +1,58 @@
+/** `doctor`: every health check, with advice and an exit code for scripts. */
+import type { Health } from '@holdfast/monitoring';
+import type { HealthCheck } from '@holdfast/protocol';
+import type { Command } from 'commander';
+import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
+import { ExitWith, exitCodes } from '../exit-codes.ts';
+import { printable } from '../format.ts';
+import type { Io } from '../io.ts';
+import { Output } from '../output.ts';
+import { findingLines, healthOf } from '../verdict.ts';
+
+interface DoctorOptions extends ClusterOptions {
+  readonly strict?: true;
+}
+
+const labels: Readonly<Record<HealthCheck['level'], string>> = {
+  good: 'ok',
+  unknown: 'unknown',
+  notice: 'notice',
+  warning: 'WARNING',
+  bad: 'BAD',
+};
+const LABEL_WIDTH = 9;
+
+export function doctorCommand(io: Io): Command {
+  return clusterCommand(io, 'doctor')
+    .description(
+      'Checks quorum, network, disks, memory, certificates, backups, clocks, versions and settings, and suggests fixes. ' +
+        'Works without a quorum and changes nothing. Exits with 0 if healthy, 10 on warnings, and 6 if requests fail.',
+    )
+    .option('--strict', 'also exit with 10 on notices and on checks that lack data')
+    .action(async (options: DoctorOptions) => {
+      await withClient(io, options, async (client) => {
+        const status = await client.execute<'status'>({ type: 'status' });
+        const output = new Output(io, options.json === true, client);
+        const health = await healthOf(client, status, output.nowMs);
+        if (output.json) output.document({ clusterId: status.clusterId, ...health });
+        else print(output, health);
+        const { verdict, checks } = health;
+        if (verdict.level === 'bad') throw new ExitWith(exitCodes.notReady);
+        const failsStrict = options.strict === true && checks.some(({ level }) => level !== 'good');
+        if (verdict.level === 'warning' || failsStrict) throw new ExitWith(exitCodes.needsAttention);
+      });
+    });
+}
+
+function print(output: Output, { verdict, checks }: Health): void {
+  const nameWidth = Math.max(...checks.map(({ name }) => name.length));
+  for (const { name, level, summary, findings } of checks) {
+    output.line(printable(`${labels[level].padEnd(LABEL_WIDTH)}${name.padEnd(nameWidth)}  ${summary}`));
+    for (const line of findingLines(findings)) output.line(`${' '.repeat(LABEL_WIDTH)}  ${line}`);
+  }
+  output.line('');
+  output.line(printable(verdict.title));
+  if (checks.some(({ level }) => level === 'unknown')) {
+    output.line('Some checks lack data. A node may have just started, or run a version that does not report it.');
+  }
+}

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { type Health, type JudgedCluster, judge } from '@holdfast/monitoring';
+import { overviewOf } from '../../http/test/dashboard/documents.ts';
+import { backup, clusterOf, down } from '../../monitoring/test/clusters.ts';
+import { FakeIo } from './fake-io.ts';
+
+function ioFor(cluster: JudgedCluster): FakeIo {
+  const io = new FakeIo();
+  io.answer = () => ({ clusterId: 'c1', term: 1, commitIndex: 1, leader: cluster.leader, nodes: cluster.nodes });
+  io.overview = () => overviewOf(judge(cluster));
+  return io;
+}
+
+describe('doctor', () => {
+  it('exits by severity; notices fail only with --strict', async () => {
+    const cases = [
+      [clusterOf([{ backup }]), 0, 0],
+      [clusterOf([]), 0, 10],
+      [clusterOf([{}, down(9_000)]), 10, 10],
+      [clusterOf([{}, down(9_000), down(9_000)], null), 6, 6],
+    ] as const;
+    for (const [cluster, plain, strict] of cases) {
+      const { exitCode, stdout } = await ioFor(cluster).run('doctor --json');
+      assert.deepEqual([exitCode, JSON.parse(stdout)], [plain, { clusterId: 'c1', ...judge(cluster) }]);
+      assert.equal((await ioFor(cluster).run('doctor --strict')).exitCode, strict);
+    }
+  });
+
+  it('prints each check with its advice, and escapes control characters', async () => {
+    const cluster = clusterOf([{ backup: { ...backup, problem: '\x1b[2J' } }, { clockOffsetMs: 5_000 }]);
+    const { stdout } = await ioFor(cluster).run('doctor');
+    assert.match(stdout, /^ok +quorum +3 of 3 voters up: tolerates 1 failure$/m);
+    assert.match(stdout, /^WARNING +clocks .*\n +The clock on n2 is 5 s ahead.*\n +timedatectl set-ntp true$/m);
+    assert.match(stdout, /failed: \\u001b\[2J/);
+  });
+
+  it('runs the rules itself for version 0.1.0, with or without an overview', async () => {
+    const drained = { code: 'node-drained', level: 'warning', text: 'n1 is drained', command: null } as const;
+    const { checks: _, ...old } = overviewOf({
+      leader: null,
+      verdict: { level: 'bad', title: '', findings: [drained] },
+    });
+    for (const overview of [() => old, undefined]) {
+      const io = ioFor(clusterOf([{ facts: null }, down(9_000), down(9_000)], null));
+      io.overview = overview;
+      const { exitCode, stdout } = await io.run('doctor --json');
+      const { verdict, checks }: Health = JSON.parse(stdout);
+      assert.deepEqual([exitCode, verdict.findings[0]?.command], [6, 'holdfast recover --data DIR']);
+      assert.equal(checks.find(({ name }) => name === 'certificates')?.level, 'unknown');
+      assert.equal(
+        verdict.findings.some(({ code }) => code === drained.code),
+        overview !== undefined,
+      );
+    }
+  });
+});

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import type { HealthCheck } from '@holdfast/protocol';
+import { type JudgedNode, judge, parseFacts } from '../src/index.ts';
+import { atMs, clusterOf, codesOf, down } from './clusters.ts';
+
+const DAY_MS = 86_400_000;
+
+function checkOf(name: string, ...nodes: readonly Partial<JudgedNode>[]): HealthCheck {
+  return judge(clusterOf(nodes)).checks.find((check) => check.name === name) ?? assert.fail(name);
+}
+
+describe('health checks', () => {
+  it('suggest removing the stopped voters after scaling from five to three', () => {
+    const [finding] = checkOf('quorum', {}, {}, {}, down(9_000), { ...down(9_000), address: '[::1]:7' }).findings;
+    assert.match(finding?.text ?? '', /If you scaled down, remove n4 and n5/);
+    assert.equal(finding?.command, "holdfast remove n4:7400 && holdfast remove '[::1]:7'");
+  });
+
+  it('do not suggest a removal without a quorum, or starting a node that is running', () => {
+    const nodes = [{}, { ...down(9_000), occupant: 'other-node' }, { ...down(9_000), occupant: 'starting' }] as const;
+    const advice = JSON.stringify(judge(clusterOf(nodes, null)).verdict);
+    assert.match(advice, /Bring back n3 \(n3:7400\) with/);
+    assert.doesNotMatch(advice, /holdfast (remove|start)/);
+  });
+
+  it('report invalid and expiring certificates, but not fresh short-lived ones', () => {
+    const valid = (fromDay: number, toDay: number) =>
+      codesOf({
+        facts: {
+          redisCertificateNotBeforeMs: atMs + fromDay * DAY_MS,
+          redisCertificateNotAfterMs: atMs + toDay * DAY_MS,
+        },
+      });
+    assert.deepEqual([valid(-90, -1), valid(1, 90)], [['certificate-invalid'], ['certificate-invalid']]);
+    assert.deepEqual([valid(-80, 10), valid(-300, 15), valid(-1, 1)], [['certificate-expiring'], [], []]);
+  });
+
+  it('report an unreachable address, unless only its owner fails to reach it', () => {
+    const fails = { facts: { unreachableAddresses: ['n1:7400'] } };
+    const succeeds = { facts: { reachableAddresses: ['n1:7400'] } };
+    assert.deepEqual(codesOf(fails), ['address-unreachable']);
+    assert.deepEqual(codesOf(succeeds, fails), ['address-unreachable']);
+    assert.deepEqual(codesOf(fails, succeeds), []);
+  });
+
+  it('list risks as notices that leave the verdict healthy', () => {
+    const cases: readonly (readonly [string, string, ...Partial<JudgedNode>[]])[] = [
+      ['quorum', 'even-voters', {}, {}, {}, {}],
+      ['quorum', 'shared-host', { address: 'n2:7401' }],
+      ['disk', 'disk-headroom', { diskFreeBytes: 2 ** 29 }],
+      ['fsync', 'fsync-high', { fsyncP99Ms: 80 }],
+      ['memory', 'memory-overcommitted', { facts: { memoryLimitBytes: 100, sessionMemoryLimitBytes: 100 } }],
+      ['backups', 'backup-unscheduled'],
+      ['settings', 'lease-reads', { facts: { leaseReads: true } }],
+      ['settings', 'encryption-partial', { facts: { encryptedAtRest: true } }, { facts: { encryptedAtRest: false } }],
+      ['settings', 'disk-reserve-off', { facts: { diskReserveDisabled: true } }],
+      ['settings', 'cleanup-off', { facts: { cleanupDisabled: true } }],
+    ];
+    for (const [name, code, ...nodes] of cases) {
+      const { level, findings } = checkOf(name, ...nodes);
+      assert.deepEqual([level, findings[0]?.code, codesOf(...nodes)], ['notice', code, []]);
+    }
+  });
+
+  it('warn if only some nodes use lease reads', () => {
+    assert.deepEqual(codesOf({ facts: { leaseReads: true } }, { facts: { leaseReads: false } }), ['settings-differ']);
+  });
+
+  it('do not pass without data from a running node', () => {
+    const { level, summary } = checkOf('memory', {}, { facts: null });
+    assert.deepEqual([level, summary], ['unknown', 'up to 13% of the limit used; no data from n2']);
+  });
+
+  it('ignore facts of an unknown name or type', () => {
+    const json = '{"leaseReads":true,"future":1,"memoryLimitBytes":"1","reachableAddresses":[1]}';
+    assert.deepEqual([parseFacts(json), parseFacts('null')], [{ leaseReads: true }, {}]);
+  });
+});

@@ -1,0 +1,73 @@
+import type { NodeId } from '@holdfast/raft';
+import type { HeardFigures } from './figures-exchange.ts';
+import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
+
+type Counter = 'reads' | 'writes' | 'redisCommands';
+
+/** One node's share of one interval. */
+interface Share {
+  count: number;
+  coveredMs: number;
+  /** Stands in until the node's next report covers a part of the interval. */
+  readonly lastPerSecond: number;
+}
+
+/**
+ * The history of a cluster-wide rate. Each increase of a node's counter is spread over the time between its two reports, so
+ * a burst is counted in full even if it falls between samples or a report is lost.
+ */
+export class RateHistory {
+  readonly #counter: Counter;
+  readonly #intervals = new SampleRing<Map<NodeId, Share>>();
+  #previous: ReadonlyMap<NodeId, HeardFigures> = new Map();
+
+  constructor(counter: Counter) {
+    this.#counter = counter;
+  }
+
+  get series(): (number | null)[] {
+    return this.#intervals.series((shares) => {
+      let total = 0;
+      for (const { count, coveredMs, lastPerSecond } of shares.values()) {
+        total += coveredMs === 0 ? lastPerSecond : (1_000 * count) / coveredMs;
+      }
+      return shares.size === 0 ? null : Math.round(total * 10) / 10;
+    });
+  }
+
+  /** Called every second with the latest report of each node. */
+  record(reports: ReadonlyMap<NodeId, HeardFigures>, nowMs: number): void {
+    const shares = this.#intervals.get(nowMs) ?? new Map<NodeId, Share>();
+    this.#intervals.set(nowMs, shares);
+    for (const [nodeId, report] of reports) {
+      const lastPerSecond = report.figures[`${this.#counter}PerSecond`] ?? null;
+      if (lastPerSecond === null) continue;
+      if (!shares.has(nodeId)) shares.set(nodeId, { count: 0, coveredMs: 0, lastPerSecond });
+      const previous = this.#previous.get(nodeId);
+      if (previous === undefined || report.atMs <= previous.atMs) continue;
+      this.#spread(nodeId, previous.atMs, report.atMs, this.#increasePerMs(previous, report) ?? lastPerSecond / 1_000);
+    }
+    this.#previous = reports;
+  }
+
+  /** Undefined across a restart, and for version 0.1.0, which reports rates but no counters. */
+  #increasePerMs(previous: HeardFigures, report: HeardFigures): number | undefined {
+    const before = previous.figures[`${this.#counter}Total`] ?? null;
+    const after = report.figures[`${this.#counter}Total`] ?? null;
+    if (before === null || after === null || previous.figures.startedAtMs !== report.figures.startedAtMs)
+      return undefined;
+    return (after - before) / (report.atMs - previous.atMs);
+  }
+
+  #spread(nodeId: NodeId, fromMs: number, toMs: number, perMs: number): void {
+    for (let startMs = fromMs; startMs < toMs; ) {
+      const endMs = Math.min(toMs, (Math.floor(startMs / SAMPLE_EVERY_MS) + 1) * SAMPLE_EVERY_MS);
+      const share = this.#intervals.get(startMs)?.get(nodeId);
+      if (share !== undefined) {
+        share.count += perMs * (endMs - startMs);
+        share.coveredMs += endMs - startMs;
+      }
+      startMs = endMs;
+    }
+  }
+}
