@@ -17,13 +17,20 @@ describe('start with a port for clients of Redis', () => {
       tellBackup: () => undefined,
     });
     const running = io.run(
-      'start --data d --redis 127.0.0.1:6379 --redis-cert c.pem --redis-key k.pem --redis-advertise n1:6379',
+      'start --data d --redis 127.0.0.1:6379 --redis-cert c.pem --redis-key k.pem --redis-advertise n1:6379 ' +
+        '--redis-sentinel 127.0.0.1:26379 --redis-sentinel-advertise n1:26380',
     );
     while (!io.errors.includes('rediss://127.0.0.1:6379')) await new Promise((done) => setTimeout(done, 1));
     io.stop('SIGTERM');
     assert.equal((await running).exitCode, 0);
     const certificate = { certificateFile: resolve('c.pem'), keyFile: resolve('k.pem') };
-    assert.deepEqual(io.started[0]?.redis, { listen: '127.0.0.1:6379', advertise: 'n1:6379', ...certificate });
+    assert.deepEqual(io.started[0]?.redis, {
+      listen: '127.0.0.1:6379',
+      advertise: 'n1:6379',
+      sentinel: '127.0.0.1:26379',
+      sentinelAdvertise: 'n1:26380',
+      ...certificate,
+    });
   });
 
   it('refuses a certificate without an address', async () => {

@@ -167,9 +167,13 @@ export function checkConfig(config: NodeConfig): void {
       refuse(`the limits of cache ${database} are not valid`, 'give sizeBytesMax and unusedMsMax as positive numbers');
     }
   }
-  const redisAdvertise = config.redis?.advertise;
-  if (redisAdvertise !== undefined && !/^(?!0\.0\.0\.0:|\[::\]:)\S+:[1-9]\d*$/.test(redisAdvertise)) {
-    refuse(`--redis-advertise ${redisAdvertise} is no address to connect to`, 'give the HOST:PORT that clients reach');
+  const redisAddresses = {
+    '--redis-advertise': config.redis?.advertise,
+    '--redis-sentinel-advertise': config.redis?.sentinelAdvertise,
+  };
+  for (const [option, address] of Object.entries(redisAddresses)) {
+    if (address === undefined || /^(?!0\.0\.0\.0:|\[::\]:)\S+:[1-9]\d*$/.test(address)) continue;
+    refuse(`${option} ${address} is no address to connect to`, 'give the HOST:PORT that clients reach');
   }
   if (advertise !== undefined && /:0$/.test(advertise)) {
     refuse(`--advertise ${advertise} has port 0`, 'give the port that others can reach');

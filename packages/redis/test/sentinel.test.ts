@@ -135,7 +135,7 @@ describe('clients of a Redis Sentinel go on with another node', function () {
       const master = await sentinel.call('SENTINEL', 'get-master-addr-by-name', 'mymaster');
       assert.deepEqual(master, ['127.0.0.1', String(first.server.port)]);
       const peers = (await sentinel.call('SENTINEL', 'sentinels', 'mymaster')) as string[][];
-      assert.ok(peers.some(([, name]) => name === `127.0.0.1:${first.sentinel.port}`));
+      assert.ok(peers.some(([, name]) => name === `localhost:${first.sentinel.port}`));
     } finally {
       sentinel.disconnect();
     }
@@ -156,7 +156,12 @@ describe('clients of a Redis Sentinel go on with another node', function () {
 async function startNode(member: string | undefined, number: number): Promise<SentinelNode> {
   const sentinel = { host: '127.0.0.1', port: await freePort() };
   const listen = `127.0.0.1:${await freePort()}`;
-  const redis = { listen, advertise: listen, sentinel: `${sentinel.host}:${sentinel.port}` };
+  const redis = {
+    listen,
+    advertise: listen,
+    sentinel: `${sentinel.host}:${sentinel.port}`,
+    sentinelAdvertise: `localhost:${sentinel.port}`,
+  };
   const join = member === undefined ? [] : [member];
   return { server: await startRedisNode({ redis, join, name: `n${number + 1}` }), sentinel };
 }

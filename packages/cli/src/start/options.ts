@@ -24,6 +24,7 @@ export interface StartOptions {
   readonly redisKey?: string;
   readonly redisAdvertise?: string;
   readonly redisSentinel?: string;
+  readonly redisSentinelAdvertise?: string;
   readonly redisCache?: readonly CacheSettings[];
   readonly name?: string;
   readonly backend?: string;
@@ -102,6 +103,11 @@ export function withStartOptions(command: Command): Command {
         '--redis-sentinel <host:port>',
         'answers clients that ask a Redis Sentinel for the master',
         listenAddress('--redis-sentinel'),
+      )
+      .option(
+        '--redis-sentinel-advertise <host:port>',
+        'where clients reach the Sentinel port, behind a port mapping',
+        listenAddress('--redis-sentinel-advertise'),
       )
       .option(
         '--redis-cache <db:size:ttl>',

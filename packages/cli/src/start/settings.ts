@@ -52,7 +52,10 @@ function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullabl
 }
 
 function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
-  const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisCache } = options;
+  const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisSentinelAdvertise, redisCache } = options;
+  if (redisSentinelAdvertise !== undefined && redisSentinel === undefined) {
+    throw usageError('--redis-sentinel-advertise needs a Sentinel port', 'give --redis-sentinel HOST:PORT too');
+  }
   if (redis === undefined) {
     if (redisAdvertise !== undefined) {
       throw usageError('there is an address to tell clients of Redis, but no port', 'give --redis HOST:PORT too');
@@ -76,6 +79,7 @@ function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
       ...(redisCert === undefined ? {} : { certificateFile: resolve(redisCert) }),
       ...(redisKey === undefined ? {} : { keyFile: resolve(redisKey) }),
       ...(redisSentinel === undefined ? {} : { sentinel: redisSentinel }),
+      ...(redisSentinelAdvertise === undefined ? {} : { sentinelAdvertise: redisSentinelAdvertise }),
       ...(redisCache === undefined ? {} : { caches: redisCache }),
     },
   };
