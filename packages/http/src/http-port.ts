@@ -61,7 +61,7 @@ export class HttpPort {
     };
     const routes = [...probes(subject), metrics(subject), ...clusterRoutes(subject), ...sessionRoutes(subject)];
     const router = new Router([dashboard, ...withDocument(routes)]);
-    const ports = { router, door, bodies: new Bodies() };
+    const ports = { router, door, requests: subject.requests, bodies: new Bodies() };
     server.on('request', (request, response) => void exchange(request, response, ports));
     server.on('clientError', answerMalformed);
     let address: string;

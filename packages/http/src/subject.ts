@@ -1,5 +1,4 @@
-import type { Logger } from '@holdfast/base';
-import type { ClientApi } from '@holdfast/client';
+import type { Backend } from '@holdfast/frontend';
 import type { Gauges, Meters } from '@holdfast/monitoring';
 import type { ClusterStatus, Overview } from '@holdfast/protocol';
 
@@ -7,15 +6,7 @@ import type { ClusterStatus, Overview } from '@holdfast/protocol';
 export type Probe = 'read' | 'write';
 
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
-export interface Subject {
-  /** The cluster's secret. */
-  readonly token: Uint8Array | undefined;
-  readonly report: Logger;
-  /**
-   * A client that reaches this node without the network. It stays open as long as the node.
-   * @throws {RequestError} NOT_READY before the node serves for the first time
-   */
-  client(): ClientApi;
+export interface Subject extends Backend {
   /**
    * The cluster as this node sees it, also without a majority.
    * @throws {RequestError} NOT_READY while the node opens what its disk holds

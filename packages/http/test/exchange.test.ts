@@ -1,9 +1,11 @@
 /** Requests that are sent before the answer to the last one has come. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, createConnection } from 'node:net';
 import { until } from '../../../e2e/src/waiting.ts';
+import { testService } from '../../frontend/test/test-service.ts';
 import { text } from '../src/exchange/answer.ts';
 import { Bodies } from '../src/exchange/body.ts';
 import { exchange } from '../src/exchange/exchange.ts';
@@ -26,7 +28,7 @@ describe('requests that wait behind another one', () => {
       },
     };
     const door = { token: undefined, isOwnName: () => true, isEncrypted: false };
-    const ports = { router: new Router([route]), door, bodies: new Bodies(100) };
+    const ports = { router: new Router([route]), door, requests: testService(), bodies: new Bodies(100) };
     const server = createServer((request, response) => void exchange(request, response, ports));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { address, port } = server.address() as AddressInfo;

@@ -1,14 +1,13 @@
-import type { ClientApi } from '@holdfast/client';
 import { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
+import { testService } from '../../frontend/test/test-service.ts';
 import type { Subject } from '../src/subject.ts';
 
 export const startingNode: Subject = {
   token: undefined,
   report: () => {},
-  client(): ClientApi {
-    throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
-  },
+  requests: testService(),
+  hasStarted: () => false,
   status() {
     throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
   },

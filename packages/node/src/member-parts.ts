@@ -1,4 +1,5 @@
 /** What a member is made of. Everything that touches the world is passed in. */
+import type { RequestService } from '@holdfast/frontend';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
@@ -30,6 +31,8 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly copyGuard: Pick<CopyGuard, 'check'>;
   /** Where clients come in. */
   readonly door: ClientDoor;
+  /** The member attaches itself to it. */
+  readonly requests: RequestService;
   /** Members this node was told of when it joined; replicated state takes over when it gets here. */
   readonly knownMembers: readonly Member[];
   /** Log index of the configuration in which they were seen. */

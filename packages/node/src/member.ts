@@ -1,9 +1,7 @@
 import type { Logger } from '@holdfast/base';
-import type { ClusterStatus, Failure, Query } from '@holdfast/protocol';
-import { type ClientCommand, encodeCommandBody, operationCodes, type RequestIdentity } from '@holdfast/protocol';
-import { bestHeir, Replica, type ReplyTarget } from '@holdfast/replica';
+import type { ClusterStatus, Failure } from '@holdfast/protocol';
+import { bestHeir, Replica } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
-import { TimedReply } from './clients/timed-reply.ts';
 import { RedisPeers } from './gateways/redis-peers.ts';
 import { ClientServices } from './member/client-services.ts';
 import { ClusterServices } from './member/cluster-services.ts';
@@ -58,7 +56,12 @@ export class Member {
     this.#network = network;
     this.#cluster = new ClusterServices(context, network, (forMs) => this.observation.drain(forMs));
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
-    this.redisPeers = new RedisPeers(network.queries, () => network.connectedPeers(), parts.redis);
+    this.redisPeers = new RedisPeers(
+      network.queries,
+      () => network.connectedPeers(),
+      () => this.#replica.machine.version,
+      parts.redis,
+    );
     this.observation = new Observation({
       ...context,
       directory: network.directory,
@@ -118,31 +121,6 @@ export class Member {
   /** The cluster's time now. */
   get timeMs(): number {
     return this.#replica.clusterClock.nowMs();
-  }
-
-  /** Answers a query of this process, without a client between. */
-  submitQuery(query: Query, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
-    const { clock, meters } = this.#parts.environment;
-    this.#clients.reception.submitQuery(
-      query,
-      timeoutMs,
-      new TimedReply(reply, query, clock, meters.requests),
-      replyNumber,
-    );
-  }
-
-  /** The same for a write, which must be within the limits. */
-  submitWrite(
-    identity: RequestIdentity,
-    command: ClientCommand,
-    timeoutMs: number,
-    reply: ReplyTarget,
-    number: number,
-  ): void {
-    const { clock, meters } = this.#parts.environment;
-    const timed = new TimedReply(reply, command, clock, meters.requests);
-    const body = encodeCommandBody(command);
-    this.#clients.reception.submitWrite(identity, operationCodes[command.type], body, timeoutMs, timed, number);
   }
 
   /** Serves a client of this process. */

@@ -4,6 +4,7 @@ import { Meters } from '@holdfast/monitoring';
 import { decodeAnswer, encodeProof, handshakeProof, operationCodes } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
+import { testService } from '../../frontend/test/test-service.ts';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
@@ -41,13 +42,12 @@ describe('client handler', () => {
       host,
       door: new ClientDoor(host),
       clock,
-      sink,
       soon: options.soon ?? queueMicrotask,
       clusterId: 'cluster',
       token: options.token,
       randomBytes: (size) => bytes(size, 9),
       log: silentLog,
-      requests: meters.requests,
+      requests: testService(sink, { clock, meter: meters.requests, soon: options.soon ?? queueMicrotask }),
       welcome: () => ({ name: 'n1', logTimeMs: 77, leader: '127.0.0.1:7400', members: [] }),
     });
     handler.start();

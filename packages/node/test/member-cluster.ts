@@ -7,6 +7,7 @@ import type { BackupStatus } from '@holdfast/protocol';
 import { createLog, type DiskSpaceOptions, openStorage, type StorageBootPorts } from '@holdfast/replica';
 import { builtInVersions } from '@holdfast/sessions';
 import { Ballast, MemoryDisk, type MemoryDiskOptions, type NodeRecord } from '@holdfast/storage';
+import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Random } from '../../replica/test/random.ts';
 import { ClientDoor } from '../src/clients/client-door.ts';
@@ -49,6 +50,7 @@ export class Machine {
   log: string[] = [];
   /** Of the process that runs, or ran last. */
   meters = new Meters(() => 0);
+  requests = testService();
 
   constructor(name: string, diskOptions: MemoryDiskOptions = {}) {
     this.name = name;
@@ -123,7 +125,9 @@ export class MemberCluster {
     const stored = await openStorage(ports, record);
     const { clusterId, nodeId, nonce, bootCounter, members, configurationIndex } = record;
     const meters = new Meters(() => this.clock.monotonicMs());
+    const requests = testService(undefined, { clock: this.clock, meter: meters.requests });
     const member = new Member({
+      requests,
       stored,
       identity: {
         epoch: 0,
@@ -176,7 +180,7 @@ export class MemberCluster {
         },
       },
     });
-    Object.assign(machine, { member, meters, isServing: false, failure: undefined, log: [] });
+    Object.assign(machine, { member, meters, requests, isServing: false, failure: undefined, log: [] });
     member.start(undefined).then(
       () => {
         machine.isServing = machine.member === member;

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { localPrincipal } from '@holdfast/frontend';
 import type { Overview } from '@holdfast/protocol';
 import { MemberCluster } from './member-cluster.ts';
 import { MemoryNetwork } from './memory-network.ts';
@@ -55,20 +56,20 @@ describe('the overview of a cluster', function () {
   });
 
   it('counts what this process asks for clients of another protocol, as it counts requests of clients', async () => {
-    const { member, meters } = cluster.machine('n2');
+    const { requests, meters } = cluster.machine('n2');
     const codes: string[] = [];
     const reply = { reply: () => {}, fail: (_: number, failure: { code: string }) => codes.push(failure.code) };
-    member?.submitQuery({ type: 'get', id: 'nobody', stale: false }, 1_000, reply, 0);
+    requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 1_000, reply, 0);
     await cluster.clock.pass(1_000);
     assert.deepEqual([codes, meters.requests.reads.count], [['NOT_FOUND'], 1]);
   });
 
   it('has no request among its rates that failed for want of a majority', async () => {
     await cluster.kill('n1', 'n3');
-    const { member, meters } = cluster.machine('n2');
+    const { requests, meters } = cluster.machine('n2');
     const reply = { reply: () => {}, fail: () => {} };
     for (let i = 0; i < 50; i += 1) {
-      member?.submitQuery({ type: 'get', id: 'nobody', stale: false }, 100, reply, i);
+      requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 100, reply, i);
       await cluster.clock.pass(100);
     }
     assert.ok(meters.requests.reads.count > 30);

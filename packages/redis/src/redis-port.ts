@@ -3,7 +3,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
-import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
+import { listenAt, localPrincipal, OpenSockets, Requester, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
@@ -72,8 +72,8 @@ export class RedisPort {
   }
 
   /** Tells the subscribers here what was published at another node. */
-  deliver(channel: Uint8Array, message: Uint8Array): void {
-    this.#facts.channels.deliver(Buffer.from(channel), message);
+  deliver(channel: Uint8Array, message: Uint8Array, database: number | null): void {
+    this.#facts.channels.deliver(Buffer.from(channel), message, database);
   }
 
   /** Ends the connections that there are now, after their replies. Clients that can move get time for it. */
@@ -123,6 +123,7 @@ export class RedisPort {
       facts: this.#facts,
       token: this.#subject.token,
       keys: this.#keys,
+      requests: this.#subject.requests,
       flushSoon: this.#flushSoon,
       onClose: () => {
         this.#connections.delete(id);
@@ -159,9 +160,11 @@ export class RedisPort {
   #makeFacts(statistics: Statistics): PortFacts {
     const port = this;
     const channels = new Channels();
+    const { requests, report } = this.#subject;
+    const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
     return {
       channels,
-      keyEvents: new KeyEvents(channels, this.#subject),
+      keyEvents: new KeyEvents(channels, watcher, report),
       publishElsewhere: this.#subject.publishElsewhere,
       sessions: this.#connections,
       runId: this.#runId,
@@ -171,7 +174,7 @@ export class RedisPort {
         return port.#tcpPort;
       },
       get isReady() {
-        return port.#keys.isReady;
+        return port.#subject.hasStarted();
       },
       get nowMs() {
         return port.#subject.timeMs;

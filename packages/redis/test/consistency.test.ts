@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ClientApi } from '@holdfast/client';
+import { localPrincipal, Requester } from '@holdfast/frontend';
 import { Redis } from 'ioredis';
+import { testService } from '../../frontend/test/test-service.ts';
 import { Reading } from '../src/work/reading.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
@@ -73,22 +75,20 @@ describe('Redis commands through a follower', function () {
     }
   });
 
-  it('read several keys from one state when other nodes must answer', async () => {
-    await leader.mset('a', 'old', 'b', 'old');
-    let overwritten: Promise<unknown> | undefined;
-    const interleaved: Pick<ClientApi, 'getRaw' | 'execute'> = {
-      execute: (command) => native.execute(command),
-      async getRaw(id) {
-        if (overwritten !== undefined) return overwritten.then(() => native.getRaw(id));
-        const first = native.getRaw(id);
-        overwritten = first.then(() => leader.mset('a', 'new', 'b', 'new'));
-        return first;
+  it('read all keys again when the node refuses one of them', async () => {
+    let queries = 0;
+    const service = testService({
+      submitWrite: () => assert.fail('a read writes nothing'),
+      submitQuery(_query, _timeoutMs, target, number) {
+        queries += 1;
+        if (queries === 2) target.fail(number, { code: 'OVERLOADED', problem: 'busy' });
+        else target.reply(number, 'meta', { revision: queries === 1 ? 1 : 2 });
       },
-    };
-    const [a, b] = await new Reading(['a', 'b'], true, false, () => interleaved as ClientApi).begin({
-      submitQuery: (_, __, reply, number) => reply.fail(number, { code: 'NOT_READY', problem: 'starting' }),
     });
-    assert.ok(a && b);
-    assert.equal(a.metadata.revision, b.metadata.revision);
+    const found = await new Reading(['a', 'b'], false, false).begin(new Requester(service, localPrincipal('test')));
+    assert.deepEqual(
+      found.map((key) => key?.metadata.revision),
+      [2, 2],
+    );
   });
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { localPrincipal } from '@holdfast/frontend';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { until } from '../../../e2e/src/waiting.ts';
@@ -140,8 +141,12 @@ describe('subscribers of the Redis port', function () {
       return made;
     };
     const channels = new Channels();
-    const events = new KeyEvents(channels, { openClient: () => client, report: () => {} });
-    const subscriber = { push: () => {}, destroy: (): void => channels.leave(subscriber) };
+    const events = new KeyEvents(channels, client, () => {});
+    const subscriber = {
+      principal: localPrincipal('test'),
+      push: () => {},
+      destroy: (): void => channels.leave(subscriber),
+    };
     const subscribe = (name: string) => events.whenWatching(() => channels.patterns.add(subscriber, name));
     await Promise.all(['__keyspace*', '__keyevent*'].map(subscribe));
     assert.equal(watches.length, 1);

@@ -1,15 +1,34 @@
 import assert from 'node:assert/strict';
-import type { ClientApi } from '@holdfast/client';
-import { checkCommand, type Failure, RequestError, type SessionMetadata, type storeCommand } from '@holdfast/protocol';
+import { localPrincipal, Requester } from '@holdfast/frontend';
+import {
+  decodeCommandBody,
+  type Failure,
+  type RequestSink,
+  type SessionMetadata,
+  type storeCommand,
+} from '@holdfast/protocol';
+import { testService } from '../../frontend/test/test-service.ts';
+import type { KeyCommand } from '../src/commands/call.ts';
 import { Call } from '../src/commands/call.ts';
-import type { KeyCommand } from '../src/commands/definition.ts';
 import { commandOf } from '../src/commands/table.ts';
 import { type Reply, ReplyError, Status } from '../src/protocol/reply.ts';
-import type { Subject } from '../src/subject.ts';
 import { encodeText } from '../src/values/text-value.ts';
 import { Worker } from '../src/work/worker.ts';
 
 type StoreCommand = ReturnType<typeof storeCommand>;
+
+const stored: SessionMetadata = {
+  createdAt: 0,
+  lastAccessedAt: 0,
+  expiresAt: null,
+  ttlMs: null,
+  lifetimeMs: null,
+  sizeBytes: 0,
+  accessCount: 0,
+  revision: 1,
+  user: null,
+  tags: [],
+};
 
 interface Stored {
   readonly data: Uint8Array;
@@ -21,21 +40,24 @@ class OneKey {
   current: Stored | undefined;
   old: Stored | undefined;
   failure: Failure | undefined;
-  isBehind = false;
+  refusals = 0;
   readonly asked: string[] = [];
 
   set(text: string, revision: number): void {
     this.current = { data: encodeText(Buffer.from(text)), revision };
   }
 
-  readonly node: Pick<Subject, 'timeMs' | 'submitQuery' | 'submitWrite'> = {
-    submitWrite: (_, __, ___, reply, number) => reply.fail(number, { code: 'NOT_READY', problem: 'it starts' }),
-    timeMs: 1_000,
+  readonly sink: RequestSink = {
+    submitWrite: (_, code, body, __, reply, number) => {
+      const failure = this.#store(decodeCommandBody(code, body) as StoreCommand);
+      if (failure === undefined) reply.reply(number, 'store', stored);
+      else reply.fail(number, failure);
+    },
     submitQuery: (query, _, reply, number) => {
       const isStale = 'stale' in query && query.stale;
       this.asked.push(isStale ? 'old' : 'newest');
       const found = isStale ? this.old : this.current;
-      if (this.isBehind) reply.fail(number, { code: 'NOT_READY', problem: 'too far behind' });
+      if (this.refusals-- > 0) reply.fail(number, { code: 'NOT_READY', problem: 'too far behind' });
       else if (found === undefined) reply.fail(number, { code: 'NOT_FOUND', id: 'key' });
       else {
         const metadata = { revision: found.revision, expiresAt: null } as SessionMetadata;
@@ -44,38 +66,36 @@ class OneKey {
     },
   };
 
-  readonly client = {
-    getRaw: async () => {
-      this.asked.push('others');
-      return this.current;
-    },
-    execute: async (command: StoreCommand) => {
-      this.asked.push('write');
-      checkCommand(command);
-      if (this.failure !== undefined) throw new RequestError(this.failure);
-      const revision = this.current?.revision ?? null;
-      if (command.ifRevision !== null ? command.ifRevision !== revision : command.ifAbsent && revision !== null) {
-        // As a node that has applied it: what was in the way is here now.
-        this.old = this.current;
-        throw new RequestError({ code: 'CONFLICT', id: 'key', currentRevision: revision });
-      }
-      this.current = { data: command.data, revision: (revision ?? 0) + 1 };
-      return {};
-    },
-  } as unknown as ClientApi;
+  #store(command: StoreCommand): Failure | undefined {
+    this.asked.push('write');
+    if (this.failure !== undefined) return this.failure;
+    const revision = this.current?.revision ?? null;
+    if (command.ifRevision !== null ? command.ifRevision !== revision : command.ifAbsent && revision !== null) {
+      // As a node that has applied it: what was in the way is here now.
+      this.old = this.current;
+      return { code: 'CONFLICT', id: 'key', currentRevision: revision };
+    }
+    this.current = { data: command.data, revision: (revision ?? 0) + 1 };
+    return undefined;
+  }
 }
 
 async function run(key: OneKey, ...commands: readonly string[]): Promise<unknown[]> {
   const replies: Reply[] = [];
+  const requester = new Requester(
+    testService(key.sink),
+    localPrincipal('test'),
+    key.failure === undefined ? 10_000 : 1,
+  );
   const calls = commands.map((text, i) => {
     const args = text.split(' ').map((word) => Buffer.from(word));
-    const call = new Call(commandOf(args[0] ?? Buffer.alloc(0)) as KeyCommand, args, ['key'], 0);
+    const call = new Call(requester, commandOf(args[0] ?? Buffer.alloc(0)) as KeyCommand, args, ['key'], 0);
     call.onSettled = (reply) => {
       replies[i] = reply;
     };
     return call;
   });
-  await new Promise<void>((resolve) => new Worker(() => key.client, key.node).do(calls, resolve));
+  await new Promise<void>((resolve) => new Worker({ timeMs: 1_000 }).do(calls, resolve));
   return replies.map((reply) => {
     if (reply instanceof Uint8Array) return String(Buffer.from(reply));
     if (reply instanceof Status) return reply.text;
@@ -124,11 +144,11 @@ describe('a command on a key', () => {
     assert.match(String(read), /^LOADING/);
   });
 
-  it('asks the others when this node is behind, without waiting for it a second time', async () => {
+  it('is retried while this node is behind', async () => {
     key.set('word', 3);
-    key.isBehind = true;
+    key.refusals = 1;
     assert.deepEqual(await run(key, 'get key'), ['word']);
-    assert.deepEqual(key.asked, ['newest', 'others']);
+    assert.deepEqual(key.asked, ['newest', 'newest']);
   });
 
   it('is told alone what is wrong with it', async () => {

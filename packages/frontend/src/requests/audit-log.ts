@@ -15,7 +15,7 @@ const loggedFields: ReadonlySet<string> = new Set([
   'role',
   'prefix',
   'db',
-  'expiresAtMs',
+  'validMs',
   'nodeId',
   'oldId',
   'newId',
@@ -39,7 +39,7 @@ export class AuditLog {
     this.#log = log;
   }
 
-  /** @param outcome `ok`, or an error code */
+  /** @param outcome `ok`, `accepted`, or an error code */
   action({ name, address }: Principal, action: string, outcome: string, details = ''): void {
     const fields = { audit: 'action', token: name, address, action, outcome, ...(details !== '' && { details }) };
     this.#log('info', `audit: ${action} by ${name} from ${address}: ${outcome}`, fields);

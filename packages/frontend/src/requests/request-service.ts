@@ -27,12 +27,10 @@ import { affectedUsers, scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
-import { Submission } from './submission.ts';
+import { Recorder, type RecorderPorts, Submission } from './submission.ts';
 
-export interface RequestServicePorts {
-  readonly clock: Clock;
+export interface RequestServicePorts extends RecorderPorts {
   readonly randomBytes: (size: number) => Uint8Array;
-  readonly meter: RequestMeter;
   readonly log: Logger;
 }
 
@@ -58,14 +56,17 @@ export class RequestService {
   readonly audit: AuditLog;
   /** Retry identities for callers whose protocol has none. */
   readonly identities: IdentityPools;
+  readonly #recorder: Recorder;
   readonly #closing = new AbortController();
   #sink = detached;
   #birthTimeMs = (): number => 0;
 
-  constructor({ clock, randomBytes, meter, log }: RequestServicePorts) {
+  constructor(ports: RequestServicePorts) {
+    const { clock, randomBytes, meter, log } = ports;
     this.clock = clock;
     this.meter = meter;
     this.audit = new AuditLog(clock, log);
+    this.#recorder = new Recorder(ports, this.audit);
     this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#birthTimeMs() });
   }
 
@@ -96,7 +97,7 @@ export class RequestService {
   /** Submits a request of the native protocol. A write's bytes go into the log as they are. */
   submitEncoded(client: NativeClient, wire: WireRequest, target: ReplyTarget): void {
     const { number, operationCode, body, sequence, lowestUnanswered } = wire;
-    const submission = new Submission(this, client.principal, operationCode, target);
+    const submission = new Submission(this.#recorder, client.principal, operationCode, target);
     const timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
     const definition = definitionOfCode(operationCode);
     try {
@@ -123,13 +124,13 @@ export class RequestService {
 
   /** Fails a request that its connection has no capacity for, and counts it. */
   reject(principal: Principal, { operationCode, number }: WireRequest, failure: Failure, target: ReplyTarget): void {
-    new Submission(this, principal, operationCode, target).fail(number, failure);
+    new Submission(this.#recorder, principal, operationCode, target).fail(number, failure);
   }
 
   /** Makes one attempt. A `Requester` adds retries. */
   submitQuery(principal: Principal, query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
     const definition = definitionOf(query.type) as ClientDefinition;
-    const submission = new Submission(this, principal, definition.code, target);
+    const submission = new Submission(this.#recorder, principal, definition.code, target);
     try {
       this.#sink.submitQuery(admit(submission, definition, query), timeoutMs, submission, number);
     } catch (error) {
@@ -146,7 +147,7 @@ export class RequestService {
     target: ReplyTarget,
   ): void {
     const definition = definitionOf(command.type) as ClientDefinition;
-    const submission = new Submission(this, principal, definition.code, target);
+    const submission = new Submission(this.#recorder, principal, definition.code, target);
     try {
       admit(submission, definition, command);
       this.#propose(submission, identity, command, encodeCommandBody(command), timeoutMs, 0);
@@ -194,7 +195,7 @@ export class RequestService {
   ): Promise<void> {
     try {
       const command = await wrapping;
-      const leftMs = Math.max(1, timeoutMs - submission.elapsedMs);
+      const leftMs = Math.max(1, submission.startedAtMs + timeoutMs - this.clock.monotonicMs());
       this.#sink.submitWrite(
         identity,
         operationCodes[command.type],

@@ -12,7 +12,7 @@ import {
   type Request,
   RequestError,
 } from '@holdfast/protocol';
-import { hasAccess, missingAccess } from '../authorization/rights.ts';
+import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
 import type { RequestService } from './request-service.ts';
 import { RetriedRequest } from './retried-request.ts';
@@ -38,12 +38,15 @@ export class Requester extends Operations {
   }
 
   /**
-   * Checks the role before a listener does work of its own.
+   * Authorizes work that a listener does itself.
+   * @param keys `all`: it concerns the keys of all scopes
    * @throws {RequestError} FORBIDDEN
    */
-  require(access: AccessLevel, action: string): void {
-    if (!hasAccess(this.principal, access))
-      throw this.service.refuse(this.principal, missingAccess(this.principal, action, access));
+  require(access: AccessLevel, action: string, keys: 'all' | 'none' = 'none'): void {
+    const { service, principal } = this;
+    if (!hasAccess(principal, access)) throw service.refuse(principal, missingAccess(principal, action, access));
+    if (keys === 'all' && principal.scope !== undefined)
+      throw service.refuse(principal, outsideScope(principal, action, 'keys'));
   }
 
   /** Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn. */

@@ -4,49 +4,75 @@ import type { Failure, Operation, ReplyTarget, Request } from '@holdfast/protoco
 import type { Principal } from '../principal.ts';
 import type { AuditLog } from './audit-log.ts';
 
-interface Recorders {
+export interface RecorderPorts {
   readonly clock: Clock;
   readonly meter: RequestMeter;
-  readonly audit: AuditLog;
+  /** Runs at the end of this turn of the event loop. */
+  readonly soon: (run: () => void) => void;
 }
 
-/** One request in progress. It records the outcome in metrics and the audit log, then passes it on. */
+/** One request in progress. It has its outcome recorded, and passes it on. */
 export class Submission implements ReplyTarget {
   readonly principal: Principal;
+  readonly operationCode: number;
+  readonly startedAtMs: number;
   /** Set for an authorized administrative request. */
   audited: Request | undefined;
-  readonly #recorders: Recorders;
-  readonly #operationCode: number;
+  failure: Failure | undefined;
+  readonly #recorder: Recorder;
   readonly #target: ReplyTarget;
-  readonly #startedAtMs: number;
 
-  constructor(recorders: Recorders, principal: Principal, operationCode: number, target: ReplyTarget) {
+  constructor(recorder: Recorder, principal: Principal, operationCode: number, target: ReplyTarget) {
     this.principal = principal;
-    this.#recorders = recorders;
-    this.#operationCode = operationCode;
+    this.operationCode = operationCode;
+    this.startedAtMs = recorder.nowMs();
+    this.#recorder = recorder;
     this.#target = target;
-    this.#startedAtMs = recorders.clock.monotonicMs();
-  }
-
-  get elapsedMs(): number {
-    return this.#recorders.clock.monotonicMs() - this.#startedAtMs;
   }
 
   reply(number: number, operation: Operation, answer: object): void {
-    const { meter, audit } = this.#recorders;
-    meter.served(this.#operationCode, this.elapsedMs);
-    meter.countForToken(this.principal.name, undefined);
-    if (this.audited !== undefined) audit.operation(this.principal, this.audited, 'ok');
+    this.#recorder.record(this);
     this.#target.reply(number, operation, answer);
   }
 
   fail(number: number, failure: Failure): void {
-    const { meter, audit } = this.#recorders;
-    const { name, address } = this.principal;
-    meter.failed(this.#operationCode, failure.code, this.elapsedMs);
-    meter.countForToken(name, failure.code);
-    if (failure.code === 'FORBIDDEN') audit.refusal(name, address, failure.problem);
-    else if (this.audited !== undefined) audit.operation(this.principal, this.audited, failure.code);
+    this.failure = failure;
+    this.#recorder.record(this);
     this.#target.fail(number, failure);
   }
+}
+
+/** Records completed requests in the audit log and the metrics. */
+export class Recorder {
+  readonly #ports: RecorderPorts;
+  readonly #audit: AuditLog;
+  #completed: Submission[] = [];
+
+  constructor(ports: RecorderPorts, audit: AuditLog) {
+    this.#ports = ports;
+    this.#audit = audit;
+  }
+
+  nowMs(): number {
+    return this.#ports.clock.monotonicMs();
+  }
+
+  record(submission: Submission): void {
+    const { principal, audited, failure } = submission;
+    if (failure?.code === 'FORBIDDEN') this.#audit.refusal(principal.name, principal.address, failure.problem);
+    else if (audited !== undefined) this.#audit.operation(principal, audited, failure?.code ?? 'ok');
+    if (this.#completed.push(submission) === 1) this.#ports.soon(this.#measure);
+  }
+
+  /** Latency lasts until the end of the turn, when its replies are sent together. */
+  readonly #measure = (): void => {
+    const { meter } = this.#ports;
+    const nowMs = this.nowMs();
+    for (const { principal, operationCode, startedAtMs, failure } of this.#completed) {
+      if (failure === undefined) meter.served(operationCode, nowMs - startedAtMs);
+      else meter.failed(operationCode, failure.code, nowMs - startedAtMs);
+      meter.countForToken(principal.name, failure?.code);
+    }
+    this.#completed = [];
+  };
 }

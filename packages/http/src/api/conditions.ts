@@ -67,7 +67,9 @@ async function conditionalWrite(
   };
   const only = noneMatch === '*' ? null : match !== '*' && match?.length === 1 ? match[0] : undefined;
   // Sent even if it cannot hold: a repeated request must get the result of its first attempt.
-  let guard = guardFor(only === undefined ? ((await call.client.meta(call.id, readOptions))?.revision ?? null) : only);
+  let guard = guardFor(
+    only === undefined ? ((await call.requester.meta(call.id, readOptions))?.revision ?? null) : only,
+  );
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     try {
       return await run({ ...call, query: { ...query, ...guard } });

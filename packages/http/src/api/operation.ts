@@ -1,5 +1,7 @@
 /** What the API offers. One definition answers requests and describes them, so that neither is without the other. */
-import type { ClientApi, RequestOptions } from '@holdfast/client';
+
+import type { RequestOptions } from '@holdfast/client';
+import type { Requester } from '@holdfast/frontend';
 import type { Answer } from '../exchange/answer.ts';
 import type { Asked, Method } from '../exchange/route.ts';
 import type { SchemaName } from '../openapi/components.ts';
@@ -24,12 +26,12 @@ export interface Operation<P extends Parameters = Parameters, B = unknown> {
 
 /** One request, read and checked. */
 export interface Call<P extends Parameters, B> {
-  readonly client: ClientApi;
+  readonly requester: Requester;
   /** Of the session that the path names; empty where it names none. */
   readonly id: string;
   readonly query: Values<P>;
   readonly body: B;
-  /** For the client: the time limit, and the id of a write that is repeated. */
+  /** For the requester: the time limit, and the id of a write that is repeated. */
   readonly options: RequestOptions;
   readonly asked: Asked;
 }

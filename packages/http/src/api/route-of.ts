@@ -1,4 +1,4 @@
-import { invalid, limits } from '@holdfast/protocol';
+import { invalid, limits, RequestError } from '@holdfast/protocol';
 import type { Route } from '../exchange/route.ts';
 import { describe } from '../openapi/describe.ts';
 import type { Subject } from '../subject.ts';
@@ -35,8 +35,12 @@ export function routeOf(operation: Operation, subject: Subject): Route {
     async answer(asked) {
       const { timeoutMs, requestId, ...given } = readQuery(asked.query, parameters);
       const { id, ...others } = given;
+      if (!subject.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
+      const { requester } = asked;
+      // Before the body is read. Also, a deletion by filter that matches nothing would submit no write.
+      if (method !== 'GET') requester.require('write', operation.name);
       const call = {
-        client: subject.client(),
+        requester,
         id: isOfOne ? idOf(asked.parts.id, id as string | undefined) : '',
         query: isOfOne ? others : given,
         body: await body?.read(asked),

@@ -17,19 +17,25 @@ export function clusterRoutes(subject: Subject): readonly Route[] {
         'Tells the whole cluster at one look, also without a majority',
         'application/json',
       ),
-      answer: () => json(subject.overview()),
+      answer({ requester }) {
+        requester.require('monitor', 'overview', 'all');
+        return json(subject.overview());
+      },
     },
     {
       method: 'GET',
       path: '/v1/cluster/stream',
       access: 'members',
       description: described('followCluster', 'Tells the same every second', 'text/event-stream'),
-      answer: ({ signal }) => ({
-        status: 200,
-        // Proxies must pass each document on at once.
-        headers: { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' },
-        body: feed.follow(signal),
-      }),
+      answer({ requester, signal }) {
+        requester.require('monitor', 'overview', 'all');
+        return {
+          status: 200,
+          // Proxies must pass each document on at once.
+          headers: { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' },
+          body: feed.follow(signal),
+        };
+      },
     },
   ];
 }

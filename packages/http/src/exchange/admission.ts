@@ -1,7 +1,7 @@
 /** Who may ask what over HTTP. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
-import { isLoopbackAddress, standingOf } from '@holdfast/frontend';
+import { isLoopbackAddress, localPrincipal, type Principal, rootPrincipal, standingOf } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
 import { Refusal } from './refusal.ts';
 import type { Access } from './route.ts';
@@ -54,8 +54,8 @@ function isOf(origin: string, host: string, isEncrypted: boolean): boolean {
 }
 
 /** @throws {RequestError} NOT_AUTHORISED */
-export function admit(access: Access, request: IncomingMessage, { token, isEncrypted }: Door): void {
-  if (access === 'anyone') return;
+export function admit(access: Access, request: IncomingMessage, { token, isEncrypted }: Door): Principal | undefined {
+  if (access === 'anyone') return undefined;
   const { headers, socket } = request;
   const given = tokenIn(headers.authorization);
   const isNear = isLoopbackAddress(socket.remoteAddress);
@@ -71,7 +71,7 @@ export function admit(access: Access, request: IncomingMessage, { token, isEncry
       'start the node with --http-cert and --http-key, or ask from its own machine',
     );
   }
-  if (standing === 'member') return;
+  if (standing === 'member') return (given === undefined ? localPrincipal : rootPrincipal)(socket.remoteAddress ?? '');
   throw new RequestError(
     notAuthorised(
       standing === 'unknown' ? 'a token is needed' : 'the token is not the one of this cluster',

@@ -1,7 +1,9 @@
 /** One request and its answer. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { Requester, type RequestService } from '@holdfast/frontend';
 import { invalid } from '@holdfast/protocol';
 import { admit, type Door, refuseForeignPages } from './admission.ts';
 import { type Answer, failed, json } from './answer.ts';
@@ -15,6 +17,7 @@ import type { Router } from './router.ts';
 export interface Ports {
   readonly router: Router;
   readonly door: Door;
+  readonly requests: RequestService;
   readonly bodies: Bodies;
 }
 
@@ -35,7 +38,7 @@ export async function exchange(request: IncomingMessage, response: ServerRespons
 async function answerOf(
   request: IncomingMessage,
   response: ServerResponse,
-  { router, door, bodies }: Ports,
+  { router, door, requests, bodies }: Ports,
 ): Promise<Answer> {
   refuseForeignPages(request, door);
   const method = (request.method === 'HEAD' ? 'GET' : request.method) as Method;
@@ -43,10 +46,14 @@ async function answerOf(
   const [path = ''] = url.split('?', 1);
   const found = router.find(method, path);
   // What there is, is told to those who may ask for it.
-  admit('route' in found ? found.route.access : 'members', request, door);
+  const principal = admit('route' in found ? found.route.access : 'members', request, door);
   if (!('route' in found)) return found.length === 0 ? notThere(path) : notTaken(method, found);
   const { route, parts } = found;
   return route.answer({
+    get requester() {
+      if (principal === undefined) throw new Error(`${route.path} does not authenticate its callers`);
+      return new Requester(requests, principal);
+    },
     parts,
     query: queryOf(url.slice(path.length + 1)),
     headers: request.headers,

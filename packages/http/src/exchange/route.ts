@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
+import type { Requester } from '@holdfast/frontend';
 import type { Answer } from './answer.ts';
 
 /** `anyone` who reaches the port; `members`: who has the cluster's token, or runs on the same machine. */
@@ -27,6 +28,8 @@ export interface Description {
 
 /** What somebody asked. */
 export interface Asked {
+  /** Submits requests with the caller's rights. Not available on routes for `anyone`. */
+  readonly requester: Requester;
   /** The parts of the path that the route names, decoded. */
   readonly parts: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;

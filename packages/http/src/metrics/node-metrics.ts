@@ -248,6 +248,15 @@ const processes: readonly Metric[] = [
 export const nodeMetrics: readonly Metric[] = [
   ...about,
   ...requests,
+  {
+    name: 'holdfast_token_requests_total',
+    type: 'counter',
+    help: 'Requests by token name and outcome (ok, forbidden, error), over all protocols.',
+    read: ({ meters }) =>
+      [...meters.requests.byToken].flatMap(([token, counts]) =>
+        Object.entries(counts).flatMap(([outcome, count]) => sample(count, { token, outcome })),
+      ),
+  },
   ...redisMetrics,
   ...cluster,
   ...peers,

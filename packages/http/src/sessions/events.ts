@@ -1,7 +1,8 @@
 /** What happens to sessions, as it happens: for `EventSource` in browsers, or a JSON object a line. */
 
 import { eventDocument } from '@holdfast/api-json';
-import type { ClientApi, WatchApi, WatchEvent } from '@holdfast/client';
+import type { WatchApi, WatchEvent } from '@holdfast/client';
+import type { RequestService } from '@holdfast/frontend';
 import { formatPlace, invalid, parsePlace, RequestError } from '@holdfast/protocol';
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
@@ -11,10 +12,10 @@ import { failureEvent, streamType } from '../exchange/event-source.ts';
 const linesType = 'application/x-ndjson';
 /** Proxies end what is silent for a minute. */
 const HEARTBEAT_MS = 15_000;
-/** Each waits in one of the places that a client has for requests under way: there are 1,024. */
+/** Event streams of one node. */
 const LISTENERS_MAX = 512;
 
-const listeners = new WeakMap<ClientApi, number>();
+const listeners = new WeakMap<RequestService, number>();
 
 export const events = operation({
   name: 'watchSessions',
@@ -23,15 +24,16 @@ export const events = operation({
   summary: 'Tells what happens to sessions, from now on or from an earlier event on',
   query: { id: text, prefix: text, user: text, touches: flag, from: text, fromRevision: integer },
   answers: { [streamType]: 'Event', [linesType]: 'Event' },
-  async run({ client, query: { from: fromQuery, fromRevision, ...filter }, options, asked }) {
+  async run({ requester, query: { from: fromQuery, fromRevision, ...filter }, options, asked }) {
     // A browser that connects again asks under the same address.
     const from = asked.headers['last-event-id']?.toString() || fromQuery;
     const { signal } = asked;
     const place = placeOf(from, fromQuery, fromRevision);
     // Asked for here, so that events that are gone have a status of their own.
-    if (place !== undefined) await client.execute<'watch'>({ type: 'watch', from: place, filter, waitMs: 0 }, options);
-    takeSeat(client, signal);
-    const watch = client.watch({ ...filter, ...(place && { from: formatPlace(place) }), ...options, signal });
+    if (place !== undefined)
+      await requester.execute<'watch'>({ type: 'watch', from: place, filter, waitMs: 0 }, options);
+    takeSeat(requester.service, signal);
+    const watch = requester.watch({ ...filter, ...(place && { from: formatPlace(place) }), ...options, signal });
     await watch.begin();
     const isLines = /\b(x-ndjson|jsonl|json)\b/.test(asked.headers.accept ?? '');
     const headers = { 'content-type': isLines ? linesType : streamType, 'x-accel-buffering': 'no' };
@@ -49,8 +51,8 @@ function placeOf(from: string | undefined, fromQuery: string | undefined, fromRe
 }
 
 /** @throws {RequestError} OVERLOADED */
-function takeSeat(client: ClientApi, signal: AbortSignal): void {
-  const taken = listeners.get(client) ?? 0;
+function takeSeat(service: RequestService, signal: AbortSignal): void {
+  const taken = listeners.get(service) ?? 0;
   if (taken >= LISTENERS_MAX) {
     throw new RequestError({
       code: 'OVERLOADED',
@@ -58,8 +60,8 @@ function takeSeat(client: ClientApi, signal: AbortSignal): void {
     });
   }
   if (signal.aborted) return;
-  listeners.set(client, taken + 1);
-  signal.addEventListener('abort', () => listeners.set(client, (listeners.get(client) ?? 1) - 1), { once: true });
+  listeners.set(service, taken + 1);
+  signal.addEventListener('abort', () => listeners.set(service, (listeners.get(service) ?? 1) - 1), { once: true });
 }
 
 /** How events are written down. */

@@ -31,8 +31,13 @@ export const manySessions: readonly Operation[] = [
     summary: 'Lists the sessions that meet all conditions, a page at a time',
     query: { ...filter, limit: integer, cursor: text, withData: flag },
     answers: { 'application/json': 'Page' },
-    async run({ client, query: { limit, cursor = null, withData = false, ...filter }, options }) {
-      const page = await client.list(filter, { ...(limit !== undefined && { limit }), cursor, withData, ...options });
+    async run({ requester, query: { limit, cursor = null, withData = false, ...filter }, options }) {
+      const page = await requester.list(filter, {
+        ...(limit !== undefined && { limit }),
+        cursor,
+        withData,
+        ...options,
+      });
       const items = page.items.map(({ data, ...item }) => ({
         ...itemDocument(item),
         ...(data !== null && { data: toJson(decodeStored(data)) }),
@@ -47,7 +52,7 @@ export const manySessions: readonly Operation[] = [
     summary: 'Counts the sessions that meet all conditions, or all sessions',
     query: filter,
     answers: { 'application/json': 'Count' },
-    run: async ({ client, query, options }) => json({ count: await client.count(query, options) }),
+    run: async ({ requester, query, options }) => json({ count: await requester.count(query, options) }),
   }),
   operation({
     name: 'deleteSessions',
@@ -56,14 +61,14 @@ export const manySessions: readonly Operation[] = [
     summary: 'Deletes the sessions that meet all conditions; with `user` alone, it logs the user out everywhere',
     query: filter,
     answers: { 'application/json': 'Deleted' },
-    async run({ client, query, options }) {
+    async run({ requester, query, options }) {
       if (Object.keys(query).length === 0 || query.prefix === '') {
         throw invalid('that would mean every session', 'give a condition, such as user or prefix');
       }
       checkQuery({ type: 'count', filter: query });
       const { user, ...others } = query;
       const isByUser = user !== undefined && Object.keys(others).length === 0;
-      const deleted = isByUser ? client.deleteByUser(user, options) : client.deleteMatching(query, options);
+      const deleted = isByUser ? requester.deleteByUser(user, options) : requester.deleteMatching(query, options);
       return json({ deleted: await deleted });
     },
   }),
@@ -75,7 +80,7 @@ export const manySessions: readonly Operation[] = [
     body: fields<{ readonly ids: readonly string[] }>(txnShapes.delete ?? {}),
     isRepeatable: true,
     answers: { 'application/json': 'Deleted' },
-    run: async ({ client, body: { ids }, options }) => json({ deleted: await client.delete(ids, options) }),
+    run: async ({ requester, body: { ids }, options }) => json({ deleted: await requester.delete(ids, options) }),
   }),
   operation({
     name: 'runTransaction',
@@ -85,9 +90,9 @@ export const manySessions: readonly Operation[] = [
     body: transaction,
     isRepeatable: true,
     answers: { 'application/json': 'TxnAnswer' },
-    async run({ client, body, options }) {
+    async run({ requester, body, options }) {
       const command = txnCommand(body);
-      return json(txnDocument(command, await client.execute<'txn'>(command, options)));
+      return json(txnDocument(command, await requester.execute<'txn'>(command, options)));
     },
   }),
   operation({
@@ -96,7 +101,7 @@ export const manySessions: readonly Operation[] = [
     path: '/v1/stats',
     summary: 'Tells exact totals, the sessions of every shard, and figures of the storage engine',
     answers: { 'application/json': 'Stats' },
-    run: async ({ client, options }) => json(await client.stats(options)),
+    run: async ({ requester, options }) => json(await requester.stats(options)),
   }),
   operation({
     name: 'cleanUp',
@@ -104,6 +109,6 @@ export const manySessions: readonly Operation[] = [
     path: '/v1/cleanup',
     summary: 'Removes expired sessions at once, which the nodes do by themselves every 10 seconds',
     answers: { 'application/json': 'Cleanup' },
-    run: async ({ client, options }) => json(await client.cleanup(options)),
+    run: async ({ requester, options }) => json(await requester.cleanup(options)),
   }),
 ];

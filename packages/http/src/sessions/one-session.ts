@@ -1,7 +1,7 @@
 /** What can be asked of one session. */
 
 import { metadataDocument } from '@holdfast/api-json';
-import type { ClientApi } from '@holdfast/client';
+import type { Requester } from '@holdfast/frontend';
 import {
   type FieldChanges,
   type IncrementSettings,
@@ -38,8 +38,8 @@ export const oneSession: readonly Operation[] = [
     summary: 'Reads a session, and counts the access',
     query: { stale: flag },
     answers: session,
-    run: async ({ client, id, query: { stale = false }, options, asked }) =>
-      sessionAnswer(await client.execute<'get'>({ type: 'get', id, stale }, options), asked),
+    run: async ({ requester, id, query: { stale = false }, options, asked }) =>
+      sessionAnswer(await requester.execute<'get'>({ type: 'get', id, stale }, options), asked),
   }),
   operation({
     name: 'storeSession',
@@ -60,9 +60,9 @@ export const oneSession: readonly Operation[] = [
     body: sessionData,
     isRepeatable: true,
     answers: changed,
-    async run({ client, id, query: { tag: tags = [], userLimit, whenFull, ...settings }, body, options }) {
+    async run({ requester, id, query: { tag: tags = [], userLimit, whenFull, ...settings }, body, options }) {
       const limit = userLimitOf(userLimit, whenFull);
-      return changedAnswer(id, await client.store(id, body, { ...settings, ...limit, tags, ...options }));
+      return changedAnswer(id, await requester.store(id, body, { ...settings, ...limit, tags, ...options }));
     },
   }),
   operation({
@@ -74,8 +74,8 @@ export const oneSession: readonly Operation[] = [
     body: fields<FieldChanges>(shapeOf('patch')),
     isRepeatable: true,
     answers: changed,
-    async run({ client, id, query: { ifRevision }, body, options }) {
-      return changedAnswer(id, await client.execute<'patch'>(patchCommand(id, body, ifRevision), options));
+    async run({ requester, id, query: { ifRevision }, body, options }) {
+      return changedAnswer(id, await requester.execute<'patch'>(patchCommand(id, body, ifRevision), options));
     },
   }),
   operation({
@@ -86,12 +86,12 @@ export const oneSession: readonly Operation[] = [
     query: { ifRevision: integer },
     isRepeatable: true,
     answers: { 'application/json': 'Deleted' },
-    async run({ client, id, query: { ifRevision: revision }, options }) {
-      if (revision === undefined) return json({ deleted: await client.delete(id, options) });
+    async run({ requester, id, query: { ifRevision: revision }, options }) {
+      if (revision === undefined) return json({ deleted: await requester.delete(id, options) });
       const command = { type: 'delete-unchanged', sessions: [{ id, revision }] } as const;
-      const { deleted } = await client.execute<'delete-unchanged'>(command, options);
+      const { deleted } = await requester.execute<'delete-unchanged'>(command, options);
       if (deleted === 1) return json({ deleted });
-      const current = await client.meta(id);
+      const current = await requester.meta(id);
       throw new RequestError({ code: 'CONFLICT', id, currentRevision: current?.revision ?? null });
     },
   }),
@@ -102,8 +102,8 @@ export const oneSession: readonly Operation[] = [
     summary: 'Tells what is known of a session, without counting an access',
     query: { stale: flag },
     answers: changed,
-    async run({ client, id, query: { stale = false }, options }) {
-      return changedAnswer(id, await client.execute<'meta'>({ type: 'meta', id, stale }, options));
+    async run({ requester, id, query: { stale = false }, options }) {
+      return changedAnswer(id, await requester.execute<'meta'>({ type: 'meta', id, stale }, options));
     },
   }),
   operation({
@@ -117,8 +117,8 @@ export const oneSession: readonly Operation[] = [
     ),
     isRepeatable: true,
     answers: changed,
-    async run({ client, id, body, options }) {
-      return changedAnswer(id, await touch(client, id, { ...body, ...options }));
+    async run({ requester, id, body, options }) {
+      return changedAnswer(id, await touch(requester, id, { ...body, ...options }));
     },
   }),
   operation({
@@ -128,8 +128,8 @@ export const oneSession: readonly Operation[] = [
     summary: 'Removes the time to live; a lifetime stays',
     isRepeatable: true,
     answers: changed,
-    async run({ client, id, options }) {
-      return changedAnswer(id, await client.execute<'persist'>({ type: 'persist', id }, options));
+    async run({ requester, id, options }) {
+      return changedAnswer(id, await requester.execute<'persist'>({ type: 'persist', id }, options));
     },
   }),
   save,
@@ -141,9 +141,9 @@ export const oneSession: readonly Operation[] = [
     body: fields<IncrementSettings & { readonly field: string }>(shapeOf('increment')),
     isRepeatable: true,
     answers: { 'application/json': 'Incremented' },
-    async run({ client, id, body: { field, ...settings }, options }) {
+    async run({ requester, id, body: { field, ...settings }, options }) {
       const command = incrementCommand(id, field, settings);
-      const { value, metadata } = await client.execute<'increment'>(command, options);
+      const { value, metadata } = await requester.execute<'increment'>(command, options);
       return withRevision(json({ id, field, value, metadata: metadataDocument(metadata) }), metadata);
     },
   }),
@@ -155,8 +155,8 @@ export const oneSession: readonly Operation[] = [
     body: fields<{ readonly newId: string }>(shapeOf('regenerate')),
     isRepeatable: true,
     answers: changed,
-    async run({ client, id, body: { newId }, options }) {
-      return changedAnswer(newId, await client.execute<'regenerate'>({ type: 'regenerate', id, newId }, options));
+    async run({ requester, id, body: { newId }, options }) {
+      return changedAnswer(newId, await requester.execute<'regenerate'>({ type: 'regenerate', id, newId }, options));
     },
   }),
   operation({
@@ -166,13 +166,13 @@ export const oneSession: readonly Operation[] = [
     summary: 'Reads and deletes a session: of several callers, one gets it',
     isRepeatable: true,
     answers: session,
-    run: async ({ client, id, options, asked }) =>
-      sessionAnswer(await client.execute<'take'>({ type: 'take', id }, options), asked),
+    run: async ({ requester, id, options, asked }) =>
+      sessionAnswer(await requester.execute<'take'>({ type: 'take', id }, options), asked),
   }),
 ];
 
-async function touch(client: ClientApi, id: string, options: Parameters<ClientApi['touch']>[1]) {
-  const metadata = await client.touch(id, options);
+async function touch(requester: Requester, id: string, options: Parameters<Requester['touch']>[1]) {
+  const metadata = await requester.touch(id, options);
   if (metadata !== undefined) return metadata;
   throw new RequestError({ code: 'NOT_FOUND', id });
 }

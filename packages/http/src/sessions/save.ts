@@ -35,10 +35,10 @@ export const save = operation({
   }),
   isRepeatable: true,
   answers: { 'application/json': 'Saved' },
-  async run({ client, id, body, options }) {
+  async run({ requester, id, body, options }) {
     const { baseRevision, set, unset, conflict = 'merge', user, tags, userLimit, ...ends } = body;
     const labels = { ...(user !== undefined && { user }), ...(tags && { tags }), ...(userLimit && { userLimit }) };
-    const { metadata, conflicts } = await client.save(
+    const { metadata, conflicts } = await requester.save(
       id,
       baseRevision,
       { ...(set && { set }), ...(unset && { unset }) },

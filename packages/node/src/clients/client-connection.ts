@@ -2,34 +2,29 @@
 
 import type { Logger } from '@holdfast/base';
 import { PassingMap } from '@holdfast/base';
-import type { RequestMeter } from '@holdfast/monitoring';
+import { type Principal, type RequestService, rootPrincipal } from '@holdfast/frontend';
 import {
   type Answers,
-  checkCommand,
-  checkQuery,
-  decodeCommandBody,
-  decodeQuery,
   decodeRequestFrame,
   encodeAnswer,
   encodeErrorFrame,
   encodeLeader,
   encodeReplyFrame,
   type Failure,
+  failureOf,
   frameHeadBytes,
   frameKinds,
-  isClientCommandCode,
   isQueryCode,
   limits,
   type Operation,
   operationCodes,
   plainBytes,
-  problemOf,
   RequestError,
   replyHeadBytes,
   type WireReply,
   type WireRequest,
 } from '@holdfast/protocol';
-import type { Clock, ReplyTarget, RequestSink, Timer } from '@holdfast/replica';
+import type { Clock, ReplyTarget, Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './client-handshake.ts';
 
@@ -50,37 +45,29 @@ const failureBytes = 2_048;
 
 export interface ClientConnectionPorts extends HandshakePorts {
   readonly clock: Clock;
-  readonly sink: RequestSink;
   /** Runs once the events that are ready now are handled: replies until then share one frame. */
   readonly soon: (run: () => void) => void;
   readonly log: Logger;
-  readonly requests: RequestMeter;
+  readonly requests: RequestService;
   readonly onClose: (connection: ClientConnection) => void;
   /** Serves these operations only, and for a while; any other ends the connection. Undefined: serves all. */
   readonly restriction: { readonly operationCodes: ReadonlySet<number>; readonly refusal: Failure } | undefined;
 }
 
-/** What is known of a request until it is answered. */
-interface OpenRequest {
-  readonly operationCode: number;
-  readonly sizeBytes: number;
-  readonly receivedAtMs: number;
-}
-
-type TimedReply = WireReply & { readonly request: OpenRequest };
+type Client = AcceptedClient & { readonly principal: Principal };
 
 export class ClientConnection implements ReplyTarget {
   readonly #channel: Channel;
   readonly #ports: ClientConnectionPorts;
   #state: 'handshake' | 'open' | 'closed' = 'handshake';
   readonly #handshake: ClientHandshake;
-  #clientId: Uint8Array = new Uint8Array(0);
-  #bornMs = 0;
+  /** Set by the handshake. */
+  #client: Client | undefined;
   #timer: Timer | undefined;
-  /** By number. */
-  readonly #open = new PassingMap<number, OpenRequest>();
+  /** Sizes of the unanswered requests, by number. */
+  readonly #open = new PassingMap<number, number>();
   #openBytes = 0;
-  #replies: TimedReply[] = [];
+  #replies: WireReply[] = [];
   #repliesBytes = 0;
   #isPaused = false;
 
@@ -106,32 +93,30 @@ export class ClientConnection implements ReplyTarget {
   }
 
   reply(number: number, operation: Operation, answer: object): void {
-    const request = this.#settle(number);
-    if (request === undefined) return;
+    if (!this.#settle(number)) return;
     if (this.#isOverfull(operation)) {
       const failure = { code: 'OVERLOADED', problem: 'replies are not read fast enough' } as const;
-      this.#push({ request, number, ok: false, failure });
+      this.#push({ number, ok: false, failure });
       return;
     }
     let body: Uint8Array;
     try {
       body = encodeAnswer(operation, answer as Answers[typeof operation]);
     } catch (error) {
-      this.#push({ request, number, ok: false, failure: failureOf(error) });
+      this.#push({ number, ok: false, failure: failureOf(error) });
       return;
     }
     if (body.length > limits.frameBytesMax - frameHeadBytes - replyHeadBytes) {
       const { frameBytesMax: sizeBytesMax } = limits;
       const failure = { code: 'TOO_LARGE', what: 'the answer', sizeBytes: body.length, sizeBytesMax } as const;
-      this.#push({ request, number, ok: false, failure });
+      this.#push({ number, ok: false, failure });
       return;
     }
-    this.#push({ request, number, ok: true, body });
+    this.#push({ number, ok: true, body });
   }
 
   fail(number: number, failure: Failure): void {
-    const request = this.#settle(number);
-    if (request !== undefined) this.#push({ request, number, ok: false, failure });
+    if (this.#settle(number)) this.#push({ number, ok: false, failure });
   }
 
   /** Another node leads now. */
@@ -152,17 +137,17 @@ export class ClientConnection implements ReplyTarget {
 
   #receive(frame: Uint8Array): void {
     try {
-      if (this.#state === 'open' && frame[0] !== frameKinds.proof) this.#receiveRequests(frame);
-      else if (this.#state !== 'closed') this.#handshake.receive(frame);
+      if (this.#state === 'closed') return;
+      if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
+      else this.#handshake.receive(frame);
     } catch (error) {
       // Not one request but the channel itself is wrong: nothing after this frame could be trusted.
       this.refuse(failureOf(error));
     }
   }
 
-  #opened({ clientId, bornMs }: AcceptedClient): void {
-    this.#clientId = clientId;
-    this.#bornMs = bornMs;
+  #opened(client: AcceptedClient): void {
+    this.#client = { ...client, principal: rootPrincipal(this.#channel.remote.address) };
     this.#state = 'open';
     this.#channel.frameBytesMax = limits.frameBytesMax;
     this.#timer?.cancel();
@@ -171,9 +156,8 @@ export class ClientConnection implements ReplyTarget {
       restriction === undefined ? undefined : clock.after(restrictedMs, () => this.refuse(restriction.refusal));
   }
 
-  #receiveRequests(frame: Uint8Array): void {
+  #receiveRequests(client: Client, frame: Uint8Array): void {
     const requests = decodeRequestFrame(plainBytes(frame));
-    const receivedAtMs = this.#ports.clock.monotonicMs();
     for (const request of requests) {
       if (this.#open.has(request.number)) {
         const problem = `request number ${request.number} is open already`;
@@ -183,10 +167,10 @@ export class ClientConnection implements ReplyTarget {
           hint: 'number the open requests of a channel differently',
         });
       }
-      const { number, operationCode, body } = request;
-      this.#open.set(number, { operationCode, sizeBytes: body.length, receivedAtMs });
+      const { number, body } = request;
+      this.#open.set(number, body.length);
       this.#openBytes += body.length;
-      this.#submit(request);
+      this.#submit(client, request);
       if (this.#state !== 'open') return;
     }
     const { restriction } = this.#ports;
@@ -198,54 +182,23 @@ export class ClientConnection implements ReplyTarget {
     return this.#ports.restriction?.operationCodes.has(operationCode) !== false;
   }
 
-  #submit(request: WireRequest): void {
-    const { number, operationCode, body } = request;
-    const { restriction } = this.#ports;
+  #submit(client: Client, request: WireRequest): void {
+    const { restriction, requests } = this.#ports;
     if (restriction !== undefined && !this.#isServed(request)) {
-      this.fail(number, restriction.refusal);
-      return;
-    }
-    if (this.#open.size > openRequestsMax || this.#openBytes > openBytesMax) {
+      requests.reject(client.principal, request, restriction.refusal, this);
+    } else if (this.#open.size > openRequestsMax || this.#openBytes > openBytesMax) {
       const problem = `this client has ${this.#open.size} requests (${this.#openBytes} bytes) open`;
-      this.fail(number, { code: 'OVERLOADED', problem });
-      return;
-    }
-    const timeoutMs = Math.min(Math.max(request.timeoutMs, 1), limits.timeoutMsMax);
-    const { sink } = this.#ports;
-    try {
-      if (isClientCommandCode(operationCode)) {
-        checkCommand(decodeCommandBody(operationCode, body));
-        sink.submitWrite(this.#identity(request), operationCode, body, timeoutMs, this, number);
-      } else if (isQueryCode(operationCode)) {
-        const query = decodeQuery(operationCode, body);
-        checkQuery(query);
-        sink.submitQuery(query, timeoutMs, this, number);
-      } else {
-        this.fail(number, { code: 'NOT_SUPPORTED', problem: `clients cannot ask for operation ${operationCode}` });
-      }
-    } catch (error) {
-      this.fail(number, failureOf(error));
-    }
+      requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
+    } else requests.submitEncoded(client, request, this);
   }
 
-  #identity({ sequence, lowestUnanswered }: WireRequest) {
-    if (sequence < 1 || lowestUnanswered < 1) {
-      throw new RequestError({
-        code: 'VALIDATION',
-        problem: 'the write has no sequence number',
-        hint: 'number writes from 1 up, so that each is applied once',
-      });
-    }
-    return { clientId: this.#clientId, bornMs: this.#bornMs, sequence, lowestUnanswered };
-  }
-
-  /** Takes a request off the open ones; undefined when it was answered before or nobody is there any more. */
-  #settle(number: number): OpenRequest | undefined {
-    const request = this.#open.get(number);
-    if (request === undefined) return undefined;
+  /** Takes a request off the open ones; false when it was answered before or the connection has closed. */
+  #settle(number: number): boolean {
+    const sizeBytes = this.#open.get(number);
+    if (sizeBytes === undefined) return false;
     this.#open.delete(number);
-    this.#openBytes -= request.sizeBytes;
-    return request;
+    this.#openBytes -= sizeBytes;
+    return true;
   }
 
   /** Writes are answered always: that nothing was written, as OVERLOADED says, would not be true of them. */
@@ -254,7 +207,7 @@ export class ClientConnection implements ReplyTarget {
     return isQueryCode(operationCodes[operation]);
   }
 
-  #push(reply: TimedReply): void {
+  #push(reply: WireReply): void {
     const sizeBytes = replyHeadBytes + (reply.ok ? reply.body.length : failureBytes);
     const isFull = this.#repliesBytes + sizeBytes > replyFrameBytes || this.#replies.length >= limits.itemsPerFrameMax;
     if (this.#replies.length > 0 && isFull) this.#flush();
@@ -269,22 +222,10 @@ export class ClientConnection implements ReplyTarget {
     this.#replies = [];
     this.#repliesBytes = 0;
     this.#channel.send(...encodeReplyFrame(replies));
-    this.#measure(replies);
     if (this.#isPaused || this.#channel.queuedBytes <= queuedBytesMax) return;
     this.#isPaused = true;
     this.#channel.pause();
   };
-
-  /** Until now: replies of one turn leave together. */
-  #measure(replies: readonly TimedReply[]): void {
-    const { clock, requests } = this.#ports;
-    const nowMs = clock.monotonicMs();
-    for (const reply of replies) {
-      const { operationCode, receivedAtMs } = reply.request;
-      if (reply.ok) requests.served(operationCode, nowMs - receivedAtMs);
-      else requests.failed(operationCode, reply.failure.code, nowMs - receivedAtMs);
-    }
-  }
 
   #drained(): void {
     if (!this.#isPaused || this.#channel.queuedBytes > queuedBytesMax / 2) return;
@@ -301,9 +242,4 @@ export class ClientConnection implements ReplyTarget {
     this.#replies = [];
     this.#ports.onClose(this);
   }
-}
-
-function failureOf(error: unknown): Failure {
-  if (error instanceof RequestError) return error.failure;
-  return { code: 'INTERNAL', problem: problemOf(error) };
 }

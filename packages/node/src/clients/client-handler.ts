@@ -29,8 +29,8 @@ export interface ClientHandlerOptions extends Omit<ClientConnectionPorts, 'onClo
 }
 
 /**
- * Takes in requests of clients and hands them to the sink, without a promise or a timer per request; replies of one
- * turn leave in one frame. Every request is checked against the limits here, once, and answered at once if it fails.
+ * Takes in requests of clients and hands them to the request service, without a promise or a timer per request; replies of one
+ * turn leave in one frame.
  * Per connection at most 4,096 requests and 16 MiB of them are open, and a client that does not read its replies is
  * not read either.
  *

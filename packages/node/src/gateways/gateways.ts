@@ -1,18 +1,20 @@
-import type { Client } from '@holdfast/client';
+import { randomBytes } from 'node:crypto';
+import { type Backend, localPrincipal, Requester, RequestService } from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { CacheKeeper, databaseOf, RedisPort, SentinelPort, type Statistics } from '@holdfast/redis';
+import { atTurnEnd } from '@holdfast/transport';
 import type { NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
 import type { EmbeddedNode } from '../running-node.ts';
-import type { CurrentNode } from './current-node.ts';
-import { HttpSubject } from './http-subject.ts';
+import { systemClock } from '../system-clock.ts';
+import { type CurrentNode, httpBackend, redisBackend } from './backends.ts';
 import type { OwnRedisPort } from './redis-peers.ts';
-import { RedisSubject } from './redis-subject.ts';
 
 /** Where a node answers HTTP and the Redis protocol, through all its lives. */
 export class Gateways {
   readonly meters: Meters;
+  readonly requests: RequestService;
   readonly #config: NodeConfig;
   readonly #current: CurrentNode = { member: undefined, node: undefined };
   #areOpen = false;
@@ -25,11 +27,19 @@ export class Gateways {
   constructor(config: NodeConfig, meters: Meters) {
     this.#config = config;
     this.meters = meters;
+    this.requests = new RequestService({
+      clock: systemClock,
+      soon: atTurnEnd,
+      randomBytes,
+      meter: meters.requests,
+      log: config.log,
+    });
   }
 
   /** Of the life that the node has now; undefined: it is starting. */
   set member(member: Member | undefined) {
     this.#current.member = member;
+    if (member === undefined) this.requests.detach();
   }
 
   /**
@@ -41,15 +51,21 @@ export class Gateways {
   async open(nodeListen: string, advertised: string | undefined): Promise<void> {
     if (this.#areOpen) return;
     this.#areOpen = true;
-    const { http, redis } = this.#config;
+    const { http, redis, token, log: report } = this.#config;
+    const backend: Backend = {
+      token,
+      report,
+      requests: this.requests,
+      hasStarted: () => this.#current.node !== undefined,
+    };
     if (http !== undefined) {
       const listen = http.listen ?? besides(nodeListen);
       const names = [...(http.names ?? []), ...(advertised === undefined ? [] : [hostOf(advertised)])];
-      const subject = new HttpSubject(this.#config, this.meters, this.#current);
+      const subject = httpBackend(backend, this.#current, this.meters);
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
     }
     if (redis === undefined) return;
-    const subject = new RedisSubject(this.#config, this.#current);
+    const subject = redisBackend(backend, this.#current);
     const port = await RedisPort.open(redis, subject, { meter: this.meters.redis, keyspace: this.#keyspace });
     this.#redis = port;
     if (redis.sentinel === undefined) return;
@@ -75,7 +91,7 @@ export class Gateways {
         return { address, isAdvertised: advertised !== undefined };
       },
       sentinel: () => this.#sentinelAddress(nodeAddress),
-      deliver: (channel, message) => this.#redis?.deliver(channel, message),
+      deliver: (published) => this.#redis?.deliver(...published),
     };
   }
 
@@ -104,7 +120,7 @@ export class Gateways {
       stop: async () => {
         await this.#closeRedis();
         // Until its end HTTP says that the node stops.
-        await node.stop().finally(() => this.#http?.close());
+        await node.stop().finally(() => this.#closeRest());
       },
     };
   }
@@ -112,7 +128,12 @@ export class Gateways {
   /** When there is no node to serve. */
   async close(): Promise<void> {
     await this.#closeRedis();
+    await this.#closeRest();
+  }
+
+  async #closeRest(): Promise<void> {
     await this.#http?.close();
+    this.requests.close();
   }
 
   readonly #keyspace: Statistics['keyspace'] = async () =>
@@ -135,12 +156,9 @@ export class Gateways {
   }
 
   #keepCaches(node: EmbeddedNode): CacheKeeper {
-    let client: Client | undefined;
     return new CacheKeeper(this.#config.redis?.caches ?? [], {
-      client: () => {
-        client ??= node.client();
-        return client;
-      },
+      requester: new Requester(this.requests, { ...localPrincipal('cache eviction'), role: 'app' }),
+      nowMs: () => this.#current.member?.timeMs ?? Date.now(),
       isLeader: () => this.#current.member?.status().leader === node.name,
       report: this.#config.log,
     });

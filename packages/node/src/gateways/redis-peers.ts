@@ -19,7 +19,7 @@ export interface OwnRedisPort {
   readonly offer: () => OtherPort | null;
   /** Null: there is no Sentinel port. */
   readonly sentinel: () => string | null;
-  readonly deliver: (channel: Uint8Array, message: Uint8Array) => void;
+  readonly deliver: (published: Published) => void;
 }
 
 interface Batch {
@@ -30,25 +30,37 @@ interface Batch {
 export class RedisPeers {
   readonly #queries: PeerQueries;
   readonly #linked: () => readonly NodeId[];
+  readonly #version: () => number;
   readonly #own: () => Endpoints;
   readonly #endpoints = new Map<NodeId, Endpoints>();
   /** Of members to which a batch is on its way. */
   readonly #waiting = new Map<NodeId, Batch[]>();
 
-  /** @param linked the other members that can be reached now */
-  constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined) {
+  /**
+   * @param linked the other members that can be reached now
+   * @param version the state machine version in force
+   */
+  constructor(
+    queries: PeerQueries,
+    linked: () => readonly NodeId[],
+    version: () => number,
+    own: OwnRedisPort | undefined,
+  ) {
     this.#queries = queries;
     this.#linked = linked;
+    this.#version = version;
     this.#own = () => ({ redis: own?.offer()?.address ?? null, sentinel: own?.sentinel() ?? null });
     queries.handle('redis-endpoints', (endpoints, from) => {
       this.#endpoints.set(from, endpoints);
       return this.#own();
     });
     queries.handle('redis-port', () => own?.offer() ?? null);
-    queries.handle('publish', ({ messages }) => {
-      for (const [channel, message] of messages) own?.deliver(channel, message);
-      return {};
-    });
+    for (const kind of ['publish', 'publish-in-database'] as const) {
+      queries.handle(kind, ({ messages }) => {
+        for (const published of messages) own?.deliver(published);
+        return {};
+      });
+    }
   }
 
   async otherPorts(): Promise<readonly OtherPort[]> {
@@ -82,7 +94,8 @@ export class RedisPeers {
     return this.#queries.ask(nodeId, { kind: 'redis-port' }, ASK_MS).catch(() => null);
   }
 
-  publish(channel: Uint8Array, message: Uint8Array): void {
+  publish(published: Published): void {
+    const [channel, message] = published;
     for (const nodeId of this.#linked()) {
       const batches = this.#waiting.get(nodeId) ?? [];
       if (batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > WAITING_BYTES_MAX) continue;
@@ -91,7 +104,7 @@ export class RedisPeers {
         batch = { messages: [], sizeBytes: 0 };
         batches.push(batch);
       }
-      batch.messages.push([channel, message]);
+      batch.messages.push(published);
       batch.sizeBytes += OVERHEAD_BYTES + channel.length + message.length;
       if (!this.#waiting.has(nodeId)) void this.#send(nodeId, batches);
     }
@@ -101,7 +114,9 @@ export class RedisPeers {
   async #send(nodeId: NodeId, batches: Batch[]): Promise<void> {
     this.#waiting.set(nodeId, batches);
     for (let batch = batches.shift(); batch !== undefined && this.#linked().includes(nodeId); batch = batches.shift()) {
-      await this.#queries.ask(nodeId, { kind: 'publish', messages: batch.messages }, PUBLISH_MS).catch(() => {});
+      // Before version 3 a peer may know only `publish`, and there are no scoped tokens.
+      const kind = this.#version() >= 3 ? 'publish-in-database' : 'publish';
+      await this.#queries.ask(nodeId, { kind, messages: batch.messages }, PUBLISH_MS).catch(() => {});
     }
     this.#waiting.delete(nodeId);
   }

@@ -7,15 +7,15 @@ import type { PeerNetwork } from './peer-network.ts';
 
 /** Serves clients: the request path, and the native listener in front of it. */
 export class ClientServices {
-  readonly reception: Reception;
   readonly native: ClientHandler;
 
   constructor(context: MemberContext, { directory }: PeerNetwork, cluster: ClusterServices, overview: () => Overview) {
     const { parts, replica, log, notReady } = context;
     const { identity, host, door, token } = parts;
-    const { clock, soon, randomBytes, meters } = parts.environment;
+    const { clock, soon, randomBytes } = parts.environment;
     const { view, check, administration } = cluster;
-    this.reception = new Reception({ replica, view, check, administration, overview, notReady });
+    const reception = new Reception({ replica, view, check, administration, overview, notReady });
+    parts.requests.attach(reception, () => clientBirthTimeMs(context));
     this.native = new ClientHandler({
       host,
       door,
@@ -24,8 +24,7 @@ export class ClientServices {
       clusterId: identity.clusterId,
       token,
       randomBytes,
-      sink: this.reception,
-      requests: meters.requests,
+      requests: parts.requests,
       log,
       welcome: () => ({
         name: identity.name,

@@ -38,7 +38,7 @@ const servedMax = 64;
 const requestTimeoutMs = 5_000;
 const confirmTimeoutMs = 2_000;
 
-export type Published = readonly [channel: Uint8Array, message: Uint8Array];
+export type Published = readonly [channel: Uint8Array, message: Uint8Array, database: number | null];
 
 /** What members ask each other, and what they answer. */
 export interface PeerQuestions {
@@ -66,6 +66,8 @@ export interface PeerQuestions {
   'redis-endpoints': { question: Endpoints; answer: Endpoints };
   /** For the subscribers of its Redis port. */
   publish: { question: { readonly messages: readonly Published[] }; answer: Record<never, never> };
+  /** The same, with the publisher's database, which decides whether scoped subscribers receive a message. */
+  'publish-in-database': PeerQuestions['publish'];
 }
 export type PeerQuestionKind = keyof PeerQuestions;
 type Handler<K extends PeerQuestionKind> = (
@@ -145,11 +147,22 @@ const codecs: { readonly [K in PeerQuestionKind]: Codec<K> } = {
       fields.left === 0 ? null : { address: fields.text('address'), isAdvertised: fields.boolean('isAdvertised') },
   },
   'redis-endpoints': redisEndpointsCodec,
-  publish: {
+  'publish-in-database': {
     ask: ({ messages }) => messages.flat(),
     readQuestion: (fields) => {
       const messages: Published[] = [];
-      while (fields.left > 0) messages.push([fields.bytes('channel'), fields.bytes('message')]);
+      while (fields.left > 0)
+        messages.push([fields.bytes('channel'), fields.bytes('message'), fields.integerOrNull('database')]);
+      return { messages };
+    },
+    answer: () => [],
+    readAnswer: () => ({}),
+  },
+  publish: {
+    ask: ({ messages }) => messages.flatMap((published) => published.slice(0, 2)),
+    readQuestion: (fields) => {
+      const messages: Published[] = [];
+      while (fields.left > 0) messages.push([fields.bytes('channel'), fields.bytes('message'), null]);
       return { messages };
     },
     answer: () => [],

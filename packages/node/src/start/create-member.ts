@@ -52,6 +52,7 @@ export function createMember(
     host,
     copyGuard,
     door,
+    requests: gateways.requests,
     knownMembers: record.members,
     knownAtIndex: record.configurationIndex,
     onKnownMembers: (members, index) => knownMembers.note(members, index),

@@ -2,7 +2,7 @@
  * Gives caches an end: keys that nobody has used for long go, and beyond a size those that were used longest ago. One node
  * does it, the leader, by ordinary deletions through the log, so that all nodes stay alike.
  */
-import type { ClientApi } from '@holdfast/client';
+import type { Requester } from '@holdfast/frontend';
 import { type ListFilter, limits, problemOf } from '@holdfast/protocol';
 import type { CacheSettings } from '../settings.ts';
 import type { Subject } from '../subject.ts';
@@ -16,7 +16,9 @@ const restFactor = 20;
 const keptPart = 0.9;
 
 export interface CacheNode {
-  readonly client: () => Pick<ClientApi, 'list' | 'execute' | 'clusterNowMs'>;
+  readonly requester: Requester;
+  /** The cluster's time. */
+  readonly nowMs: () => number;
   readonly isLeader: () => boolean;
   readonly report: Subject['report'];
 }
@@ -55,9 +57,8 @@ export class CacheKeeper {
 
   async #keep({ database, sizeBytesMax, unusedMsMax }: CacheSettings): Promise<void> {
     const prefix = prefixOf(database);
-    const client = this.#node.client();
     const ages = new AgeHistogram();
-    const nowMs = () => client.clusterNowMs() ?? Date.now();
+    const { nowMs } = this.#node;
     let unused = 0;
     await this.#eachPage({ prefix }, async (items) => {
       const isUnused = ({ metadata }: (typeof items)[number]) =>
@@ -86,25 +87,26 @@ export class CacheKeeper {
 
   async #eachPage(
     filter: ListFilter,
-    onPage: (items: Awaited<ReturnType<ClientApi['list']>>['items']) => Promise<void>,
+    onPage: (items: Awaited<ReturnType<Requester['list']>>['items']) => Promise<void>,
   ): Promise<void> {
     let cursor: string | null = null;
     do {
-      const page: Awaited<ReturnType<ClientApi['list']>> = await this.#node
-        .client()
-        .list(filter, { limit: limits.idsPerCommandMax, cursor });
+      const page: Awaited<ReturnType<Requester['list']>> = await this.#node.requester.list(filter, {
+        limit: limits.idsPerCommandMax,
+        cursor,
+      });
       await onPage(page.items);
       cursor = page.cursor;
     } while (cursor !== null && !this.#isStopped);
   }
 
   /** One that was written again meanwhile stays. */
-  async #delete(items: Awaited<ReturnType<ClientApi['list']>>['items']): Promise<number> {
+  async #delete(items: Awaited<ReturnType<Requester['list']>>['items']): Promise<number> {
     let sessions = items.map(({ id, metadata }) => ({ id, revision: metadata.revision }));
     let count = 0;
     while (sessions.length > 0) {
       const command = { type: 'delete-unchanged', sessions } as const;
-      const { deleted, left } = await this.#node.client().execute<'delete-unchanged'>(command);
+      const { deleted, left } = await this.#node.requester.execute<'delete-unchanged'>(command);
       count += deleted;
       sessions = left > 0 ? sessions.slice(-left) : [];
     }

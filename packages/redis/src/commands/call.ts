@@ -1,13 +1,49 @@
+import type { Requester } from '@holdfast/frontend';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Keyspace } from '../work/keyspace.ts';
 import type { Task } from '../work/worker.ts';
-import type { KeyCommand } from './definition.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
+import { requireAccess, requireKeys } from './permissions.ts';
+
+export interface Named {
+  /** In small letters. */
+  readonly name: string;
+  /** Arguments with the name of the command; negative: at least so many. */
+  readonly arity: number;
+}
+
+/** Where keys stand among the arguments: the first, the last (negative: from the end) and the step between them. */
+export type KeyPlaces = readonly [first: number, last: number, step: number];
+
+/** On some keys: a pure function, carried out by `work/worker.ts`. */
+export interface KeyCommand extends Named {
+  readonly kind: 'keys';
+  readonly keys: KeyPlaces | ((args: readonly Buffer[]) => KeyPlaces);
+  /** `read`: it never changes anything. */
+  readonly access: 'read' | 'write';
+  /** What it looks at of its keys, as a rule. Default: the data. */
+  readonly needs?: 'nothing' | 'metadata' | 'data';
+  /** @throws {ReplyError} before it has changed anything */
+  readonly run: (keyspace: Keyspace, call: Call) => Reply;
+  /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
+  readonly plainSet?: (call: Call) => Task['plainSet'];
+  /** For more than can be read or written in one step; not within transactions. */
+  readonly inParts?: {
+    readonly isNeeded: (call: Call) => boolean;
+    readonly run: (call: Call) => Promise<Reply>;
+  };
+}
+
+export const firstKey: KeyPlaces = [1, 1, 1];
+/** The start of the definition of a command whose only key is its first argument. */
+export const readsKey = { kind: 'keys', access: 'read', keys: firstKey } as const;
+export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as const;
 
 const nothing = Buffer.alloc(0);
 
 /** One command that somebody asked for: its arguments, its keys, and in the end its reply. */
 export class Call implements Task {
+  readonly requester: Requester;
   readonly command: KeyCommand;
   /** The first is the name of the command. */
   readonly args: readonly Buffer[];
@@ -19,7 +55,17 @@ export class Call implements Task {
   blockers = 0;
   onSettled: (reply: Reply) => void = ignore;
 
-  constructor(command: KeyCommand, args: readonly Buffer[], keys: readonly string[], database: number) {
+  /** @throws {ReplyError} NOPERM: a call exists only once it is authorized */
+  constructor(
+    requester: Requester,
+    command: KeyCommand,
+    args: readonly Buffer[],
+    keys: readonly string[],
+    database: number,
+  ) {
+    requireAccess(requester, command.name, command.access);
+    requireKeys(requester, command.name, keys);
+    this.requester = requester;
     this.command = command;
     this.args = args;
     this.keys = keys;
@@ -28,7 +74,7 @@ export class Call implements Task {
   }
 
   get isRead(): boolean {
-    return this.command.isRead === true;
+    return this.command.access === 'read';
   }
 
   get isGet(): boolean {

@@ -1,10 +1,12 @@
 /** CLIENT: what connections tell of themselves and of each other. */
+
 import type { ClientSession } from '../connection/client-session.ts';
 import { ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
 import { nameIn } from './connection.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { integerIn } from './numbers-in-text.ts';
+import { audit, maySeeClient } from './permissions.ts';
 import { unknownSubcommand } from './server.ts';
 
 type Subcommand = (session: ClientSession, args: readonly Buffer[]) => Reply;
@@ -63,10 +65,10 @@ function typeOf({ subscriptions }: ClientSession): string {
   return subscriptions > 0 ? 'pubsub' : 'normal';
 }
 
-function list({ port }: ClientSession, args: readonly Buffer[]): Reply {
+function list({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const option = String(args[2]).toUpperCase();
   const given = args.slice(3).map(String);
-  let sessions = [...port.sessions.values()];
+  let sessions = [...port.sessions.values()].filter(({ principal }) => maySeeClient(requester.principal, principal));
   if (args.length > 2) {
     if (option === 'ID' && given.length > 0) sessions = sessions.filter(({ id }) => given.includes(String(id)));
     else if (option !== 'TYPE' || given.length !== 1) throw new ReplyError(syntaxError);
@@ -88,7 +90,7 @@ function lineOf(session: ClientSession): string {
     multi: session.transaction === undefined ? -1 : 0,
     watch: session.watched.size,
     cmd: session.lastCommand,
-    user: 'default',
+    user: session.principal === undefined || session.principal.role === 'root' ? 'default' : session.principal.name,
     'lib-name': session.libraryName,
     'lib-ver': session.libraryVersion,
     resp: session.version,
@@ -127,8 +129,18 @@ function kill(session: ClientSession, args: readonly Buffer[]): Reply {
 
 /** Who ends its own connection is told so first. */
 function end(ended: ClientSession, session: ClientSession): void {
+  audit(session.requester, 'client|kill', `client=${ended.address}`);
   if (ended === session) ended.close();
   else ended.destroy();
 }
 
-export const clients: readonly ConnectionCommand[] = [{ kind: 'connection', name: 'client', arity: -2, run: client }];
+export const clients: readonly ConnectionCommand[] = [
+  {
+    kind: 'connection',
+    name: 'client',
+    access: 'monitor',
+    subcommandAccess: new Map([['kill', 'admin']]),
+    arity: -2,
+    run: client,
+  },
+];

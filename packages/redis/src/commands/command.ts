@@ -5,10 +5,10 @@ import { placesOf } from './key-places.ts';
 import { unknownSubcommand } from './server.ts';
 
 function describe(command: Command): Reply {
-  const isRead = command.kind === 'keys' && command.isRead === true;
+  const isRead = command.kind === 'keys' && command.access === 'read';
   const flags = command.kind === 'keys' ? [new Status(isRead ? 'readonly' : 'write')] : [];
   const places = command.kind !== 'keys' ? [0, 0, 0] : typeof command.keys === 'function' ? [0, 0, 0] : command.keys;
-  return [command.name, command.arity, flags, ...(places ?? [1, 1, 1]), [], [], [], []];
+  return [command.name, command.arity, flags, ...places, [], [], [], []];
 }
 
 function keysOf(all: ReadonlyMap<string, Command>, args: readonly Buffer[]): Reply {
@@ -32,5 +32,5 @@ export function commandOver(all: ReadonlyMap<string, Command>): ConnectionComman
     const asked = names.length === 0 ? known : names.map((name) => all.get(name));
     return asked.map((command) => (command === undefined ? null : describe(command)));
   };
-  return { kind: 'connection', name: 'command', arity: -1, run };
+  return { kind: 'connection', name: 'command', access: 'monitor', arity: -1, run };
 }

@@ -1,4 +1,6 @@
 /** Commands about the connection itself. */
+
+import { localPrincipal } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import { isOnlyListening } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
@@ -6,6 +8,7 @@ import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
+import { requireDatabase } from './permissions.ts';
 import { redisVersion } from './server-info.ts';
 
 const pong = new Status('PONG');
@@ -21,6 +24,7 @@ function select(session: ClientSession, args: readonly Buffer[]): Reply {
   const database = integerIn(args[1] ?? Buffer.alloc(0));
   if (database === undefined) throw new ReplyError(notInteger);
   if (database < 0n || database >= BigInt(databasesMax)) throw new ReplyError('ERR DB index is out of range');
+  requireDatabase(session.requester, 'select', Number(database));
   session.database = Number(database);
   return ok;
 }
@@ -77,7 +81,7 @@ function greetingIn(args: readonly Buffer[]): Greeting {
 function hello(session: ClientSession, args: readonly Buffer[]): Reply {
   const { version = session.version, login, name } = greetingIn(args);
   if (login !== undefined) logIn(session, ...login);
-  if (!session.isAdmitted) {
+  if (session.principal === undefined) {
     throw new ReplyError(
       'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
     );
@@ -115,20 +119,20 @@ function reset(session: ClientSession): Reply {
   session.database = 0;
   session.name = '';
   session.version = 2;
-  session.isAdmitted = session.isNear;
+  session.principal = session.isNear ? localPrincipal(session.address) : undefined;
   return new Status('RESET');
 }
 
 const echo: ConnectionCommand['run'] = (_, args) => args[1] ?? null;
 
-const anyone = { kind: 'connection', isForAnyone: true } as const;
+const anyone = { kind: 'connection', access: 'monitor', isForAnyone: true } as const;
 
 export const connection: readonly ConnectionCommand[] = [
   { ...anyone, name: 'auth', arity: -2, run: auth },
   { ...anyone, name: 'hello', arity: -1, run: hello },
   { ...anyone, name: 'quit', arity: -1, inTransaction: 'unqueued', isForSubscribers: true, run: quit },
   { ...anyone, name: 'reset', arity: 1, inTransaction: 'unqueued', isForSubscribers: true, run: reset },
-  { kind: 'connection', name: 'ping', arity: -1, isForSubscribers: true, run: ping },
-  { kind: 'connection', name: 'echo', arity: 2, run: echo },
-  { kind: 'connection', name: 'select', arity: 2, inTransaction: 'early', run: select },
+  { kind: 'connection', access: 'monitor', name: 'ping', arity: -1, isForSubscribers: true, run: ping },
+  { kind: 'connection', access: 'monitor', name: 'echo', arity: 2, run: echo },
+  { kind: 'connection', access: 'monitor', name: 'select', arity: 2, inTransaction: 'early', run: select },
 ];

@@ -1,8 +1,9 @@
 /** Commands that count in strings. */
+
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Keyspace } from '../work/keyspace.ts';
-import type { Call } from './call.ts';
-import type { KeyCommand } from './definition.ts';
+import type { Call, KeyCommand } from './call.ts';
+import { writesKey } from './call.ts';
 import { floatIn, floatText, integerIn, integerMax, integerMin, notFloat, notInteger } from './numbers-in-text.ts';
 
 const zero = Buffer.from('0');
@@ -33,9 +34,9 @@ function incrbyfloat(keyspace: Keyspace, call: Call): Reply {
 }
 
 export const counters: readonly KeyCommand[] = [
-  { kind: 'keys', name: 'incr', arity: 2, run: (keyspace, call) => add(keyspace, call, 1n) },
-  { kind: 'keys', name: 'decr', arity: 2, run: (keyspace, call) => add(keyspace, call, -1n) },
-  { kind: 'keys', name: 'incrby', arity: 3, run: (keyspace, call) => add(keyspace, call, call.integer(2)) },
-  { kind: 'keys', name: 'decrby', arity: 3, run: decrby },
-  { kind: 'keys', name: 'incrbyfloat', arity: 3, run: incrbyfloat },
+  { ...writesKey, name: 'incr', arity: 2, run: (keyspace, call) => add(keyspace, call, 1n) },
+  { ...writesKey, name: 'decr', arity: 2, run: (keyspace, call) => add(keyspace, call, -1n) },
+  { ...writesKey, name: 'incrby', arity: 3, run: (keyspace, call) => add(keyspace, call, call.integer(2)) },
+  { ...writesKey, name: 'decrby', arity: 3, run: decrby },
+  { ...writesKey, name: 'incrbyfloat', arity: 3, run: incrbyfloat },
 ];

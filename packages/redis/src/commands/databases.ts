@@ -1,10 +1,11 @@
 /** Commands on all keys of a database. */
-import type { ClientApi } from '@holdfast/client';
+
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import { databaseSign, keyOf, prefixOf } from '../values/ids.ts';
+import { databaseSign, keyOf } from '../values/ids.ts';
 import type { Database, DatabaseCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
-import { allKeys, everything, keysIn, pagesOf } from './key-search.ts';
+import { allKeys, everything, keysIn, pagesOf, prefixesFor } from './key-search.ts';
+import { audit } from './permissions.ts';
 import { scan } from './scan.ts';
 
 function keys(database: Database, args: readonly Buffer[]): Promise<Reply> {
@@ -13,17 +14,24 @@ function keys(database: Database, args: readonly Buffer[]): Promise<Reply> {
 
 /** One of the first keys: Redis promises no even chances either. */
 async function randomkey(database: Database): Promise<Reply> {
-  for await (const items of pagesOf(database.client, prefixOf(database.number))) {
+  for await (const items of pagesOf(database, everything)) {
     const found = keysIn(items, database, everything);
     if (found.length > 0) return found[Math.floor(Math.random() * found.length)] ?? null;
   }
   return null;
 }
 
-async function countKeys(client: ClientApi, database: number): Promise<number> {
-  if (database !== 0) return client.count({ prefix: prefixOf(database) });
-  const [{ totalSessions }, others] = await Promise.all([client.stats(), client.count({ prefix: databaseSign })]);
-  return totalSessions - others;
+async function dbsize(database: Database): Promise<number> {
+  const { requester, number } = database;
+  if (number === 0 && requester.principal.scope === undefined) {
+    const [{ totalSessions }, others] = await Promise.all([
+      requester.stats(),
+      requester.count({ prefix: databaseSign }),
+    ]);
+    return totalSessions - others;
+  }
+  const counts = await Promise.all(prefixesFor(database, everything).map((prefix) => requester.count({ prefix })));
+  return counts.reduce((sum, count) => sum + count, 0);
 }
 
 /** Who writes `FLUSHDB 3` does not mean the database that is selected. */
@@ -32,26 +40,31 @@ function checkFlush(args: readonly Buffer[]): void {
 }
 
 /** What is made meanwhile may stay, as it would if it was made a little later. */
-async function flushdb({ client, number }: Database, args: readonly Buffer[]): Promise<Reply> {
+async function flushdb(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester, number } = database;
   checkFlush(args);
-  for await (const items of pagesOf(client, prefixOf(number))) {
+  audit(requester, 'flushdb', `db=${number}`);
+  for await (const items of pagesOf(database, everything)) {
     const ids = items.filter(({ id }) => keyOf(number, id) !== undefined).map(({ id }) => id);
-    if (ids.length > 0) await client.delete(ids);
+    if (ids.length > 0) await requester.delete(ids);
   }
   return ok;
 }
 
-async function flushall({ client }: Database, args: readonly Buffer[]): Promise<Reply> {
+async function flushall(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester } = database;
+  if (requester.principal.scope !== undefined) return flushdb(database, args);
   checkFlush(args);
-  await client.deleteMatching({});
+  audit(requester, 'flushall');
+  await requester.deleteMatching({});
   return ok;
 }
 
 export const databases: readonly DatabaseCommand[] = [
-  { kind: 'database', name: 'scan', arity: -2, run: scan },
-  { kind: 'database', name: 'keys', arity: 2, run: keys },
-  { kind: 'database', name: 'randomkey', arity: 1, run: randomkey },
-  { kind: 'database', name: 'dbsize', arity: 1, run: ({ client, number }) => countKeys(client, number) },
-  { kind: 'database', name: 'flushdb', arity: -1, run: flushdb },
-  { kind: 'database', name: 'flushall', arity: -1, run: flushall },
+  { kind: 'database', name: 'scan', access: 'read', arity: -2, run: scan },
+  { kind: 'database', name: 'keys', access: 'read', arity: 2, run: keys },
+  { kind: 'database', name: 'randomkey', access: 'read', arity: 1, run: randomkey },
+  { kind: 'database', name: 'dbsize', access: 'read', arity: 1, run: dbsize },
+  { kind: 'database', name: 'flushdb', access: 'write', arity: -1, run: flushdb },
+  { kind: 'database', name: 'flushall', access: 'write', arity: -1, run: flushall },
 ];

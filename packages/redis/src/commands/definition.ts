@@ -1,44 +1,17 @@
-/** What there is to know of a command. Each group of them has a file; `table.ts` lists all. */
-import type { ClientApi } from '@holdfast/client';
+import type { Requester } from '@holdfast/frontend';
+import type { AccessLevel } from '@holdfast/protocol';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Reply } from '../protocol/reply.ts';
-import type { Keyspace } from '../work/keyspace.ts';
 import type { Task } from '../work/worker.ts';
-import type { Call } from './call.ts';
-
-interface Named {
-  /** In small letters. */
-  readonly name: string;
-  /** Arguments with the name of the command; negative: at least so many. */
-  readonly arity: number;
-}
-
-/** Where keys stand among the arguments: the first, the last (negative: from the end) and the step between them. */
-export type KeyPlaces = readonly [first: number, last: number, step: number];
-
-/** On some keys: a pure function, carried out by `work/worker.ts`. */
-export interface KeyCommand extends Named {
-  readonly kind: 'keys';
-  /** Default: the first argument. */
-  readonly keys?: KeyPlaces | ((args: readonly Buffer[]) => KeyPlaces);
-  /** It never changes anything. */
-  readonly isRead?: boolean;
-  /** What it looks at of its keys, as a rule. Default: the data. */
-  readonly needs?: 'nothing' | 'metadata' | 'data';
-  /** @throws {ReplyError} before it has changed anything */
-  readonly run: (keyspace: Keyspace, call: Call) => Reply;
-  /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
-  readonly plainSet?: (call: Call) => Task['plainSet'];
-  /** For more than can be read or written in one step; not within transactions. */
-  readonly inParts?: {
-    readonly isNeeded: (call: Call) => boolean;
-    readonly run: (client: ClientApi, call: Call) => Promise<Reply>;
-  };
-}
+import type { KeyCommand, Named } from './call.ts';
 
 /** About the connection itself, or the node. */
 export interface ConnectionCommand extends Named {
   readonly kind: 'connection';
+  /** Every role has `monitor`. A command that names keys or channels checks them with `permissions.ts`. */
+  readonly access: AccessLevel;
+  /** Subcommands that need another right. */
+  readonly subcommandAccess?: ReadonlyMap<string, AccessLevel>;
   /** Who has not shown yet that it may ask may ask this. */
   readonly isForAnyone?: boolean;
   /** A subscriber may ask this in RESP2 too. */
@@ -60,11 +33,13 @@ export interface ConnectionCommand extends Named {
 /** On all keys of a database: it waits for what was asked before, and what is asked after waits for it. */
 export interface DatabaseCommand extends Named {
   readonly kind: 'database';
+  /** A scoped token reaches only the keys in its scope. */
+  readonly access: 'read' | 'write';
   readonly run: (database: Database, args: readonly Buffer[]) => Promise<Reply>;
 }
 
 export interface Database {
-  readonly client: ClientApi;
+  readonly requester: Requester;
   readonly number: number;
   readonly places: ScanPlaces;
 }

@@ -1,8 +1,9 @@
 /** Commands on the time at which keys end. */
+
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Keyspace } from '../work/keyspace.ts';
-import type { Call } from './call.ts';
-import type { KeyCommand } from './definition.ts';
+import type { Call, KeyCommand } from './call.ts';
+import { readsKey, writesKey } from './call.ts';
 import { type TimeUnit, timeIn, units } from './expiry-options.ts';
 
 const conditions: readonly string[] = ['NX', 'XX', 'GT', 'LT'];
@@ -55,8 +56,8 @@ function time({ ms, isAbsolute }: TimeUnit): KeyCommand['run'] {
   };
 }
 
-const changes = { kind: 'keys', arity: -3, needs: 'metadata' } as const;
-const reads = { kind: 'keys', arity: 2, needs: 'metadata', isRead: true } as const;
+const changes = { ...writesKey, arity: -3, needs: 'metadata' } as const;
+const reads = { ...readsKey, arity: 2, needs: 'metadata' } as const;
 
 export const expiry: readonly KeyCommand[] = [
   { ...changes, name: 'expire', run: expire(units.EX) },

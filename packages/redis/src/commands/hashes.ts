@@ -1,11 +1,12 @@
 /** Commands on hashes. A session that holds an object is one: its fields are told as text. */
+
 import { MapReply, ok, PairsReply, type Reply, ReplyError } from '../protocol/reply.ts';
 import { fieldNameOf, fieldOf } from '../values/ids.ts';
 import { decodeText, encodeText } from '../values/text-value.ts';
 import type { Hash } from '../values/value.ts';
 import type { Keyspace } from '../work/keyspace.ts';
-import type { Call } from './call.ts';
-import type { KeyCommand } from './definition.ts';
+import type { Call, KeyCommand } from './call.ts';
+import { readsKey, writesKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
 import { matches } from './glob.ts';
 import { oneOf, someOf } from './lots.ts';
@@ -128,24 +129,21 @@ const hexists: KeyCommand['run'] = (keyspace, call) => (field(keyspace, call, 2)
 const hlen: KeyCommand['run'] = (keyspace, { key }) => keyspace.hash(key)?.size ?? 0;
 const hstrlen: KeyCommand['run'] = (keyspace, call) => field(keyspace, call, 2)?.length ?? 0;
 
-const changes = { kind: 'keys' } as const;
-const reads = { kind: 'keys', isRead: true } as const;
-
 export const hashes: readonly KeyCommand[] = [
-  { ...changes, name: 'hset', arity: -4, run: setFields },
-  { ...changes, name: 'hmset', arity: -4, run: hmset },
-  { ...changes, name: 'hsetnx', arity: 4, run: hsetnx },
-  { ...changes, name: 'hdel', arity: -3, run: hdel },
-  { ...changes, name: 'hincrby', arity: 4, run: hincrby },
-  { ...changes, name: 'hincrbyfloat', arity: 4, run: hincrbyfloat },
-  { ...reads, name: 'hget', arity: 3, run: hget },
-  { ...reads, name: 'hmget', arity: -3, run: hmget },
-  { ...reads, name: 'hgetall', arity: 2, run: hgetall },
-  { ...reads, name: 'hkeys', arity: 2, run: hkeys },
-  { ...reads, name: 'hvals', arity: 2, run: hvals },
-  { ...reads, name: 'hexists', arity: 3, run: hexists },
-  { ...reads, name: 'hlen', arity: 2, run: hlen },
-  { ...reads, name: 'hstrlen', arity: 3, run: hstrlen },
-  { ...reads, name: 'hrandfield', arity: -2, run: hrandfield },
-  { ...reads, name: 'hscan', arity: -3, run: hscan },
+  { ...writesKey, name: 'hset', arity: -4, run: setFields },
+  { ...writesKey, name: 'hmset', arity: -4, run: hmset },
+  { ...writesKey, name: 'hsetnx', arity: 4, run: hsetnx },
+  { ...writesKey, name: 'hdel', arity: -3, run: hdel },
+  { ...writesKey, name: 'hincrby', arity: 4, run: hincrby },
+  { ...writesKey, name: 'hincrbyfloat', arity: 4, run: hincrbyfloat },
+  { ...readsKey, name: 'hget', arity: 3, run: hget },
+  { ...readsKey, name: 'hmget', arity: -3, run: hmget },
+  { ...readsKey, name: 'hgetall', arity: 2, run: hgetall },
+  { ...readsKey, name: 'hkeys', arity: 2, run: hkeys },
+  { ...readsKey, name: 'hvals', arity: 2, run: hvals },
+  { ...readsKey, name: 'hexists', arity: 3, run: hexists },
+  { ...readsKey, name: 'hlen', arity: 2, run: hlen },
+  { ...readsKey, name: 'hstrlen', arity: 3, run: hstrlen },
+  { ...readsKey, name: 'hrandfield', arity: -2, run: hrandfield },
+  { ...readsKey, name: 'hscan', arity: -3, run: hscan },
 ];

@@ -1,10 +1,12 @@
 /** Which arguments of a command are keys. */
+
 import { idOf } from '../values/ids.ts';
-import type { KeyCommand } from './definition.ts';
+import type { KeyCommand } from './call.ts';
+import { firstKey } from './call.ts';
 
 /** @throws {ReplyError} for a key that is too long */
 export function idsOfKeys(command: KeyCommand, args: readonly Buffer[], database: number): readonly string[] {
-  if (command.keys === undefined && args[1] !== undefined) return [idOf(database, args[1])];
+  if (command.keys === firstKey && args[1] !== undefined) return [idOf(database, args[1])];
   const ids: string[] = [];
   for (const at of placesOf(command, args)) {
     const key = args[at];
@@ -13,7 +15,7 @@ export function idsOfKeys(command: KeyCommand, args: readonly Buffer[], database
   return ids;
 }
 
-export function placesOf({ keys = [1, 1, 1] }: KeyCommand, args: readonly Buffer[]): readonly number[] {
+export function placesOf({ keys }: KeyCommand, args: readonly Buffer[]): readonly number[] {
   const [first, last, step] = typeof keys === 'function' ? keys(args) : keys;
   const end = last < 0 ? args.length + last : last;
   const places: number[] = [];

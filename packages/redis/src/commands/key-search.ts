@@ -1,6 +1,4 @@
-/** Finding keys of a database by pattern and type, page by page. */
-import type { ClientApi } from '@holdfast/client';
-import { type ListItem, limits, utf8Bytes } from '@holdfast/protocol';
+import { type Answers, type ListItem, limits, utf8Bytes } from '@holdfast/protocol';
 import { keyOf, prefixesOf } from '../values/ids.ts';
 import { typeOf } from '../values/value.ts';
 import type { Database } from './definition.ts';
@@ -27,34 +25,30 @@ export function keysIn(items: readonly ListItem[], { number }: Database, { patte
   return keys;
 }
 
-/** What ids may begin with whose keys match. No key is longer than an id. */
-export function prefixesFor({ number }: Database, { pattern }: Search): readonly string[] {
-  return prefixesOf(number, literalStart(pattern)).filter((prefix) => utf8Bytes(prefix) <= limits.idBytesMax);
+/** What ids may begin with whose keys match and are in the caller's scope. No key is longer than an id. */
+export function prefixesFor({ number, requester }: Database, { pattern }: Search): readonly string[] {
+  const literal = literalStart(pattern);
+  const scoped = Buffer.from(requester.principal.scope?.prefix ?? '');
+  const [shorter, longer] = literal.length < scoped.length ? [literal, scoped] : [scoped, literal];
+  if (!longer.subarray(0, shorter.length).equals(shorter)) return [];
+  return prefixesOf(number, longer).filter((prefix) => utf8Bytes(prefix) <= limits.idBytesMax);
 }
 
-/** All sessions whose ids begin so. Those that are made meanwhile may be told or not. */
-export async function* pagesOf(
-  client: ClientApi,
-  prefix: string,
-  withData = false,
-): AsyncGenerator<readonly ListItem[], undefined> {
-  let cursor: string | null = null;
-  do {
-    const page: Awaited<ReturnType<ClientApi['list']>> = await client.list(
-      { prefix },
-      { limit: pageSize, cursor, withData },
-    );
-    yield page.items;
-    cursor = page.cursor;
-  } while (cursor !== null);
+/** All sessions that the search may match. Those that are created meanwhile may be included or not. */
+export async function* pagesOf(database: Database, search: Search): AsyncGenerator<readonly ListItem[], undefined> {
+  const withData = search.type !== undefined;
+  for (const prefix of prefixesFor(database, search)) {
+    let cursor: string | null = null;
+    do {
+      const page: Answers['list'] = await database.requester.list({ prefix }, { limit: pageSize, cursor, withData });
+      yield page.items;
+      cursor = page.cursor;
+    } while (cursor !== null);
+  }
 }
 
 export async function allKeys(database: Database, search: Search): Promise<Buffer[]> {
   const found: Buffer[][] = [];
-  for (const prefix of prefixesFor(database, search)) {
-    for await (const items of pagesOf(database.client, prefix, search.type !== undefined)) {
-      found.push(keysIn(items, database, search));
-    }
-  }
+  for await (const items of pagesOf(database, search)) found.push(keysIn(items, database, search));
   return found.flat();
 }

@@ -1,9 +1,10 @@
 /** Commands on keys, whatever they hold. */
+
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { encodeValue } from '../values/value.ts';
 import type { Keyspace } from '../work/keyspace.ts';
-import type { Call } from './call.ts';
-import type { KeyCommand } from './definition.ts';
+import type { Call, KeyCommand } from './call.ts';
+import { readsKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
 import { deleteMany } from './many-keys.ts';
 import { unknownSubcommand } from './server.ts';
@@ -58,13 +59,13 @@ const all = { kind: 'keys', keys: [1, -1, 1], arity: -2, needs: 'metadata' } as 
 const two = { kind: 'keys', keys: [1, 2, 1], arity: 3 } as const;
 
 export const keys: readonly KeyCommand[] = [
-  { ...all, name: 'del', run: del, inParts: deleteMany },
-  { ...all, name: 'unlink', run: del, inParts: deleteMany },
-  { ...all, name: 'exists', isRead: true, run: exists },
-  { ...all, name: 'touch', isRead: true, run: exists },
-  { kind: 'keys', name: 'memory', arity: -2, keys: [2, 2, 1], isRead: true, run: memory },
-  { kind: 'keys', name: 'type', arity: 2, isRead: true, run: type },
-  { ...two, name: 'rename', run: rename },
-  { ...two, name: 'renamenx', run: renamenx },
-  { ...two, name: 'copy', arity: -3, run: copy },
+  { ...all, name: 'del', access: 'write', run: del, inParts: deleteMany },
+  { ...all, name: 'unlink', access: 'write', run: del, inParts: deleteMany },
+  { ...all, name: 'exists', access: 'read', run: exists },
+  { ...all, name: 'touch', access: 'read', run: exists },
+  { kind: 'keys', name: 'memory', arity: -2, keys: [2, 2, 1], access: 'read', run: memory },
+  { ...readsKey, name: 'type', arity: 2, run: type },
+  { ...two, name: 'rename', access: 'write', run: rename },
+  { ...two, name: 'renamenx', access: 'write', run: renamenx },
+  { ...two, name: 'copy', arity: -3, access: 'write', run: copy },
 ];

@@ -2,7 +2,7 @@
 import { limits, storeCommand } from '@holdfast/protocol';
 import { ok } from '../protocol/reply.ts';
 import { encodeText } from '../values/text-value.ts';
-import type { KeyCommand } from './definition.ts';
+import type { KeyCommand } from './call.ts';
 
 type InParts = NonNullable<KeyCommand['inParts']>;
 
@@ -12,10 +12,10 @@ const stepBytesMax = 524_288;
 export const deleteMany: InParts = {
   // In a transaction every key would be an operation; alone it takes more, and tells how many were there.
   isNeeded: ({ ids }) => ids.length > 1,
-  run: async (client, { ids }) => {
+  run: async ({ requester, ids }) => {
     let deleted = 0;
     for (let from = 0; from < ids.length; from += limits.idsPerCommandMax) {
-      deleted += await client.delete(ids.slice(from, from + limits.idsPerCommandMax));
+      deleted += await requester.delete(ids.slice(from, from + limits.idsPerCommandMax));
     }
     return deleted;
   },
@@ -26,12 +26,12 @@ export const setMany: InParts = {
   isNeeded: ({ ids, args }) =>
     args.length % 2 === 1 &&
     (ids.length > limits.txnOperationsMax || args.reduce((sum, { length }) => sum + length, 0) > stepBytesMax),
-  run: async (client, call) => {
+  run: async (call) => {
     let step: ReturnType<typeof storeCommand>[] = [];
     let stepBytes = 0;
     // Of a key that is named twice the last value counts.
     const values = new Map(call.keys.map((key, i) => [key, call.bytes(2 + i * 2)]));
-    const write = () => client.execute<'txn'>({ type: 'txn', guards: [], thenDo: step, elseDo: [] });
+    const write = () => call.requester.execute<'txn'>({ type: 'txn', guards: [], thenDo: step, elseDo: [] });
     for (const [id, bytes] of values) {
       if (step.length === limits.txnOperationsMax || (step.length > 0 && stepBytes + bytes.length > stepBytesMax)) {
         await write();

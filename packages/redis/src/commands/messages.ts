@@ -1,10 +1,13 @@
 /** Publish and subscribe. */
+
 import type { ClientSession } from '../connection/client-session.ts';
+import type { Audience } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
 import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
 import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { matches } from './glob.ts';
+import { maySeeClient, requireChannel } from './permissions.ts';
 import { unknownSubcommand } from './server.ts';
 
 type Kind = 'named' | 'patterns';
@@ -25,6 +28,10 @@ function subscribing(verb: string, kind: Kind): ConnectionCommand {
   const run: ConnectionCommand['run'] = (session, args) => {
     const { channels, keyEvents, sessions } = session.port;
     const names = args.slice(1).map(nameOf);
+    // Patterns and keyspace notifications are filtered message by message.
+    for (const name of kind === 'named' ? names : []) {
+      if (!isAboutKeys(name)) requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
+    }
     channels[kind].checkRoom(session, names);
     const add = (name: string): readonly Reply[] => {
       channels[kind].add(session, name);
@@ -34,7 +41,7 @@ function subscribing(verb: string, kind: Kind): ConnectionCommand {
     const subscribe = (): Reply => (sessions.has(session.id) ? new Push(names.map(add)) : null);
     return names.some(isAboutKeys) ? keyEvents.whenWatching(subscribe) : subscribe();
   };
-  return { kind: 'connection', name: verb, arity: -2, isForSubscribers: true, isAlone: true, run };
+  return { kind: 'connection', name: verb, access: 'read', arity: -2, isForSubscribers: true, isAlone: true, run };
 }
 
 function unsubscribing(verb: string, kind: Kind): ConnectionCommand {
@@ -49,30 +56,39 @@ function unsubscribing(verb: string, kind: Kind): ConnectionCommand {
     keyEvents.endIfUnwanted();
     return new Push(confirmations);
   };
-  return { kind: 'connection', name: verb, arity: -1, isForSubscribers: true, run };
+  return { kind: 'connection', name: verb, access: 'monitor', arity: -1, isForSubscribers: true, run };
 }
 
 /** As in a Redis Cluster, it counts the subscribers of this node, and waits for no other. */
-function publish({ port }: ClientSession, [, name = nothing, bytes = nothing]: readonly Buffer[]): Reply {
+function publish(session: ClientSession, [, name = nothing, bytes = nothing]: readonly Buffer[]): Reply {
+  const { port, requester } = session;
+  requireChannel(requester, 'publish', name);
   if (bytes.length > messageBytesMax) {
     throw new ReplyError(`ERR message is too long: at most ${messageBytesMax} bytes are possible`);
   }
   // Copies: a message that waits would keep all the bytes that came with it.
   const [channel, message] = [Buffer.from(nameOf(name), 'latin1'), Buffer.from(bytes)];
-  port.publishElsewhere(channel, message);
-  return port.channels.deliver(channel, message);
+  const database = requester.principal.scope?.db ?? session.database;
+  port.publishElsewhere(channel, message, database);
+  return port.channels.deliver(channel, message, database);
 }
 
-function pubsub({ port }: ClientSession, args: readonly Buffer[]): Reply {
+function pubsub({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const { named, patterns } = port.channels;
+  const count = (audience: Audience | undefined): number =>
+    [...(audience?.subscribers ?? [])].filter(({ principal }) => maySeeClient(requester.principal, principal)).length;
+  const visible = ({ audiences }: typeof named): Audience[] =>
+    [...audiences.values()].filter((each) => count(each) > 0);
   const subcommand = String(args[1]).toLowerCase();
-  if (subcommand === 'numpat' && args.length === 2) return patterns.audiences.size;
+  if (subcommand === 'numpat' && args.length === 2) return visible(patterns).length;
   if (subcommand === 'numsub') {
-    return args.slice(2).flatMap((name) => [name, named.audiences.get(nameOf(name))?.subscribers.size ?? 0]);
+    return args.slice(2).flatMap((name) => [name, count(named.audiences.get(nameOf(name)))]);
   }
   if (subcommand !== 'channels' || args.length > 3) throw unknownSubcommand('pubsub', args);
   const pattern = args[2] ?? Buffer.from('*');
-  return [...named.audiences.values()].map(({ bytes }) => bytes).filter((name) => matches(pattern, name));
+  return visible(named)
+    .map(({ bytes }) => bytes)
+    .filter((name) => matches(pattern, name));
 }
 
 export const messages: readonly ConnectionCommand[] = [
@@ -81,6 +97,6 @@ export const messages: readonly ConnectionCommand[] = [
   unsubscribing('unsubscribe', 'named'),
   unsubscribing('punsubscribe', 'patterns'),
   // Whoever gets a message finds what was written before it.
-  { kind: 'connection', name: 'publish', arity: 3, isAlone: true, run: publish },
-  { kind: 'connection', name: 'pubsub', arity: -2, run: pubsub },
+  { kind: 'connection', name: 'publish', access: 'write', arity: 3, isAlone: true, run: publish },
+  { kind: 'connection', name: 'pubsub', access: 'read', arity: -2, run: pubsub },
 ];

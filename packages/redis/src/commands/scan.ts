@@ -61,7 +61,7 @@ async function scanFrom(
   for (; prefix < prefixes.length; prefix += 1) {
     if (left <= 0) return { found, next: { prefix, cursor } };
     const filter = { prefix: prefixes[prefix] ?? '' };
-    const page = await database.client.list(filter, { limit: left, cursor, withData: options.type !== undefined });
+    const page = await database.requester.list(filter, { limit: left, cursor, withData: options.type !== undefined });
     found.push(...keysIn(page.items, database, options));
     if (page.cursor !== null) return { found, next: { prefix, cursor: page.cursor } };
     left -= page.items.length;

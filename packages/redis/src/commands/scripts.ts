@@ -1,4 +1,5 @@
 /** Scripts in Lua: run here over the same functions as other commands, so they never become part of the replicated state. */
+
 import { createHash } from 'node:crypto';
 import { Interpreter } from '../lua/interpreter.ts';
 import { cjson } from '../lua/json.ts';
@@ -8,10 +9,12 @@ import type { Block } from '../lua/syntax.ts';
 import { LuaError, type LuaFunction, type LuaValue, Table } from '../lua/values.ts';
 import { MapReply, ok, PairsReply, type Reply, ReplyError, SetReply, Status } from '../protocol/reply.ts';
 import { type Keyspace, notLoaded } from '../work/keyspace.ts';
+import type { KeyCommand, KeyPlaces } from './call.ts';
 import { Call } from './call.ts';
-import type { Command, ConnectionCommand, KeyCommand, KeyPlaces } from './definition.ts';
+import type { Command, ConnectionCommand } from './definition.ts';
 import { idsOfKeys } from './key-places.ts';
 import { integerIn, integerMin, notInteger } from './numbers-in-text.ts';
+import { audit } from './permissions.ts';
 import { timeReply, unknownSubcommand } from './server.ts';
 
 /** Scripts that this node remembers; of more the oldest are forgotten, and clients send them again. */
@@ -64,23 +67,35 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
     return run(block, keyspace, call, commandOf);
   };
 
-  const script: ConnectionCommand['run'] = (_, args) => {
+  const script: ConnectionCommand['run'] = ({ requester }, args) => {
     const subcommand = String(args[1]).toLowerCase();
     if (subcommand === 'load' && args[2] !== undefined) return remember(args[2]).sha;
     if (subcommand === 'exists') return args.slice(2).map((sha) => (scripts.has(String(sha).toLowerCase()) ? 1 : 0));
     if (subcommand === 'kill') throw new ReplyError('NOTBUSY No scripts in execution right now.');
     if (subcommand !== 'flush') throw unknownSubcommand('script', args);
+    audit(requester, 'script|flush');
     scripts.clear();
     totalBytes = 0;
     return ok;
   };
 
   return [
-    { kind: 'keys', name: 'eval', arity: -3, keys, run: evaluate },
-    { kind: 'keys', name: 'evalsha', arity: -3, keys, run: evaluateKnown },
-    { kind: 'keys', name: 'eval_ro', arity: -3, keys, isRead: true, run: evaluate },
-    { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, isRead: true, run: evaluateKnown },
-    { kind: 'connection', name: 'script', arity: -2, inTransaction: 'early', run: script },
+    { kind: 'keys', name: 'eval', arity: -3, keys, access: 'write', run: evaluate },
+    { kind: 'keys', name: 'evalsha', arity: -3, keys, access: 'write', run: evaluateKnown },
+    { kind: 'keys', name: 'eval_ro', arity: -3, keys, access: 'read', run: evaluate },
+    { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, access: 'read', run: evaluateKnown },
+    {
+      kind: 'connection',
+      name: 'script',
+      access: 'read',
+      subcommandAccess: new Map([
+        ['flush', 'admin'],
+        ['kill', 'admin'],
+      ]),
+      arity: -2,
+      inTransaction: 'early',
+      run: script,
+    },
   ];
 }
 
@@ -150,7 +165,7 @@ const pcall: LuaFunction = (callee, ...args) => {
 function askedBy(
   values: readonly LuaValue[],
   keyspace: Keyspace,
-  { database, command: { isRead } }: Call,
+  { requester, database, isRead }: Call,
   commandOf: (name: Buffer) => Command | undefined,
 ): Reply {
   if (values.length === 0) throw new ReplyError('ERR Please specify at least one argument for this redis.call()');
@@ -170,10 +185,10 @@ function askedBy(
   if (command.kind !== 'keys' || name.startsWith('eval')) {
     throw new ReplyError(`ERR This Redis command is not allowed from script: ${name}`);
   }
-  if (isRead === true && command.isRead !== true) {
+  if (isRead && command.access !== 'read') {
     throw new ReplyError('ERR Write commands are not allowed from read-only scripts.');
   }
-  return new Call(command, args, idsOfKeys(command, args, database), database).run(keyspace);
+  return new Call(requester, command, args, idsOfKeys(command, args, database), database).run(keyspace);
 }
 
 /** Whole numbers of 64 bits as such. */

@@ -2,6 +2,7 @@
 
 import { release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Principal } from '@holdfast/frontend';
 import type { PortFacts } from '../connection/client-session.ts';
 import type { DatabaseTotals } from '../statistics.ts';
 import { databasesMax } from '../values/ids.ts';
@@ -57,7 +58,7 @@ function secondsSince(startedMs: number): number {
 }
 
 /** @param names of sections, in lower case; none: the default sections */
-export async function infoText(port: PortFacts, names: readonly string[]): Promise<string> {
+export async function infoText(port: PortFacts, { scope }: Principal, names: readonly string[]): Promise<string> {
   const isAll = names.some((name) => name === 'all' || name === 'everything');
   const isDefault = names.length === 0 || names.includes('default');
   const parts: string[] = [];
@@ -65,7 +66,8 @@ export async function infoText(port: PortFacts, names: readonly string[]): Promi
     if (isAll || isDefault || names.includes(title.toLowerCase())) parts.push(section(title, fieldsOf(port)));
   }
   const isRequested = isAll || names.includes('keyspace');
-  if (isRequested || isDefault) {
+  // The totals include the keys of other scopes.
+  if ((isRequested || isDefault) && scope === undefined) {
     const databases = await (isRequested ? port.keyspace() : Promise.race([port.keyspace(), sleep(keyspaceWaitMs)]));
     if (databases !== undefined) parts.push(section('Keyspace', keyspaceFields(databases, port.nowMs)));
   }

@@ -1,10 +1,12 @@
 /** Commands about the node. What an operator of Redis would set here is set by start options. */
+
 import type { ClientSession } from '../connection/client-session.ts';
 import { eventFlagsIn } from '../messages/key-events.ts';
 import { MapReply, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
 import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { matches } from './glob.ts';
+import { audit } from './permissions.ts';
 import { infoText } from './server-info.ts';
 
 const settings: Readonly<Record<string, string>> = {
@@ -22,16 +24,17 @@ const eventsSetting = 'notify-keyspace-events';
 /** How Redis lays values out in its memory: nobody would see a difference. */
 const layout = /^(hash|list|set|stream|zset)-max-[a-z-]+$/i;
 
-async function info({ port }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+async function info({ port, requester }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
   return new VerbatimText(
     await infoText(
       port,
+      requester.principal,
       args.slice(1).map((name) => String(name).toLowerCase()),
     ),
   );
 }
 
-function config({ port: { keyEvents } }: ClientSession, args: readonly Buffer[]): Reply {
+function config({ port: { keyEvents }, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'resetstat') return ok;
   if (subcommand === 'get' && args.length > 2) {
@@ -52,6 +55,7 @@ function config({ port: { keyEvents } }: ClientSession, args: readonly Buffer[])
       throw new ReplyError('ERR CONFIG SET failed - the options of holdfast start are set when a node starts');
     }
   }
+  audit(requester, 'config|set', `${eventsSetting}=${flags}`);
   keyEvents.flags = flags;
   return ok;
 }
@@ -78,15 +82,24 @@ export function unknownSubcommand(command: string, args: readonly Buffer[]): Rep
   return new ReplyError(`ERR unknown subcommand '${String(args[1])}'. Try ${command.toUpperCase()} HELP.`);
 }
 
-const one = { kind: 'connection' } as const;
+const one = { kind: 'connection', access: 'monitor' } as const;
 
 export const server: readonly ConnectionCommand[] = [
   { ...one, name: 'info', arity: -1, run: info },
-  { ...one, name: 'config', arity: -2, run: config },
+  {
+    ...one,
+    name: 'config',
+    subcommandAccess: new Map([
+      ['set', 'admin'],
+      ['resetstat', 'admin'],
+    ]),
+    arity: -2,
+    run: config,
+  },
   { ...one, name: 'cluster', arity: -2, run: cluster },
   { ...one, name: 'readonly', arity: 1, run: cluster },
   { ...one, name: 'readwrite', arity: 1, run: cluster },
-  { ...one, name: 'function', arity: -2, run: functions },
+  { ...one, name: 'function', subcommandAccess: new Map([['flush', 'admin']]), arity: -2, run: functions },
   { ...one, name: 'role', arity: 1, run: role },
   { ...one, name: 'time', arity: 1, run: ({ port }) => timeReply(port.nowMs) },
 ];

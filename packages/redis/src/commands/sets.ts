@@ -1,9 +1,10 @@
 /** Commands on sets. A set is one value, which is written again as a whole: it is for hundreds of members, not for millions. */
+
 import { type Reply, ReplyError, SetReply } from '../protocol/reply.ts';
 import type { Members } from '../values/value.ts';
 import type { Keyspace } from '../work/keyspace.ts';
-import type { Call } from './call.ts';
-import type { KeyCommand, KeyPlaces } from './definition.ts';
+import type { Call, KeyCommand, KeyPlaces } from './call.ts';
+import { readsKey, writesKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
 import { matches } from './glob.ts';
 import { oneOf, someOf } from './lots.ts';
@@ -135,26 +136,24 @@ const sismember: KeyCommand['run'] = (keyspace, call) =>
   keyspace.members(call.key)?.has(memberOf(call.bytes(2))) === true ? 1 : 0;
 const scard: KeyCommand['run'] = (keyspace, { key }) => keyspace.members(key)?.size ?? 0;
 
-const changes = { kind: 'keys' } as const;
-const reads = { kind: 'keys', isRead: true } as const;
 const several = { kind: 'keys', keys: [1, -1, 1] } as const;
 
 export const sets: readonly KeyCommand[] = [
-  { ...changes, name: 'sadd', arity: -3, run: sadd },
-  { ...changes, name: 'srem', arity: -3, run: srem },
-  { ...changes, name: 'smove', arity: 4, keys: [1, 2, 1], run: smove },
-  { ...changes, name: 'spop', arity: -2, run: spop },
-  { ...reads, name: 'smembers', arity: 2, run: smembers },
-  { ...reads, name: 'sismember', arity: 3, run: sismember },
-  { ...reads, name: 'smismember', arity: -3, run: smismember },
-  { ...reads, name: 'scard', arity: 2, run: scard },
-  { ...reads, name: 'srandmember', arity: -2, run: srandmember },
-  { ...reads, name: 'sscan', arity: -3, run: sscan },
-  { ...several, name: 'sunion', arity: -2, isRead: true, run: combined(union) },
-  { ...several, name: 'sinter', arity: -2, isRead: true, run: combined(intersection) },
-  { ...reads, name: 'sintercard', arity: -3, keys: keysOfSintercard, run: sintercard },
-  { ...several, name: 'sdiff', arity: -2, isRead: true, run: combined(difference) },
-  { ...several, name: 'sunionstore', arity: -3, run: stored(union) },
-  { ...several, name: 'sinterstore', arity: -3, run: stored(intersection) },
-  { ...several, name: 'sdiffstore', arity: -3, run: stored(difference) },
+  { ...writesKey, name: 'sadd', arity: -3, run: sadd },
+  { ...writesKey, name: 'srem', arity: -3, run: srem },
+  { ...writesKey, name: 'smove', arity: 4, keys: [1, 2, 1], run: smove },
+  { ...writesKey, name: 'spop', arity: -2, run: spop },
+  { ...readsKey, name: 'smembers', arity: 2, run: smembers },
+  { ...readsKey, name: 'sismember', arity: 3, run: sismember },
+  { ...readsKey, name: 'smismember', arity: -3, run: smismember },
+  { ...readsKey, name: 'scard', arity: 2, run: scard },
+  { ...readsKey, name: 'srandmember', arity: -2, run: srandmember },
+  { ...readsKey, name: 'sscan', arity: -3, run: sscan },
+  { ...several, name: 'sunion', arity: -2, access: 'read', run: combined(union) },
+  { ...several, name: 'sinter', arity: -2, access: 'read', run: combined(intersection) },
+  { ...readsKey, name: 'sintercard', arity: -3, keys: keysOfSintercard, run: sintercard },
+  { ...several, name: 'sdiff', arity: -2, access: 'read', run: combined(difference) },
+  { ...several, name: 'sunionstore', arity: -3, access: 'write', run: stored(union) },
+  { ...several, name: 'sinterstore', arity: -3, access: 'write', run: stored(intersection) },
+  { ...several, name: 'sdiffstore', arity: -3, access: 'write', run: stored(difference) },
 ];

@@ -1,9 +1,10 @@
 /** Commands on strings. */
+
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Keyspace } from '../work/keyspace.ts';
 import { tooLong } from '../work/problems.ts';
-import type { Call } from './call.ts';
-import type { KeyCommand } from './definition.ts';
+import type { Call, KeyCommand } from './call.ts';
+import { readsKey, writesKey } from './call.ts';
 import { positiveTimeIn, syntaxError, type TimeUnit, units } from './expiry-options.ts';
 import { setMany } from './many-keys.ts';
 
@@ -164,20 +165,20 @@ function setnx(keyspace: Keyspace, call: Call): Reply {
 }
 
 export const strings: readonly KeyCommand[] = [
-  { kind: 'keys', name: 'get', arity: 2, isRead: true, run: get },
-  { kind: 'keys', name: 'set', plainSet, arity: -3, needs: 'nothing', run: set },
-  { kind: 'keys', name: 'setex', plainSet: plainSetex, arity: 4, needs: 'nothing', run: setWithTime(units.EX) },
-  { kind: 'keys', name: 'psetex', arity: 4, needs: 'nothing', run: setWithTime(units.PX) },
-  { kind: 'keys', name: 'setnx', arity: 3, needs: 'metadata', run: setnx },
-  { kind: 'keys', name: 'getset', arity: 3, run: getset },
-  { kind: 'keys', name: 'getdel', arity: 2, run: getdel },
-  { kind: 'keys', name: 'getex', arity: -2, run: getex },
-  { kind: 'keys', name: 'mget', arity: -2, keys: [1, -1, 1], isRead: true, run: mget },
-  { kind: 'keys', name: 'mset', arity: -3, keys: [1, -1, 2], needs: 'nothing', run: mset, inParts: setMany },
-  { kind: 'keys', name: 'msetnx', arity: -3, keys: [1, -1, 2], needs: 'metadata', run: msetnx },
-  { kind: 'keys', name: 'append', arity: 3, run: append },
-  { kind: 'keys', name: 'strlen', arity: 2, isRead: true, run: strlen },
-  { kind: 'keys', name: 'getrange', arity: 4, isRead: true, run: getrange },
-  { kind: 'keys', name: 'substr', arity: 4, isRead: true, run: getrange },
-  { kind: 'keys', name: 'setrange', arity: 4, run: setrange },
+  { ...readsKey, name: 'get', arity: 2, run: get },
+  { ...writesKey, name: 'set', plainSet, arity: -3, needs: 'nothing', run: set },
+  { ...writesKey, name: 'setex', plainSet: plainSetex, arity: 4, needs: 'nothing', run: setWithTime(units.EX) },
+  { ...writesKey, name: 'psetex', arity: 4, needs: 'nothing', run: setWithTime(units.PX) },
+  { ...writesKey, name: 'setnx', arity: 3, needs: 'metadata', run: setnx },
+  { ...writesKey, name: 'getset', arity: 3, run: getset },
+  { ...writesKey, name: 'getdel', arity: 2, run: getdel },
+  { ...writesKey, name: 'getex', arity: -2, run: getex },
+  { ...readsKey, name: 'mget', arity: -2, keys: [1, -1, 1], run: mget },
+  { ...writesKey, name: 'mset', arity: -3, keys: [1, -1, 2], needs: 'nothing', run: mset, inParts: setMany },
+  { ...writesKey, name: 'msetnx', arity: -3, keys: [1, -1, 2], needs: 'metadata', run: msetnx },
+  { ...writesKey, name: 'append', arity: 3, run: append },
+  { ...readsKey, name: 'strlen', arity: 2, run: strlen },
+  { ...readsKey, name: 'getrange', arity: 4, run: getrange },
+  { ...readsKey, name: 'substr', arity: 4, run: getrange },
+  { ...writesKey, name: 'setrange', arity: 4, run: setrange },
 ];

@@ -1,12 +1,14 @@
 /** Commands around transactions. What stands between MULTI and EXEC is queued by the connection. */
+
 import { Transaction, Watch } from '../connection/transaction.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { idOf } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
+import { requireKeys } from './permissions.ts';
 
 const multi: ConnectionCommand['run'] = (session) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR MULTI calls can not be nested');
-  session.transaction = new Transaction(session.database);
+  session.transaction = new Transaction(session.requester, session.database);
   return ok;
 };
 
@@ -35,7 +37,8 @@ const discard: ConnectionCommand['run'] = (session) => {
 const watch: ConnectionCommand['run'] = (session, args) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR WATCH inside MULTI is not allowed');
   const ids = args.slice(1).map((key) => idOf(session.database, key));
-  return new Watch(ids, session.watched);
+  requireKeys(session.requester, 'watch', ids);
+  return new Watch(session.requester, ids, session.watched);
 };
 
 const unwatch: ConnectionCommand['run'] = ({ watched }) => {
@@ -44,9 +47,9 @@ const unwatch: ConnectionCommand['run'] = ({ watched }) => {
 };
 
 export const transactions: readonly ConnectionCommand[] = [
-  { kind: 'connection', name: 'multi', arity: 1, inTransaction: 'unqueued', run: multi },
-  { kind: 'connection', name: 'exec', arity: 1, inTransaction: 'unqueued', run: exec },
-  { kind: 'connection', name: 'discard', arity: 1, inTransaction: 'unqueued', run: discard },
-  { kind: 'connection', name: 'watch', arity: -2, inTransaction: 'unqueued', run: watch },
-  { kind: 'connection', name: 'unwatch', arity: 1, run: unwatch },
+  { kind: 'connection', access: 'monitor', name: 'multi', arity: 1, inTransaction: 'unqueued', run: multi },
+  { kind: 'connection', access: 'monitor', name: 'exec', arity: 1, inTransaction: 'unqueued', run: exec },
+  { kind: 'connection', access: 'monitor', name: 'discard', arity: 1, inTransaction: 'unqueued', run: discard },
+  { kind: 'connection', access: 'read', name: 'watch', arity: -2, inTransaction: 'unqueued', run: watch },
+  { kind: 'connection', access: 'monitor', name: 'unwatch', arity: 1, run: unwatch },
 ];

@@ -1,3 +1,4 @@
+import type { Principal, Requester } from '@holdfast/frontend';
 import type { Channels, Subscriber } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
@@ -16,7 +17,10 @@ export interface ClientSession extends Subscriber {
   readonly bornMs: number;
   /** It needs no password. */
   readonly isNear: boolean;
-  isAdmitted: boolean;
+  /** Undefined until it has authenticated. */
+  principal: Principal | undefined;
+  /** Submits requests as that principal. @throws {ReplyError} NOAUTH */
+  readonly requester: Requester;
   /** It has given the password, so other machines would admit it too. */
   readonly hasPassword: boolean;
   version: ProtocolVersion;

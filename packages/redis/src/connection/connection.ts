@@ -1,8 +1,18 @@
 /** One connection: requests in, replies out in their order. */
+
 import type { Socket } from 'node:net';
-import { isLoopbackAddress, standingOf } from '@holdfast/frontend';
+import {
+  isLoopbackAddress,
+  localPrincipal,
+  type Principal,
+  Requester,
+  type RequestService,
+  rootPrincipal,
+  standingOf,
+} from '@holdfast/frontend';
+import type { KeyCommand } from '../commands/call.ts';
 import { Call } from '../commands/call.ts';
-import type { Command, ConnectionCommand, KeyCommand } from '../commands/definition.ts';
+import type { Command, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { commandOf } from '../commands/table.ts';
 import { type Push, queued, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -10,9 +20,10 @@ import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
 import type { KeysOfCluster } from '../work/keys-of-cluster.ts';
 import { replyErrorOf, tooLong } from '../work/problems.ts';
+import { timeoutMs } from '../work/reading.ts';
 import type { Task } from '../work/worker.ts';
 import type { ClientSession, PortFacts } from './client-session.ts';
-import { whyNot } from './refusal.ts';
+import { authorize, noAuth, whyNot } from './refusal.ts';
 import { Transaction, Watch } from './transaction.ts';
 
 /** Requests without a reply: from here on nothing more is read. */
@@ -31,6 +42,7 @@ const behindBytesMax = 32 * 1_048_576;
 export interface ConnectionPorts {
   readonly facts: PortFacts;
   readonly token: Uint8Array | undefined;
+  readonly requests: RequestService;
   readonly keys: KeysOfCluster;
   /** Calls `flush` when all that is ready now has been handled. */
   readonly flushSoon: (connection: Connection) => void;
@@ -52,7 +64,7 @@ export class Connection implements ClientSession {
   readonly bornMs = Date.now();
   readonly isNear: boolean;
   readonly watched = new Map<string, number | null>();
-  isAdmitted: boolean;
+  principal: Principal | undefined;
   hasPassword = false;
   subscriptions = 0;
   moving: ClientSession['moving'];
@@ -66,6 +78,7 @@ export class Connection implements ClientSession {
   readonly #socket: Socket;
   readonly #ports: ConnectionPorts;
   readonly #reader = new RequestReader();
+  #requester: Requester | undefined;
   #slots: Slot[] = [];
   #openBytes = 0;
   /** The next command waits until all before have their replies... */
@@ -85,9 +98,9 @@ export class Connection implements ClientSession {
     this.address = addressOf(remoteAddress, remotePort);
     this.localAddress = addressOf(localAddress, localPort);
     this.isNear = isLoopbackAddress(remoteAddress);
-    this.isAdmitted = standingOf(remoteAddress, undefined, ports.token) === 'member';
-    this.#reader.isTrusted = this.isAdmitted;
-    if (!this.isAdmitted) this.#waitForPassword();
+    this.principal = this.isNear ? localPrincipal(this.address) : undefined;
+    this.#reader.isTrusted = this.principal !== undefined;
+    if (this.principal === undefined) this.#waitForPassword();
     socket.on('data', (bytes: Buffer) => {
       this.#reader.push(bytes);
       this.#readOn();
@@ -106,10 +119,18 @@ export class Connection implements ClientSession {
     return this.#ports.facts;
   }
 
+  get requester(): Requester {
+    const { principal } = this;
+    if (principal === undefined) throw new ReplyError(noAuth);
+    if (this.#requester?.principal !== principal)
+      this.#requester = new Requester(this.#ports.requests, principal, timeoutMs);
+    return this.#requester;
+  }
+
   admit(secret: Buffer): 'member' | 'wrong' | 'shut' {
     const standing = standingOf(this.#socket.remoteAddress, secret, this.#ports.token);
     if (standing === 'member') {
-      this.isAdmitted = true;
+      this.principal = rootPrincipal(this.address);
       this.hasPassword = true;
       this.#reader.isTrusted = true;
     }
@@ -172,7 +193,7 @@ export class Connection implements ClientSession {
 
   #waitForPassword(): void {
     const timer = setTimeout(() => {
-      if (!this.isAdmitted) this.close();
+      if (this.principal === undefined) this.close();
     }, strangerMs);
     this.#socket.once('close', () => clearTimeout(timer));
   }
@@ -219,16 +240,17 @@ export class Connection implements ClientSession {
         this.#queue(this.transaction, command, args);
         return;
       }
+      authorize(command, args, this);
       if (command.kind === 'keys') this.#call(command, args);
       else if (command.kind === 'connection') this.#ask(command, args);
-      else this.#alone(() => this.#ports.keys.runOnDatabase(command, this.database, args));
+      else this.#alone(() => this.#ports.keys.runOnDatabase(this.requester, command, this.database, args));
     } catch (error) {
       this.#answer(replyErrorOf(error, true));
     }
   }
 
   #call(command: KeyCommand, args: readonly Buffer[]): void {
-    const call = new Call(command, args, idsOfKeys(command, args, this.database), this.database);
+    const call = new Call(this.requester, command, args, idsOfKeys(command, args, this.database), this.database);
     const { keys } = this.#ports;
     if (command.inParts?.isNeeded(call) === true) this.#alone(() => keys.runInParts(call));
     else if (call.ids.length > 0) this.#enter(call);
@@ -266,12 +288,16 @@ export class Connection implements ClientSession {
 
   #queue(transaction: Transaction, command: Command, args: readonly Buffer[]): void {
     try {
+      authorize(command, args, this);
       if (command.kind === 'database') {
         throw new ReplyError(`ERR '${command.name}' is not possible within a transaction here`);
       }
       const { requestBytes } = this.#reader;
       if (command.kind === 'keys') {
-        transaction.add(new Call(command, args, idsOfKeys(command, args, this.database), this.database), requestBytes);
+        transaction.add(
+          new Call(this.requester, command, args, idsOfKeys(command, args, this.database), this.database),
+          requestBytes,
+        );
       } else {
         const run = (): Reply => command.run(this, args);
         transaction.addAfterwards(command.inTransaction === 'early' ? doneNow(run) : run, requestBytes);

@@ -1,6 +1,10 @@
 /** The one place that decides whether a connection may ask for a command. */
+
 import type { Command } from '../commands/definition.ts';
+import { requireAccess, requireDatabase } from '../commands/permissions.ts';
 import type { ClientSession } from './client-session.ts';
+
+export const noAuth = 'NOAUTH Authentication required.';
 
 /** Undefined: it may. */
 export function whyNot(
@@ -9,7 +13,7 @@ export function whyNot(
   session: ClientSession,
 ): string | undefined {
   const own = command?.kind === 'connection' ? command : undefined;
-  if (!session.isAdmitted && own?.isForAnyone !== true) return 'NOAUTH Authentication required.';
+  if (session.principal === undefined && own?.isForAnyone !== true) return noAuth;
   if (command === undefined) return unknownCommand(args);
   const { arity, name } = command;
   if (arity < 0 ? args.length < -arity : args.length !== arity) {
@@ -19,6 +23,25 @@ export function whyNot(
     return `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`;
   }
   return undefined;
+}
+
+/**
+ * Commands on keys are authorized by their `Call`.
+ * @throws {ReplyError} NOPERM
+ */
+export function authorize(command: Command, args: readonly Buffer[], session: ClientSession): void {
+  if (command.kind === 'database') {
+    requireAccess(session.requester, command.name, command.access);
+    requireDatabase(session.requester, command.name, session.database);
+  } else if (command.kind === 'connection' && command.isForAnyone !== true) {
+    const subcommand = command.subcommandAccess === undefined ? '' : String(args[1]).toLowerCase();
+    const access = command.subcommandAccess?.get(subcommand);
+    requireAccess(
+      session.requester,
+      access === undefined ? command.name : `${command.name}|${subcommand}`,
+      access ?? command.access,
+    );
+  }
 }
 
 /** In RESP2 a subscriber could not tell replies from messages. */

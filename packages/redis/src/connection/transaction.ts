@@ -1,3 +1,4 @@
+import type { Requester } from '@holdfast/frontend';
 import type { Call } from '../commands/call.ts';
 import { requestBytesMax } from '../protocol/limits.ts';
 import { nullList, ok, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -16,6 +17,7 @@ const gap: Step = { run: () => null, ids: [], isRead: true };
 
 /** What was asked between MULTI and EXEC: all of it is done at one moment, or nothing. */
 export class Transaction implements Task {
+  readonly requester: Requester;
   readonly needs = 'data';
   blockers = 0;
   onSettled: (reply: Reply) => void = () => {};
@@ -30,7 +32,8 @@ export class Transaction implements Task {
   #watched: ReadonlyMap<string, number | null> = new Map();
   #ids: readonly string[] = [];
 
-  constructor(databaseBefore: number) {
+  constructor(requester: Requester, databaseBefore: number) {
+    this.requester = requester;
     this.databaseBefore = databaseBefore;
   }
 
@@ -103,6 +106,7 @@ export class Transaction implements Task {
 
 /** Remembers how some keys are, for the transaction that follows. */
 export class Watch implements Task {
+  readonly requester: Requester;
   readonly needs = 'metadata';
   readonly isRead = true;
   readonly isBatched = false;
@@ -111,7 +115,8 @@ export class Watch implements Task {
   onSettled: (reply: Reply) => void = () => {};
   readonly #watched: Map<string, number | null>;
 
-  constructor(ids: readonly string[], watched: Map<string, number | null>) {
+  constructor(requester: Requester, ids: readonly string[], watched: Map<string, number | null>) {
+    this.requester = requester;
     this.ids = [...new Set(ids)];
     this.#watched = watched;
   }

@@ -1,5 +1,7 @@
 /** Who listens at this node, and to what. Names have one character for each byte. */
+import { hasAccess, mayUseKey, type Principal } from '@holdfast/frontend';
 import { matches } from '../commands/glob.ts';
+import { mayUseChannel } from '../commands/permissions.ts';
 import { Push, ReplyError } from '../protocol/reply.ts';
 
 /** Of channels, and of patterns, for one connection. */
@@ -8,12 +10,14 @@ const subscriptionsMax = 10_000;
 const overheadBytes = 64;
 
 export interface Subscriber {
+  /** Checked for every message: it can change after subscribing. */
+  readonly principal: Principal | undefined;
   /** Sends what was not asked for. It may end the connection. */
   push(message: Push, sizeBytes: number): void;
   destroy(): void;
 }
 
-interface Audience {
+export interface Audience {
   readonly bytes: Buffer;
   readonly subscribers: Set<Subscriber>;
 }
@@ -85,15 +89,35 @@ export class Channels {
   }
 
   /**
-   * How many were told.
-   * @param isKeyEvent a pattern such as `*` does not get it: what it gets must not depend on who else listens
+   * Returns the number of receivers. Channels span databases, except for scoped subscribers.
+   * @param database the publisher's; null when it is not known
    */
-  deliver(channel: Buffer, message: Uint8Array, isKeyEvent = false): number {
+  deliver(channel: Buffer, message: Uint8Array, database: number | null): number {
+    return this.#send(
+      channel,
+      message,
+      false,
+      (principal) =>
+        principal.scope === undefined || (principal.scope.db === database && mayUseChannel(principal, channel)),
+    );
+  }
+
+  /** Delivers a keyspace notification to the subscribers that may read the key. */
+  notify(channel: Buffer, message: Uint8Array, id: string): void {
+    this.#send(channel, message, true, (principal) => mayUseKey(principal, id));
+  }
+
+  /** @param isKeyEvent a pattern such as `*` does not get it: what it gets must not depend on who else listens */
+  #send(channel: Buffer, message: Uint8Array, isKeyEvent: boolean, isFor: (principal: Principal) => boolean): number {
     const sizeBytes = overheadBytes + channel.length + message.length;
     let count = 0;
     const tell = ({ subscribers }: Audience, push: Push): void => {
-      count += subscribers.size;
-      for (const subscriber of subscribers) subscriber.push(push, sizeBytes);
+      for (const subscriber of subscribers) {
+        const { principal } = subscriber;
+        if (principal === undefined || !hasAccess(principal, 'read') || !isFor(principal)) continue;
+        count += 1;
+        subscriber.push(push, sizeBytes);
+      }
     };
     const named = this.named.audiences.get(channel.toString('latin1'));
     if (named !== undefined) tell(named, new Push([['message', channel, message]]));

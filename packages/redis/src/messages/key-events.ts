@@ -1,8 +1,8 @@
 /** The events of the cluster as keyspace notifications. One watch serves all, and there is none while nobody listens. */
+import type { Logger } from '@holdfast/base';
 import type { ClientApi, WatchEvent } from '@holdfast/client';
 import { problemOf } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
-import type { Subject } from '../subject.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import type { Channels } from './channels.ts';
 
@@ -40,14 +40,15 @@ export class KeyEvents {
   /** On from the start: an application sets it once, at one node, and may listen at any other later. */
   flags = 'AKE';
   readonly #channels: Channels;
-  readonly #node: Pick<Subject, 'openClient' | 'report'>;
-  #client: ClientApi | undefined;
+  readonly #source: Pick<ClientApi, 'watch'>;
+  readonly #report: Logger;
   #watch: Watch | undefined;
   #joining = 0;
 
-  constructor(channels: Channels, node: Pick<Subject, 'openClient' | 'report'>) {
+  constructor(channels: Channels, source: Pick<ClientApi, 'watch'>, report: Logger) {
     this.#channels = channels;
-    this.#node = node;
+    this.#source = source;
+    this.#report = report;
   }
 
   /**
@@ -55,9 +56,8 @@ export class KeyEvents {
    * @throws {RequestError} when the cluster does not answer
    */
   async whenWatching<T>(subscribe: () => T): Promise<T> {
-    this.#client ??= this.#node.openClient();
     if (this.#watch === undefined) {
-      this.#watch = this.#client.watch();
+      this.#watch = this.#source.watch();
       void this.#follow(this.#watch);
     }
     this.#joining += 1;
@@ -83,7 +83,7 @@ export class KeyEvents {
       if (this.#watch !== watch) return;
       this.#watch = undefined;
       if (!this.#channels.areKeysWanted) return;
-      this.#node.report('warn', `subscribers of Redis missed events, and were disconnected: ${problemOf(error)}`);
+      this.#report('warn', `subscribers of Redis missed events, and were disconnected: ${problemOf(error)}`);
       this.#channels.dropListenersOfKeys();
     }
   }
@@ -95,9 +95,9 @@ export class KeyEvents {
     for (const { name, flags } of notices[type]) {
       if (!flags.test(this.flags)) continue;
       if (this.flags.includes('K')) {
-        this.#channels.deliver(Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key]), Buffer.from(name), true);
+        this.#channels.notify(Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key]), Buffer.from(name), id);
       }
-      if (this.flags.includes('E')) this.#channels.deliver(Buffer.from(`__keyevent@${database}__:${name}`), key, true);
+      if (this.flags.includes('E')) this.#channels.notify(Buffer.from(`__keyevent@${database}__:${name}`), key, id);
     }
   }
 }

@@ -20,6 +20,8 @@ function messageOf(failure: Failure, isRead: boolean): string {
     case 'OVERLOADED':
     case 'TIMEOUT':
       return `LOADING ${problem}`;
+    case 'FORBIDDEN':
+      return `NOPERM ${problem}`;
     case 'NO_SPACE':
       return `OOM ${problem}`;
     case 'TOO_LARGE':

@@ -1,18 +1,18 @@
 import { setImmediate } from 'node:timers/promises';
-import type { ClientApi } from '@holdfast/client';
+import type { Requester } from '@holdfast/frontend';
 import { limits } from '@holdfast/protocol';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Subject } from '../subject.ts';
 import { commit } from './commit.ts';
 import { Keyspace, type Loaded, notLoaded } from './keyspace.ts';
 import type { Job } from './lanes.ts';
+import { getString, type PlainSet, setString } from './plain-strings.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
 import { Reading } from './reading.ts';
-import { StringRead } from './string-read.ts';
-import { type PlainSet, StringWrites } from './string-writes.ts';
 
 /** A command on some keys. */
 export interface Task extends Job {
+  readonly requester: Requester;
   /** It changes nothing, whatever it finds. */
   readonly isRead: boolean;
   /** Its reply is the string of its one key. */
@@ -45,51 +45,53 @@ const tooManyUnnamed = `ERR the script looks at more than ${unnamedKeysMax} keys
  * the cluster always.
  */
 export class Worker {
-  readonly #strings: StringWrites;
-  readonly #clients: () => ClientApi;
-  readonly #node: Pick<Subject, 'timeMs' | 'submitQuery'>;
+  readonly #node: Pick<Subject, 'timeMs'>;
 
-  /** @param clients the client for the next piece of work */
-  constructor(clients: () => ClientApi, node: Pick<Subject, 'timeMs' | 'submitQuery' | 'submitWrite'>) {
-    this.#clients = clients;
+  constructor(node: Pick<Subject, 'timeMs'>) {
     this.#node = node;
-    this.#strings = new StringWrites(node);
   }
 
   /** Never fails: that is an answer too. `onDone` is called when all have theirs. */
   do(tasks: readonly Task[], onDone: () => void): void {
-    const end = (reply: Reply | undefined): void => {
-      if (reply === undefined) void this.#do(tasks).then(onDone);
-      else {
-        for (const task of tasks) task.onSettled(reply);
-        onDone();
-      }
+    const [first] = tasks;
+    if (first === undefined) throw new Error('a batch has no task');
+    const {
+      requester,
+      ids: [id = ''],
+    } = first;
+    // One request has one principal.
+    const other = tasks.findIndex((task) => task.requester.principal.name !== requester.principal.name);
+    if (other >= 0) {
+      this.do(tasks.slice(0, other), () => this.do(tasks.slice(other), onDone));
+      return;
+    }
+    const end = (reply: Reply): void => {
+      for (const task of tasks) task.onSettled(reply);
+      onDone();
     };
-    // What is asked most takes a short way, and the long one only if that does not tell.
-    const id = tasks[0]?.ids[0] ?? '';
-    const plainSet = tasks.length === 1 ? tasks[0]?.plainSet : undefined;
-    if (plainSet !== undefined) this.#strings.write(id, plainSet, end);
-    else if (tasks.every(({ isGet }) => isGet)) new StringRead(id, this.#clients, end).begin(this.#node);
-    else end(undefined);
+    const plainSet = tasks.length === 1 ? first.plainSet : undefined;
+    if (plainSet !== undefined) setString(requester, id, plainSet, end);
+    else if (tasks.every(({ isGet }) => isGet)) getString(requester, id, end);
+    else void this.#do(requester, tasks).then(onDone);
   }
 
-  async #do(tasks: readonly Task[]): Promise<void> {
+  async #do(requester: Requester, tasks: readonly Task[]): Promise<void> {
     try {
-      const replies = await this.#carryOut(tasks);
+      const replies = await this.#carryOut(requester, tasks);
       for (const [i, task] of tasks.entries()) task.onSettled(replies[i] ?? null);
     } catch (error) {
-      if (tasks.length > 1 && isOwnFault(error)) for (const task of tasks) await this.#do([task]);
+      if (tasks.length > 1 && isOwnFault(error)) for (const task of tasks) await this.#do(requester, [task]);
       else for (const task of tasks) task.onSettled(replyErrorOf(error, task.isRead));
     }
   }
 
-  async #carryOut(tasks: readonly Task[]): Promise<readonly Reply[]> {
+  async #carryOut(requester: Requester, tasks: readonly Task[]): Promise<readonly Reply[]> {
     const [first] = tasks;
     const areReads = tasks.every(({ isRead }) => isRead);
     let isStale = !areReads;
     let loaded = new Map<string, Loaded | null>();
     if (first !== undefined && first.needs !== 'nothing') {
-      await this.#load(loaded, first.ids, first.needs === 'data', isStale);
+      await this.#load(requester, loaded, first.ids, first.needs === 'data', isStale);
     }
     const untilMs = performance.now() + giveUpAfterMs;
     for (let conflicts = 0; conflicts === 0 || performance.now() < untilMs; ) {
@@ -103,8 +105,9 @@ export class Worker {
         // What this node has is read without waiting: all runs together would hold up its heartbeats.
         if (unnamed > 0) await setImmediate();
         // A write checks what it has read. Nothing checks for a read that its keys are of one moment.
-        if (isStale) await Promise.all([...missing].map(([id, withData]) => this.#load(loaded, [id], withData, true)));
-        else await this.#load(loaded, ids, true, false);
+        if (isStale)
+          await Promise.all([...missing].map(([id, withData]) => this.#load(requester, loaded, [id], withData, true)));
+        else await this.#load(requester, loaded, ids, true, false);
         continue;
       }
       if (areReads) return replies;
@@ -115,7 +118,7 @@ export class Worker {
       } else if (plan.needsLatest && isStale) {
         isStale = false;
       } else {
-        if (await commit(this.#clients(), plan)) return replies;
+        if (await commit(requester, plan)) return replies;
         conflicts += 1;
         if (conflicts > conflictsBeforePause) await pause(Math.random() * Math.min(pauseMsMax, conflicts));
         // This node has applied what was in the way. Only its clock may be wrong, by which a key seems to have expired.
@@ -124,13 +127,14 @@ export class Worker {
       const known = loaded;
       loaded = new Map();
       const withData = [...known.values()].some((key) => key?.data !== undefined) || first?.needs === 'data';
-      await this.#load(loaded, [...known.keys()], withData, isStale);
+      await this.#load(requester, loaded, [...known.keys()], withData, isStale);
     }
     throw new ReplyError('LOADING others change the same keys all the time: nothing was written');
   }
 
   /** Undefined when nothing had to be waited for. */
   #load(
+    requester: Requester,
     into: Map<string, Loaded | null>,
     ids: readonly string[],
     withData: boolean,
@@ -139,7 +143,7 @@ export class Worker {
     const put = (loaded: readonly (Loaded | null)[]): undefined => {
       for (const [i, id] of ids.entries()) into.set(id, loaded[i] ?? null);
     };
-    const found = new Reading(ids, withData, isStale, this.#clients).begin(this.#node);
+    const found = new Reading(ids, withData, isStale).begin(requester);
     return found instanceof Promise ? found.then(put) : put(found);
   }
 }

@@ -1,0 +1,46 @@
+/** This node as its HTTP and Redis listeners see it: from before it has opened its disk, and across in-process restarts. */
+import type { Backend } from '@holdfast/frontend';
+import type { Subject as HttpBackend } from '@holdfast/http';
+import type { Meters } from '@holdfast/monitoring';
+import { RequestError } from '@holdfast/protocol';
+import type { Subject as RedisBackend } from '@holdfast/redis';
+import { atTurnEnd } from '@holdfast/transport';
+import type { Member } from '../member.ts';
+import { processGauges } from '../meters/process-gauges.ts';
+import type { EmbeddedNode } from '../running-node.ts';
+
+export interface CurrentNode {
+  /** Undefined while the node starts or restarts. */
+  member: Member | undefined;
+  /** Set once it serves for the first time. */
+  node: EmbeddedNode | undefined;
+}
+
+const starting = 'this node is starting';
+
+export function httpBackend(backend: Backend, current: CurrentNode, meters: Meters): HttpBackend {
+  const member = (): Member => {
+    if (current.member === undefined) throw new RequestError({ code: 'NOT_READY', problem: starting });
+    return current.member;
+  };
+  return {
+    ...backend,
+    meters,
+    status: () => member().status(),
+    overview: () => member().observation.overview(),
+    notReady: async (probe) => (current.member === undefined ? starting : current.member.observation.problem(probe)),
+    gauges: () => ({ process: processGauges(), member: current.member?.observation.gauges() }),
+  };
+}
+
+export function redisBackend(backend: Backend, current: CurrentNode): RedisBackend {
+  return {
+    ...backend,
+    soon: atTurnEnd,
+    otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
+    publishElsewhere: (channel, message, database) => current.member?.redisPeers.publish([channel, message, database]),
+    get timeMs() {
+      return current.member?.timeMs ?? Date.now();
+    },
+  };
+}
