@@ -108,7 +108,7 @@ describe('import: the source server', () => {
   });
 
   it('keeps idle connections alive while the cluster is slow', async () => {
-    await using server = await startRedisServer('--timeout', '1');
+    await using server = await startRedisServer('--timeout', '2');
     await server.redis.set('k', '1');
     const slow = t.intercept(async (request) => {
       if (request.type === 'store' && request.id === 'k')

@@ -9,7 +9,7 @@ const lineMs = 10_000;
 export class ImportProgressLine {
   readonly #io: Io;
   readonly #isShown: boolean;
-  readonly #startedAtMs: number;
+  #startedAtMs: number;
   #shownAtMs = 0;
   #phase: ImportProgress['phase'] | undefined;
 
@@ -23,6 +23,8 @@ export class ImportProgressLine {
     if (!this.#isShown) return;
     const { isTTY } = this.#io.stderr;
     const nowMs = this.#io.nowMs();
+    // The rate of a later full sync counts from its own start.
+    if (progress.phase === 'following') this.#startedAtMs = nowMs;
     const isDue = nowMs - this.#shownAtMs >= (isTTY ? redrawMs : lineMs);
     // A change of phase is shown immediately.
     if (!isDue && progress.phase === this.#phase) return;

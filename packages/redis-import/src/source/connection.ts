@@ -23,7 +23,7 @@ const replyTimeoutMs = 60_000;
 const keepAliveMs = 500;
 const busyRetryMs = 100;
 
-export interface ConnectionOptions {
+interface ConnectionOptions {
   readonly tls: SecureContext | undefined;
   readonly onPush?: (items: readonly SourceReply[]) => void;
 }
