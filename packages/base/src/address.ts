@@ -8,3 +8,8 @@ export function splitHostPort(address: string): { readonly host: string; readonl
 export function joinHostPort(host: string, port: number): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
+
+/** Whether a host is on the loopback interface. The only name that counts is `localhost`. */
+export function isLoopback(host: string): boolean {
+  return /^((::ffff:)?127(\.(25[0-5]|(2[0-4]|1\d|[1-9])?\d)){3}|::1|0:0:0:0:0:0:0:1|localhost)$/i.test(host);
+}

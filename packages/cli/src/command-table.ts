@@ -205,6 +205,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/cluster.ts')).checkCommand(io),
   },
   {
+    name: 'token',
+    summary: 'create, list and revoke access tokens',
+    elsewhere: ['acl', 'auth', 'user', 'role', 'password'],
+    load: async (io) => (await import('./commands/token.ts')).tokenCommand(io),
+  },
+  {
     name: 'key',
     summary: 'make encryption keys, and rotate those in use',
     elsewhere: ['encrypt', 'encryption'],

@@ -4,7 +4,7 @@ import { ExitWith, exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
 import type { Io, SessionClient } from './io.ts';
 import { addressList, durationOption, pathOption, usageError } from './parse.ts';
-import { readToken } from './token-file.ts';
+import { readSecrets } from './token-file.ts';
 import { version } from './version.ts';
 
 export const defaultPort = 7_400;
@@ -55,7 +55,7 @@ export function clusterCommand(io: Io, name: string): Command {
         .argParser(durationOption('--timeout', 1))
         .default(5_000, '5s'),
     )
-    .option('--token-file <file>', 'the client token (or HOLDFAST_TOKEN_FILE)', pathOption('--token-file'));
+    .option('--token-file <file>', 'a token or the root secret (or HOLDFAST_TOKEN_FILE)', pathOption('--token-file'));
 }
 
 /** What a person should know of; with `--json` stderr is for one document. */
@@ -79,8 +79,8 @@ export async function withClient(
       ? addressList('HOLDFAST_NODE', io.env.HOLDFAST_NODE || defaultNode)
       : addressList('--node', options.node);
   const tokenFile = options.tokenFile ?? tokenFileOf(io.env);
-  const token = tokenFile === undefined ? undefined : await readToken(tokenFile, warningsOf(io, options));
-  const client = await io.connect({ nodes, timeoutMs: options.timeout, token });
+  const secrets = tokenFile === undefined ? undefined : await readSecrets(tokenFile, warningsOf(io, options));
+  const client = await io.connect({ nodes, timeoutMs: options.timeout, token: secrets && (() => secrets) });
   try {
     await action(client);
   } finally {

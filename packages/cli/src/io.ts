@@ -1,7 +1,7 @@
 /** The outside world as commands see it. `process-io.ts` is the real one; tests bring their own. */
 
 import type { WatchEvent, WatchOptions } from '@holdfast/client';
-import type { NodeConfig, RunningNode } from '@holdfast/node';
+import type { EmbeddedNode, NodeConfig, RunningNode } from '@holdfast/node';
 import type { Answers, BackupStatus, ListFilter, Operation, Request } from '@holdfast/protocol';
 
 /** Where text or bytes go. Writing never fails: a reader that went away is noticed elsewhere. */
@@ -27,7 +27,8 @@ export interface ConnectOptions {
   /** Any members of the cluster. */
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
-  readonly token: Uint8Array | undefined;
+  /** Called for each new connection. */
+  readonly token: (() => readonly Uint8Array[]) | undefined;
 }
 
 export interface WriteOptions {
@@ -64,9 +65,11 @@ export interface SessionClient {
 
 /** What `start` hands to the node. Absent settings are the node's to choose. */
 export type NodeSettings = Omit<NodeConfig, 'backupStatus'>;
+/** For the clients that `start` opens to its own node. */
+export type OwnClientSettings = Pick<NodeSettings, 'log'> & Pick<ConnectOptions, 'token'>;
 export type LogLevel = Parameters<NodeConfig['log']>[0];
 
-export interface StartedNode extends RunningNode {
+export interface StartedNode extends RunningNode, Pick<EmbeddedNode, 'setRootSecrets'> {
   /** How it stands with the backups taken for this node, for `status`. */
   tellBackup(status: BackupStatus): void;
 }

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { problemOf } from '@holdfast/protocol';
-import type { Io, NodeSettings, SessionClient, StartedNode } from './io.ts';
+import type { Io, NodeSettings, OwnClientSettings, SessionClient, StartedNode } from './io.ts';
 
 const TIMEOUT_MS = 10_000;
 const AGAIN_MS = 1_000;
@@ -13,7 +13,7 @@ const AGAIN_MS = 1_000;
 export async function takeLostPlace(
   io: Io,
   node: StartedNode,
-  { log, token }: NodeSettings,
+  { log, token }: OwnClientSettings,
   signal: AbortSignal,
 ): Promise<void> {
   const client = await io.connect({ nodes: [node.address], timeoutMs: TIMEOUT_MS, token });

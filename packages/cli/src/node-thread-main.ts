@@ -18,6 +18,7 @@ const running = startNode({
 parentPort?.on('message', (message: ToThread) => {
   if (message.type === 'abort') starting.abort();
   else if (message.type === 'backup') backup = message.status;
+  else if (message.type === 'secrets') void running.then((node) => node.setRootSecrets(...message.secrets));
   else void stop();
 });
 

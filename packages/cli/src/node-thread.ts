@@ -26,6 +26,7 @@ export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal'>;
 export type ToThread =
   | { readonly type: 'abort' }
   | { readonly type: 'stop' }
+  | { readonly type: 'secrets'; readonly secrets: Parameters<StartedNode['setRootSecrets']> }
   | { readonly type: 'backup'; readonly status: BackupStatus };
 export type FromThread =
   | { readonly type: 'ready'; readonly node: NodeFacts }
@@ -73,7 +74,8 @@ export function startNodeThread({ log, signal, ...settings }: NodeSettings): Pro
       if (message.type === 'log') log(...message.entry);
       else if (message.type === 'ready') {
         const tellBackup = (status: BackupStatus) => tell({ type: 'backup', status });
-        resolve({ ...message.node, failed, stop: () => stop(worker, tell, ended), tellBackup });
+        const setRootSecrets: StartedNode['setRootSecrets'] = (...secrets) => tell({ type: 'secrets', secrets });
+        resolve({ ...message.node, failed, stop: () => stop(worker, tell, ended), tellBackup, setRootSecrets });
       } else if (message.type === 'failed') {
         const error = asError(message.error);
         reject(error);

@@ -58,6 +58,7 @@ function ofFailure(failure: Failure, command: string | undefined): Report {
 
 function hintOf(failure: Failure, command: string | undefined): string {
   if (failure.code === 'OUTCOME_UNKNOWN') {
+    if (command === 'token') return 'see holdfast token list; revoke a new token whose secret was not printed';
     if (command === 'restore') return 'a restore applies fully or not at all: check holdfast count before repeating it';
     if (command === 'cleanup') return 'it is safe to run cleanup again';
     return `repeat the command with --request-id ${failure.requestId}: it is applied once`;

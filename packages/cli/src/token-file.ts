@@ -1,7 +1,7 @@
 /** Secrets come from files that only their owner can change, never from the command line. */
-import { open } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { decodeText } from '@holdfast/api-json';
-import { RequestError } from '@holdfast/protocol';
+import { isSameProof, RequestError, tokenNameOf } from '@holdfast/protocol';
 import { reasonOf } from '@holdfast/storage';
 import { checkSecretFile } from '@holdfast/storage/key-file';
 import { usageError } from './parse.ts';
@@ -13,7 +13,7 @@ const tokenBytesMax = 4_096;
  * @param warn hears of a file that others can read
  * @throws {RequestError} VALIDATION: unreadable, open to changes by others, not UTF-8, empty, or too long
  */
-export async function readToken(path: string, warn: (warning: string) => void): Promise<Uint8Array> {
+async function readToken(path: string, warn: (warning: string) => void): Promise<Uint8Array> {
   try {
     await using file = await open(path);
     const stats = await file.stat();
@@ -30,6 +30,33 @@ export async function readToken(path: string, warn: (warning: string) => void): 
     if (error instanceof RequestError) throw error;
     throw usageError(`cannot read the token file ${path}: ${reasonOf(error)}`, isDenied(error) ? accessHint() : hint);
   }
+}
+
+/** The current secret and, during a rotation, the next. */
+export type Secrets = readonly [current: Uint8Array] | readonly [current: Uint8Array, next: Uint8Array];
+
+/**
+ * Reads a token file and, if it exists, `FILE.next`. That is not a second line, because one secret may span several.
+ * @throws {RequestError} VALIDATION
+ */
+export async function readSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
+  const nextPath = `${path}.next`;
+  // In this order, renaming one to the other cannot hide the new secret.
+  const next = await readToken(nextPath, warn).catch(async (error: unknown) => {
+    const stats = await stat(nextPath).catch(() => undefined);
+    if (stats !== undefined && stats.size > 0) throw error;
+    return undefined;
+  });
+  const current = await readToken(path, warn);
+  return next === undefined || isSameProof(current, next) ? [current] : [current, next];
+}
+
+/** @throws {RequestError} VALIDATION, also for a token: its holder would gain all rights */
+export async function readRootSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
+  const secrets = await readSecrets(path, warn);
+  const at = secrets.findIndex((secret) => tokenNameOf(secret) !== null);
+  if (at < 0) return secrets;
+  throw usageError(`${path}${at > 0 ? '.next' : ''} contains a client token`, "a node needs the cluster's root secret");
 }
 
 const hint = 'put one line with the secret into it, such as the output of: openssl rand -hex 32';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Request } from '@holdfast/protocol';
-import type { NodeSettings, StartedNode } from '../src/io.ts';
+import type { OwnClientSettings, StartedNode } from '../src/io.ts';
 import { takeLostPlace } from '../src/lost-place.ts';
 import { FakeIo } from './fake-io.ts';
 
@@ -21,7 +21,7 @@ describe('a node that came without data, with --replace-lost', () => {
       made.push(request);
       return answer();
     };
-    const settings: NodeSettings = { dataDirectory: 'd', join: [], log: () => {} };
+    const settings: OwnClientSettings = { token: undefined, log: () => {} };
     await takeLostPlace(io, node, settings, AbortSignal.timeout(5_000));
     assert.ok(io.closed > 0, 'the client is closed');
     return made;

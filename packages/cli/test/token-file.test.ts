@@ -16,7 +16,7 @@ describe('token file', () => {
   const touch = async (io = new FakeIo(), line = 'touch s1'): Promise<Result & { readonly token: string }> => {
     io.env.HOLDFAST_TOKEN_FILE = file;
     const result = await io.run(line);
-    return { ...result, token: Buffer.from(io.connections[0]?.token ?? []).toString() };
+    return { ...result, token: Buffer.from(io.connections[0]?.token?.()[0] ?? []).toString() };
   };
 
   for (const mode of [0o600, 0o400]) {

@@ -3,11 +3,11 @@
 export * from './authenticator.ts';
 export { hasAccess, mayUseKey, missingAccess, outsideScope } from './authorization/rights.ts';
 export type { Backend } from './backend.ts';
-export * from './caller.ts';
 export * from './credential.ts';
 export { listenAt } from './listen.ts';
 export { OpenSockets } from './open-sockets.ts';
 export * from './principal.ts';
+export type { AuditLog } from './requests/audit-log.ts';
 export { RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';
 export { ServedCertificate } from './served-certificate.ts';

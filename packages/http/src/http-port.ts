@@ -54,7 +54,7 @@ export class HttpPort {
       [splitHostPort(settings.listen).host, ...ownNames(), ...(settings.names ?? [])].map((name) => name.toLowerCase()),
     );
     const door: Door = {
-      token: subject.token,
+      authenticator: subject.authenticator,
       // Whom the certificate names has been asked under that name before: no page can bind it to this address.
       isOwnName: (name) => names.has(name) || certificate?.isFor(name) === true,
       isEncrypted: certificate !== undefined,

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, createConnection } from 'node:net';
 import { until } from '../../../e2e/src/waiting.ts';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { text } from '../src/exchange/answer.ts';
 import { Bodies } from '../src/exchange/body.ts';
@@ -27,7 +28,7 @@ describe('requests that wait behind another one', () => {
         return text('ok');
       },
     };
-    const door = { token: undefined, isOwnName: () => true, isEncrypted: false };
+    const door = { authenticator: authenticatorOf(), isOwnName: () => true, isEncrypted: false };
     const ports = { router: new Router([route]), door, requests: testService(), bodies: new Bodies(100) };
     const server = createServer((request, response) => void exchange(request, response, ports));
     await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -1,10 +1,11 @@
 import { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import type { Subject } from '../src/subject.ts';
 
 export const startingNode: Subject = {
-  token: undefined,
+  authenticator: authenticatorOf(),
   report: () => {},
   requests: testService(),
   hasStarted: () => false,

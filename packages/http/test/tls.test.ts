@@ -1,4 +1,5 @@
 /** The port with a certificate, over real TLS. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
@@ -7,6 +8,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { HttpPort } from '../src/http-port.ts';
 import { ownCertificate } from './own-certificate.ts';
 import { startingNode } from './starting-node.ts';
@@ -46,7 +48,7 @@ describe('the HTTP port with a certificate', () => {
   async function open(): Promise<void> {
     const subject = {
       ...startingNode,
-      token: Buffer.from('the secret'),
+      authenticator: authenticatorOf(Buffer.from('the secret')),
       report: (level: string, message: string) => void (level === 'warn' && warnings.push(message)),
     };
     const files = { certificateFile: certificateFile(), keyFile: keyFile(), certificateCheckMs: 20 };

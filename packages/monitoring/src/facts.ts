@@ -24,6 +24,13 @@ const factTypes = {
   machineVersionMax: 'number',
   holdUpgrade: 'boolean',
 
+  authAlways: 'boolean',
+  /** Of the current root secret and, during a rotation, the next. */
+  rootSecretFingerprints: 'strings',
+  rootSecretWeak: 'boolean',
+  /** The Redis listener accepts unencrypted connections from other hosts. */
+  redisPlaintext: 'boolean',
+
   leaseReads: 'boolean',
   encryptedAtRest: 'boolean',
   diskReserveDisabled: 'boolean',

@@ -1,10 +1,9 @@
 import type { Logger } from '@holdfast/base';
-import { splitHostPort } from '@holdfast/base';
+import { isLoopback, splitHostPort } from '@holdfast/base';
 import type { HttpSettings } from '@holdfast/http';
 import { type BackupStatus, RequestError } from '@holdfast/protocol';
 import type { RedisSettings } from '@holdfast/redis';
 import type { Codec } from '@holdfast/storage';
-import { isLoopback } from '@holdfast/transport';
 
 /** Without `listen`: on loopback, 1,000 above the port of the node. */
 type NodeHttpSettings = Omit<HttpSettings, 'listen'> & { readonly listen?: string };
@@ -24,8 +23,12 @@ export interface NodeConfig {
    * included. Ignored by a node that is a member already. Default: without `join`, it founds one alone.
    */
   readonly expect?: number;
-  /** The cluster's shared secret. Needed to listen beyond loopback, at every start: it is not kept. */
+  /** The cluster's root secret. Needed to listen beyond loopback, at every start: it is not kept. */
   readonly token?: Uint8Array;
+  /** A second root secret, accepted during a rotation. */
+  readonly nextToken?: Uint8Array;
+  /** Who must authenticate. `always`: callers on loopback too. Default `remote`. */
+  readonly auth?: 'remote' | 'always';
   /** Where to answer HTTP: probes, metrics, sessions, dashboard. Default: nowhere. */
   readonly http?: NodeHttpSettings;
   /** Where to answer the Redis protocol. Beyond loopback it needs the token. Default: nowhere. */

@@ -1,5 +1,5 @@
 /** What a member is made of. Everything that touches the world is passed in. */
-import type { RequestService } from '@holdfast/frontend';
+import type { Authenticator, RequestService } from '@holdfast/frontend';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
@@ -41,7 +41,7 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly onKnownMembers: (members: readonly Member[], configurationIndex: number) => void;
   /** Where members may be found besides: as given for this start, and as remembered. */
   readonly addresses: Pick<MemberFinderPorts, 'given' | 'remembered' | 'placesOf' | 'onFound'>;
-  readonly token: Uint8Array | undefined;
+  readonly authenticator: Authenticator;
   /** What only the process around this member knows of it. */
   readonly process: ProcessFigures;
   readonly redis?: OwnRedisPort;

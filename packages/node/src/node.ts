@@ -33,7 +33,11 @@ export async function startNode(given: NodeConfig): Promise<EmbeddedNode> {
   const config = withOwnFailures(given);
   const gateways = new Gateways(config, new Meters(() => systemClock.monotonicMs()));
   try {
-    const start = (signal: AbortSignal | undefined) => startOnce({ ...config, signal }, gateways);
+    const start = (signal: AbortSignal | undefined) => {
+      // An in-process restart may join again, after a rotation.
+      const [token] = gateways.authenticator.rootSecrets;
+      return startOnce({ ...config, ...(token && { token }), signal }, gateways);
+    };
     return gateways.serve(await startRepairing(start, { ...config, clock: systemClock }));
   } catch (error) {
     await gateways.close();
@@ -182,7 +186,12 @@ async function start(
     advertised: address,
     clusterId: record.clusterId,
     failed,
-    entrance: { host, address, token: config.token, accept: (channel) => member.acceptClient(channel) },
+    entrance: {
+      host,
+      address,
+      token: config.token && (() => gateways.authenticator.rootSecrets),
+      accept: (channel) => member.acceptClient(channel),
+    },
     async stop() {
       lock.stop();
       await member.stop({ abandon: failure !== undefined });

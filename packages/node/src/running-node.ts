@@ -21,7 +21,15 @@ export interface RunningNode {
 }
 
 /** A node in the application's own process. */
-export interface EmbeddedNode extends RunningNode {
+export interface EmbeddedNode extends ServingNode {
+  /**
+   * Replaces `token` and `nextToken`. Connections that use neither secret are closed.
+   * @throws {RequestError} VALIDATION for an empty secret, or if the node was started without one
+   */
+  setRootSecrets(current: Uint8Array, next?: Uint8Array): void;
+}
+
+export interface ServingNode extends RunningNode {
   /**
    * A client that reaches this node without the network, and the others through it. Closed with the node, if not before.
    */

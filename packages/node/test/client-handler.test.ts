@@ -4,6 +4,7 @@ import { Meters } from '@holdfast/monitoring';
 import { decodeAnswer, encodeProof, handshakeProof, operationCodes } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
@@ -44,7 +45,7 @@ describe('client handler', () => {
       clock,
       soon: options.soon ?? queueMicrotask,
       clusterId: 'cluster',
-      token: options.token,
+      authenticator: authenticatorOf(options.token, { clock }),
       randomBytes: (size) => bytes(size, 9),
       log: silentLog,
       requests: testService(sink, { clock, meter: meters.requests, soon: options.soon ?? queueMicrotask }),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
-import type { EmbeddedNode, NodeLife } from '../src/running-node.ts';
+import type { NodeLife, ServingNode } from '../src/running-node.ts';
 import { startRepairing } from '../src/start/engine-repair.ts';
 import { silentLog } from './silent-log.ts';
 
@@ -20,7 +20,7 @@ class Starts {
   beforeStart: (signal: AbortSignal | undefined) => void | Promise<void> = () => {};
   #count = 0;
 
-  begin(): Promise<EmbeddedNode> {
+  begin(): Promise<ServingNode> {
     return startRepairing((signal) => this.#start(signal), { clock: this.clock, log: silentLog });
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { proof, RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { PlacesOf } from '../src/clients/places.ts';
@@ -51,7 +52,8 @@ class World {
       host: this.network.createHost('founder', '127.0.0.1:7401', { loopback: options.loopback ?? true }),
       clock: this.clock,
       clusterId: 'cluster',
-      token: options.token,
+      audit: { action: () => {} },
+      authenticator: authenticatorOf(options.token),
       randomBytes: this.randomBytes,
       log: (level, message, fields) => this.log.push(`${level} ${message}: ${fields?.problem}`),
       allocate: async (request) => {

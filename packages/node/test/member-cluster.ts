@@ -7,6 +7,7 @@ import type { BackupStatus } from '@holdfast/protocol';
 import { createLog, type DiskSpaceOptions, openStorage, type StorageBootPorts } from '@holdfast/replica';
 import { builtInVersions } from '@holdfast/sessions';
 import { Ballast, MemoryDisk, type MemoryDiskOptions, type NodeRecord } from '@holdfast/storage';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Random } from '../../replica/test/random.ts';
@@ -153,7 +154,7 @@ export class MemberCluster {
         placesOf: async (place) => (place === 'all:7400' ? this.running.map((one) => one.address) : [place]),
         onFound: (found) => knownMembers.noteAddress(found),
       },
-      token: undefined,
+      authenticator: authenticatorOf(),
       settings: {
         logKeepBytes,
         backupLogBytesMax: 0,

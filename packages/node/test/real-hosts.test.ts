@@ -1,8 +1,10 @@
 /** The network half over real libp2p hosts on loopback: what the in-memory twin cannot prove. */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { Message } from '@holdfast/raft';
 import { createHost, type Host } from '@holdfast/transport';
+import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { message } from '../../raft/test/message.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { requestJoin } from '../src/members/join-client.ts';
@@ -128,7 +130,8 @@ describe('the network half over real hosts', () => {
       host: pair[0],
       clock,
       clusterId: 'cluster',
-      token,
+      audit: { action: () => {} },
+      authenticator: authenticatorOf(token),
       randomBytes,
       log,
       allocate: async () => reply,

@@ -121,7 +121,7 @@ export class RedisPort {
     const id = ++meter.acceptedConnections;
     const connection = new Connection(id, socket, {
       facts: this.#facts,
-      token: this.#subject.token,
+      authenticator: this.#subject.authenticator,
       keys: this.#keys,
       requests: this.#subject.requests,
       flushSoon: this.#flushSoon,

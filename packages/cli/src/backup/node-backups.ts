@@ -1,5 +1,5 @@
 import { BackupSchedule, BackupSeries, type BackupSeriesOptions } from '@holdfast/backup';
-import type { Io, NodeSettings, StartedNode } from '../io.ts';
+import type { Io, OwnClientSettings, StartedNode } from '../io.ts';
 
 const timeoutMs = 10_000;
 
@@ -7,7 +7,7 @@ const timeoutMs = 10_000;
 export async function nodeBackups(
   io: Io,
   node: StartedNode,
-  { log, token }: NodeSettings,
+  { log, token }: OwnClientSettings,
   {
     everyMs,
     ...where

@@ -4,11 +4,12 @@ import type { BackupSchedule } from '@holdfast/backup';
 import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
-import type { Io, NodeSettings, StartedNode, StopReason } from '../io.ts';
+import type { Io, OwnClientSettings, StartedNode, StopReason } from '../io.ts';
 import { takeLostPlace } from '../lost-place.ts';
 import { withVariables } from '../option-variables.ts';
 import { usageError } from '../parse.ts';
 import { type StartOptions, withStartOptions } from '../start/options.ts';
+import { followTokenFile } from '../start/root-secrets.ts';
 import { settingsOf } from '../start/settings.ts';
 
 export function startCommand(io: Io): Command {
@@ -43,9 +44,10 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
   });
   if (node === undefined) return exitAfter(await stopAsked);
   announce(io, node, options);
-  const schedule = await scheduleOf(io, node, settings, options);
+  const own = { log: settings.log, token: followTokenFile(options.tokenFile, settings, node, starting.signal) };
+  const schedule = await scheduleOf(io, node, own, options);
   schedule?.start();
-  if (options.replaceLost) void takeLostPlace(io, node, settings, starting.signal);
+  if (options.replaceLost) void takeLostPlace(io, node, own, starting.signal);
   const stop = async () => {
     starting.abort();
     await schedule?.stop();
@@ -71,7 +73,7 @@ function delay(durationMs: number): Promise<void> {
 async function scheduleOf(
   io: Io,
   node: StartedNode,
-  settings: NodeSettings,
+  settings: OwnClientSettings,
   { backupDir, backupEvery, backupKeep, encryptionKeyFile }: StartOptions,
 ): Promise<BackupSchedule | undefined> {
   if (backupDir === undefined || backupEvery === undefined) return undefined;
@@ -99,10 +101,11 @@ function announce(io: Io, node: StartedNode, options: StartOptions): void {
     io.stderr.write(see);
     return;
   }
+  const isStrict = options.auth === 'always';
   const token = options.tokenFile === undefined ? '' : ` --token-file ${options.tokenFile}`;
   io.stderr.write(
-    `  add a node:  holdfast start --data OTHER_DIR --listen HOST:PORT --join ${address}${token}\n` +
-      `  use it:      holdfast status --node ${address}\n` +
+    `  add a node:  holdfast start --data OTHER_DIR --listen HOST:PORT --join ${address}${token}${isStrict ? ' --auth always' : ''}\n` +
+      `  use it:      holdfast status --node ${address}${token}\n` +
       see +
       (redis === undefined
         ? ''

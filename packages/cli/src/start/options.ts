@@ -15,6 +15,7 @@ export interface StartOptions {
   readonly replaceLost?: true;
   readonly holdUpgrade?: true;
   readonly tokenFile?: string;
+  readonly auth?: 'remote' | 'always';
   readonly http?: string;
   readonly httpCert?: string;
   readonly httpKey?: string;
@@ -72,8 +73,14 @@ export function withStartOptions(command: Command): Command {
       )
       .option(
         '--token-file <file>',
-        "the cluster's shared secret; needed to listen beyond this machine",
+        'the root secret; required to listen beyond loopback. Reloaded on change; FILE.next is accepted too',
         pathOption('--token-file'),
+      )
+      .addOption(
+        new Option('--auth <mode>', 'who needs a token: remote callers (default), or always, on loopback too').choices([
+          'remote',
+          'always',
+        ]),
       )
       .option(
         '--http <host:port>',

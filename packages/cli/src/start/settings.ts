@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { Io, NodeSettings } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
 import { usageError } from '../parse.ts';
-import { readToken } from '../token-file.ts';
+import { readRootSecrets } from '../token-file.ts';
 import type { StartOptions } from './options.ts';
 
 export async function settingsOf(io: Io, options: StartOptions, signal: AbortSignal): Promise<NodeSettings> {
@@ -13,6 +13,8 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
   const { encryptionKeyFile, compression, compressionThreshold } = options;
   if (!data) throw usageError('there is no data directory', 'give one with --data, such as --data ./n1');
   const log = nodeLogger(io, options.logLevel, options.json === true);
+  const [token, nextToken] =
+    tokenFile === undefined ? [] : await readRootSecrets(tokenFile, (warning) => log('warn', warning));
   return {
     dataDirectory: resolve(data),
     join: options.join ?? [],
@@ -30,7 +32,9 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
     ...(compression === undefined ? {} : { compression }),
     ...(compressionThreshold === undefined ? {} : { compressionThresholdBytes: compressionThreshold }),
     ...(shards === undefined ? {} : { shards }),
-    ...(tokenFile === undefined ? {} : { token: await readToken(tokenFile, (warning) => log('warn', warning)) }),
+    ...(token === undefined ? {} : { token }),
+    ...(nextToken === undefined ? {} : { nextToken }),
+    ...(options.auth === undefined ? {} : { auth: options.auth }),
     ...(sessionMemory === undefined ? {} : { sessionMemoryBytes: sessionMemory }),
     ...(logKeepSize === undefined ? {} : { logKeepBytes: logKeepSize }),
     ...(backupLogLimit === undefined ? {} : { backupLogBytesMax: backupLogLimit }),

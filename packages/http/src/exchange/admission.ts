@@ -1,14 +1,13 @@
 /** Who may ask what over HTTP. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
-import { isLoopbackAddress, localPrincipal, type Principal, rootPrincipal, standingOf } from '@holdfast/frontend';
+import { isLoopback, joinHostPort } from '@holdfast/base';
+import { type Authenticator, type Grant, passwordCredential } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
 import { Refusal } from './refusal.ts';
-import type { Access } from './route.ts';
 
 export interface Door {
-  /** The cluster's secret; undefined: only this machine is served. */
-  readonly token: Uint8Array | undefined;
+  readonly authenticator: Authenticator;
   /** Whether this port may be asked under a name, beside addresses and `localhost`. */
   readonly isOwnName: (name: string) => boolean;
   readonly isEncrypted: boolean;
@@ -53,31 +52,25 @@ function isOf(origin: string, host: string, isEncrypted: boolean): boolean {
   return origin === `https://${host}` || (!isEncrypted && origin === `http://${host}`);
 }
 
-/** @throws {RequestError} NOT_AUTHORISED */
-export function admit(access: Access, request: IncomingMessage, { token, isEncrypted }: Door): Principal | undefined {
-  if (access === 'anyone') return undefined;
-  const { headers, socket } = request;
+/** @throws {RequestError} NOT_AUTHORISED; NOT_READY or NO_QUORUM when the node cannot verify a token now */
+export async function admit(
+  { headers, socket }: IncomingMessage,
+  { authenticator, isEncrypted }: Door,
+): Promise<Grant> {
+  const { remoteAddress = '', remotePort = 0 } = socket;
+  const isOnLoopback = isLoopback(remoteAddress);
+  if (!isEncrypted && !isOnLoopback) {
+    throw forbidden('remote access requires TLS', 'start the node with --token-file, --http-cert and --http-key');
+  }
+  const caller = { address: joinHostPort(remoteAddress, remotePort), isLocal: isOnLoopback && !isForwarded(headers) };
   const given = tokenIn(headers.authorization);
-  const isNear = isLoopbackAddress(socket.remoteAddress);
-  const from = isForwarded(headers) ? undefined : socket.remoteAddress;
-  // Where there is no token, none can be wrong.
-  const standing = standingOf(from, token === undefined && isNear ? undefined : given, token);
-  if (standing === 'shut') {
-    throw forbidden('this node serves its own machine only', "start it with --token-file and the cluster's secret");
+  try {
+    return await authenticator.authenticate(caller, given === undefined ? [] : [passwordCredential(given)]);
+  } catch (error) {
+    if (!(error instanceof RequestError) || error.code !== 'NOT_AUTHORISED') throw error;
+    if (!caller.isLocal && authenticator.rootSecrets.length === 0) throw new Refusal(403, error.failure);
+    throw new RequestError(notAuthorised(error.message, 'send a valid token: Authorization: Bearer TOKEN'));
   }
-  if (!isEncrypted && !isNear) {
-    throw forbidden(
-      'sessions are told to other machines only over TLS',
-      'start the node with --http-cert and --http-key, or ask from its own machine',
-    );
-  }
-  if (standing === 'member') return (given === undefined ? localPrincipal : rootPrincipal)(socket.remoteAddress ?? '');
-  throw new RequestError(
-    notAuthorised(
-      standing === 'unknown' ? 'a token is needed' : 'the token is not the one of this cluster',
-      "send the cluster's token: Authorization: Bearer TOKEN",
-    ),
-  );
 }
 
 /** As a Bearer token, or as the password that a browser asks for. Header lines are bytes, which Node.js tells as Latin-1. */
@@ -89,9 +82,12 @@ function tokenIn(authorization = ''): Uint8Array | undefined {
   return login.subarray(login.indexOf(':') + 1);
 }
 
-/** By a proxy on this machine, for somebody who may be anywhere. */
+/** The standard headers, and those of common proxies, meshes and CDNs, such as X-Real-IP and CF-Connecting-IP. */
+const forwardingHeader = /forwarded|^via$|^x-(envoy|original)-|(real|client|connecting|originating|remote)-?(ip|addr)/;
+
+/** Sent by a local proxy, for a caller who may be anywhere. */
 function isForwarded(headers: IncomingHttpHeaders): boolean {
-  return headers.forwarded !== undefined || headers['x-forwarded-for'] !== undefined || headers.via !== undefined;
+  return Object.keys(headers).some((name) => forwardingHeader.test(name));
 }
 
 /** No token would help. */

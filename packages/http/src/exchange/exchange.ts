@@ -46,7 +46,13 @@ async function answerOf(
   const [path = ''] = url.split('?', 1);
   const found = router.find(method, path);
   // What there is, is told to those who may ask for it.
-  const principal = admit('route' in found ? found.route.access : 'members', request, door);
+  const grant = 'route' in found && found.route.access === 'anyone' ? undefined : await admit(request, door);
+  const principal = grant?.principal;
+  if (grant?.verifier !== undefined) {
+    // Event streams and slow uploads must not outlast a revocation.
+    const unwatch = door.authenticator.watch(grant, () => request.socket.destroy());
+    whenEnded(response, unwatch);
+  }
   if (!('route' in found)) return found.length === 0 ? notThere(path) : notTaken(method, found);
   const { route, parts } = found;
   return route.answer({

@@ -51,7 +51,7 @@ function documentOf(routes: readonly Route[]): object {
     paths,
     components: {
       schemas,
-      securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'The secret of the cluster' } },
+      securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'A token, or the root secret' } },
       responses: {
         Failed: {
           description: 'It failed: `code` says how, `hint` what to do',

@@ -1,4 +1,5 @@
 import { describeInBrowser } from '../../../../e2e/src/browser.ts';
+import { authenticatorOf } from '../../../frontend/test/authenticators.ts';
 import { HttpPort } from '../../src/http-port.ts';
 import { startingNode } from '../starting-node.ts';
 
@@ -7,7 +8,10 @@ describeInBrowser('the dashboard, from another machine', function (browser) {
 
   it('has the browser ask for a password, which is the token of the cluster', async () => {
     const token = 'a tökén of the cluster';
-    const port = await HttpPort.open({ listen: '127.0.0.1:0' }, { ...startingNode, token: Buffer.from(token) });
+    const port = await HttpPort.open(
+      { listen: '127.0.0.1:0' },
+      { ...startingNode, authenticator: authenticatorOf(Buffer.from(token)) },
+    );
     const httpCredentials = { username: 'anybody', password: token };
     // What a proxy on this machine passes on comes from another one.
     const context = await browser().newContext({

@@ -8,6 +8,7 @@ import { members } from './members.ts';
 import { clocks, network } from './network.ts';
 import { quorum } from './quorum.ts';
 import { disk, fsync, memory } from './resources.ts';
+import { security } from './security.ts';
 import { settings } from './settings.ts';
 import { versions } from './versions.ts';
 import { names } from './wording.ts';
@@ -24,6 +25,7 @@ const allChecks: readonly Check[] = [
   backups,
   clocks,
   versions,
+  security,
   settings,
 ];
 

@@ -2,7 +2,7 @@
 
 import type { Logger } from '@holdfast/base';
 import { PassingMap } from '@holdfast/base';
-import { type Principal, type RequestService, rootPrincipal } from '@holdfast/frontend';
+import type { RequestService } from '@holdfast/frontend';
 import {
   type Answers,
   decodeRequestFrame,
@@ -54,15 +54,13 @@ export interface ClientConnectionPorts extends HandshakePorts {
   readonly restriction: { readonly operationCodes: ReadonlySet<number>; readonly refusal: Failure } | undefined;
 }
 
-type Client = AcceptedClient & { readonly principal: Principal };
-
 export class ClientConnection implements ReplyTarget {
   readonly #channel: Channel;
   readonly #ports: ClientConnectionPorts;
   #state: 'handshake' | 'open' | 'closed' = 'handshake';
   readonly #handshake: ClientHandshake;
   /** Set by the handshake. */
-  #client: Client | undefined;
+  #client: AcceptedClient | undefined;
   #timer: Timer | undefined;
   /** Sizes of the unanswered requests, by number. */
   readonly #open = new PassingMap<number, number>();
@@ -74,7 +72,10 @@ export class ClientConnection implements ReplyTarget {
   constructor(channel: Channel, ports: ClientConnectionPorts) {
     this.#channel = channel;
     this.#ports = ports;
-    this.#handshake = new ClientHandshake(channel, ports, (client) => this.#opened(client));
+    this.#handshake = new ClientHandshake(channel, ports, {
+      onAccepted: (client) => this.#opened(client),
+      onRefused: (error) => this.refuse(failureOf(error)),
+    });
     channel.frameBytesMax = handshakeFrameBytesMax;
     channel.onFrame = (frame) => this.#receive(frame);
     channel.onClose = () => this.#closed();
@@ -147,7 +148,7 @@ export class ClientConnection implements ReplyTarget {
   }
 
   #opened(client: AcceptedClient): void {
-    this.#client = { ...client, principal: rootPrincipal(this.#channel.remote.address) };
+    this.#client = client;
     this.#state = 'open';
     this.#channel.frameBytesMax = limits.frameBytesMax;
     this.#timer?.cancel();
@@ -156,7 +157,7 @@ export class ClientConnection implements ReplyTarget {
       restriction === undefined ? undefined : clock.after(restrictedMs, () => this.refuse(restriction.refusal));
   }
 
-  #receiveRequests(client: Client, frame: Uint8Array): void {
+  #receiveRequests(client: AcceptedClient, frame: Uint8Array): void {
     const requests = decodeRequestFrame(plainBytes(frame));
     for (const request of requests) {
       if (this.#open.has(request.number)) {
@@ -182,7 +183,7 @@ export class ClientConnection implements ReplyTarget {
     return this.#ports.restriction?.operationCodes.has(operationCode) !== false;
   }
 
-  #submit(client: Client, request: WireRequest): void {
+  #submit(client: AcceptedClient, request: WireRequest): void {
     const { restriction, requests } = this.#ports;
     if (restriction !== undefined && !this.#isServed(request)) {
       requests.reject(client.principal, request, restriction.refusal, this);
@@ -236,6 +237,7 @@ export class ClientConnection implements ReplyTarget {
   #closed(): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
+    this.#handshake.close();
     this.#timer?.cancel();
     this.#open.clear();
     this.#openBytes = 0;

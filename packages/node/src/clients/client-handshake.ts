@@ -1,5 +1,14 @@
 /** The node's side of the handshake: extended if the client offers it, basic with clients before 0.2.0. */
 import {
+  type Authenticator,
+  type Caller,
+  type Credential,
+  type Grant,
+  invalidCredential,
+  type Principal,
+  passwordCredential,
+} from '@holdfast/frontend';
+import {
   decodeAuthenticate,
   decodeHello,
   decodeProof,
@@ -15,7 +24,6 @@ import {
   type ProvenHandshake,
   protocolVersion,
   RequestError,
-  verifierOf,
   verifyClientProof,
   type Welcome,
 } from '@holdfast/protocol';
@@ -24,7 +32,7 @@ import type { Channel } from '@holdfast/transport';
 export interface HandshakePorts {
   readonly selfPeerId: string;
   readonly clusterId: string;
-  readonly token: Uint8Array | undefined;
+  readonly authenticator: Authenticator;
   readonly randomBytes: (size: number) => Uint8Array;
   /** The current state of this node and the cluster, for a new client. */
   readonly welcome: () => Pick<Welcome, 'name' | 'logTimeMs' | 'leader' | 'members' | 'extensions'>;
@@ -34,20 +42,31 @@ export interface HandshakePorts {
 export interface AcceptedClient {
   readonly clientId: Uint8Array;
   readonly bornMs: number;
+  readonly principal: Principal;
   /** Empty after a basic handshake. */
   readonly extensions: Extensions;
+}
+
+interface HandshakeEvents {
+  readonly onAccepted: (client: AcceptedClient) => void;
+  /** The connection must be closed: authentication failed, or is no longer valid. */
+  readonly onRefused: (error: unknown) => void;
 }
 
 export class ClientHandshake {
   readonly #channel: Channel;
   readonly #ports: HandshakePorts;
-  readonly #onAccepted: (client: AcceptedClient) => void;
+  readonly #events: HandshakeEvents;
+  readonly #caller: Caller;
+  #unwatch: (() => void) | undefined;
+  #isClosed = false;
   #next: (frame: Uint8Array) => void = (frame) => this.#receiveHello(decodeHello(frame));
 
-  constructor(channel: Channel, ports: HandshakePorts, onAccepted: (client: AcceptedClient) => void) {
+  constructor(channel: Channel, ports: HandshakePorts, events: HandshakeEvents) {
     this.#channel = channel;
     this.#ports = ports;
-    this.#onAccepted = onAccepted;
+    this.#events = events;
+    this.#caller = { address: channel.remote.address, isLocal: channel.remote.loopback };
   }
 
   /** @throws {RequestError} why the connection must be closed */
@@ -57,13 +76,17 @@ export class ClientHandshake {
     step(frame);
   }
 
+  close(): void {
+    this.#isClosed = true;
+    this.#unwatch?.();
+  }
+
   #receiveHello(hello: Hello): void {
-    const { clusterId, token, randomBytes, selfPeerId } = this.#ports;
+    const { clusterId, randomBytes, selfPeerId } = this.#ports;
     const { remote } = this.#channel;
     if (hello.clusterId !== null && hello.clusterId !== clusterId) {
       throw new RequestError({ code: 'WRONG_CLUSTER', expected: hello.clusterId, actual: clusterId });
     }
-    if (token === undefined && !remote.loopback) throw notAuthorised('this node serves its own machine only');
     const transcript = {
       clusterId,
       clientPeerId: remote.peerId,
@@ -81,38 +104,53 @@ export class ClientHandshake {
     this.#channel.send(encodeChallenge({ clusterId, nonce }));
     this.#next = (frame) => {
       const { proofs, extensions } = decodeAuthenticate(frame);
-      const { token } = this.#ports;
-      let proof: Uint8Array | null = null;
-      if (token !== undefined && (proofs.length > 0 || !this.#channel.remote.loopback)) {
-        const verifier = verifierOf(token);
-        if (!proofs.some((given) => verifyClientProof(verifier, given.proof, transcript))) {
-          throw notAuthorised(proofs.length > 0 ? 'the token is not the one of this cluster' : 'a token is required');
-        }
-        proof = nodeProof(verifier, transcript);
-      }
-      const about = { extensions: {}, ...this.#ports.welcome() };
-      this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));
-      this.#onAccepted({ ...identityOf(hello, about.logTimeMs), extensions });
+      const credentials = proofs.map(
+        ({ tokenName, proof }): Credential => ({
+          tokenName,
+          matches: (verifier) => verifyClientProof(verifier, proof, transcript),
+        }),
+      );
+      this.#authenticate(credentials, ({ principal, verifier }) => {
+        const proof = verifier === undefined ? null : nodeProof(verifier, transcript);
+        const about = { extensions: {}, ...this.#ports.welcome() };
+        this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));
+        this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });
+      });
     };
   }
 
+  /** The node proves itself first, so only the current root secret can be used. */
   #basic(hello: Hello, transcript: ProvenHandshake): void {
     const { clusterId, nodeNonce: nonce } = transcript;
-    const { token } = this.#ports;
-    const { extensions: _unsupported, ...about } = this.#ports.welcome();
-    const tokenRequired = token !== undefined && !this.#channel.remote.loopback;
-    const proof = token === undefined ? null : handshakeProof(token, 'node', transcript);
+    const { authenticator, welcome } = this.#ports;
+    const [secret] = authenticator.rootSecrets;
+    const { extensions: _unsupported, ...about } = welcome();
+    const accept = ({ principal }: Grant): void =>
+      this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions: {} });
+    const tokenRequired = secret !== undefined && authenticator.anonymous(this.#caller) === undefined;
+    if (!tokenRequired) this.#authenticate([], accept);
+    const proof = secret === undefined ? null : handshakeProof(secret, 'node', transcript);
     this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired, proof }));
-    const client = { ...identityOf(hello, about.logTimeMs), extensions: {} };
     // A local client may send a proof although none is required; a wrong one is refused all the same.
     this.#next = (frame) => {
       const given = decodeProof(frame);
-      if (token !== undefined && !isSameProof(given, handshakeProof(token, 'client', transcript))) {
-        throw notAuthorised('the token is not the one of this cluster');
-      }
-      if (tokenRequired) this.#onAccepted(client);
+      const isValid = secret !== undefined && isSameProof(given, handshakeProof(secret, 'client', transcript));
+      this.#authenticate([isValid ? passwordCredential(secret) : invalidCredential], accept);
     };
-    if (!tokenRequired) this.#onAccepted(client);
+  }
+
+  /** Synchronous for the root secret: in the basic handshake, requests follow the proof at once. */
+  #authenticate(credentials: readonly Credential[], onGranted: (grant: Grant) => void): void {
+    const { authenticator } = this.#ports;
+    const { onRefused } = this.#events;
+    const granted = (grant: Grant): void => {
+      if (this.#isClosed) return;
+      this.#unwatch = authenticator.watch(grant, (reason) => onRefused(new RequestError(reason)));
+      onGranted(grant);
+    };
+    const result = authenticator.authenticate(this.#caller, credentials);
+    if (result instanceof Promise) result.then(granted).catch(onRefused);
+    else granted(result);
   }
 }
 
@@ -127,9 +165,4 @@ function unexpectedFrame(): never {
     problem: 'unexpected frame in the handshake',
     hint: 'authenticate once, and wait for the welcome',
   });
-}
-
-function notAuthorised(problem: string): RequestError {
-  const hint = "give the cluster's token with --token-file or HOLDFAST_TOKEN_FILE";
-  return new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
 }

@@ -11,7 +11,8 @@ export interface ClientEntrance {
   readonly host: Host;
   /** Where others reach this node. */
   readonly address: string;
-  readonly token: Uint8Array | undefined;
+  /** The root secrets as of now. */
+  readonly token: (() => readonly Uint8Array[]) | undefined;
   /** Serves a client. */
   readonly accept: (channel: Channel) => void;
 }

@@ -7,13 +7,13 @@ import type { Subject as RedisBackend } from '@holdfast/redis';
 import { atTurnEnd } from '@holdfast/transport';
 import type { Member } from '../member.ts';
 import { processGauges } from '../meters/process-gauges.ts';
-import type { EmbeddedNode } from '../running-node.ts';
+import type { ServingNode } from '../running-node.ts';
 
 export interface CurrentNode {
   /** Undefined while the node starts or restarts. */
   member: Member | undefined;
   /** Set once it serves for the first time. */
-  node: EmbeddedNode | undefined;
+  node: ServingNode | undefined;
 }
 
 const starting = 'this node is starting';

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { Authenticator } from '@holdfast/frontend';
 import { type Backend, localPrincipal, Requester, RequestService } from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
@@ -6,7 +7,8 @@ import { CacheKeeper, databaseOf, RedisPort, SentinelPort, type Statistics } fro
 import { atTurnEnd } from '@holdfast/transport';
 import type { NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
-import type { EmbeddedNode } from '../running-node.ts';
+import type { EmbeddedNode, ServingNode } from '../running-node.ts';
+import { createAuthenticator, replaceRootSecrets } from '../start/authentication.ts';
 import { systemClock } from '../system-clock.ts';
 import { type CurrentNode, httpBackend, redisBackend } from './backends.ts';
 import type { OwnRedisPort } from './redis-peers.ts';
@@ -15,6 +17,7 @@ import type { OwnRedisPort } from './redis-peers.ts';
 export class Gateways {
   readonly meters: Meters;
   readonly requests: RequestService;
+  readonly authenticator: Authenticator;
   readonly #config: NodeConfig;
   readonly #current: CurrentNode = { member: undefined, node: undefined };
   #areOpen = false;
@@ -34,12 +37,15 @@ export class Gateways {
       meter: meters.requests,
       log: config.log,
     });
+    this.authenticator = createAuthenticator(config, meters, this.requests.audit);
   }
 
   /** Of the life that the node has now; undefined: it is starting. */
   set member(member: Member | undefined) {
     this.#current.member = member;
-    if (member === undefined) this.requests.detach();
+    if (member !== undefined) return;
+    this.requests.detach();
+    this.authenticator.useTokens(undefined);
   }
 
   /**
@@ -51,9 +57,9 @@ export class Gateways {
   async open(nodeListen: string, advertised: string | undefined): Promise<void> {
     if (this.#areOpen) return;
     this.#areOpen = true;
-    const { http, redis, token, log: report } = this.#config;
+    const { http, redis, log: report } = this.#config;
     const backend: Backend = {
-      token,
+      authenticator: this.authenticator,
       report,
       requests: this.requests,
       hasStarted: () => this.#current.node !== undefined,
@@ -70,6 +76,7 @@ export class Gateways {
     this.#redis = port;
     if (redis.sentinel === undefined) return;
     this.#sentinel = await SentinelPort.open(redis.sentinel, {
+      authenticator: this.authenticator,
       redisAddress: redis.advertise ?? port.address,
       sentinelAddress: () =>
         this.#current.node === undefined ? null : this.#sentinelAddress(this.#current.node.advertised),
@@ -104,7 +111,7 @@ export class Gateways {
   }
 
   /** The node that serves now, with its ports. */
-  serve(node: EmbeddedNode): EmbeddedNode {
+  serve(node: ServingNode): EmbeddedNode {
     this.#current.node = node;
     this.#caches = this.#keepCaches(node);
     void this.#sentinel?.refresh();
@@ -117,6 +124,10 @@ export class Gateways {
       ...(http !== null && { http }),
       ...(this.#redis && { redis: this.#redis.address }),
       client: (options) => node.client(options),
+      setRootSecrets: (current, next) => {
+        replaceRootSecrets(this.authenticator, this.#config.log, current, next);
+        this.requests.audit.action(localPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
+      },
       stop: async () => {
         await this.#closeRedis();
         // Until its end HTTP says that the node stops.
@@ -155,7 +166,7 @@ export class Gateways {
     return !this.#isClosing && this.#current.member?.observation.isInService === true;
   }
 
-  #keepCaches(node: EmbeddedNode): CacheKeeper {
+  #keepCaches(node: ServingNode): CacheKeeper {
     return new CacheKeeper(this.#config.redis?.caches ?? [], {
       requester: new Requester(this.requests, { ...localPrincipal('cache eviction'), role: 'app' }),
       nowMs: () => this.#current.member?.timeMs ?? Date.now(),

@@ -1,6 +1,7 @@
 import type { Overview } from '@holdfast/protocol';
 import { ClientHandler } from '../clients/client-handler.ts';
 import { Reception } from '../clients/reception.ts';
+import { tokenSourceOf } from '../clients/token-source.ts';
 import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
@@ -11,18 +12,19 @@ export class ClientServices {
 
   constructor(context: MemberContext, { directory }: PeerNetwork, cluster: ClusterServices, overview: () => Overview) {
     const { parts, replica, log, notReady } = context;
-    const { identity, host, door, token } = parts;
+    const { identity, host, door, authenticator } = parts;
     const { clock, soon, randomBytes } = parts.environment;
     const { view, check, administration } = cluster;
     const reception = new Reception({ replica, view, check, administration, overview, notReady });
     parts.requests.attach(reception, () => clientBirthTimeMs(context));
+    authenticator.useTokens(tokenSourceOf(context));
     this.native = new ClientHandler({
       host,
       door,
       clock,
       soon,
       clusterId: identity.clusterId,
-      token,
+      authenticator,
       randomBytes,
       requests: parts.requests,
       log,

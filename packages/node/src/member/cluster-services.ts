@@ -22,7 +22,7 @@ export class ClusterServices {
 
   /** @param drainHere takes this node out of load balancing */
   constructor({ parts, replica, log }: MemberContext, network: PeerNetwork, drainHere: (forMs: number) => void) {
-    const { identity, host, token } = parts;
+    const { identity, host, authenticator } = parts;
     const { clock, randomBytes } = parts.environment;
     const { nodeId: selfNodeId, clusterId } = identity;
     const { directory, queries, isLinkUp } = network;
@@ -48,7 +48,8 @@ export class ClusterServices {
     this.joins = new JoinServer({
       ...common,
       host,
-      token,
+      authenticator,
+      audit: parts.requests.audit,
       randomBytes,
       allocate: async (request) => admission.admit(request),
     });

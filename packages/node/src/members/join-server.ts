@@ -1,6 +1,13 @@
 /** Lets new nodes in: checks that they may, shows them that this is the cluster they look for, hands out the id. */
 
 import type { Logger } from '@holdfast/base';
+import {
+  type AuditLog,
+  type Authenticator,
+  type Credential,
+  invalidCredential,
+  passwordCredential,
+} from '@holdfast/frontend';
 import { problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
 import { type Clock, PeerError } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
@@ -27,10 +34,10 @@ export interface JoinServerOptions {
   readonly host: Host;
   readonly clock: Clock;
   readonly clusterId: string;
-  /** The cluster's shared secret; undefined: only joiners on this machine are let in. */
-  readonly token: Uint8Array | undefined;
+  readonly authenticator: Authenticator;
   readonly randomBytes: (size: number) => Uint8Array;
   readonly log: Logger;
+  readonly audit: Pick<AuditLog, 'action'>;
   /**
    * Gives the joiner an id and adds it as a learner, here or at the leader. The same (peerId, nonce) must get the same
    * id. RequestErrors reach the joiner, who tries again after NOT_READY, NO_QUORUM and OVERLOADED.
@@ -88,33 +95,39 @@ export class JoinServer {
   }
 
   async #admit(conversation: Conversation, channel: Channel): Promise<JoinReply> {
-    const { clusterId, token, randomBytes, host, allocate } = this.#options;
-    const { peerId, loopback } = channel.remote;
+    const { clusterId, authenticator, randomBytes, host, allocate } = this.#options;
+    const { peerId, address, loopback } = channel.remote;
+    const caller = { address, isLocal: loopback };
+    // Tokens admit no members. The member proves itself first, so only the current root secret can be used.
+    const [token] = authenticator.rootSecrets;
     const hello = decodeJoinHello(await conversation.next(frameTimeoutMs));
     if (token === undefined && !loopback) throw refused('this node takes in no nodes from other machines', noTokenHere);
     if (token === undefined && hello.hasToken)
       throw refused('this cluster has no token to compare yours with', noTokenHere);
-    const tokenRequired = token !== undefined && (!loopback || hello.hasToken);
-    if (tokenRequired && !hello.hasToken) throw refused('this cluster asks for a token', giveToken);
+    const tokenRequired = token !== undefined && (hello.hasToken || authenticator.anonymous(caller) === undefined);
+    // Refuses at once a joiner that needs a secret and has none.
+    if (!hello.hasToken) await authenticator.authenticate(caller, []);
     const challenges = { joiner: hello.challenge, member: randomBytes(challengeBytes) };
     const peers = { joiner: peerId, member: host.peerId };
     const ownProof = tokenRequired ? proof(token, ...joinProofParts('member', peers, clusterId, challenges)) : null;
     const { member: challenge } = challenges;
     conversation.send(encodeJoinChallenge({ clusterId, challenge, tokenRequired, proof: ownProof }));
     const ask = decodeJoinAsk(await conversation.next(frameTimeoutMs));
+    const credentials: Credential[] = [];
     if (tokenRequired) {
       const given = ask.proof ?? new Uint8Array(0);
-      if (!verifyProof(token, given, ...joinProofParts('joiner', peers, clusterId, challenges))) {
-        throw refused('the token is not the one of this cluster', giveToken);
-      }
+      const isValid = verifyProof(token, given, ...joinProofParts('joiner', peers, clusterId, challenges));
+      credentials.push(isValid ? passwordCredential(token) : invalidCredential);
     }
-    return allocate({ peerId, nonce: ask.nonce, name: ask.name, address: ask.address });
+    const { principal } = await authenticator.authenticate(caller, credentials);
+    const reply = await allocate({ peerId, nonce: ask.nonce, name: ask.name, address: ask.address });
+    this.#options.audit.action(principal, 'join', 'ok', `nodeId=${reply.nodeId} name=${JSON.stringify(ask.name)}`);
+    return reply;
   }
 }
 
 const noTokenHere =
   'start the members with --token-file and the same secret, or join without one from the same machine';
-const giveToken = "give the cluster's secret with --token-file";
 
 function refused(problem: string, hint: string): RequestError {
   return new RequestError({ code: 'NOT_AUTHORISED', problem, hint });

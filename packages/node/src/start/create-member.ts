@@ -62,7 +62,7 @@ export function createMember(
       placesOf,
       onFound: (address) => knownMembers.noteAddress(address),
     },
-    token: config.token,
+    authenticator: gateways.authenticator,
     snapshotBytesPerSecond: config.snapshotBytesPerSecond ?? defaults.snapshotBytesPerSecond,
     backupStatus: config.backupStatus ?? (() => null),
     redis: gateways.redisForPeers(address),

@@ -4,7 +4,7 @@ import { RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import { StorageError } from '@holdfast/storage';
 import { type EmbeddedClientOptions, EmbeddedClients } from '../clients/embedded-client.ts';
-import type { EmbeddedNode, NodeLife } from '../running-node.ts';
+import type { NodeLife, ServingNode } from '../running-node.ts';
 
 /** A disk that damages the engine more often than this in the span is not to be trusted with it. */
 const REPAIRS_MAX = 3;
@@ -29,7 +29,7 @@ interface RepairOptions {
  * other failure ends it.
  * @throws what the first start throws, unless it is damage
  */
-export async function startRepairing(start: Start, options: RepairOptions): Promise<EmbeddedNode> {
+export async function startRepairing(start: Start, options: RepairOptions): Promise<ServingNode> {
   const repairs = new EngineRepairs(start, options);
   return new RepairingNode(await repairs.start(options.signal), repairs);
 }
@@ -108,7 +108,7 @@ function isFull(error: unknown): boolean {
   return error instanceof RequestError && error.code === 'NO_SPACE';
 }
 
-class RepairingNode implements EmbeddedNode {
+class RepairingNode implements ServingNode {
   readonly name: string;
   readonly peerId: string;
   readonly address: string;

@@ -1,7 +1,7 @@
 /** Commands about the connection itself. */
 
-import { localPrincipal } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
+import { defaultUser } from '../connection/login.ts';
 import { isOnlyListening } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { databasesMax } from '../values/ids.ts';
@@ -12,7 +12,6 @@ import { requireDatabase } from './permissions.ts';
 import { redisVersion } from './server-info.ts';
 
 const pong = new Status('PONG');
-const defaultUser = 'default';
 
 function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 2) throw new ReplyError("ERR wrong number of arguments for 'ping' command");
@@ -29,22 +28,16 @@ function select(session: ClientSession, args: readonly Buffer[]): Reply {
   return ok;
 }
 
-function auth(session: ClientSession, args: readonly Buffer[]): Reply {
-  if (args.length > 3) throw new ReplyError(syntaxError);
-  const [user = defaultUser, password = Buffer.alloc(0)] =
-    args.length === 3 ? [String(args[1]), args[2]] : [undefined, args[1]];
-  logIn(session, user, password);
+async function auth(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  await session.login.authenticate(...loginIn(args));
   return ok;
 }
 
-function logIn(session: ClientSession, user: string, password: Buffer): void {
-  const standing = user === defaultUser ? session.admit(password) : 'wrong';
-  if (standing === 'shut') {
-    throw new ReplyError(
-      'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?',
-    );
-  }
-  if (standing === 'wrong') throw new ReplyError('WRONGPASS invalid username-password pair or user is disabled.');
+/** The arguments of AUTH. */
+export function loginIn(args: readonly Buffer[]): readonly [user: string, password: Buffer] {
+  const [, first, second] = args;
+  if (first === undefined || args.length > 3) throw new ReplyError(syntaxError);
+  return second === undefined ? [defaultUser, first] : [String(first), second];
 }
 
 interface Greeting {
@@ -53,7 +46,7 @@ interface Greeting {
   readonly name: string | undefined;
 }
 
-function greetingIn(args: readonly Buffer[]): Greeting {
+export function greetingIn(args: readonly Buffer[]): Greeting {
   const asked = args[1] === undefined ? undefined : integerIn(args[1]);
   if (args.length > 1 && asked === undefined) {
     throw new ReplyError('ERR Protocol version is not an integer or out of range');
@@ -78,9 +71,9 @@ function greetingIn(args: readonly Buffer[]): Greeting {
   return greeting;
 }
 
-function hello(session: ClientSession, args: readonly Buffer[]): Reply {
+async function hello(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
   const { version = session.version, login, name } = greetingIn(args);
-  if (login !== undefined) logIn(session, ...login);
+  if (login !== undefined) await session.login.authenticate(...login);
   if (session.principal === undefined) {
     throw new ReplyError(
       'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
@@ -119,7 +112,7 @@ function reset(session: ClientSession): Reply {
   session.database = 0;
   session.name = '';
   session.version = 2;
-  session.principal = session.isNear ? localPrincipal(session.address) : undefined;
+  session.login.reset();
   return new Status('RESET');
 }
 
@@ -128,8 +121,8 @@ const echo: ConnectionCommand['run'] = (_, args) => args[1] ?? null;
 const anyone = { kind: 'connection', access: 'monitor', isForAnyone: true } as const;
 
 export const connection: readonly ConnectionCommand[] = [
-  { ...anyone, name: 'auth', arity: -2, run: auth },
-  { ...anyone, name: 'hello', arity: -1, run: hello },
+  { ...anyone, name: 'auth', arity: -2, isAlone: true, run: auth },
+  { ...anyone, name: 'hello', arity: -1, isAlone: true, run: hello },
   { ...anyone, name: 'quit', arity: -1, inTransaction: 'unqueued', isForSubscribers: true, run: quit },
   { ...anyone, name: 'reset', arity: 1, inTransaction: 'unqueued', isForSubscribers: true, run: reset },
   { kind: 'connection', access: 'monitor', name: 'ping', arity: -1, isForSubscribers: true, run: ping },

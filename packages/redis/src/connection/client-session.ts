@@ -4,6 +4,7 @@ import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { Statistics } from '../statistics.ts';
 import type { Subject } from '../subject.ts';
+import type { Login } from './login.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What one connection has told of itself, and where it stands. */
@@ -15,14 +16,13 @@ export interface ClientSession extends Subscriber {
   /** That of this end. */
   readonly localAddress: string;
   readonly bornMs: number;
-  /** It needs no password. */
+  /** It connected over loopback. */
   readonly isNear: boolean;
   /** Undefined until it has authenticated. */
-  principal: Principal | undefined;
+  readonly principal: Principal | undefined;
   /** Submits requests as that principal. @throws {ReplyError} NOAUTH */
   readonly requester: Requester;
-  /** It has given the password, so other machines would admit it too. */
-  readonly hasPassword: boolean;
+  readonly login: Login;
   version: ProtocolVersion;
   database: number;
   name: string;
@@ -39,8 +39,6 @@ export interface ClientSession extends Subscriber {
   moving: { readonly wantsAddress: boolean; readonly database: number } | undefined;
   /** Ends all its subscriptions. */
   unsubscribe(): void;
-  /** Whether this secret admits it, which then holds. */
-  admit(secret: Buffer): 'member' | 'wrong' | 'shut';
   /** Ends it when all that was asked before has its reply. */
   close(): void;
   /** Ends it at once. */

@@ -1,15 +1,8 @@
 /** One connection: requests in, replies out in their order. */
 
 import type { Socket } from 'node:net';
-import {
-  isLoopbackAddress,
-  localPrincipal,
-  type Principal,
-  Requester,
-  type RequestService,
-  rootPrincipal,
-  standingOf,
-} from '@holdfast/frontend';
+import { isLoopback } from '@holdfast/base';
+import { type Authenticator, type Principal, Requester, type RequestService } from '@holdfast/frontend';
 import type { KeyCommand } from '../commands/call.ts';
 import { Call } from '../commands/call.ts';
 import type { Command, ConnectionCommand } from '../commands/definition.ts';
@@ -23,6 +16,7 @@ import { replyErrorOf, tooLong } from '../work/problems.ts';
 import { timeoutMs } from '../work/reading.ts';
 import type { Task } from '../work/worker.ts';
 import type { ClientSession, PortFacts } from './client-session.ts';
+import { Login } from './login.ts';
 import { authorize, noAuth, whyNot } from './refusal.ts';
 import { Transaction, Watch } from './transaction.ts';
 
@@ -41,7 +35,7 @@ const behindBytesMax = 32 * 1_048_576;
 
 export interface ConnectionPorts {
   readonly facts: PortFacts;
-  readonly token: Uint8Array | undefined;
+  readonly authenticator: Authenticator;
   readonly requests: RequestService;
   readonly keys: KeysOfCluster;
   /** Calls `flush` when all that is ready now has been handled. */
@@ -52,7 +46,7 @@ export interface ConnectionPorts {
 /** The place of a reply among the others. */
 interface Slot {
   reply: Reply | undefined;
-  readonly version: ProtocolVersion;
+  version: ProtocolVersion;
   /** Of what was asked, or of a message. */
   readonly sizeBytes: number;
 }
@@ -64,8 +58,7 @@ export class Connection implements ClientSession {
   readonly bornMs = Date.now();
   readonly isNear: boolean;
   readonly watched = new Map<string, number | null>();
-  principal: Principal | undefined;
-  hasPassword = false;
+  readonly login: Login;
   subscriptions = 0;
   moving: ClientSession['moving'];
   version: ProtocolVersion = 2;
@@ -97,9 +90,8 @@ export class Connection implements ClientSession {
     this.#ports = ports;
     this.address = addressOf(remoteAddress, remotePort);
     this.localAddress = addressOf(localAddress, localPort);
-    this.isNear = isLoopbackAddress(remoteAddress);
-    this.principal = this.isNear ? localPrincipal(this.address) : undefined;
-    this.#reader.isTrusted = this.principal !== undefined;
+    this.isNear = isLoopback(remoteAddress ?? '');
+    this.login = new Login(ports.authenticator, { address: this.address, isLocal: this.isNear }, () => this.destroy());
     if (this.principal === undefined) this.#waitForPassword();
     socket.on('data', (bytes: Buffer) => {
       this.#reader.push(bytes);
@@ -127,14 +119,8 @@ export class Connection implements ClientSession {
     return this.#requester;
   }
 
-  admit(secret: Buffer): 'member' | 'wrong' | 'shut' {
-    const standing = standingOf(this.#socket.remoteAddress, secret, this.#ports.token);
-    if (standing === 'member') {
-      this.principal = rootPrincipal(this.address);
-      this.hasPassword = true;
-      this.#reader.isTrusted = true;
-    }
-    return standing === 'unknown' ? 'wrong' : standing;
+  get principal(): Principal | undefined {
+    return this.login.principal;
   }
 
   push(message: Push, sizeBytes: number): void {
@@ -201,6 +187,7 @@ export class Connection implements ClientSession {
   #readOn(): void {
     try {
       while (this.#mayRead()) {
+        this.#reader.isTrusted = this.principal !== undefined;
         const args = this.#reader.next();
         if (args === undefined) break;
         if (args.length > 0) this.#take(args);
@@ -318,16 +305,21 @@ export class Connection implements ClientSession {
   /** Something that waits for all before, and for which all that follows waits. */
   #alone(run: () => Promise<Reply>): void {
     this.#next = () => {
-      this.#await(run);
+      this.#await(async (slot) => {
+        const reply = await run();
+        // HELLO replies in the version that it selects.
+        slot.version = this.version;
+        return reply;
+      });
       this.#next = () => {};
     };
     if (this.#slots.length === 0) this.#ports.flushSoon(this);
   }
 
   /** Its reply comes before the messages that it causes. */
-  #await(run: () => Promise<Reply>): void {
+  #await(run: (slot: Slot) => Promise<Reply>): void {
     const slot = this.#open();
-    run().then(
+    run(slot).then(
       (reply) => this.#settle(slot, reply),
       (error) => this.#settle(slot, replyErrorOf(error, false)),
     );
@@ -353,6 +345,7 @@ export class Connection implements ClientSession {
 
   #closed(): void {
     this.#isClosed = true;
+    this.login.close();
     this.#slots = [];
     this.#next = undefined;
     this.transaction = undefined;

@@ -1,7 +1,6 @@
 /** The push `MOVING`: a client that asked for it changes to another node before this one stops, and loses no request. */
 
-import { splitHostPort } from '@holdfast/base';
-import { isLoopbackAddress } from '@holdfast/frontend';
+import { isLoopback, splitHostPort } from '@holdfast/base';
 import { Push } from '../protocol/reply.ts';
 import type { ClientSession } from './client-session.ts';
 
@@ -24,9 +23,9 @@ export function movingPush(session: ClientSession, targets: readonly string[], n
   return target === undefined ? undefined : new Push([['MOVING', number, movingSeconds, target]]);
 }
 
-function canUse({ isNear, hasPassword }: ClientSession, address: string): boolean {
+function canUse({ isNear, login }: ClientSession, address: string): boolean {
   const { host } = splitHostPort(address);
   // Clients cut the address at its first colon.
   if (host.includes(':')) return false;
-  return host === 'localhost' || isLoopbackAddress(host) ? isNear : hasPassword;
+  return isLoopback(host) ? isNear : login.hasPassword;
 }

@@ -1,6 +1,11 @@
 import type { Socket } from 'node:net';
+import { joinHostPort } from '@holdfast/base';
+import type { Authenticator } from '@holdfast/frontend';
+import { greetingIn, loginIn } from '../commands/connection.ts';
 import { matches } from '../commands/glob.ts';
 import { redisVersion } from '../commands/server-info.ts';
+import { Login } from '../connection/login.ts';
+import { noAuth } from '../connection/refusal.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
 import { MapReply, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
@@ -10,17 +15,18 @@ import { hostAndPort, masterName, runIdOf, sentinelReply, type Topology } from '
 /** How long a closing connection may take to read its last messages. */
 const closeWithinMs = 1_000;
 const sentinelText = `redis_version:${redisVersion}\r\nredis_mode:sentinel\r\nloading:0\r\nsentinel_masters:1\r\n`;
-/** Clients are unauthenticated, so their memory is tightly limited. */
+/** Clients may be unauthenticated, so their memory is tightly limited. */
 const unsentBytesMax = 65_536;
 const subscriptionsMax = 32;
 
 export interface SentinelFacts {
+  readonly authenticator: Authenticator;
   /** `host:port` at which clients reach this Sentinel port. */
   readonly address: () => string;
   readonly topology: () => Topology;
 }
 
-/** One client of the Sentinel port. It can only learn addresses, and needs no password. */
+/** One client of the Sentinel port. It can only learn addresses, and needs a password only with `--auth always`. */
 export class SentinelConnection {
   readonly #socket: Socket;
   readonly #facts: SentinelFacts;
@@ -28,12 +34,19 @@ export class SentinelConnection {
   readonly #reader = new RequestReader();
   readonly #channels = new Set<string>();
   readonly #patterns = new Set<string>();
+  readonly #login: Login | undefined;
+  #isAuthenticating = false;
   #version: ProtocolVersion = 2;
 
   constructor(socket: Socket, facts: SentinelFacts, writer: ReplyWriter) {
     this.#socket = socket;
     this.#facts = facts;
     this.#writer = writer;
+    if (facts.authenticator.mode === 'always') {
+      const address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
+      this.#login = new Login(facts.authenticator, { address, isLocal: false }, () => socket.destroy());
+      socket.once('close', () => this.#login?.close());
+    }
     socket.on('data', (bytes: Buffer) => {
       if (!socket.writable) return;
       this.#reader.push(bytes);
@@ -71,8 +84,12 @@ export class SentinelConnection {
 
   #answerAll(): void {
     try {
-      for (let args = this.#reader.next(); args !== undefined; args = this.#reader.next()) {
-        if (args.length > 0) this.#answer(args.map(String));
+      while (!this.#isAuthenticating) {
+        const args = this.#reader.next();
+        if (args === undefined) break;
+        if (this.#login !== undefined && /^(auth|hello)$/i.test(String(args[0])))
+          void this.#authenticate(this.#login, args);
+        else if (args.length > 0) this.#answer(args.map(String));
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
@@ -81,7 +98,27 @@ export class SentinelConnection {
     }
   }
 
+  /** Handles AUTH or HELLO. Later commands wait for it. */
+  async #authenticate(login: Login, args: readonly Buffer[]): Promise<void> {
+    this.#isAuthenticating = true;
+    this.#socket.pause();
+    const attempt = async (): Promise<void> => {
+      const given = /^auth$/i.test(String(args[0])) ? loginIn(args) : greetingIn(args).login;
+      if (given !== undefined) await login.authenticate(...given);
+      this.#answer(args.map(String));
+    };
+    // If this node cannot verify the token now, a closed connection sends the client to the next Sentinel.
+    await attempt().catch((error: unknown) => (error instanceof ReplyError ? this.#write(error) : this.end()));
+    this.#isAuthenticating = false;
+    this.#socket.resume();
+    if (this.#socket.writable) this.#answerAll();
+  }
+
   #answer([name = '', ...args]: readonly string[]): void {
+    if (this.#login !== undefined && this.#login.principal === undefined && !/^quit$/i.test(name)) {
+      this.#write(new ReplyError(noAuth));
+      return;
+    }
     switch (name.toLowerCase()) {
       case 'sentinel':
         this.#sentinel(args);

@@ -2,7 +2,9 @@
  * Answers as a Redis Sentinel. Every node accepts every command, so a node in service reports itself as the master;
  * any other node reports a peer that is in service.
  */
+
 import { createServer, type Server, type Socket } from 'node:net';
+import type { Authenticator } from '@holdfast/frontend';
 import { listenAt, OpenSockets, type ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -17,6 +19,7 @@ const closeWithinMs = 1_000;
 
 /** The node behind the port. */
 export interface SentinelBackend {
+  readonly authenticator: Authenticator;
   readonly redisAddress: string;
   /** The address that peers list for this port; null until it is known. */
   readonly sentinelAddress: () => string | null;
@@ -50,6 +53,7 @@ export class SentinelPort {
     this.#sockets = new OpenSockets(server);
     this.#backend = backend;
     const facts: SentinelFacts = {
+      authenticator: backend.authenticator,
       address: () => backend.sentinelAddress() ?? this.address,
       topology: () => this.#update(),
     };

@@ -1,0 +1,130 @@
+/** `token`: creates, lists and revokes access tokens. */
+import { randomBytes } from 'node:crypto';
+import { formatTime } from '@holdfast/base';
+import {
+  formatToken,
+  isTokenExpired,
+  type TokenInfo,
+  tokenRoles,
+  tokenSecretBytes,
+  verifierOf,
+} from '@holdfast/protocol';
+import { type Command, Option } from 'commander';
+import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
+import type { Io, SessionClient } from '../io.ts';
+import { Output, text } from '../output.ts';
+import { durationOption, integerOption, usageError } from '../parse.ts';
+
+interface CreateOptions extends ClusterOptions {
+  readonly role: TokenInfo['role'];
+  readonly prefix?: string;
+  readonly db?: number;
+  readonly expires?: number;
+}
+
+const rolesHelp = `
+Roles:
+  monitor  health and dashboard, without ids or values
+  read     also reads sessions and keys
+  app      also writes them
+  admin    also tokens, backups and cluster operations; cannot admit members`;
+
+export function tokenCommand(io: Io): Command {
+  const create = clusterCommand(io, 'create')
+    .description('Creates a token and prints it. It cannot be shown again: the cluster stores only a verifier.')
+    .argument('<name>', 'identifies the token in the audit log and in metrics')
+    .addOption(new Option('--role <role>', 'what it may do').choices(tokenRoles).makeOptionMandatory())
+    .option('--prefix <prefix>', 'restrict it to ids and keys with this prefix')
+    .option('--db <n>', 'restrict it to this Redis database (default with --prefix: 0)', integerOption('--db', 0, 15))
+    .option(
+      '--expires <duration>',
+      'expire after this long, such as 90d (default: never)',
+      durationOption('--expires', 1),
+    )
+    .addHelpText('after', rolesHelp)
+    .action((name: string, options: CreateOptions) => createToken(io, name, options));
+  const list = clusterCommand(io, 'list')
+    .description('Lists the tokens, without their secrets.')
+    .action((options: ClusterOptions) => listTokens(io, options));
+  const revoke = clusterCommand(io, 'revoke')
+    .description('Revokes a token and closes its connections.')
+    .argument('<name>', 'the name of the token')
+    .action((name: string, options: ClusterOptions) => revokeToken(io, name, options));
+  return newCommand(io, 'token')
+    .description('Manages access tokens.')
+    .addCommand(create)
+    .addCommand(list)
+    .addCommand(revoke);
+}
+
+function createToken(io: Io, name: string, options: CreateOptions): Promise<void> {
+  const { role, prefix = null, db = null, expires: validMs = null } = options;
+  const token = formatToken(name, randomBytes(tokenSecretBytes));
+  return withClient(io, options, async (client) => {
+    const info = await client.execute<'create-token'>({
+      type: 'create-token',
+      name,
+      role,
+      prefix,
+      db,
+      validMs,
+      ...verifierOf(Buffer.from(token)),
+    });
+    const output = new Output(io, options.json === true);
+    if (output.json) output.document({ ...documentOf(info), token });
+    else output.line(token);
+    if (!output.json) await warnOfOpenNodes(client, warningsOf(io, options));
+  });
+}
+
+/** A token restricts nobody who can connect without one. The token exists already, so this must not fail. */
+async function warnOfOpenNodes(client: SessionClient, warn: (warning: string) => void): Promise<void> {
+  const reply = await client.execute<'overview'>({ type: 'overview' }).catch(() => undefined);
+  const findings = reply?.overview.checks?.flatMap((check) => check.findings);
+  const open = findings?.find(({ code }) => code === 'auth-not-required');
+  if (open !== undefined) warn(open.text);
+}
+
+function listTokens(io: Io, options: ClusterOptions): Promise<void> {
+  return withClient(io, options, async (client) => {
+    const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
+    const output = new Output(io, options.json === true, client);
+    const stateOf = (token: TokenInfo): string => (isTokenExpired(token, output.nowMs) ? 'expired' : 'active');
+    if (output.json) {
+      output.document({ items: items.map((token) => ({ ...documentOf(token), state: stateOf(token) })) });
+      return;
+    }
+    output.table(
+      ['NAME', 'ROLE', 'PREFIX', 'DB', 'STATE', 'EXPIRES'],
+      items.map((token) => [
+        ...[token.name, token.role, token.prefix, databaseOf(token), stateOf(token)].map(text),
+        output.time(token.expiresAt),
+      ]),
+    );
+  });
+}
+
+function revokeToken(io: Io, name: string, options: ClusterOptions): Promise<void> {
+  return withClient(io, options, async (client) => {
+    const { revoked } = await client.execute<'revoke-token'>({ type: 'revoke-token', name });
+    // A mistyped name must not look like a revocation.
+    if (!revoked) throw usageError(`there is no token named ${name}`, 'see holdfast token list');
+    const output = new Output(io, options.json === true);
+    if (output.json) output.document({ name, revoked });
+    else output.line(`revoked ${name}`);
+  });
+}
+
+function databaseOf({ prefix, db }: TokenInfo): number | null {
+  return db ?? (prefix === null ? null : 0);
+}
+
+function documentOf(token: TokenInfo): object {
+  const { createdAt, expiresAt } = token;
+  return {
+    ...token,
+    db: databaseOf(token),
+    createdAt: formatTime(createdAt),
+    expiresAt: expiresAt === null ? null : formatTime(expiresAt),
+  };
+}

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { formatToken } from '@holdfast/protocol';
+import { RootSecrets } from '../src/start/root-secrets.ts';
+import { readRootSecrets } from '../src/token-file.ts';
+
+describe('reloading the token file', () => {
+  let directory: string;
+  let file: string;
+  let secrets: RootSecrets;
+  let changes: string[][];
+  let warnings: string[];
+  const write = (path: string, text: string): void => writeFileSync(path, text, { mode: 0o600 });
+  const settle = async (): Promise<void> => {
+    for (let i = 0; i < 3; i++) await secrets.poll();
+  };
+
+  beforeEach(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
+    file = join(directory, 'token');
+    write(file, 'two\nlines\n');
+    changes = [];
+    warnings = [];
+    secrets = new RootSecrets(
+      file,
+      await readRootSecrets(file, () => {}),
+      (_, message) => warnings.push(message),
+      (all) => changes.push(all.map((one) => Buffer.from(one).toString())),
+    );
+  });
+  afterEach(() => rmSync(directory, { recursive: true }));
+
+  it('follows a rotation, and ignores a half-written file', async () => {
+    write(`${file}.next`, 'n');
+    await secrets.poll();
+    write(`${file}.next`, 'new');
+    await settle();
+    renameSync(`${file}.next`, file);
+    await settle();
+    assert.deepEqual([changes, warnings], [[['two\nlines', 'new'], ['new']], []]);
+  });
+
+  it('keeps the secret and warns once when the file is empty, a client token, or missing', async () => {
+    for (const text of ['', formatToken('web', new Uint8Array(32))]) {
+      write(file, text);
+      await settle();
+    }
+    rmSync(file);
+    await settle();
+    assert.deepEqual(changes, []);
+    assert.match(warnings.join('\n'), /^.*is empty\n.*contains a client token\n.*cannot read.*$/);
+  });
+});

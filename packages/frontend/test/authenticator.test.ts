@@ -1,0 +1,150 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import {
+  clientProof,
+  formatToken,
+  handshakeProof,
+  nodeProof,
+  RequestError,
+  type TokenRecord,
+  verifierOf,
+  verifyClientProof,
+} from '@holdfast/protocol';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { type Authenticator, type Grant, passwordCredential } from '../src/index.ts';
+import { authenticatorOf } from './authenticators.ts';
+
+const root = Buffer.from('the root secret');
+const local = { address: '127.0.0.1:1', isLocal: true };
+const refused = { code: 'NOT_AUTHORISED' };
+
+describe('authenticator', () => {
+  let clock: ManualClock;
+  let authenticator: Authenticator;
+  /** The leader's table, and this node's copy. */
+  let committed: Map<string, TokenRecord>;
+  let applied: Map<string, TokenRecord>;
+  let hasQuorum: boolean;
+  let ended: string[];
+
+  beforeEach(() => {
+    clock = new ManualClock();
+    committed = new Map();
+    applied = new Map();
+    hasQuorum = true;
+    ended = [];
+    authenticator = authenticatorOf(root, { clock });
+    authenticator.useTokens({
+      find: (name) => applied.get(name),
+      nowMs: () => clock.monotonicMs(),
+      sync: async () => {
+        if (!hasQuorum) throw new RequestError({ code: 'TIMEOUT', timeoutMs: 1 });
+        applied = new Map(committed);
+      },
+    });
+  });
+
+  function create(name: string, fields: Partial<TokenRecord> = {}): Buffer {
+    const token = Buffer.from(formatToken(name, randomBytes(32)));
+    committed.set(name, {
+      name,
+      role: 'app',
+      prefix: null,
+      db: null,
+      createdAt: 0,
+      expiresAt: null,
+      ...verifierOf(token),
+      ...fields,
+    });
+    return token;
+  }
+
+  async function connect(...passwords: Uint8Array[]): Promise<Grant> {
+    const grant = await authenticator.authenticate(local, passwords.map(passwordCredential));
+    authenticator.watch(grant, ({ code }) => ended.push(`${grant.principal.name} ${code}`));
+    return grant;
+  }
+
+  it('gives a local caller with a token only the rights of that token', async () => {
+    assert.equal((await connect()).principal.role, 'root');
+    const { principal } = await connect(create('web', { prefix: 'web:' }));
+    assert.deepEqual(principal, { name: 'web', role: 'app', scope: { prefix: 'web:', db: 0 }, address: local.address });
+    await assert.rejects(connect(Buffer.from(formatToken('web', randomBytes(32)))), refused);
+  });
+
+  it('catches up before it refuses a token, and ends connections of an earlier token of that name', async () => {
+    const first = create('web');
+    await connect(first);
+    await connect(create('web'));
+    await clock.pass(200);
+    assert.deepEqual(ended, ['web NOT_AUTHORISED']);
+    await assert.rejects(connect(first), refused);
+  });
+
+  it('catches up before it trusts an old table', async () => {
+    const token = create('web');
+    await authenticator.authenticate(local, [passwordCredential(token)]);
+    committed.clear();
+    await clock.pass(10_000);
+    await assert.rejects(connect(token), refused);
+  });
+
+  it('ends connections when their token expires', async () => {
+    const token = create('web', { expiresAt: clock.monotonicMs() + 1_000 });
+    await connect(token);
+    await clock.pass(999);
+    assert.deepEqual(ended, []);
+    await clock.pass(1);
+    assert.deepEqual([ended, clock.pending], [['web NOT_AUTHORISED'], 0]);
+    await assert.rejects(connect(token), refused);
+  });
+
+  it('without a quorum, accepts tokens for a grace period, and then only root and monitors', async () => {
+    const [web, monitor] = [create('web'), create('ops', { role: 'monitor' })];
+    for (const password of [web, monitor, root]) await connect(password);
+    hasQuorum = false;
+    await assert.rejects(connect(create('unknown')), { code: 'NO_QUORUM' });
+    await clock.pass(9_000);
+    assert.deepEqual(ended, []);
+    await clock.pass(1_000);
+    assert.deepEqual(ended, ['web NO_QUORUM']);
+    await assert.rejects(connect(web), { code: 'NO_QUORUM' });
+    await connect(monitor);
+    await connect(root);
+    hasQuorum = true;
+    await connect(web);
+  });
+
+  it('accepts two root secrets during a rotation, then ends only the connections of the old one', async () => {
+    const next = Buffer.from('the next secret');
+    authenticator.rootSecrets = [root, next];
+    await Promise.all([connect(root), connect(next), connect(root, next)]);
+    authenticator.rootSecrets = [next];
+    await clock.pass(200);
+    assert.deepEqual(ended, ['root NOT_READY']);
+    await assert.rejects(connect(root), refused);
+  });
+
+  it('does not accept a stored verifier as a password or as a proof', async () => {
+    const token = create('web');
+    const verifier = verifierOf(token);
+    const transcript = {
+      clusterId: 'c',
+      clientPeerId: 'a',
+      nodePeerId: 'b',
+      clientNonce: randomBytes(32),
+      nodeNonce: randomBytes(32),
+    };
+    assert.ok(verifyClientProof(verifier, clientProof(token, transcript), transcript));
+    assert.ok(!verifyClientProof(verifier, clientProof(token, { ...transcript, clientPeerId: 'relay' }), transcript));
+    const signature = handshakeProof(verifier.storedKey, 'client', transcript);
+    for (const key of [verifier.storedKey, verifier.serverKey]) {
+      await assert.rejects(connect(key), refused);
+      await assert.rejects(connect(Buffer.from(formatToken('web', key))), refused);
+      const masked = key.map((byte, i) => byte ^ (signature[i] ?? 0));
+      for (const forged of [key, masked, signature, clientProof(key, transcript), nodeProof(verifier, transcript)]) {
+        assert.ok(!verifyClientProof(verifier, forged, transcript));
+      }
+    }
+  });
+});

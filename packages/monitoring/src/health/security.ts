@@ -1,0 +1,57 @@
+import type { NodeFacts } from '../facts.ts';
+import { type Check, type Found, notice, reportsFacts, warning } from './check.ts';
+import type { JudgedCluster, JudgedNode } from './cluster.ts';
+import { names } from './wording.ts';
+
+export const security: Check = {
+  name: 'security',
+  covers: reportsFacts,
+  summary: ({ nodes }) =>
+    nodes.some(({ facts }) => facts?.authAlways === false)
+      ? 'local callers need no token'
+      : 'a token is always required',
+  findings: (cluster) => [...differingSecrets(cluster), ...risks(cluster)],
+};
+
+function risks({ nodes }: JudgedCluster): Found[] {
+  const where = (fact: keyof NodeFacts, value: boolean) => names(nodes.filter(({ facts }) => facts?.[fact] === value));
+  const found: Found[] = [];
+  const open = where('authAlways', false);
+  if (open) {
+    const text = `On ${open}, local programs and proxies have all rights without a token. Start nodes with --token-file and --auth always.`;
+    found.push(notice('auth-not-required', text));
+  }
+  const weak = where('rootSecretWeak', true);
+  if (weak) {
+    const text = `The root secret of ${weak} is weak and can be guessed offline. Rotate to a random one.`;
+    found.push(notice('root-secret-weak', text, 'openssl rand -hex 32'));
+  }
+  const plaintext = where('redisPlaintext', true);
+  if (plaintext) {
+    const text = `Redis clients send tokens and data to ${plaintext} unencrypted. Set --redis-cert and --redis-key.`;
+    found.push(notice('redis-plaintext', text));
+  }
+  return found;
+}
+
+function differingSecrets({ nodes }: JudgedCluster): Found[] {
+  const reporting = nodes.filter(({ facts }) => facts?.rootSecretFingerprints !== undefined);
+  const secretsOf = ({ facts }: JudgedNode) => facts?.rootSecretFingerprints ?? [];
+  const lacking = (secret: string) => reporting.filter((node) => !secretsOf(node).includes(secret));
+  const [outliers = []] = reporting
+    .flatMap(secretsOf)
+    .map(lacking)
+    .sort((a, b) => a.length - b.length);
+  if (outliers.length > 0) {
+    const text = `The root secret of ${names(outliers)} differs from that of other members. Give all nodes the same token file.`;
+    return [warning('root-secret-differs', 'root secrets differ', text)];
+  }
+  const rotating = reporting.filter((node) => secretsOf(node).length > 1);
+  const [next] = rotating.flatMap((node) => secretsOf(node).slice(1));
+  if (next === undefined) return [];
+  const unready = names(lacking(next));
+  const step = unready
+    ? `Copy the same .next file to ${unready} before clients use it.`
+    : `When all clients have the new secret, rename the .next file to the token file on ${names(rotating)}.`;
+  return [notice('root-secret-rotating', `A root secret rotation is in progress. ${step}`)];
+}

@@ -1,0 +1,71 @@
+/** Sets up the authenticator that all listeners of a node share, and reports risky settings. */
+import { isLoopback, splitHostPort } from '@holdfast/base';
+import { type AuditLog, Authenticator } from '@holdfast/frontend';
+import type { Meters } from '@holdfast/monitoring';
+import { invalid, proof } from '@holdfast/protocol';
+import type { NodeConfig } from '../config.ts';
+import { systemClock } from '../system-clock.ts';
+
+const SECRET_BYTES_MIN = 16;
+const DISTINCT_BYTES_MIN = 6;
+
+/** @throws {RequestError} VALIDATION */
+export function createAuthenticator(config: NodeConfig, { facts }: Meters, audit: AuditLog): Authenticator {
+  const { token, nextToken, auth: mode = 'remote', redis, log } = config;
+  if (mode !== 'remote' && mode !== 'always') throw invalid(`--auth is ${mode}`, 'give remote or always');
+  if (token === undefined && mode === 'always') {
+    throw invalid('--auth always requires a root secret', 'give --token-file; to create one: openssl rand -hex 32');
+  }
+  const authenticator = new Authenticator({
+    mode,
+    clock: systemClock,
+    onRefusal: ({ tokenName, address, problem }) => audit.refusal(tokenName, address, problem),
+  });
+  if (token !== undefined) useRootSecrets(authenticator, log, token, nextToken);
+  if (token !== undefined && mode !== 'always') {
+    log('warn', 'local programs, and callers behind a local proxy, have all rights without a token; use --auth always');
+  }
+  const redisPlaintext =
+    redis !== undefined && redis.certificateFile === undefined && !isLoopback(splitHostPort(redis.listen).host);
+  if (redisPlaintext) log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');
+  facts.provide('authentication', () => ({
+    authAlways: mode === 'always',
+    rootSecretFingerprints: authenticator.rootSecrets.map(fingerprintOf),
+    rootSecretWeak: authenticator.rootSecrets.some(isWeak),
+    redisPlaintext,
+  }));
+  return authenticator;
+}
+
+/** @throws {RequestError} VALIDATION */
+export function replaceRootSecrets(
+  authenticator: Authenticator,
+  log: NodeConfig['log'],
+  current: Uint8Array,
+  next: Uint8Array | undefined,
+): void {
+  if (authenticator.rootSecrets.length === 0) throw invalid('this node has no root secret', 'restart it with a token');
+  useRootSecrets(authenticator, log, current, next);
+}
+
+function useRootSecrets(
+  authenticator: Authenticator,
+  log: NodeConfig['log'],
+  current: Uint8Array,
+  next: Uint8Array | undefined,
+): void {
+  const secrets = next === undefined ? [current] : [current, next];
+  if (secrets.some(({ length }) => length === 0)) throw invalid('the root secret is empty', 'give 32 random bytes');
+  authenticator.rootSecrets = secrets;
+  if (secrets.some(isWeak))
+    log('warn', 'the root secret is weak and can be guessed; rotate to the output of: openssl rand -hex 32');
+}
+
+function isWeak(secret: Uint8Array): boolean {
+  return secret.length < SECRET_BYTES_MIN || new Set(secret).size < DISTINCT_BYTES_MIN;
+}
+
+/** Lets members compare their secrets. */
+function fingerprintOf(secret: Uint8Array): string {
+  return Buffer.from(proof(secret, 'fingerprint')).toString('hex', 0, 4);
+}

@@ -1,0 +1,87 @@
+import {
+  type Authenticator,
+  type Caller,
+  type Grant,
+  invalidCredential,
+  type Principal,
+  passwordCredential,
+} from '@holdfast/frontend';
+import { isRequestError } from '@holdfast/protocol';
+import { ReplyError } from '../protocol/reply.ts';
+
+export const defaultUser = 'default';
+
+/** The authentication state of one connection to the Redis or Sentinel listener. */
+export class Login {
+  readonly #authenticator: Authenticator;
+  readonly #caller: Caller;
+  readonly #onRevoked: () => void;
+  #grant: Grant | undefined;
+  #unwatch: (() => void) | undefined;
+  /** A caller that has presented a token never falls back to the rights of a local caller. */
+  #hasPresentedToken = false;
+  #isClosed = false;
+
+  /** @param onRevoked must close the connection, as Redis does when a user is deleted */
+  constructor(authenticator: Authenticator, caller: Caller, onRevoked: () => void) {
+    this.#authenticator = authenticator;
+    this.#caller = caller;
+    this.#onRevoked = onRevoked;
+    this.reset();
+  }
+
+  /** Undefined: not authenticated. */
+  get principal(): Principal | undefined {
+    return this.#grant?.principal;
+  }
+
+  get hasPassword(): boolean {
+    return this.#grant?.verifier !== undefined;
+  }
+
+  /**
+   * As in Redis, a failure keeps an earlier authentication.
+   * @param user `default`, or the name of the token
+   * @throws {ReplyError} for a wrong password
+   * @throws {RequestError} when the node cannot verify a token now
+   */
+  async authenticate(user: string, password: Uint8Array): Promise<void> {
+    const credential = passwordCredential(password);
+    this.#hasPresentedToken ||= credential.tokenName !== null;
+    if (!this.hasPassword) this.reset();
+    const isOwnName = user === defaultUser || user === (credential.tokenName ?? 'root');
+    let grant: Grant;
+    try {
+      grant = await this.#authenticator.authenticate(this.#caller, [isOwnName ? credential : invalidCredential]);
+    } catch (error) {
+      throw isRequestError(error) && error.code === 'NOT_AUTHORISED' ? wrongPassword() : error;
+    }
+    if (grant.verifier === undefined) throw user === defaultUser ? noPassword() : wrongPassword();
+    if (!this.#isClosed) this.#use(grant);
+  }
+
+  reset(): void {
+    this.#use(this.#hasPresentedToken ? undefined : this.#authenticator.anonymous(this.#caller));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#unwatch?.();
+  }
+
+  #use(grant: Grant | undefined): void {
+    this.#unwatch?.();
+    this.#grant = grant;
+    this.#unwatch = grant && this.#authenticator.watch(grant, this.#onRevoked);
+  }
+}
+
+function wrongPassword(): ReplyError {
+  return new ReplyError('WRONGPASS invalid username-password pair or user is disabled.');
+}
+
+function noPassword(): ReplyError {
+  return new ReplyError(
+    'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?',
+  );
+}
