@@ -1,4 +1,5 @@
 import type { Random } from '../world/random.ts';
+import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
 import type { Fault, Target } from './fault.ts';
 import { networkFaults } from './network-faults.ts';
@@ -13,6 +14,7 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
   ...processFaults,
   ...diskFaults,
+  ...copyFaults,
   ...operationFaults,
 };
 
@@ -38,7 +40,9 @@ export class Nemesis {
 
   #plan(kind: RecurringKind): void {
     const { scheduler, profile, random } = this.#target.world;
-    scheduler.after(random.nemesis.between(0, 2 * profile.faultEveryMs), () => {
+    // Copies must not affect the cluster, so a seed runs the same with and without them.
+    const stream = kind === 'copy' ? random.copies : random.nemesis;
+    scheduler.after(stream.between(0, 2 * profile.faultEveryMs), () => {
       if (this.#isOver) return;
       this.#begin(kind);
       this.#plan(kind);

@@ -29,6 +29,7 @@ export const faultKinds = [
   'transfer',
   'membership',
   'upgrade',
+  'copy',
   'lost-quorum',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
@@ -85,7 +86,10 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const share = random.pick([0.2, 0.5, 0.8]);
   // Rare, because a recovery also repairs whatever the other faults have left stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1);
-  const isDrawn = (kind: FaultKind) => (kind === 'lost-quorum' ? losesQuorum : random.chance(share));
+  const isDrawn = (kind: FaultKind) => {
+    if (kind === 'lost-quorum') return losesQuorum;
+    return (kind === 'copy' ? new Random(seed, kind) : random).chance(share);
+  };
   const faults = new Set(options.faults ?? faultKinds.filter(isDrawn));
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;

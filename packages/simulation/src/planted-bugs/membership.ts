@@ -3,6 +3,34 @@ import type { PlantedBug } from './planted-bug.ts';
 /** Changes of membership, and who a node is. */
 export const membershipBugs: readonly PlantedBug[] = [
   {
+    name: 'copy not recorded',
+    source: 'Holdfast 0.1.0',
+    breaks: 'a copy in a restart loop takes over when its original restarts',
+    patches: [
+      {
+        file: 'packages/replica/src/members/copy-guard.ts',
+        find: 'await writeCopyMarker(disk, directory, original);',
+        replace: '',
+      },
+    ],
+    foundBy: ['a copy never displaces its original'],
+    options: { faults: ['copy', 'kill'] },
+  },
+  {
+    name: 'copy admitted beside its original',
+    source: 'Holdfast 0.1.0',
+    breaks: 'the higher boot counter of a copy locks the original out',
+    patches: [
+      {
+        file: 'packages/replica/src/members/peer-trust.ts',
+        find: "if (isConnectedElsewhere && !this.#ports.file.memory.isCurrent(nodeId, claim)) return 'DUPLICATE';",
+        replace: '',
+      },
+    ],
+    foundBy: ['a copy never displaces its original'],
+    options: { faults: ['copy', 'kill'] },
+  },
+  {
     name: 'learner counted in quorum',
     source: 'etcd learner design; tikv/pd#11236',
     breaks: 'the acknowledgements of learners commit entries that a majority of the voters lacks',

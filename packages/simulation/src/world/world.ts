@@ -34,7 +34,7 @@ export class World {
   checker = new Checker();
   /** One stream of numbers for each concern, so that a draw here does not change what happens there. */
   readonly random: Readonly<
-    Record<'product' | 'turns' | 'disk' | 'network' | 'nemesis' | 'operator' | 'clients', Random>
+    Record<'product' | 'turns' | 'disk' | 'network' | 'nemesis' | 'operator' | 'clients' | 'copies', Random>
   >;
   /** Machines that something happened in since the end of the last event. */
   readonly touched = new Set<{ readonly node: { readonly seen: Seen } | undefined }>();
@@ -72,6 +72,7 @@ export class World {
       nemesis: stream('nemesis'),
       operator: stream('operator'),
       clients: stream('clients'),
+      copies: stream('copies'),
     };
     this.network = new Network(this.scheduler, this.random.network, this.trace);
   }
