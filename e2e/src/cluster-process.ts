@@ -74,10 +74,10 @@ export class NodeProcess {
     return /see it: +(\S+)/.exec(this.#stderr)?.[1] ?? '';
   }
 
-  /** Resolves when the node is ready. Without flags it has those of the first start. */
-  async start(given?: readonly string[]): Promise<void> {
+  /** Resolves when the node is ready. Without flags it has those of the first start. `executable` selects a release. */
+  async start(given?: readonly string[], executable: string = command): Promise<void> {
     const flags = given ?? ['--listen', this.#address || `127.0.0.1:${await freePort()}`, ...this.#flags];
-    const [program = '', ...args] = [...this.#through, process.execPath, command];
+    const [program = '', ...args] = [...this.#through, process.execPath, executable];
     const child = spawn(program, [...args, 'start', '--data', this.dataDirectory, ...flags], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });

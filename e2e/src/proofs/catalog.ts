@@ -43,6 +43,20 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 5_000,
     load: async () => (await import('./lost-quorum.ts')).proveLostQuorum,
   },
+  copies: {
+    does: 'Restarts copies of one and of three data directories during rolling restarts, SIZE times.',
+    passesIf: 'every copy is refused; members and data are unchanged; a move and a disk replacement still work',
+    minutes: 1,
+    size: 1,
+    load: async () => (await import('./copies.ts')).proveCopies,
+  },
+  upgrade: {
+    does: 'Upgrades from the release built in DIR with a hold, rolls back, upgrades and switches, under load.',
+    passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
+    minutes: 2,
+    program: 'e2e/src/upgrade/main.ts',
+    requires: 'DIR',
+  },
   join: {
     does: 'Adds a fourth node from a snapshot of SIZE sessions.',
     passesIf: 'all nodes have every session and equal hashes',

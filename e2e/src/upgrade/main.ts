@@ -1,0 +1,99 @@
+/** A held rolling upgrade from the last release, a rollback, a second upgrade and the switch, all under load. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
+import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
+import { print } from '../proofs/telling.ts';
+import { until } from '../waiting.ts';
+import { RedisWriter } from './redis-writer.ts';
+
+const TIMEOUT_MS = 60_000;
+const clone = process.argv[2];
+const released = resolve(process.env.INIT_CWD ?? '.', clone ?? '', 'packages/cli/bin/holdfast.js');
+if (clone === undefined || !existsSync(released)) {
+  console.error('usage: npm run prove -- upgrade DIR, where DIR is a built clone of the last release');
+  process.exit(2);
+}
+
+await using cluster = await ClusterProcess.start(0);
+const redisAddresses = new Map<NodeProcess, string>();
+for (const name of ['n1', 'n2', 'n3']) {
+  const node = new NodeProcess(name, join(cluster.directory, name), []);
+  const joins = cluster.addresses.flatMap((address) => ['--join', address]);
+  cluster.nodes.push(node);
+  redisAddresses.set(node, `127.0.0.1:${await freePort()}`);
+  await start(node, ['--name', name, '--listen', `127.0.0.1:${await freePort()}`, ...joins], released);
+}
+const members = await run('members', '--json');
+const native = new AcknowledgedWriter(cluster.addresses, 'native');
+const redis = new RedisWriter([...redisAddresses.values()]);
+native.start();
+try {
+  await progress();
+  await roll('upgrade with hold', ['--hold-upgrade']);
+  await until('status shows the hold', isHeld, TIMEOUT_MS);
+  assert.match((await holdfast(['doctor', '--json', '--node', cluster.addresses.join(',')])).stdout, /upgrade-held/);
+  await roll('rollback', [], released);
+  await roll('second upgrade with hold', ['--hold-upgrade']);
+  await roll('switch', []);
+  assert.equal(await isHeld(), false);
+  await refusesRollback();
+} finally {
+  await Promise.all([native.stop(), redis.stop()]);
+}
+
+function start(node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> {
+  return node.start(['--http', 'none', '--redis', redisAddresses.get(node) ?? '', ...flags], executable);
+}
+
+async function run(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await holdfast([...args, '--node', cluster.addresses.join(',')]);
+  assert.equal(code, 0, `holdfast ${args.join(' ')}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+async function isHeld(): Promise<boolean> {
+  return (await run('status', '--json')).includes('upgrade-held');
+}
+
+async function progress(): Promise<void> {
+  redis.streak = 0;
+  await native.acknowledge(50, TIMEOUT_MS);
+  await until('every node accepts every kind of Redis write', async () => redis.streak >= 50, TIMEOUT_MS);
+}
+
+/** Restarts each node in turn. One is killed, so that one release also replays the log of the other. */
+async function roll(phase: string, flags: readonly string[], executable?: string): Promise<void> {
+  for (const node of cluster.nodes) {
+    await (node.name === 'n2' ? node.kill() : node.stop());
+    await start(node, flags, executable);
+    await progress();
+    // Both releases lead a mixed cluster, and compute the same state.
+    if (node.name === 'n2') await run('step-down', '--to', 'n2');
+    if (node.name === 'n1') await run('step-down', '--to', 'n3');
+    await progress();
+    await run('check');
+  }
+  await verify(phase);
+}
+
+async function verify(phase: string): Promise<void> {
+  const ids = [...native.ids];
+  for (const address of cluster.addresses) assert.deepEqual(await missingSessions(address, ids), []);
+  // A node that could not read its directory would have rejoined under a new id.
+  assert.equal(await run('members', '--json'), members);
+  for (const { stderr } of cluster.nodes) assert.doesNotMatch(stderr, /damaged/);
+  print(`${phase}: ${ids.length} native and ${await redis.verify()} Redis writes acknowledged, all on every node`);
+}
+
+async function refusesRollback(): Promise<void> {
+  const [node] = cluster.nodes;
+  assert.ok(node);
+  await node.stop();
+  await assert.rejects(start(node, [], released), /ended with 1 .*version/s);
+  await start(node, []);
+  await progress();
+  await verify('rollback refused after the switch');
+}

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { Redis } from 'ioredis';
+import { sleep } from '../waiting.ts';
+
+type Command = readonly [name: string, ...args: string[]];
+
+/** Each writes to a new key, and is followed by the read that must return the value. */
+const cases: readonly ((key: string, value: string) => { writes: Command[]; read: Command })[] = [
+  (key, value) => ({ writes: [['SET', key, value, 'EX', '3600']], read: ['GET', key] }),
+  (key, value) => ({ writes: [['HSET', key, 'field', value]], read: ['HGET', key, 'field'] }),
+  (key, value) => ({ writes: [['SADD', key, value]], read: ['SMEMBERS', key] }),
+  (key, value) => ({ writes: [['ZADD', key, value, 'member']], read: ['ZSCORE', key, 'member'] }),
+  (key, value) => ({ writes: [['INCRBY', key, value]], read: ['GET', key] }),
+  (key, value) => ({ writes: [['MSET', key, value, `${key}:other`, 'x']], read: ['GET', key] }),
+  (key, value) => ({
+    writes: [
+      ['SET', `${key}:old`, value],
+      ['RENAME', `${key}:old`, key],
+    ],
+    read: ['GET', key],
+  }),
+  (key, value) => ({
+    writes: [
+      ['SET', key, value],
+      ['EXPIRE', key, '3600'],
+    ],
+    read: ['GET', key],
+  }),
+];
+
+/** Writes keys of several types through all nodes in turn, and remembers the acknowledged ones. */
+export class RedisWriter {
+  readonly #addresses: readonly string[];
+  readonly #acknowledged: { readonly read: Command; readonly value: string }[] = [];
+  readonly #running: Promise<void>;
+  #isStopped = false;
+  /** Writes acknowledged since the last failure. */
+  streak = 0;
+
+  constructor(addresses: readonly string[]) {
+    this.#addresses = addresses;
+    this.#running = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#running;
+  }
+
+  /** Reads every acknowledged write through every node. @returns their number */
+  async verify(): Promise<number> {
+    const acknowledged = [...this.#acknowledged];
+    for (const address of this.#addresses) {
+      const redis = new Redis(`redis://${address}`);
+      const reads = acknowledged.map(async ({ read: [name, ...args], value }) => {
+        assert.equal(String(await redis.call(name, args)), value, `${name} ${args.join(' ')} at ${address}`);
+      });
+      await Promise.all(reads).finally(() => redis.disconnect());
+    }
+    return acknowledged.length;
+  }
+
+  async #run(): Promise<void> {
+    // Never resent: INCRBY would count twice.
+    const options = { enableOfflineQueue: false, autoResendUnfulfilledCommands: false, commandTimeout: 2_000 };
+    const clients = this.#addresses.map((address) => new Redis(`redis://${address}`, options).on('error', () => {}));
+    for (let serial = 0; !this.#isStopped; serial += 1) {
+      const value = String(serial);
+      const client = clients[serial % clients.length];
+      const next = cases[serial % cases.length]?.(`redis:${serial}`, value);
+      assert.ok(client && next);
+      try {
+        for (const [name, ...args] of next.writes) await client.call(name, args);
+        this.#acknowledged.push({ read: next.read, value });
+        this.streak += 1;
+      } catch {
+        this.streak = 0;
+        await sleep(20);
+      }
+    }
+    for (const client of clients) client.disconnect();
+  }
+}
