@@ -134,6 +134,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 5_000,
     load: async () => (await import('./backup.ts')).proveBackup,
   },
+  restore: {
+    does: 'Restores a backup of SIZE sessions of 1 KiB into an empty node.',
+    passesIf: 'the command exits with 0 and every session is counted',
+    minutes: 4,
+    size: 1_000_000,
+    load: async () => (await import('./restore.ts')).proveRestore,
+  },
   secrecy: {
     does: 'Searches the files of encrypted nodes for SIZE sessions, and rotates the key under load.',
     passesIf: 'no id, user, tag or value is readable, and the files do not open without the key',
