@@ -13,14 +13,16 @@ import {
   type Hello,
   operationCodes,
   type Query,
+  type ReplyTarget,
   type RequestIdentity,
   type RequestOf,
+  type RequestSink,
   storeCommand,
   type Welcome,
   type WireReply,
   type WireRequest,
 } from '@holdfast/protocol';
-import type { ReplyTarget, RequestSink } from '@holdfast/replica';
+
 import type { Channel } from '@holdfast/transport';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes, joined } from '../../replica/test/messages.ts';

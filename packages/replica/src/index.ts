@@ -20,7 +20,6 @@ export { planRecovery, type RecoveryPlan, recover } from './recovery/recover.ts'
 export { openSurvivor, type Survivor } from './recovery/survivor.ts';
 export { Replica } from './replica.ts';
 export type { FrameFacts, ReplicaParts, ReplicaSettings } from './replica-parts.ts';
-export type { ReplyTarget, RequestSink } from './request-sink.ts';
 export { gap, type LogPlace } from './state/applied-log.ts';
 export { AppliedWaiters } from './state/applied-waiters.ts';
 export type { DiskSpaceOptions } from './state/disk-space.ts';

@@ -1,4 +1,5 @@
 import type { ReplicaGauges } from '@holdfast/monitoring';
+import type { RequestSink } from '@holdfast/protocol';
 import { type DiskRoom, type Failure, operationCodes, type StateQuery } from '@holdfast/protocol';
 import { type LogIndex, type Message, NONE, type NodeId, RawNode } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
@@ -11,7 +12,6 @@ import type { Membership } from './members/membership.ts';
 import type { PeerTrust } from './members/peer-trust.ts';
 import { Reads } from './reads/reads.ts';
 import type { FrameFacts, ReplicaParts } from './replica-parts.ts';
-import type { RequestSink } from './request-sink.ts';
 import { Requests } from './requests.ts';
 import type { AppliedWaiters } from './state/applied-waiters.ts';
 import type { Backups } from './state/backups.ts';

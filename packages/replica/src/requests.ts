@@ -1,3 +1,4 @@
+import type { ReplyTarget, RequestSink } from '@holdfast/protocol';
 import {
   type Failure,
   isAlwaysAnswered,
@@ -9,7 +10,6 @@ import {
 import type { Reply } from '@holdfast/sessions';
 import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
-import type { ReplyTarget, RequestSink } from './request-sink.ts';
 import type { Proposals } from './writes/proposals.ts';
 
 export interface RequestsPorts {

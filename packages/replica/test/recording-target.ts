@@ -1,5 +1,4 @@
-import type { Failure } from '@holdfast/protocol';
-import type { ReplyTarget } from '../src/request-sink.ts';
+import type { Failure, ReplyTarget } from '@holdfast/protocol';
 
 /** Keeps what requests were answered, by number; an answer more than one shows as an error. */
 export class RecordingTarget implements ReplyTarget {

@@ -227,7 +227,7 @@ export class SessionMachine {
 
   /** Log indices from which on backups need the log, ascending. */
   get heldIndices(): readonly LogIndex[] {
-    return heldIndices(this.#state);
+    return heldIndices(this.#state.holds, this.#state.logTimeMs);
   }
 
   /** As which the machine works now; all nodes change it at the same entry. */

@@ -19,12 +19,13 @@ import {
   type Operation,
   operationCodes,
   plainBytes,
+  type ReplyTarget,
   RequestError,
   replyHeadBytes,
   type WireReply,
   type WireRequest,
 } from '@holdfast/protocol';
-import type { Clock, ReplyTarget, Timer } from '@holdfast/replica';
+import type { Clock, Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './client-handshake.ts';
 

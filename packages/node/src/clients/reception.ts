@@ -7,10 +7,12 @@ import {
   type Overview,
   problemOf,
   type Query,
+  type ReplyTarget,
   RequestError,
   type RequestIdentity,
+  type RequestSink,
 } from '@holdfast/protocol';
-import type { Replica, ReplyTarget, RequestSink } from '@holdfast/replica';
+import type { Replica } from '@holdfast/replica';
 import type { Administration } from '../members/administration.ts';
 import type { ClusterView } from '../members/cluster-view.ts';
 import type { ConsistencyCheck } from '../members/consistency-check.ts';

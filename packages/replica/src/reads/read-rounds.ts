@@ -1,5 +1,4 @@
-import type { Failure, StateQuery } from '@holdfast/protocol';
-import type { ReplyTarget } from '../request-sink.ts';
+import type { Failure, ReplyTarget, StateQuery } from '@holdfast/protocol';
 
 /** Reads waiting at most; more are refused. */
 const READS_MAX = 16_384;

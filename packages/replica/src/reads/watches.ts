@@ -1,6 +1,6 @@
+import type { ReplyTarget } from '@holdfast/protocol';
 import { type EventPlace, type Failure, limits, RequestError, type RequestOf } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
-import type { ReplyTarget } from '../request-sink.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 
 /** Watchers that wait for an event at most; more are refused. */

@@ -1,4 +1,5 @@
 import type { WriteParts } from '@holdfast/monitoring';
+import type { ReplyTarget } from '@holdfast/protocol';
 import {
   type BatchCommand,
   type BatchHeader,
@@ -10,7 +11,6 @@ import {
   type RequestIdentity,
 } from '@holdfast/protocol';
 import { firstVersion, type Reply, refuseAbove } from '@holdfast/sessions';
-import type { ReplyTarget } from '../request-sink.ts';
 
 /** Own commands waiting for their outcome at most; more are refused, since they would only wait. */
 const COMMANDS_MAX = 8_192;

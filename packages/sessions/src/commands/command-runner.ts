@@ -11,7 +11,7 @@ import {
   type SystemAnswers,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
-import { runBackupHold, runBackupRelease } from '../restore/backup-holds.ts';
+import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
 import { runRestoreBegin, runRestoreChunk, runRestoreCommit, runRestoreDrop } from '../restore/restore-commands.ts';
 import type { Reply } from '../types.ts';
 import { upgradeRequired } from '../versions.ts';

@@ -1,4 +1,5 @@
 /** Commands on top-level fields of session data. The data's other bytes stay as their writers chose them. */
+
 import {
   dataOfFields,
   decodeNumber,
@@ -12,10 +13,11 @@ import {
   spliceFields,
 } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryFrom, isLive, plain, revise } from '../records/session-record.ts';
+import { expiryFrom, isLive, plain } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, notFound, refused } from './context.ts';
 import { allChanged, revisionOfField, withChanged } from './field-revisions.ts';
+import { revise } from './session-changes.ts';
 import { makeRoom } from './user-commands.ts';
 
 /** By field: its new value, undefined where it is removed. */

@@ -25,6 +25,17 @@ export interface SessionChanges {
   remove(before: SessionRecord): void;
 }
 
+/** Puts `after` in the place of `before`, unless they are the same to the millisecond. */
+export function revise(
+  changes: SessionChanges,
+  before: SessionRecord,
+  after: SessionRecord,
+  isTouch: boolean,
+): SessionMetadata {
+  const isSame = isTouch && after.lastAccessedAt === before.lastAccessedAt && after.expiresAt === before.expiresAt;
+  return isSame ? metadataOf(before) : changes.put(before, after, isTouch);
+}
+
 export interface AppliedChangesPorts {
   readonly state: MachineState;
   readonly records: RecordStore;

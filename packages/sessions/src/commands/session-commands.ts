@@ -1,11 +1,13 @@
 /** What commands on whole sessions do. Pure: everything comes from the context and the command. */
+
 import type { ExpireCommand, RequestOf, SystemAnswers } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryAfterTouch, expiryFrom, isLive, revise, withTimes } from '../records/session-record.ts';
+import { expiryAfterTouch, expiryFrom, isLive, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, notFound } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
 import { allChanged } from './field-revisions.ts';
+import { revise } from './session-changes.ts';
 import { makeRoom } from './user-commands.ts';
 
 export function runStore(context: Context, command: RequestOf<'store'>): Reply {

@@ -1,6 +1,5 @@
 /** What follows from a session's own fields. */
 import type { SessionMetadata } from '@holdfast/protocol';
-import type { SessionChanges } from '../commands/session-changes.ts';
 import type { SessionRecord } from '../types.ts';
 import type { SessionHead } from './record-codec.ts';
 
@@ -42,17 +41,6 @@ export function metadataOf(record: SessionHead): SessionMetadata {
     user: record.user,
     tags: record.tags,
   };
-}
-
-/** Puts `after` in the place of `before`, unless they are the same to the millisecond. */
-export function revise(
-  changes: SessionChanges,
-  before: SessionRecord,
-  after: SessionRecord,
-  isTouch: boolean,
-): SessionMetadata {
-  const isSame = isTouch && after.lastAccessedAt === before.lastAccessedAt && after.expiresAt === before.expiresAt;
-  return isSame ? metadataOf(before) : changes.put(before, after, isTouch);
 }
 
 /** The same session with other times. */

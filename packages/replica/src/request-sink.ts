@@ -1,1 +1,0 @@
-export type { ReplyTarget, RequestSink } from '@holdfast/protocol';

@@ -1,0 +1,18 @@
+import { type BackupHoldCommand, type BackupReleaseCommand, limits } from '@holdfast/protocol';
+import type { Context } from '../commands/context.ts';
+import type { Reply } from '../types.ts';
+import { validHolds } from './backup-holds.ts';
+
+/** Takes the place of what the same backup held before. Beyond the limit the oldest hold goes. */
+export function runBackupHold({ state, times }: Context, { chainId, index }: BackupHoldCommand): Reply {
+  const { timeMs } = times;
+  const others = validHolds(state.holds, timeMs).filter((hold) => hold.chainId !== chainId);
+  state.holds = [...others.slice(-(limits.backupHoldsMax - 1)), { chainId, index, timeMs }];
+  return { ok: true, operation: 'backup-hold', answer: { holds: state.holds.length } };
+}
+
+export function runBackupRelease({ state, times }: Context, { chainId }: BackupReleaseCommand): Reply {
+  const valid = validHolds(state.holds, times.timeMs);
+  state.holds = valid.filter((hold) => hold.chainId !== chainId);
+  return { ok: true, operation: 'backup-release', answer: { released: state.holds.length < valid.length } };
+}
