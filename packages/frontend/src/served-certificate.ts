@@ -1,4 +1,5 @@
 import type { Server } from 'node:tls';
+import type { Logger } from '@holdfast/base';
 import { invalid, problemOf } from '@holdfast/protocol';
 import { Certificate, type CertificateFiles } from './certificate.ts';
 
@@ -7,7 +8,6 @@ const names = { http: 'HTTP', redis: 'Redis' } as const;
 
 /** Which port it is for, as its options are named. */
 type Port = keyof typeof names;
-type Report = (level: 'info' | 'warn', message: string) => void;
 
 /**
  * Keeps a server's certificate as it is on disk: whoever renews it need not start the node again. What is wrong with it is
@@ -16,13 +16,13 @@ type Report = (level: 'info' | 'warn', message: string) => void;
 export class ServedCertificate {
   readonly #files: CertificateFiles;
   readonly #port: Port;
-  readonly #report: Report;
+  readonly #report: Logger;
   #certificate: Certificate;
   #told: string | undefined;
   /** What the last look found: one of the two files may have been written at that moment. */
   #suspected: string | undefined;
 
-  private constructor(files: CertificateFiles, certificate: Certificate, port: Port, report: Report) {
+  private constructor(files: CertificateFiles, certificate: Certificate, port: Port, report: Logger) {
     this.#files = files;
     this.#port = port;
     this.#certificate = certificate;
@@ -38,7 +38,7 @@ export class ServedCertificate {
   static async read(
     files: Partial<CertificateFiles>,
     port: Port,
-    report: Report,
+    report: Logger,
   ): Promise<ServedCertificate | undefined> {
     const { certificateFile, keyFile } = files;
     if (certificateFile === undefined && keyFile === undefined) return undefined;

@@ -2,9 +2,11 @@
 import {
   type AccessLevel,
   type AnyDefinition,
+  type ClusterStatus,
   type EventFilter,
   isInScope,
   narrowToScope,
+  type Operation,
   type Request,
   RequestError,
 } from '@holdfast/protocol';
@@ -43,4 +45,11 @@ export function authorize<R extends Request>(principal: Principal, definition: C
     case 'all':
       throw new RequestError(outsideScope(principal, request.type, 'keys'));
   }
+}
+
+/** Removes from an answer what a scoped token must not see. */
+export function redact({ scope }: Principal, operation: Operation, answer: object): object {
+  if (scope === undefined || operation !== 'status') return answer;
+  const status = answer as ClusterStatus;
+  return { ...status, nodes: status.nodes.map((node) => ({ ...node, sessions: null })) };
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '@holdfast/base';
 import type { RequestMeter } from '@holdfast/monitoring';
 import type { Failure, Operation, ReplyTarget, Request } from '@holdfast/protocol';
+import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
 import type { AuditLog } from './audit-log.ts';
 
@@ -32,7 +33,7 @@ export class Submission implements ReplyTarget {
 
   reply(number: number, operation: Operation, answer: object): void {
     this.#recorder.record(this);
-    this.#target.reply(number, operation, answer);
+    this.#target.reply(number, operation, redact(this.principal, operation, answer));
   }
 
   fail(number: number, failure: Failure): void {

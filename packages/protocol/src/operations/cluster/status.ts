@@ -67,7 +67,8 @@ export const status = query({
   type: 'status',
   code: 70,
   access: 'monitor',
-  keys: 'all',
+  // Applications use it as a health check. Scoped tokens get it without session counts.
+  keys: 'none',
   request: request<{ readonly type: 'status' }>('status', {}),
   answer: answer<ClusterStatus>({
     clusterId: text,
