@@ -29,6 +29,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 20,
     load: async () => (await import('./failover.ts')).proveFailover,
   },
+  sentinel: {
+    does: 'Kills and drains each node under Sentinel clients, SIZE times. Lists the Debian packages it needs.',
+    passesIf: 'every client fails over without a restart; no acknowledged write is lost',
+    minutes: 2,
+    size: 1,
+    load: async () => (await import('./sentinel.ts')).proveSentinel,
+  },
   'all-killed': {
     does: 'Kills all three nodes at once under 8 writers, SIZE times.',
     passesIf: 'no acknowledged write is lost',

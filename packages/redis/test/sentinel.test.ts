@@ -57,11 +57,8 @@ describe('clients of a Redis Sentinel go on with another node', function () {
     farListener = new Wire(sentinels[2]?.port ?? 0);
     await farListener.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
     for (const { port } of sentinels) {
-      const wire = new Wire(port);
-      const hasPeers = async () =>
-        (await wire.ask('SENTINEL sentinels mymaster\r\nPING\r\n', 'PONG\r\n')).startsWith('*2');
+      const hasPeers = async () => (await new Wire(port).end('SENTINEL sentinels mymaster\r\n')).startsWith('*2');
       await until('it lists both peers', hasPeers, 20_000);
-      wire.close();
     }
     io = new Redis({ sentinels, name: 'mymaster', failoverDetector: true });
     io.on('error', () => {});
