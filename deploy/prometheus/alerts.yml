@@ -1,51 +1,84 @@
-# Alerts for Holdfast. The job that scrapes the nodes of a cluster is called `holdfast`, or `holdfast-NAME` where there are
-# several clusters. Each alert has the command that helps. `finding` is what `holdfast status` and the dashboard call it.
+# Alerting rules for Holdfast. Name the scrape job `holdfast` or `holdfast-NAME`. The target labels `cluster`, `namespace`
+# and `job` identify a cluster; the first two are optional. The `finding` label is the code that `holdfast doctor` reports.
 groups:
   - name: holdfast
     rules:
       - alert: HoldfastNoMajority
         expr: |
-          max by (job) (holdfast_has_leader) == 0
-            or sum by (job) (up{job=~"holdfast(-.+)?"}) <= count by (job) (up{job=~"holdfast(-.+)?"}) / 2
+          group by (cluster, namespace, job) (up{job=~"holdfast(-.+)?"} or holdfast_has_leader)
+            unless on (cluster, namespace, job) holdfast_has_leader == 1
         for: 30s
         labels: { severity: critical, finding: no-majority }
         annotations:
-          summary: "Sessions of {{ $labels.job }} can be neither read nor written: start the nodes that are down."
-          command: holdfast start --data DIR
+          summary: "No node of {{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} reports a leader, so reads and writes are unavailable. Restart the missing nodes with their original data. If the data is lost, see holdfast recover."
+          command: holdfast doctor
+
+      - alert: HoldfastAbsent
+        # A cluster whose targets vanish is remembered for a day. Silence this alert when you retire a cluster.
+        expr: |
+          (group by (cluster, namespace, job) (last_over_time(up{job=~"holdfast(-.+)?"}[1d]))
+            unless on (cluster, namespace, job) up)
+            or absent_over_time(up{job=~"holdfast(-.+)?"}[1d])
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus has no targets for {{ or $labels.job `Holdfast` }}{{ with $labels.namespace }} in {{ . }}{{ end }}. Check the pods and service discovery."
+          command: holdfast doctor
 
       - alert: HoldfastNodeDown
         expr: up{job=~"holdfast(-.+)?"} == 0
         for: 2m
         labels: { severity: warning, finding: node-down }
         annotations:
-          summary: "{{ $labels.instance }} does not answer: start it. The others go on while a majority of them is up."
+          summary: "{{ $labels.instance }} cannot be scraped. Restart the node or check the network."
           command: holdfast start --data DIR
 
+      - alert: HoldfastVoterMissing
+        # Voters that HoldfastNodeDown cannot see: pending, scaled away or partitioned from their peers.
+        expr: |
+          min by (cluster, namespace, job) ((holdfast_voters > 0) - holdfast_voters_up)
+            > sum by (cluster, namespace, job) (1 - up)
+        for: 2m
+        labels: { severity: warning, finding: node-down }
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} is missing {{ $value }} of its voters. Bring them back, or remove them if you scaled down."
+          command: holdfast doctor
+
       - alert: HoldfastNodeBehind
-        # Behind what was committed a minute ago: figures of one moment differ by what was written between two scrapes.
-        expr: holdfast_applied_index < on (job) group_left max by (job) (holdfast_commit_index offset 1m)
+        # The offset allows for nodes being scraped at different times.
+        expr: |
+          holdfast_applied_index
+            < on (cluster, namespace, job) group_left max by (cluster, namespace, job) (holdfast_commit_index offset 1m)
         for: 3m
         labels: { severity: warning, finding: node-behind }
         annotations:
-          summary: "{{ $labels.instance }} is minutes behind the others: it is new and still being filled, or its disk, processor or network is too slow."
+          summary: "Replication lag on {{ $labels.instance }} exceeds one minute. Unless it is a new node catching up, check its CPU, disk and network."
           command: holdfast status
+
+      - alert: HoldfastAddressUnreachable
+        expr: max by (cluster, namespace, job, address) (holdfast_advertised_address_reachable) == 0
+        for: 2m
+        labels: { severity: warning, finding: address-unreachable }
+        annotations:
+          summary: "No node can connect to the advertised address {{ $labels.address }}. Check --advertise, --listen, DNS and firewalls."
+          command: holdfast doctor
 
       - alert: HoldfastDiskLow
         expr: holdfast_disk_state{state=~"low|full"} == 1
         for: 1m
         labels: { severity: warning, finding: "disk-{{ $labels.state }}" }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is {{ $labels.state }}: free some space, but delete no file of the node. When a majority has no room, nothing more is stored."
+          summary: "The disk state on {{ $labels.instance }} is {{ $labels.state }}. Free space or grow the volume; do not delete files in the data directory."
           command: df -h DIR
 
       - alert: HoldfastDiskSlow
         expr: |
-          histogram_quantile(0.99, sum by (job, instance, le) (rate(holdfast_log_sync_duration_seconds_bucket[5m]))) > 0.25
+          histogram_quantile(0.99, rate(holdfast_log_sync_duration_seconds_bucket[5m])) > 0.25
             or holdfast_log_sync_running_seconds > 2
         for: 2m
         labels: { severity: warning, finding: disk-slow }
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to make a write durable: see what else uses it, or replace it."
+          summary: "Fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}. Check for competing I/O, or use a faster disk."
           command: iostat -x 5
 
       - alert: HoldfastBackupFailed
@@ -53,32 +86,55 @@ groups:
         for: 5m
         labels: { severity: warning, finding: backup-failed }
         annotations:
-          summary: "Backups by {{ $labels.instance }} fail, or make no progress: the status tells why."
+          summary: "Backups on {{ $labels.instance }} are failing or stalled. The cluster status shows the cause."
           command: holdfast status
 
       - alert: HoldfastBackupOld
         expr: |
-          time() - max by (job) (holdfast_backup_last_timestamp_seconds)
-            > 2 * min by (job) (holdfast_backup_interval_seconds)
+          time() - (max by (cluster, namespace, job) (holdfast_backup_last_timestamp_seconds)
+            or min by (cluster, namespace, job) (process_start_time_seconds))
+            > 2 * min by (cluster, namespace, job) (holdfast_backup_interval_seconds)
         for: 1m
         labels: { severity: warning, finding: backup-old }
         annotations:
-          summary: "The newest backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old: take one now, and see why nobody did."
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} has had no backup for {{ $value | humanizeDuration }}. Take one now and check the leader's log."
           command: holdfast backup create DIR
 
       - alert: HoldfastClockOff
-        # Whose clock is wrong is off for all others; who is right is off only for that one.
-        expr: min by (job, peer) (abs(holdfast_peer_clock_offset_seconds)) > 1
+        # A wrong clock differs from all its peers; a correct one agrees with at least one.
+        expr: min by (cluster, namespace, job, peer) (abs(holdfast_peer_clock_offset_seconds)) > 1
         for: 5m
         labels: { severity: warning, finding: clock-off }
         annotations:
-          summary: "The clock of {{ $labels.peer }} is {{ $value | humanizeDuration }} off: let NTP set it."
+          summary: "The clock on {{ $labels.peer }} is off by {{ $value | humanizeDuration }}. Enable NTP."
           command: timedatectl set-ntp true
 
       - alert: HoldfastMemoryLow
-        expr: process_resident_memory_bytes / on (job, instance) holdfast_memory_limit_bytes > 0.9
+        expr: holdfast_memory_anonymous_bytes / holdfast_memory_limit_bytes > 0.9
         for: 5m
         labels: { severity: warning, finding: memory-low }
         annotations:
-          summary: "{{ $labels.instance }} takes {{ $value | humanizePercentage }} of the memory of its machine or container, and may be killed: give it more, or let it hold fewer sessions in memory."
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. Add memory or lower --session-memory."
           command: holdfast start --data DIR --session-memory 256M
+
+      - alert: HoldfastCertificateInvalid
+        expr: |
+          holdfast_certificate_not_after_timestamp_seconds < time()
+            or holdfast_certificate_not_before_timestamp_seconds > time()
+        for: 1m
+        labels: { severity: critical, finding: certificate-invalid }
+        annotations:
+          summary: "The {{ $labels.listener }} certificate on {{ $labels.instance }} has expired or is not yet valid. Replace the files; no restart is needed."
+          command: holdfast doctor
+
+      - alert: HoldfastCertificateExpiring
+        # Less than 14 days and less than a fifth of the lifetime remain.
+        expr: |
+          (holdfast_certificate_not_after_timestamp_seconds - time() > 0) < clamp_max(
+            (holdfast_certificate_not_after_timestamp_seconds - holdfast_certificate_not_before_timestamp_seconds) / 5,
+            14 * 86400)
+        for: 5m
+        labels: { severity: warning, finding: certificate-expiring }
+        annotations:
+          summary: "The {{ $labels.listener }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Replace the files; no restart is needed."
+          command: holdfast doctor

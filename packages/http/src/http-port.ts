@@ -76,6 +76,10 @@ export class HttpPort {
       return undefined;
     }
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
+    subject.meters.facts.provide('http-certificate', () => ({
+      httpCertificateNotBeforeMs: certificate?.validity.notBeforeMs,
+      httpCertificateNotAfterMs: certificate?.validity.notAfterMs,
+    }));
     return new HttpPort(server, address);
   }
 

@@ -28,7 +28,7 @@ export function ownCertificate(name: string, aroundMs = Date.now()): { readonly 
   const signature = encode(tags.bitString, Buffer.from([0]), sign('sha256', content, privateKey));
   const lines = Buffer.from(encode(tags.sequence, content, ecdsaWithSha256, signature)).toString('base64');
   return {
-    cert: `-----BEGIN CERTIFICATE-----\n${lines.replace(/.{64}/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
+    cert: `-----BEGIN CERTIFICATE-----\n${lines.replace(/.{64}(?=.)/g, '$&\n')}\n-----END CERTIFICATE-----\n`,
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
   };
 }

@@ -21,6 +21,6 @@ describe('a member that is gone', () => {
     watch.look();
     nodes = nodes.filter(({ member }) => [1, 4].includes(member.nodeId));
     watch.look();
-    assert.deepEqual(told, ['n1 leads', 'n2 was removed', 'n3 was replaced by another node of that name']);
+    assert.deepEqual(told, ['n1 became leader', 'n2 was removed', 'n3 was replaced by a node of the same name']);
   });
 });

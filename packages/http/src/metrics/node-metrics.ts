@@ -1,5 +1,6 @@
 /** All that `/metrics` tells. Names are used in rules and dashboards: none may change. */
 import { type BackupStatus, isStalled } from '@holdfast/protocol';
+import { healthMetrics } from './health-metrics.ts';
 import { counter, gauge, histogram, type Metric, sample } from './metric.ts';
 import { redisMetrics } from './redis-metrics.ts';
 
@@ -7,20 +8,20 @@ const about: readonly Metric[] = [
   {
     name: 'holdfast_build_info',
     type: 'gauge',
-    help: 'Always 1; the label tells the version of Holdfast.',
+    help: 'Always 1. The label carries the Holdfast version.',
     read: ({ gauges }) => sample(1, { version: gauges.process.version }),
   },
   {
     name: 'holdfast_node_info',
     type: 'gauge',
-    help: 'Always 1; the labels tell the name of the node and the id of its cluster.',
+    help: 'Always 1. The labels carry the node name and cluster ID.',
     read: ({ gauges: { member } }) =>
       member === undefined ? [] : sample(1, { node: member.name, cluster: member.clusterId }),
   },
   {
     name: 'holdfast_serving',
     type: 'gauge',
-    help: '1 while the node takes requests; 0 while it starts, stops, or was removed from the cluster.',
+    help: '1 if the node accepts requests; 0 while it is starting, stopping or removed.',
     read: ({ gauges: { member } }) => sample(member?.isServing === true),
   },
 ];
@@ -29,7 +30,7 @@ const requests: readonly Metric[] = [
   {
     name: 'holdfast_requests_total',
     type: 'counter',
-    help: 'Requests of clients answered by this node, by operation and outcome: ok, or the code of the error.',
+    help: 'Client requests completed by this node, by operation and outcome (ok or an error code).',
     read: ({ meters }) =>
       meters.requests.counts().map(({ operation, outcome, count }) => ({
         value: count,
@@ -38,17 +39,17 @@ const requests: readonly Metric[] = [
   },
   histogram(
     'holdfast_read_duration_seconds',
-    'Time from a request that reads one session to its answer, however it ended.',
+    'Latency of single-session reads, including failed ones.',
     ({ requests: { reads } }) => reads,
   ),
   histogram(
     'holdfast_write_duration_seconds',
-    'Time from a request that writes to its answer, however it ended.',
+    'Latency of writes, including failed ones.',
     ({ requests: { writes } }) => writes,
   ),
   histogram(
     'holdfast_write_part_duration_seconds',
-    'Where the time of writes goes that are asked of the leader: waiting for a turn, network to a majority and back, disk of a majority, applying and answering.',
+    'Latency of writes sent to the leader, by phase: waiting (queueing), network, disk (quorum fsync) and applying.',
     ({ writeParts: { waiting, network, disk, applying } }) => [
       [{ part: 'waiting' }, waiting],
       [{ part: 'network' }, network],
@@ -56,71 +57,63 @@ const requests: readonly Metric[] = [
       [{ part: 'applying' }, applying],
     ],
   ),
-  gauge('holdfast_requests_open', 'Requests taken in and not yet answered.', ({ openRequests }) => openRequests),
-  gauge('holdfast_client_connections', 'Clients that are connected to this node.', ({ clients }) => clients),
+  gauge('holdfast_requests_open', 'Requests in flight.', ({ openRequests }) => openRequests),
+  gauge('holdfast_client_connections', 'Open native and Redis client connections.', ({ clients }) => clients),
   gauge(
     'holdfast_waiting_write_bytes',
-    'Writes taken in by this node that are not applied yet.',
+    'Size of writes accepted by this node and not yet applied.',
     ({ waitingWriteBytes }) => waitingWriteBytes,
   ),
   gauge(
     'holdfast_waiting_reply_bytes',
-    'Replies that wait for clients to read them.',
+    'Size of replies buffered for slow clients.',
     ({ waitingReplyBytes }) => waitingReplyBytes,
   ),
 ];
 
 const cluster: readonly Metric[] = [
-  gauge('holdfast_leader', '1 on the node that leads the cluster.', ({ isLeader }) => isLeader),
+  gauge('holdfast_leader', '1 if this node is the leader.', ({ isLeader }) => isLeader),
   gauge(
     'holdfast_has_leader',
-    '1 while this node knows who leads. When no node does, sessions can be neither read nor written.',
+    '1 if this node knows of a leader. The cluster is unavailable when this is 0 on all nodes.',
     ({ hasLeader }) => hasLeader,
   ),
-  gauge('holdfast_term', 'Number of the election that the present leader won.', ({ term }) => term),
+  gauge('holdfast_term', 'Current Raft term.', ({ term }) => term),
   gauge(
     'holdfast_commit_index',
-    'Number of the newest log entry that this node knows to be on a majority of disks.',
+    'Highest log index that this node knows to be committed.',
     ({ commitIndex }) => commitIndex,
   ),
-  gauge(
-    'holdfast_applied_index',
-    'Number of the newest log entry that this node has applied. Far below the commit index of the leader: it lags.',
-    ({ appliedIndex }) => appliedIndex,
-  ),
-  counter('holdfast_elections_total', 'How often this node asked to lead.', ({ elections }) => elections),
+  gauge('holdfast_applied_index', 'Highest log index applied on this node.', ({ appliedIndex }) => appliedIndex),
+  counter('holdfast_elections_total', 'Elections started by this node.', ({ elections }) => elections),
   counter(
     'holdfast_leader_changes_total',
-    'How often this node found a leader: after a start, an election, or a link that broke.',
+    'Times this node discovered a leader after a start, an election or a lost connection.',
     ({ leaderChanges }) => leaderChanges,
   ),
-  gauge('holdfast_members', 'Members of the cluster, those that do not vote yet included.', ({ members }) => members),
-  gauge('holdfast_voters', 'Members that vote. More than half of them must be up.', ({ voters }) => voters),
-  gauge(
-    'holdfast_voters_up',
-    'Members that vote and can be reached from this node, itself included.',
-    ({ votersUp }) => votersUp,
-  ),
+  gauge('holdfast_members', 'Cluster members, including learners.', ({ members }) => members),
+  gauge('holdfast_voters', 'Voting members. A quorum is more than half of them.', ({ voters }) => voters),
+  gauge('holdfast_voters_up', 'Voting members reachable from this node, including itself.', ({ votersUp }) => votersUp),
 ];
 
 const peers: readonly Metric[] = [
   {
     name: 'holdfast_peer_up',
     type: 'gauge',
-    help: '1 while this node has a connection to the member of that name.',
+    help: '1 if this node is connected to the peer.',
     read: ({ gauges: { member } }) => member?.peers.flatMap(({ name, isUp }) => sample(isUp, { peer: name })) ?? [],
   },
   {
     name: 'holdfast_peer_round_trip_seconds',
     type: 'gauge',
-    help: 'Time of a message to the member of that name and back: the shortest of the last minute.',
+    help: 'Minimum round-trip time to the peer over the last minute.',
     read: ({ gauges: { member } }) =>
       member?.peers.flatMap(({ name, roundTripMs }) => sample(seconds(roundTripMs), { peer: name })) ?? [],
   },
   {
     name: 'holdfast_peer_clock_offset_seconds',
     type: 'gauge',
-    help: 'Wall clock of the member of that name minus that of this node.',
+    help: 'Wall clock of the peer minus the wall clock of this node.',
     read: ({ gauges: { member } }) =>
       member?.peers.flatMap(({ name, clockOffsetMs }) => sample(seconds(clockOffsetMs), { peer: name })) ?? [],
   },
@@ -129,23 +122,23 @@ const peers: readonly Metric[] = [
 const sessions: readonly Metric[] = [
   gauge(
     'holdfast_sessions',
-    'Sessions in the cluster, as this node has them; expired ones count until they are removed.',
+    'Sessions on this replica, including expired ones that await cleanup.',
     ({ sessions: count }) => count,
   ),
-  gauge('holdfast_session_data_bytes', 'Data of all sessions, before compression.', ({ sessionBytes }) => sessionBytes),
+  gauge('holdfast_session_data_bytes', 'Uncompressed size of all session data.', ({ sessionBytes }) => sessionBytes),
   counter(
     'holdfast_expired_sessions_total',
-    'Expired sessions that this node had removed from the cluster. Add up all nodes.',
+    'Expired sessions removed by cleanups that this node proposed. Sum over all nodes.',
     ({ expiredSessions }) => expiredSessions,
   ),
   gauge(
     'holdfast_session_memory_bytes',
-    'Memory taken by sessions. What does not fit is read from disk.',
+    'Memory used by the session cache.',
     ({ sessionMemoryBytes }) => sessionMemoryBytes,
   ),
   gauge(
     'holdfast_session_memory_limit_bytes',
-    'Memory that sessions may take (--session-memory).',
+    'Limit of the session cache (--session-memory).',
     ({ sessionMemoryBytesMax }) => sessionMemoryBytesMax,
   ),
 ];
@@ -153,31 +146,31 @@ const sessions: readonly Metric[] = [
 const disk: readonly Metric[] = [
   histogram(
     'holdfast_log_sync_duration_seconds',
-    'Time that the disk takes to make a write of the log durable. Every write of a session waits for it.',
+    'Fsync latency of the write-ahead log.',
     ({ logSyncs }) => logSyncs.durations,
   ),
   {
     name: 'holdfast_log_sync_running_seconds',
     type: 'gauge',
-    help: 'How long the disk has been working on the write of the log that is under way; 0: there is none. Grows while the disk hangs.',
+    help: 'Duration of the log fsync in progress, or 0. Grows while the disk is stalled.',
     read: ({ meters }) => sample(meters.logSyncs.runningMs / 1_000),
   },
-  gauge('holdfast_log_size_bytes', 'Size of the log on disk.', ({ logBytes }) => logBytes),
+  gauge('holdfast_log_size_bytes', 'Size of the write-ahead log on disk.', ({ logBytes }) => logBytes),
   histogram(
     'holdfast_engine_write_duration_seconds',
-    'Time to write a batch of changes to the stored state. It runs in the background.',
+    'Latency of background flushes to the storage engine.',
     ({ engineWrites }) => engineWrites,
   ),
   gauge(
     'holdfast_engine_unwritten_bytes',
-    'Changes that are in the log and in memory, and not yet in the stored state.',
+    'Size of logged changes not yet flushed to the storage engine.',
     ({ unwrittenBytes }) => unwrittenBytes,
   ),
-  gauge('holdfast_disk_free_bytes', 'Free room on the disk of the data directory.', (member) => member.diskFreeBytes),
+  gauge('holdfast_disk_free_bytes', 'Free space on the data volume.', (member) => member.diskFreeBytes),
   {
     name: 'holdfast_disk_state',
     type: 'gauge',
-    help: '1 for the state in which the disk is: ok, low (less free than --disk-reserve) or full.',
+    help: '1 for the current state of the data volume: ok, low (below --disk-reserve) or full.',
     read: ({ gauges: { member } }) =>
       member === undefined
         ? []
@@ -189,24 +182,24 @@ const disk: readonly Metric[] = [
 const backups: readonly Metric[] = [
   gauge(
     'holdfast_backup_last_timestamp_seconds',
-    'When the newest backup that this node knows of was taken, in seconds since 1970.',
+    'Unix time of the last scheduled backup known to this node.',
     ({ backup }) => seconds(backup?.timeMs),
   ),
-  gauge('holdfast_backup_interval_seconds', 'How often a backup is to be taken.', ({ backupEveryMs }) =>
+  gauge('holdfast_backup_interval_seconds', 'Interval of scheduled backups (--backup-every).', ({ backupEveryMs }) =>
     seconds(backupEveryMs),
   ),
   gauge(
     'holdfast_backup_failed',
-    '1 when the last backup that this node tried failed; holdfast status tells why.',
+    '1 if the last backup attempt on this node failed. holdfast status shows the cause.',
     ({ backup }) => ofBackup(backup, ({ problem }) => problem !== null),
   ),
-  gauge('holdfast_backup_running', '1 while this node takes a backup.', ({ backup }) =>
+  gauge('holdfast_backup_running', '1 while a backup is running on this node.', ({ backup }) =>
     ofBackup(backup, ({ runningMs }) => runningMs !== null),
   ),
   {
     name: 'holdfast_backup_stalled',
     type: 'gauge',
-    help: '1 when the backup that this node takes has not come on for minutes: its disk may hang.',
+    help: '1 if the running backup has made no progress for 5 minutes.',
     read: ({ gauges: { member, process } }) =>
       member === undefined ? [] : sample(ofBackup(member.backup, (backup) => isStalled(backup, process.wallMs))),
   },
@@ -215,32 +208,32 @@ const backups: readonly Metric[] = [
 const processes: readonly Metric[] = [
   histogram(
     'holdfast_event_loop_delay_seconds',
-    'How much later than asked for a timer ran: whoever asks this node for something waits that long in any case.',
+    'Event loop delay, which adds to the latency of every request.',
     ({ eventLoopDelays }) => eventLoopDelays,
   ),
   {
     name: 'holdfast_memory_limit_bytes',
     type: 'gauge',
-    help: 'Memory of the machine, or of the container that limits this process.',
+    help: 'Memory limit of the container, or total memory of the machine.',
     read: ({ gauges }) => sample(gauges.process.memoryBytesMax),
   },
   // Known by these names from every process that Prometheus watches.
   {
     name: 'process_start_time_seconds',
     type: 'gauge',
-    help: 'When the process began, in seconds since 1970.',
+    help: 'Unix time at which the process started.',
     read: ({ gauges }) => sample(gauges.process.startedAtMs / 1_000),
   },
   {
     name: 'process_resident_memory_bytes',
     type: 'gauge',
-    help: 'Memory that the process has in the machine.',
+    help: 'Resident memory, including mapped files.',
     read: ({ gauges }) => sample(gauges.process.memoryBytes),
   },
   {
     name: 'process_cpu_seconds_total',
     type: 'counter',
-    help: 'Processor time that the process has used.',
+    help: 'User and system CPU time used by the process.',
     read: ({ gauges }) => sample(gauges.process.processorMs / 1_000),
   },
 ];
@@ -263,6 +256,7 @@ export const nodeMetrics: readonly Metric[] = [
   ...sessions,
   ...disk,
   ...backups,
+  ...healthMetrics,
   ...processes,
 ];
 

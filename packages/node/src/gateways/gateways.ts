@@ -74,6 +74,11 @@ export class Gateways {
     const subject = redisBackend(backend, this.#current);
     const port = await RedisPort.open(redis, subject, { meter: this.meters.redis, keyspace: this.#keyspace });
     this.#redis = port;
+    this.meters.facts.provide('redis-listener', () => ({
+      redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),
+      redisCertificateNotBeforeMs: port.certificate?.validity.notBeforeMs,
+      redisCertificateNotAfterMs: port.certificate?.validity.notAfterMs,
+    }));
     if (redis.sentinel === undefined) return;
     this.#sentinel = await SentinelPort.open(redis.sentinel, {
       authenticator: this.authenticator,

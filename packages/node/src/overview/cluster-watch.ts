@@ -20,7 +20,7 @@ export interface ClusterWatchPorts {
 }
 
 const roomSaid: Readonly<Record<DiskRoom, string>> = {
-  ok: 'has room again',
+  ok: 'has free space again',
   low: 'is nearly full',
   full: 'is full',
 };
@@ -56,7 +56,7 @@ export class ClusterWatch {
     for (const [nodeId, node] of this.#seen) {
       if (seen.has(nodeId) || !isServing()) continue;
       const hasNamesake = [...seen.values()].some(({ member }) => member.name === node.member.name);
-      this.#tellMember('warn', node, hasNamesake ? 'was replaced by another node of that name' : 'was removed');
+      this.#tellMember('warn', node, hasNamesake ? 'was replaced by a node of the same name' : 'was removed');
     }
     for (const since of [this.down, this.#downTold, this.#met]) since.keep((nodeId) => seen.has(nodeId));
     this.#seen = seen;
@@ -81,15 +81,16 @@ export class ClusterWatch {
     const name = this.#nameOf(nodeId);
     const fields = { leader: name, term };
     if (before === undefined) {
-      happenings.tell('info', 'leader', `${name} leads`, `term ${term}`, fields);
+      happenings.tell('info', 'leader', `${name} became leader`, `term ${term}`, fields);
       return;
     }
     const was = this.#nameOf(before.nodeId);
     const isSilent = this.#seen.get(before.nodeId)?.isUp !== true;
-    const why = before.nodeId === nodeId ? ' again' : isSilent ? ` since ${was} fell silent` : ` instead of ${was}`;
-    const pause = pauseMs === 0 ? '' : `; nobody led for ${pauseMs} ms`;
+    const why =
+      before.nodeId === nodeId ? ' again' : isSilent ? ` after ${was} became unreachable` : `, replacing ${was}`;
+    const pause = pauseMs === 0 ? '' : `; no leader for ${pauseMs} ms`;
     const level = isServing() ? 'warn' : 'info';
-    happenings.tell(level, 'leader', `${name} leads${why}${pause}`, `term ${term}`, {
+    happenings.tell(level, 'leader', `${name} became leader${why}${pause}`, `term ${term}`, {
       ...fields,
       before: was,
       pauseMs,
@@ -106,9 +107,9 @@ export class ClusterWatch {
       this.#met.note(nodeId, true, nowMs);
       if (this.#downTold.of(nodeId) !== null) {
         const seconds = Math.round((nowMs - (downSinceMs ?? nowMs)) / 1_000);
-        this.#tellMember('warn', node, `answers again, after ${seconds} s`);
+        this.#tellMember('warn', node, `is reachable again after ${seconds} s`);
       } else if ((node.descriptor?.bootCounter ?? 0) > (before?.descriptor?.bootCounter ?? Number.POSITIVE_INFINITY)) {
-        this.#tellMember('warn', node, 'was started again');
+        this.#tellMember('warn', node, 'restarted');
       }
       this.#downTold.note(nodeId, false, nowMs);
       return;
@@ -116,17 +117,17 @@ export class ClusterWatch {
     const isNews = this.#met.of(nodeId) !== null && this.#downTold.of(nodeId) === null;
     if (!isNews || downSinceMs === null || nowMs - downSinceMs < DOWN_TOLD_AFTER_MS) return;
     this.#downTold.note(nodeId, true, nowMs);
-    this.#tellMember('warn', node, 'no longer answers');
+    this.#tellMember('warn', node, 'is unreachable');
   }
 
   #compare(node: SeenNode, before: SeenNode): void {
     const { happenings } = this.#ports;
     const { name } = node.member;
-    if (before.role === 'learner' && node.role !== 'learner') this.#tellMember('info', node, 'votes');
+    if (before.role === 'learner' && node.role !== 'learner') this.#tellMember('info', node, 'was promoted to voter');
     const [disk, diskBefore] = [node.descriptor?.disk, before.descriptor?.disk];
     if (disk !== undefined && diskBefore !== undefined && disk !== diskBefore) {
       // The log of that node has it.
-      happenings.tell(null, 'disk', `the disk of ${name} ${roomSaid[disk]}`, null);
+      happenings.tell(null, 'disk', `the disk on ${name} ${roomSaid[disk]}`, null);
     }
     this.#compareBackup(name, node.descriptor?.backup ?? null, before.descriptor?.backup ?? null);
   }
@@ -138,10 +139,10 @@ export class ClusterWatch {
     const { timeMs, problem } = backup;
     if (timeMs !== null && timeMs !== before.timeMs) {
       const isNew = before.runningMs !== null || clock.wallMs() - timeMs < NEW_BACKUP_MS;
-      if (isNew) happenings.tell(null, 'backup', `${name} took a backup`, null);
+      if (isNew) happenings.tell(null, 'backup', `${name} completed a backup`, null);
     }
     if (problem !== null && problem !== before.problem) {
-      happenings.tell(null, 'backup', `a backup of ${name} failed: ${problem}`, null);
+      happenings.tell(null, 'backup', `a backup on ${name} failed: ${problem}`, null);
     }
   }
 

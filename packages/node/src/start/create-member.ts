@@ -8,6 +8,8 @@ import { defaults, type NodeConfig } from '../config.ts';
 import type { Gateways } from '../gateways/gateways.ts';
 import { Member } from '../member.ts';
 import { addressesIn, type KnownMembers } from '../members/known-members.ts';
+import { canConnect } from '../meters/can-connect.ts';
+import { processFacts } from '../meters/process-facts.ts';
 import { systemClock } from '../system-clock.ts';
 import { version } from '../version.ts';
 
@@ -25,6 +27,7 @@ export function createMember(
 ): Member {
   const { clusterId, epoch = 0, nodeId, nonce, name, bootCounter } = record;
   const { encryptionKeyFile } = config;
+  gateways.meters.facts.provide('process', processFacts(config));
   return new Member({
     identity: { clusterId, epoch, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version },
     environment: {
@@ -68,6 +71,7 @@ export function createMember(
     redis: gateways.redisForPeers(address),
     process: {
       http: () => gateways.httpAddress(address),
+      canConnect,
       memoryBytes: () => process.memoryUsage.rss(),
       backupEveryMs: config.backupEveryMs,
     },

@@ -109,7 +109,7 @@ export class WatchedCluster {
   #scrape({ name, member, meters }: Machine): Promise<string> | undefined {
     if (member === undefined) return undefined;
     const process = { ...processGauges(), wallMs: this.#cluster.clock.wallMs() };
-    if (this.trouble(name).isMemoryShort) process.memoryBytesMax = 1.05 * process.memoryBytes;
+    if (this.trouble(name).isMemoryShort) process.anonymousMemoryBytes = 0.95 * process.memoryBytesMax;
     return new MetricsPage({ meters, gauges: () => ({ process, member: member.observation.gauges() }) }).text();
   }
 }

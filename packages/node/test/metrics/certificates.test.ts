@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { get } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Overview } from '@holdfast/protocol';
+import { ownCertificate } from '../../../http/test/own-certificate.ts';
+import { startNode } from '../../src/index.ts';
+import { numberIn } from './scraped-nodes.ts';
+
+describe('an expired certificate', function () {
+  this.timeout(30_000);
+
+  it('is a finding and a metric for each listener, until it is renewed', async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'holdfast-certificates-'));
+    const files = { certificateFile: join(directory, 'cert'), keyFile: join(directory, 'key') };
+    const issue = async (aroundMs: number) => {
+      const { cert, key } = ownCertificate('localhost', aroundMs);
+      await Promise.all([writeFile(files.certificateFile, cert), writeFile(files.keyFile, key)]);
+    };
+    await issue(1_700_000_000_000);
+    const listen = '127.0.0.1:0';
+    const tls = { ...files, listen, certificateCheckMs: 20 };
+    const node = await startNode({
+      dataDirectory: join(directory, 'n1'),
+      listen,
+      http: tls,
+      redis: tls,
+      join: [],
+      log: () => {},
+    });
+    const read = async (path: string) => {
+      const [response] = await once(get(`https://${node.http}${path}`, { rejectUnauthorized: false }), 'response');
+      return text(response);
+    };
+    const findings = async () => {
+      const { verdict }: Overview = JSON.parse(await read('/v1/cluster'));
+      return verdict.findings.filter(({ code }) => code === 'certificate-invalid').map((finding) => finding.text);
+    };
+    try {
+      assert.match(
+        (await findings()).join('\n'),
+        /^The HTTP certificate .* expired .*\nThe Redis certificate .* expired/,
+      );
+      for (const listener of ['http', 'redis']) {
+        const series = `holdfast_certificate_not_after_timestamp_seconds{listener="${listener}"}`;
+        assert.equal(numberIn(await read('/metrics'), series), 1_700_003_600);
+      }
+      await issue(Date.now());
+      while ((await findings()).length > 0) await sleep(20);
+    } finally {
+      await node.stop();
+      await rm(directory, { recursive: true });
+    }
+  });
+});
