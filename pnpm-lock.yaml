@@ -697,6 +697,9 @@ importers:
       '@chainsafe/libp2p-gossipsub':
         specifier: npm:@libp2p/gossipsub@17.1.1
         version: '@libp2p/gossipsub@17.1.1'
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@libp2p/crypto':
         specifier: 5.1.23
         version: 5.1.23

@@ -72,8 +72,7 @@ describe('client handler', () => {
     assert.equal(welcome?.clusterId, 'cluster');
     assert.equal(welcome?.logTimeMs, 77);
     assert.equal(welcome?.leader, '127.0.0.1:7400');
-    assert.equal(welcome?.tokenRequired, false);
-    assert.equal(welcome?.proof, null);
+    assert.deepEqual([welcome?.tokenRequired, welcome?.proof], [false, null]);
   });
 
   it('hands writes and queries to the sink in their order', async () => {

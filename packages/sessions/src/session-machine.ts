@@ -112,15 +112,8 @@ export class SessionMachine {
     const endedBytesMax = limits.endedBytesPerCommandMax;
     const context = { versions, state, records, changes, staging, times, hashBytes, endedBytesMax };
     this.#context = context;
-    const mover = new RestoreMover({
-      ...kept,
-      engine,
-      staging,
-      times,
-      hashBytes,
-      flush: () => this.flush(),
-      yieldTurn,
-    });
+    const flush = () => this.flush();
+    const mover = new RestoreMover({ ...kept, engine, staging, times, hashBytes, flush, yieldTurn });
     this.restores = new Restores(state, mover);
     this.#runner = new CommandRunner(this.#context, changes);
     const { restores } = this;

@@ -48,10 +48,3 @@ function parseMultiaddr(text: string): Address {
 export function formatAddress({ host, port }: Pick<Address, 'host' | 'port'>): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
-
-/** The address is on this machine's loopback interface. A name counts only when it is `localhost`. */
-export function isLoopback(host: string): boolean {
-  const plain = host.toLowerCase().replace(/^::ffff:/, '');
-  if (isIPv4(plain)) return plain.startsWith('127.');
-  return plain === '::1' || plain === '0:0:0:0:0:0:0:1' || plain === 'localhost';
-}

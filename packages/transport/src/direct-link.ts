@@ -2,9 +2,11 @@
  * Direct links: TLS 1.3 on a socket of its own, with one channel and nothing else on it. The listening end has the same
  * certificate as for libp2p. The dialling end has none: what it proves by other means is bound to the link itself.
  */
+
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { formatAddress, isLoopback } from './address.ts';
+import { isLoopback } from '@holdfast/base';
+import { formatAddress } from './address.ts';
 import { StreamChannel } from './channel.ts';
 import { TransportError } from './errors.ts';
 import type { Channel } from './ports.ts';

@@ -1,4 +1,4 @@
-export { type Address, formatAddress, isLoopback, parseAddress } from './address.ts';
+export { type Address, formatAddress, parseAddress } from './address.ts';
 export { TransportError, type TransportFailure, type TransportFailureCode } from './errors.ts';
 export { generatePrivateKey, peerIdOf } from './identity.ts';
 export { createHost, type HostOptions } from './libp2p-host.ts';

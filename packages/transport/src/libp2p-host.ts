@@ -1,6 +1,7 @@
+import { isLoopback } from '@holdfast/base';
 import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
-import { type Address, formatAddress, isLoopback, parseAddress } from './address.ts';
+import { type Address, formatAddress, parseAddress } from './address.ts';
 import { StreamChannel } from './channel.ts';
 import { addWithResolvers } from './compat.ts';
 import type { DirectDoor } from './direct-door.ts';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { formatAddress, isLoopback, parseAddress } from '../src/index.ts';
+import { isLoopback } from '@holdfast/base';
+import { formatAddress, parseAddress } from '../src/index.ts';
 import { withCode } from './hosts.ts';
 
 const peerId = '12D3KooWQ2ZqvD5Wsqib2ZwMvvaiUcRUHqu4NyBoAaHDwEvVctHM';
