@@ -244,6 +244,12 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/redis-suites/main.ts',
     requires: 'DIR',
   },
+  access: {
+    does: 'Tests tokens behind nginx, with Express and Django, revocation and rotation; with CLONE, the previous release.',
+    passesIf: 'no access without a token; revocation takes under 1 s; rotation fails no request; no secret is stored',
+    minutes: 2,
+    program: 'e2e/src/access/main.ts',
+  },
   fuzz: {
     does: 'Feeds 100,000 mutated inputs to every reader of stored data.',
     passesIf: 'each yields the original data or a typed error within 30 s',
