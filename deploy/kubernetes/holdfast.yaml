@@ -125,6 +125,9 @@ spec:
               value: "true"
             - name: HOLDFAST_TOKEN_FILE
               value: /etc/holdfast/token
+            # A sidecar's connections come from loopback.
+            - name: HOLDFAST_AUTH
+              value: always
             - name: HOLDFAST_REDIS
               value: 0.0.0.0:6379
             - name: HOLDFAST_REDIS_SENTINEL

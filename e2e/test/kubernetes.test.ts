@@ -78,7 +78,8 @@ describe('deploy/kubernetes', function () {
     await read(first, 'store', 'kept', '{"a":1}');
     assert.doesNotMatch(first.container.output, /may read/, 'its secret is mounted as it should be');
     assert.equal((await first.container.execute(['mktemp'])).code, 0, 'restores have scratch space');
-    const script = "net.connect(26379, '127.0.0.1').end('SENTINEL sentinels mymaster\\r\\n').pipe(process.stdout)";
+    const request = JSON.stringify('AUTH "secret of the pods"\r\nSENTINEL sentinels mymaster\r\n');
+    const script = `net.connect(26379, '127.0.0.1').end(${request}).pipe(process.stdout)`;
     await until('Sentinel lists a peer by its DNS name', async () => {
       const { stdout } = await first.container.execute(['node', '-e', script]);
       return stdout.includes('holdfast-2.holdfast-nodes.default.svc:26379');
