@@ -5,6 +5,7 @@ import type { Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
 import { type ClusterView, nodeStatus } from '../members/cluster-view.ts';
 import type { MemberDirectory } from '../members/member-directory.ts';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { AddressProbes, type AddressProbesPorts } from './address-probes.ts';
 import { ClusterMemory, type Figured } from './cluster-memory.ts';
 import { ClusterWatch } from './cluster-watch.ts';
@@ -21,6 +22,7 @@ const LOOKS_PER_TELLING = 2;
 export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, AddressProbesPorts {
   readonly self: {
     readonly clusterId: string;
+    readonly epoch: number;
     readonly nodeId: NodeId;
     readonly name: string;
     readonly bootCounter: number;
@@ -55,7 +57,7 @@ export class ClusterOverview {
     this.#figures = new OwnFigures(ports);
     this.#exchange = new FiguresExchange({
       ...ports,
-      clusterId: self.clusterId,
+      clusterId: qualifiedClusterId(self),
       bootCounter: self.bootCounter,
       commitIndex: () => raft.commitIndex,
       own: () => this.#figures.current,
