@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Client } from '@holdfast/client';
+import { Client } from '@holdfast/client';
 import { missingSessions } from './acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from './cluster-process.ts';
 import { sleep } from './waiting.ts';
@@ -11,21 +11,19 @@ interface Scenario {
   readonly isEncrypted: boolean;
   /** Before the loss, and again after the recovery. */
   readonly writes: number;
-  /** The application's client, of any release. */
-  readonly connect: (nodes: string[]) => Client;
 }
 
 const WRITERS = 16;
-const PATIENCE_MS = 120_000;
+const PATIENCE_MS = 60_000;
 
 /** @returns a summary @throws {AssertionError} */
-export async function lostQuorum({ isEncrypted, writes, connect }: Scenario): Promise<string> {
+export async function lostQuorum({ isEncrypted, writes }: Scenario): Promise<string> {
   await using cluster = await ClusterProcess.start(0);
   const inCluster = (name: string) => join(cluster.directory, name);
   const keys = isEncrypted ? ['--encryption-key-file', inCluster('keys')] : [];
   if (isEncrypted) await run('key', 'create', inCluster('keys'));
   const [leader, other, survivor] = [await cluster.add(keys), await cluster.add(keys), await cluster.add(keys)];
-  await using client = connect(cluster.addresses);
+  await using client = new Client({ nodes: cluster.addresses });
   await using load = new Load(client);
   const watch = client.watch({ id: 'watched' });
   await watch.begin();

@@ -55,6 +55,9 @@ describe('a cluster that loses its quorum', function () {
     await start('n2', address);
     client = new Client({ nodes: [address], timeoutMs: 30_000 });
     await client.store('a', 1);
+    const verifier = { storedKey: new Uint8Array(32), serverKey: new Uint8Array(32) };
+    const token = { name: 'web', role: 'app', prefix: null, db: null, validMs: null, ...verifier } as const;
+    await client.execute({ type: 'create-token', ...token });
     const watch = client.watch({ id: 'watched' });
     await watch.begin();
     watchEnd = watch.next().catch((error: { code: string }) => error.code);
@@ -111,6 +114,7 @@ describe('a cluster that loses its quorum', function () {
     await start('n1');
     assert.equal((await client.get('a'))?.data, 1);
     assert.ok((await client.store('b', 2)).revision > 2 ** 40);
+    assert.match(JSON.stringify(await client.execute({ type: 'list-tokens' })), /"name":"web"/);
     assert.equal(await watchEnd, 'COMPACTED');
     await refuses(['backup', 'create', at('chain'), '--incremental', '--node', address], 1, /take a full backup/);
   });
@@ -122,5 +126,10 @@ describe('a cluster that loses its quorum', function () {
     await rm(at('n2'), { recursive: true });
     await using reader = new Client({ nodes: [await start('n2', address)] });
     assert.equal((await reader.get('b'))?.data, 2);
+  });
+
+  it('lets running clients fail over to a member that joined after they connected', async () => {
+    await stop('n1');
+    assert.equal((await client.get('b', { stale: true }))?.data, 2);
   });
 });

@@ -55,6 +55,8 @@ export class Connection {
   readonly welcome: Welcome;
   /** Address of the leader, as this node last said; null when it knew none. */
   leader: string | null;
+  /** As the node last reported them. */
+  memberAddresses: readonly string[];
   /** When the node last sent something, on the clock of `monotonicMs`. */
   heardAtMs = monotonicMs();
   /** Since when the node has said nothing although it was asked for something quick; Infinity when it has. */
@@ -88,7 +90,7 @@ export class Connection {
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
         credentials: options.token(),
-        extensions: {},
+        extensions: { memberUpdates: true },
         signal,
       });
       return new Connection(channel, address, welcome, sentAtMs, options);
@@ -110,6 +112,7 @@ export class Connection {
     this.welcome = welcome;
     this.openedAtMs = openedAtMs;
     this.leader = welcome.leader;
+    this.memberAddresses = welcome.members.map((member) => member.address);
     this.identity = options.identity;
     this.#events = options.events;
     channel.onClose = () => this.#lose(undefined);
@@ -213,7 +216,9 @@ export class Connection {
     try {
       const kind = frameKind(frame);
       if (kind === 'leader') {
-        this.leader = decodeLeader(frame);
+        const { leader, members } = decodeLeader(frame);
+        this.leader = leader;
+        if (members.length > 0) this.memberAddresses = members;
         this.#events.onLeader(this);
         return;
       }

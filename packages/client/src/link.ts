@@ -65,7 +65,10 @@ export class Link {
         events.onReply(connection, request, reply);
       },
       onDrain: () => events.onDrain(),
-      onLeader: (connection) => events.onLeader(connection),
+      onLeader: (connection) => {
+        this.#learnMembers(connection);
+        events.onLeader(connection);
+      },
       onLost: (connection, requests, failure) => {
         this.#draining.delete(connection);
         if (connection === this.#connection) {
@@ -204,11 +207,15 @@ export class Link {
     this.#clusterId ??= welcome.clusterId;
     this.#epoch = epochOf(connection);
     this.#connection = connection;
-    const learned = welcome.members.map((member) => member.address);
-    const known = [address, ...this.#addresses.filter((other) => other !== address), ...learned];
-    this.#addresses = [...new Set(known)].slice(0, Math.max(addressesMax, this.#options.nodes.length));
+    this.#addresses = [address, ...this.#addresses];
+    this.#learnMembers(connection);
     this.lastFailure = undefined;
     this.#options.events.onReady(connection);
+  }
+
+  #learnMembers({ memberAddresses }: Connection): void {
+    const known = new Set([...this.#addresses, ...memberAddresses]);
+    this.#addresses = [...known].slice(0, Math.max(addressesMax, this.#options.nodes.length));
   }
 
   /** One address costs no waiting the first time: a single node that restarts is tried again soon. */

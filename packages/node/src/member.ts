@@ -159,6 +159,7 @@ export class Member {
 
   /** Also when one of them moved. */
   #noteMembers(): void {
+    this.#clients.native.membersChanged();
     const { machine } = this.#replica;
     if (machine.members.length > 0) this.#parts.onKnownMembers(this.#network.directory.members(), machine.appliedIndex);
   }

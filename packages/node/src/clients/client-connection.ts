@@ -126,6 +126,11 @@ export class ClientConnection implements ReplyTarget {
     if (this.#state === 'open') this.#channel.send(encodeLeader(address));
   }
 
+  sendMembers(leader: string | null, addresses: readonly string[]): void {
+    if (this.#state !== 'open' || this.#client?.extensions.memberUpdates !== true) return;
+    this.#channel.send(encodeLeader(leader, addresses));
+  }
+
   /** Says why and closes. Replies that are ready still leave; open requests get none. */
   refuse(failure: Failure): void {
     if (this.#state === 'closed') return;

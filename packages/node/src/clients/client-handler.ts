@@ -80,6 +80,13 @@ export class ClientHandler {
     for (const connection of this.#connections) connection.tellLeader(leader);
   }
 
+  /** Lets clients fail over to members that joined after they connected. */
+  membersChanged(): void {
+    const { leader, members } = this.#options.welcome();
+    const addresses = members.map(({ address }) => address);
+    for (const connection of this.#connections) connection.sendMembers(leader, addresses);
+  }
+
   /** Tells all clients that the node stops, so that they go to another one. */
   close(): void {
     this.#isClosed = true;

@@ -155,17 +155,24 @@ export function decodeProof(bytes: Uint8Array): Uint8Array {
   return proof;
 }
 
-/** Tells a client that another node leads now: its address, null when none is known. */
-export function encodeLeader(address: string | null): Uint8Array {
-  return frame('leader', encodeArray([address]));
+/**
+ * @param address of the leader; null when none is known
+ * @param members their addresses; only for a client that sent the extension `memberUpdates`
+ */
+export function encodeLeader(address: string | null, members?: readonly string[]): Uint8Array {
+  return frame('leader', encodeArray(members === undefined ? [address] : [address, members]));
 }
 
 /** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
-export function decodeLeader(bytes: Uint8Array): string | null {
+export function decodeLeader(bytes: Uint8Array): {
+  readonly leader: string | null;
+  readonly members: readonly string[];
+} {
   const fields = open(bytes, 'leader');
-  const address = fields.textOrNull('leader');
+  const leader = fields.textOrNull('leader');
+  const members = fields.left > 0 ? fields.texts('members') : [];
   fields.end();
-  return address;
+  return { leader, members };
 }
 
 /** Why this end closes the channel: the last frame on it. */
