@@ -27,7 +27,6 @@ function wasSentBefore({ inDoubt, isRepeat }: OpenRequest): boolean {
 const atTheDoor: readonly FailureCode[] = [
   'NO_SPACE',
   'NOT_AUTHORISED',
-  'FORBIDDEN',
   'NOT_SUPPORTED',
   'UPGRADE_REQUIRED',
   'WRONG_CLUSTER',
@@ -36,6 +35,8 @@ const atTheDoor: readonly FailureCode[] = [
 
 /** Whether a refusal is the last word on a request: what an earlier attempt came to may still be found out. */
 export function isSettledBy({ code }: Failure, request: OpenRequest): boolean {
+  // A caller that repeats a request id without the right to it must learn that at once.
+  if (code === 'FORBIDDEN') return !request.inDoubt;
   return !wasSentBefore(request) || !atTheDoor.includes(code);
 }
 
