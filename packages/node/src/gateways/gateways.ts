@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { joinHostPort, splitHostPort } from '@holdfast/base';
 import type { Authenticator } from '@holdfast/frontend';
 import { type Backend, localPrincipal, Requester, RequestService } from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
@@ -162,7 +163,7 @@ export class Gateways {
     if (redis.sentinelAdvertise !== undefined) return redis.sentinelAdvertise;
     const { address } = this.#sentinel;
     if (redis.advertise !== undefined && hostOf(address) === hostOf(redis.listen)) {
-      return hostOf(redis.advertise) + address.slice(address.lastIndexOf(':'));
+      return joinHostPort(hostOf(redis.advertise), splitHostPort(address).port);
     }
     return reachedAt(address, redis.advertise ?? nodeAddress);
   }
@@ -190,16 +191,17 @@ export class Gateways {
 }
 
 function reachedAt(listen: string, nodeAddress: string): string {
-  return listen.replace(/^(0\.0\.0\.0|\[::\]):/, `${hostOf(nodeAddress)}:`);
+  const { host, port } = splitHostPort(listen);
+  return host === '0.0.0.0' || host === '::' ? joinHostPort(hostOf(nodeAddress), port) : listen;
 }
 
 function hostOf(address: string): string {
-  return address.slice(0, address.lastIndexOf(':'));
+  return splitHostPort(address).host;
 }
 
 /** Nodes of one machine have ports of their own for members and clients, and so for HTTP: on loopback, 1,000 above. */
 function besides(nodeListen: string): string {
-  const port = Number(nodeListen.slice(nodeListen.lastIndexOf(':') + 1));
+  const { port } = splitHostPort(nodeListen);
   if (port === 0) return '127.0.0.1:0';
   return `127.0.0.1:${port + (port > 64_535 ? -1_000 : 1_000)}`;
 }
