@@ -3,11 +3,12 @@ import { logLevels } from '@holdfast/base';
 import { printable } from './format.ts';
 import type { Io, LogLevel, NodeSettings } from './io.ts';
 
-/** Prints what is at least as grave as `lowest`. */
+/** Prints what is at least as severe as `lowest`, and every action that was authorized by a token. */
 export function nodeLogger(io: Io, lowest: LogLevel, json: boolean): NodeSettings['log'] {
   const from = logLevels.indexOf(lowest);
   return (level, message, fields = {}) => {
-    if (logLevels.indexOf(level) < from) return;
+    const isAudited = fields.audit === 'action' && fields.token !== 'local';
+    if (logLevels.indexOf(level) < from && !isAudited) return;
     const time = new Date(io.nowMs()).toISOString();
     if (json) {
       io.stderr.write(`${JSON.stringify({ ...fields, time, level, message })}\n`);
