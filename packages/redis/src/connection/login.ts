@@ -1,6 +1,8 @@
+import { setTimeout } from 'node:timers/promises';
 import {
   type Authenticator,
   type Caller,
+  type Credential,
   type Grant,
   invalidCredential,
   type Principal,
@@ -10,6 +12,9 @@ import { isRequestError } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 
 export const defaultUser = 'default';
+/** ioredis fails all queued commands when AUTH fails, so AUTH waits for a node that is starting. */
+const startWaitMs = 8_000;
+const retryMs = 100;
 
 /** The authentication state of one connection to the Redis or Sentinel listener. */
 export class Login {
@@ -42,20 +47,16 @@ export class Login {
   /**
    * As in Redis, a failure keeps an earlier authentication.
    * @param user `default`, or the name of the token
+   * @param waitMs for a node that is not ready
    * @throws {ReplyError} for a wrong password
    * @throws {RequestError} when the node cannot verify a token now
    */
-  async authenticate(user: string, password: Uint8Array): Promise<void> {
+  async authenticate(user: string, password: Uint8Array, waitMs = startWaitMs): Promise<void> {
     const credential = passwordCredential(password);
     this.#hasPresentedToken ||= credential.tokenName !== null;
     if (!this.hasPassword) this.reset();
     const isOwnName = user === defaultUser || user === (credential.tokenName ?? 'root');
-    let grant: Grant;
-    try {
-      grant = await this.#authenticator.authenticate(this.#caller, [isOwnName ? credential : invalidCredential]);
-    } catch (error) {
-      throw isRequestError(error) && error.code === 'NOT_AUTHORISED' ? wrongPassword() : error;
-    }
+    const grant = await this.#verify(isOwnName ? credential : invalidCredential, waitMs);
     if (grant.verifier === undefined) throw user === defaultUser ? noPassword() : wrongPassword();
     if (!this.#isClosed) this.#use(grant);
   }
@@ -67,6 +68,19 @@ export class Login {
   close(): void {
     this.#isClosed = true;
     this.#unwatch?.();
+  }
+
+  async #verify(credential: Credential, waitMs: number): Promise<Grant> {
+    for (let leftMs = waitMs; ; leftMs -= retryMs) {
+      try {
+        return await this.#authenticator.authenticate(this.#caller, [credential]);
+      } catch (error) {
+        const code = isRequestError(error) ? error.code : undefined;
+        if (code === 'NOT_AUTHORISED') throw wrongPassword();
+        if (code !== 'NOT_READY' || leftMs <= 0 || this.#isClosed) throw error;
+      }
+      await setTimeout(retryMs);
+    }
   }
 
   #use(grant: Grant | undefined): void {

@@ -104,7 +104,7 @@ export class SentinelConnection {
     this.#socket.pause();
     const attempt = async (): Promise<void> => {
       const given = /^auth$/i.test(String(args[0])) ? loginIn(args) : greetingIn(args).login;
-      if (given !== undefined) await login.authenticate(...given);
+      if (given !== undefined) await login.authenticate(...given, 0);
       this.#answer(args.map(String));
     };
     // If this node cannot verify the token now, a closed connection sends the client to the next Sentinel.
