@@ -176,7 +176,7 @@ describe('the manual and the READMEs of the stores', function () {
       const adapt = (program: string) => {
         const here = program
           .replace('3000', '0')
-          .replace("readFileSync('holdfast.token', 'utf8')", 'undefined')
+          .replace("readFileSync('web.token', 'utf8')", 'undefined')
           .replaceAll(/nodes: \[.*?\]/g, `nodes: ${JSON.stringify(cluster.addresses)}, timeoutMs: 30_000`)
           // A busy machine takes its time.
           .replaceAll('{ client', '{ client, timeoutMs: 30_000');
