@@ -69,6 +69,8 @@ describe('health checks', () => {
   it('do not pass without data from a running node', () => {
     const { level, summary } = checkOf('memory', {}, { facts: null });
     assert.deepEqual([level, summary], ['unknown', 'up to 13% of the limit used; no data from n2']);
+    for (const name of ['network', 'clocks'])
+      assert.equal(checkOf(name, {}, down(9_000), down(9_000)).level, 'unknown');
   });
 
   it('ignore facts of an unknown name or type', () => {

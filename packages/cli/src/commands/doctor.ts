@@ -53,6 +53,6 @@ function print(output: Output, { verdict, checks }: Health): void {
   output.line('');
   output.line(printable(verdict.title));
   if (checks.some(({ level }) => level === 'unknown')) {
-    output.line('Some checks lack data. A node may have just started, or run a version that does not report it.');
+    output.line('Some checks lack data. A node may be down, still starting, or too old to report it.');
   }
 }

@@ -10,7 +10,7 @@ export interface Found extends CheckFinding {
 export interface Check {
   readonly name: string;
   /** Whether a running node reports what the rules need. Default: yes. */
-  readonly covers?: (node: JudgedNode) => boolean;
+  readonly covers?: (node: JudgedNode, cluster: JudgedCluster) => boolean;
   /** What was measured, healthy or not. Called only if a running node is covered. */
   readonly summary: (cluster: JudgedCluster) => string;
   readonly findings: (cluster: JudgedCluster) => readonly Found[];

@@ -75,7 +75,7 @@ function verdictOf({ nodes }: JudgedCluster, found: readonly Found[]): Verdict {
 /** A check passes only if it had data from every running node. */
 function resultOf(check: Check, cluster: JudgedCluster, found: readonly Found[]): HealthCheck {
   const up = cluster.nodes.filter(isUp);
-  const uncovered = up.filter((node) => check.covers?.(node) === false);
+  const uncovered = up.filter((node) => check.covers?.(node, cluster) === false);
   const hasData = uncovered.length < up.length;
   const gaps = uncovered.length === 0 ? '' : `; no data from ${names(uncovered)}`;
   return {

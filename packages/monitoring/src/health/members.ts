@@ -8,10 +8,9 @@ const FALLS_BEHIND_AFTER_MS = 120_000;
 
 export const members: Check = {
   name: 'members',
-  summary({ leader, nodes }) {
+  summary({ nodes }) {
     const learners = nodes.filter(({ role }) => role === 'learner').length;
-    const leading = leader === null ? 'no leader' : `leader ${leader}`;
-    return `${leading}, ${learners || 'no'} ${learners === 1 ? 'learner' : 'learners'}`;
+    return `${nodes.length - learners} voting, ${learners} non-voting`;
   },
   findings: (cluster) =>
     [lag, learner, drained].flatMap((rule) => cluster.nodes.filter(isUp).flatMap((node) => rule(node, cluster))),

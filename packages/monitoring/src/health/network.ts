@@ -1,5 +1,5 @@
 import { type Check, warning } from './check.ts';
-import { isUp, type JudgedNode } from './cluster.ts';
+import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { duration, milliseconds, names } from './wording.ts';
 
 /** Expiry uses the cluster's own clock and is unaffected. Log timestamps and certificate checks are not. */
@@ -7,6 +7,7 @@ const CLOCK_OFF_MS = 1_000;
 
 export const network: Check = {
   name: 'network',
+  covers: (_, cluster) => !isIsolated(cluster),
   summary({ nodes }) {
     const roundTripsMs = nodes.flatMap(({ roundTripMs }) => roundTripMs ?? []);
     if (roundTripsMs.length === 0) return 'no round trip to a peer measured';
@@ -30,7 +31,7 @@ function failingToReach(node: JudgedNode, nodes: readonly JudgedNode[]): readonl
 
 export const clocks: Check = {
   name: 'clocks',
-  covers: ({ clockOffsetMs }) => clockOffsetMs !== null,
+  covers: ({ clockOffsetMs }, cluster) => clockOffsetMs !== null && !isIsolated(cluster),
   summary({ nodes }) {
     const offsetsMs = sortedOffsets(nodes);
     return `skew ${milliseconds(Math.max(...offsetsMs) - Math.min(...offsetsMs))}`;
@@ -47,6 +48,10 @@ export const clocks: Check = {
     });
   },
 };
+
+function isIsolated({ nodes }: JudgedCluster): boolean {
+  return nodes.length > 1 && nodes.filter(isUp).length < 2;
+}
 
 function sortedOffsets(nodes: readonly JudgedNode[]): readonly number[] {
   return nodes.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []).sort((a, b) => a - b);

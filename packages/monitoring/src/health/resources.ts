@@ -85,5 +85,5 @@ function memoryShare({ facts }: JudgedNode): number | undefined {
 }
 
 function percent(share: number): string {
-  return `${Math.round(share * 100)}%`;
+  return `${Math.ceil(share * 100)}%`;
 }

@@ -100,10 +100,9 @@ export class ClusterView {
   }
 }
 
-/** Of a stale descriptor, only the last known version and the outcome of the last backup are shown. */
+/** Of a stale descriptor, only the version and the timestamped backup status, which scheduling needs, are kept. */
 export function nodeStatus({ member, descriptor, isFresh, isUp, role }: SeenNode, commitIndex: number): NodeStatus {
   const fresh = isFresh ? descriptor : undefined;
-  const backup = descriptor?.backup ?? null;
   return {
     name: member.name,
     peerId: member.peerId,
@@ -115,7 +114,7 @@ export function nodeStatus({ member, descriptor, isFresh, isUp, role }: SeenNode
     sessions: fresh?.sessions ?? null,
     version: descriptor?.version ?? null,
     disk: fresh?.disk ?? null,
-    backup: backup === null || isFresh ? backup : { ...backup, runningMs: null },
+    backup: descriptor?.backup ?? null,
   };
 }
 

@@ -202,6 +202,7 @@ export class ClusterOverview {
 
   #judged(node: Figured): JudgedNode {
     const { nodeId } = node.member;
+    const backup = node.descriptor?.backup ?? null;
     const last = this.#lastReport(node);
     return {
       ...this.#nodeOverview(node),
@@ -209,7 +210,8 @@ export class ClusterOverview {
       drainedUntilMs: last?.drainedUntilMs ?? null,
       occupant: this.#addresses.occupantOf(nodeId),
       facts: this.#facts(node),
-      backup: nodeStatus(node, this.#ports.raft.commitIndex).backup,
+      // Stale gossip is no evidence of a stalled backup.
+      backup: backup === null || node.isFresh ? backup : { ...backup, runningMs: null },
       backupEveryMs: last?.backupEveryMs ?? null,
     };
   }
