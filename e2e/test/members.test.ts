@@ -48,7 +48,7 @@ describe('members, by command', function () {
     await until('n2 is told as down', async () => (await statesOf(n1.address)).includes('n2 down'));
     const needed = await drain(n3, n1);
     assert.equal(needed.code, 6, needed.stdout);
-    assert.match(needed.stderr, /without n3 1 of 3 voters are up/);
+    assert.match(needed.stderr, /stopping n3 would leave no quorum: only 1 of 3 voters would be up/);
     assert.equal((await cluster.leader())?.name, leader, 'nothing was handed over');
 
     await n2.restart();
@@ -84,7 +84,7 @@ describe('members, by command', function () {
     assert.notEqual(refused.code, 0);
     for (const command of ['remove', 'drain']) {
       const unknown = await holdfast([command, 'n9', '--node', n1.address]);
-      assert.deepEqual([unknown.code, unknown.stderr.includes('no member is called n9')], [2, true], command);
+      assert.deepEqual([unknown.code, unknown.stderr.includes('no member is named n9')], [2, true], command);
     }
     assert.equal((await membersOf(n1.address)).length, 2);
   });

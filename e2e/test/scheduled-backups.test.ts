@@ -76,7 +76,7 @@ describe('nodes that take backups by themselves', function () {
       (await statusOf()).find(({ backup }) => typeof backup?.problem === 'string'),
     );
     assert.match(failed.backup?.problem ?? '', /backups/);
-    assert.ok(running.some(({ stderr }) => /error a backup failed/.test(stderr)));
+    assert.ok(running.some(({ stderr }) => /error backup failed/.test(stderr)));
     if (hasPromtool()) await assertAlert(running.find(({ name }) => name === failed.name) ?? assert.fail());
     await client.store('meanwhile', {});
     await rm(backups);
@@ -98,6 +98,6 @@ describe('nodes that take backups by themselves', function () {
     const args = ['start', '--data', join(directory, 'data'), '--listen', '127.0.0.1:0', '--backup-every', '1h'];
     const { code, stderr } = await holdfast(args);
     assert.equal(code, 2);
-    assert.match(stderr, /--backup-dir DIR and --backup-every 1h, or neither/);
+    assert.match(stderr, /--backup-dir DIR --backup-every 1h/);
   });
 });

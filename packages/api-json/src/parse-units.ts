@@ -34,7 +34,7 @@ export function parseSizeBytes(text: string, what = 'the size'): number {
   throw new RequestError({
     code: 'VALIDATION',
     problem: `${what} ${excerpt(text)} is not a size`,
-    hint: 'write a number of bytes, or one with k, M or G, such as 10k or 4M',
+    hint: 'write a number of bytes with an optional suffix k, M or G, such as 10k or 4M',
   });
 }
 

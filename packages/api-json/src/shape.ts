@@ -16,9 +16,9 @@ export function checkShape(object: JsonObject, shape: Shape, place: string): voi
     const name = key.replace('?', '');
     const value = object[name];
     if (value === undefined) {
-      if (!key.endsWith('?')) throw invalid(`${place} has no "${name}"`, `"${name}" is needed there`);
+      if (!key.endsWith('?')) throw invalid(`${place} is missing "${name}"`, `add the required field "${name}"`);
     } else if (!isOf(value, kind)) {
-      throw invalid(`"${name}" of ${place} is not ${described[kind]}`, `give ${described[kind]}`);
+      throw invalid(`"${name}" of ${place} is not ${described[kind]}`, `use ${described[kind]}`);
     }
   }
 }
@@ -27,7 +27,7 @@ const described: Readonly<Record<Kind, string>> = {
   text: 'text',
   number: 'a number',
   boolean: 'true or false',
-  texts: 'a list of texts',
+  texts: 'an array of strings',
   object: 'an object',
   'user limit': '{"sessions": number, "whenFull": "reject" or "drop-oldest"}',
   any: 'a value',
@@ -70,6 +70,6 @@ export function asObject(value: unknown, place: string, hint: string): JsonObjec
 export function checkNames(object: JsonObject, known: readonly string[], place: string): void {
   const unknown = Object.keys(object).find((name) => !known.includes(name));
   if (unknown === undefined) return;
-  const hint = known.length === 0 ? 'leave it out' : `known are ${known.join(', ')}`;
-  throw invalid(`${place} has ${excerpt(unknown)}, which means nothing there`, hint);
+  const hint = known.length === 0 ? 'remove the field' : `the valid fields are ${known.join(', ')}`;
+  throw invalid(`${place} has an unknown field ${excerpt(unknown)}`, hint);
 }

@@ -25,14 +25,14 @@ export function readTransaction(document: unknown): Transaction {
 
 function readList(parts: JsonObject, name: string, shapes: Readonly<Record<string, Shape>>): readonly JsonObject[] {
   const list = parts[name] ?? [];
-  if (!Array.isArray(list)) throw invalid(`"${name}" is not a list`, 'write it as […]');
+  if (!Array.isArray(list)) throw invalid(`"${name}" is not an array`, 'write it as […]');
   return list.map((item: unknown, i) => {
-    const place = `number ${i + 1} of "${name}"`;
+    const place = `item ${i + 1} of "${name}"`;
     const object = asObject(item, place, 'write it as {"type": …}');
     const { type } = object;
     const shape = typeof type === 'string' && Object.hasOwn(shapes, type) ? shapes[type] : undefined;
     if (shape === undefined) {
-      throw invalid(`the type of ${place} is not known`, `give one of ${Object.keys(shapes).join(', ')}`);
+      throw invalid(`${place} has an unknown type`, `use one of ${Object.keys(shapes).join(', ')}`);
     }
     checkShape(object, { type: 'text', ...shape }, place);
     return object;

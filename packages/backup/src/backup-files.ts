@@ -38,7 +38,7 @@ export async function openBackup(directory: string, { encryptionKeyFile, warn }:
 async function refuseFile(directory: string): Promise<void> {
   const found = await stat(directory).catch(() => undefined);
   if (found === undefined || found.isDirectory()) return;
-  throw invalid(`${directory} is no directory`, 'a backup is a directory: give that');
+  throw invalid(`${directory} is not a directory`, 'specify the directory that contains the backup');
 }
 
 /**
@@ -61,8 +61,8 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
   if (backup.remaining.unfinished.length > 0) {
     throw new RequestError({
       code: 'CORRUPT',
-      problem: `the backup in ${directory} was interrupted and is not finished`,
-      hint: 'take it again with holdfast backup create; what is there is overwritten',
+      problem: `the backup in ${directory} was interrupted and is incomplete`,
+      hint: 'run holdfast backup create again; it overwrites the incomplete backup',
     });
   }
   // Where nodes take backups by themselves each has a directory below.
@@ -70,11 +70,11 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
   const [newest] = below.slice(-1);
   throw new RequestError({
     code: 'VALIDATION',
-    problem: `there is no backup in ${directory}${newest === undefined ? '' : `, but ${below.length} below it`}`,
+    problem: `there is no backup in ${directory}${newest === undefined ? '' : `, but its subdirectories contain ${below.length}`}`,
     hint:
       newest === undefined
-        ? 'make one with holdfast backup create DIR'
-        : `give one of them: ${join(directory, newest)}`,
+        ? 'create one with holdfast backup create DIR'
+        : `specify one of them, such as ${join(directory, newest)}`,
   });
 }
 

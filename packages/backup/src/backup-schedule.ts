@@ -69,7 +69,7 @@ export class BackupSchedule {
       return isBackupDue(status, { peerId: node.peerId, everyMs, sinceMs: this.#sinceMs, nowMs: nowMs() });
     } catch (error) {
       // The node is busy with itself: another one has its turn.
-      log('debug', 'whether a backup is due is not known', { problem: problemOf(error) });
+      log('debug', 'cannot determine whether a backup is due', { problem: problemOf(error) });
       return false;
     }
   }
@@ -91,7 +91,7 @@ export class BackupSchedule {
         return;
       }
       const problem = problemOf(error);
-      log('error', 'a backup failed', { problem });
+      log('error', 'backup failed', { problem });
       this.#tell({ runningMs: null, problem, warning: await series.warning() });
     } finally {
       clearInterval(watchdog);
@@ -107,15 +107,15 @@ export class BackupSchedule {
   #warnOfStall(): void {
     if (!isStalled(this.#status, this.#ports.nowMs())) return;
     const since = formatTime(this.#status.runningMs);
-    this.#ports.log('error', 'a backup makes no progress; other nodes take the next', { since });
+    this.#ports.log('error', 'backup stalled; another node will take the next one', { since });
   }
 
   #report({ path, link, holdProblem }: TakenInSeries): void {
     const { log } = this.#ports;
     const { number, kind, revision, sessions, bytes } = link;
-    log('info', 'a backup was taken', { path, number, kind, revision, sessions, bytes });
+    log('info', 'backup completed', { path, number, kind, revision, sessions, bytes });
     if (holdProblem === undefined) return;
-    log('warn', 'the log for the next incremental backup may not be kept', { problem: holdProblem });
+    log('warn', 'the log for the next incremental backup might not be retained', { problem: holdProblem });
   }
 
   #tell(changed: Partial<BackupStatus>): void {

@@ -61,7 +61,7 @@ export class BackupSeries {
     if (this.#damaged !== undefined && !(await isThere(this.#damaged.path))) this.#damaged = undefined;
     if (this.#damaged !== undefined) {
       const { path, problem } = this.#damaged;
-      return `${problem}; a new backup was begun: move ${path} elsewhere`;
+      return `${problem}; a new full backup was started: move ${path} elsewhere`;
     }
     return this.#removalProblem === undefined ? null : `old backups were not removed: ${this.#removalProblem}`;
   }
@@ -103,8 +103,8 @@ export class BackupSeries {
       } else if (!cannotGoOn(error)) throw error;
       if (error instanceof StorageError && error.code === 'BACKUP_DAMAGED') {
         this.#damaged = { path, problem: describeStorageFailure(error.failure) };
-        log('error', 'a backup is damaged; a new one begins', { path, problem });
-      } else log('warn', 'a backup cannot go on; a new one begins', { path, problem });
+        log('error', 'backup is damaged; starting a new full backup', { path, problem });
+      } else log('warn', 'incremental backup is not possible; starting a new full backup', { path, problem });
       return undefined;
     }
   }

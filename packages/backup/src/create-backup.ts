@@ -34,8 +34,8 @@ export async function createBackup(
     if (options.incremental) linksOf(backup, directory);
     else if (backup.links.length > 0) {
       throw invalid(
-        `there is a backup in ${directory} already`,
-        'give another directory, or add to this one with --incremental',
+        `${directory} already contains a backup`,
+        'specify another directory, or append to this backup with --incremental',
       );
     }
     await requireQuorum(client);

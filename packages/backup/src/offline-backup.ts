@@ -23,7 +23,7 @@ export async function backUpMachine(
   const unlock = await lockBackup(directory);
   try {
     const backup = await openBackup(directory, options);
-    if (backup.links.length > 0) throw invalid(`there is a backup in ${directory} already`, 'give another directory');
+    if (backup.links.length > 0) throw invalid(`${directory} already contains a backup`, 'specify another directory');
     const { meta, about, chunks, release } = await machine.snapshotChunks({ withoutMembers: true });
     const facts = { ...meta, ...about, clusterId, machineVersion: about.version };
     const chainId = randomBytes(16).toString('hex');

@@ -109,7 +109,9 @@ function checkFacts({ facts }: SessionMachine, link: BackupLink): void {
   if (wrong === undefined) return;
   throw new RequestError({
     code: 'CORRUPT',
-    problem: `link ${link.number} of the backup leads to another state than it says: ${wrong} is ${facts[wrong]} instead of ${link[wrong]}`,
+    problem:
+      `replaying link ${link.number} of the backup does not match its manifest: ${wrong} is ${facts[wrong]} instead ` +
+      `of ${link[wrong]}`,
     hint: 'nothing was restored from it; use another copy, or another backup',
   });
 }

@@ -66,10 +66,10 @@ export async function restoreBackup(
 /** Before anything is staged, so that the operator can still interrupt. */
 function warnOfUndoneLogouts(backupTimeMs: number, isOtherCluster: boolean, { warn }: KeyOptions): void {
   if (isOtherCluster) {
-    warn?.(`the backup is of another cluster: logouts and deletions after ${formatTime(backupTimeMs)} are undone`);
+    warn?.(`the backup is from another cluster: logouts and deletions after ${formatTime(backupTimeMs)} are undone`);
   } else if (Date.now() - backupTimeMs > tombstoneKeptMs) {
     const until = formatTime(Date.now() - tombstoneKeptMs);
-    warn?.(`sessions without an expiry come back if they were deleted between the backup and ${until}`);
+    warn?.(`sessions without an expiry are restored even if they were deleted between the backup and ${until}`);
   }
 }
 
@@ -78,5 +78,5 @@ async function refuseOverwrite(client: BackupClient): Promise<void> {
   const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
   if (totalSessions === 0) return;
   const problem = `the cluster holds ${totalSessions} ${totalSessions === 1 ? 'session' : 'sessions'}`;
-  throw invalid(problem, 'say what becomes of them: --replace or --merge');
+  throw invalid(problem, 'use --replace to remove the existing sessions, or --merge to keep them');
 }

@@ -27,7 +27,7 @@ export interface PointOptions {
  */
 export function restorePoint(links: BackupLinks, { at, toRevision }: PointOptions): RestorePoint {
   if (at !== undefined && toRevision !== undefined) {
-    throw invalid('--at and --to-revision exclude each other', 'give one of them');
+    throw invalid('--at and --to-revision are mutually exclusive', 'specify only one of them');
   }
   const [full, ...incremental] = links;
   const last = incremental.at(-1) ?? full;
@@ -62,7 +62,7 @@ function refuseOutside(
 ): void {
   if (value >= min && value <= max) return;
   throw invalid(
-    `${flag} ${given} lies outside the backup, which reaches from ${format(min)} to ${format(max)}`,
-    'give a moment within it, or none for its end',
+    `${flag} ${given} is outside the backup, which covers ${format(min)} to ${format(max)}`,
+    'specify a point in that range, or omit the option to restore the latest state',
   );
 }

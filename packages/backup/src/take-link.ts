@@ -66,8 +66,8 @@ function refuseWrong(begun: BackupBegun, backup: BackupDirectory, before: Backup
   if (begun.isSealed && !backup.isSealing) {
     throw new RequestError({
       code: 'VALIDATION',
-      problem: 'the cluster is encrypted, and the backup would not be',
-      hint: 'give --encryption-key-file with a key for the backup; it need not be that of a node',
+      problem: 'a backup of an encrypted cluster requires an encryption key',
+      hint: "add --encryption-key-file; the backup's key can differ from the nodes' keys",
     });
   }
 }
@@ -151,5 +151,5 @@ export async function releaseHold(client: BackupClient, chainId: string): Promis
 }
 
 function incomplete(count: number): RequestError {
-  return new RequestError({ code: 'INTERNAL', problem: `the node ended the backup after ${count} items, too early` });
+  return new RequestError({ code: 'INTERNAL', problem: `the backup stream ended prematurely after ${count} items` });
 }

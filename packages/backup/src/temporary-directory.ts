@@ -21,8 +21,8 @@ const removal = { recursive: true, force: true, maxRetries: 5 } as const;
  */
 export async function temporaryDirectory(prefix: string): Promise<TemporaryDirectory> {
   const path = await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
-    const hint = 'let TMPDIR name a directory that can be written';
-    throw invalid(`cannot make a temporary directory in ${tmpdir()}: ${reasonOf(error)}`, hint);
+    const hint = 'set TMPDIR to a writable directory';
+    throw invalid(`cannot create a temporary directory in ${tmpdir()}: ${reasonOf(error)}`, hint);
   });
   // Ends by a second Ctrl-C too.
   const removeNow = () => rmSync(path, removal);

@@ -43,7 +43,7 @@ function wrongCount({ number, kind }: BackupLink, found: number, expected: numbe
   const what = kind === 'full' ? 'sessions' : 'log entries';
   return new RequestError({
     code: 'CORRUPT',
-    problem: `link ${number} of the backup holds ${found} ${what}, and should hold ${expected}`,
+    problem: `link ${number} of the backup contains ${found} ${what}; expected ${expected}`,
     hint: 'use another copy, or another backup',
   });
 }

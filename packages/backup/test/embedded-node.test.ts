@@ -32,7 +32,7 @@ describe('backups of an embedded node', () => {
     await client.store('a', 1);
     const { links } = await createBackup(client, backup);
     assert.deepEqual([links.length, links[0].sessions], [1, 1]);
-    await assert.rejects(createBackup(client, backup), /there is a backup in .* already/);
+    await assert.rejects(createBackup(client, backup), /already contains a backup/);
 
     const { revision } = await client.store('a', 2);
     await client.delete('a');

@@ -144,7 +144,7 @@ describe('backups that are taken again and again', () => {
     nowMs += HOUR_MS;
     await take();
     assert.deepEqual(await kinds(), [['full'], ['full'], ['full']]);
-    assert.deepEqual(told, Array(2).fill('warn a backup cannot go on; a new one begins'));
+    assert.deepEqual(told, Array(2).fill('warn incremental backup is not possible; starting a new full backup'));
   });
 
   it('let go of the log that the one before needed, once the new one is there', async () => {
@@ -173,10 +173,10 @@ describe('backups that are taken again and again', () => {
     nowMs += HOUR_MS;
     await take(taken);
     assert.deepEqual((await kinds()).at(-1), ['full']);
-    assert.deepEqual(told, ['error a backup is damaged; a new one begins']);
+    assert.deepEqual(told, ['error backup is damaged; starting a new full backup']);
     assert.match(
       (await taken.warning()) ?? '',
-      /0001\.data: it has 100 bytes instead of \d+; a new backup was begun: move /,
+      /0001\.data: it has 100 bytes instead of \d+; a new full backup was started: move /,
     );
     nowMs += HOUR_MS;
     await take(taken);
@@ -287,7 +287,7 @@ describe('backups that are taken again and again', () => {
       begin();
       await look();
       assert.deepEqual(states, ['null well', 'null running', 'null no answer within 1 ms']);
-      assert.deepEqual(told, ['error a backup failed']);
+      assert.deepEqual(told, ['error backup failed']);
       cluster.failsAtChunk = Number.POSITIVE_INFINITY;
       await look();
       assert.equal(states.length, 3, 'not at once');

@@ -60,6 +60,6 @@ describe('faults met in use', () => {
 
   it('a TMPDIR that is not there: named, with what to do', async () => {
     process.env.TMPDIR = join(directory, 'missing');
-    await assert.rejects(temporaryDirectory('some-'), /cannot make a temporary directory in .*missing: no such file/);
+    await assert.rejects(temporaryDirectory('some-'), /cannot create a temporary directory in .*missing: no such file/);
   });
 });

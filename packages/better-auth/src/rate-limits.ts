@@ -25,7 +25,7 @@ export class RateLimits {
     } catch (error) {
       if (!this.#isAlone) {
         const problem = error instanceof Error ? error.message : String(error);
-        process.emitWarning(`rate limits are counted by this process alone for now: ${problem}`, 'HoldfastWarning');
+        process.emitWarning(`temporarily falling back to per-process rate limits: ${problem}`, 'HoldfastWarning');
       }
       this.#isAlone = true;
       return this.#countHere(idOf(key), ttlMs ?? Number.POSITIVE_INFINITY);

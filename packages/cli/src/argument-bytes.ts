@@ -21,7 +21,7 @@ export function refuseOtherEncodings(argv: readonly string[], commandLine: () =>
     if (!argument.includes(mark) || (word !== undefined && textOfBytes(word) !== undefined)) continue;
     throw usageError(
       `the argument "${argument}" is not UTF-8 text`,
-      'set the terminal, or the script that calls this, to UTF-8; --raw takes other bytes from a pipe or @FILE',
+      'switch the terminal or calling script to UTF-8; for binary data, use --raw with a pipe or @FILE',
     );
   }
 }

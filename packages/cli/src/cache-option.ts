@@ -13,16 +13,16 @@ export function cacheOption(value: string, before: readonly CacheSettings[] | un
   if (number === undefined) throw usageError(`${flag} ${value} is not valid`, 'write it as 1:256M or 1:256M:7d');
   const database = Number(number);
   if (database < 1 || database > databaseMax) {
-    const hint = `choose 1 to ${databaseMax}: database 0 has the sessions, which never go`;
+    const hint = `choose 1 to ${databaseMax}: database 0 holds sessions, which are never evicted`;
     throw usageError(`${flag} ${value}: database ${database} cannot be a cache`, hint);
   }
   if (before?.some((other) => other.database === database)) {
-    throw usageError(`${flag} is given twice for database ${database}`, 'give one of them');
+    throw usageError(`${flag} is given twice for database ${database}`, 'specify only one of them');
   }
   const sizeBytesMax = parseSizeBytes(size, flag);
   const unusedMsMax = ttl === undefined ? undefined : parseDurationMs(ttl, flag);
   if (sizeBytesMax < 1 || unusedMsMax === 0)
-    throw usageError(`${flag} ${value}: it must be more than 0`, 'such as 1:256M:7d');
+    throw usageError(`${flag} ${value}: the value must be greater than 0`, 'use a value such as 1:256M:7d');
   if (/^\d{1,4}$/.test(size)) {
     throw usageError(
       `${flag} ${value}: a limit of ${size} bytes would empty the cache`,

@@ -48,14 +48,18 @@ export interface ClusterOptions {
 
 export function clusterCommand(io: Io, name: string): Command {
   return newCommand(io, name)
-    .option('--node <addr,...>', `nodes to ask, HOST:PORT (or HOLDFAST_NODE; default ${defaultNode})`)
-    .option('--json', 'print one JSON document')
+    .option('--node <addr,...>', `nodes to connect to, as HOST:PORT (or HOLDFAST_NODE; default ${defaultNode})`)
+    .option('--json', 'print the result as JSON')
     .addOption(
-      new Option('--timeout <duration>', 'give up after this long')
+      new Option('--timeout <duration>', 'request timeout')
         .argParser(durationOption('--timeout', 1))
         .default(5_000, '5s'),
     )
-    .option('--token-file <file>', 'a token or the root secret (or HOLDFAST_TOKEN_FILE)', pathOption('--token-file'));
+    .option(
+      '--token-file <file>',
+      'file containing a token or the root secret (or HOLDFAST_TOKEN_FILE)',
+      pathOption('--token-file'),
+    );
 }
 
 /** What a person should know of; with `--json` stderr is for one document. */
@@ -100,7 +104,7 @@ export interface WriteOptions extends ClusterOptions {
 export function writeCommand(io: Io, name: string): Command {
   return clusterCommand(io, name).option(
     '--request-id <id>',
-    'repeat an earlier attempt; it is applied once',
+    'retry an earlier request without applying it twice',
     requestId,
   );
 }
@@ -112,5 +116,8 @@ export function writeOptions({ requestId }: WriteOptions): { readonly requestId?
 
 function requestId(value: string): string {
   if (/^[0-9a-f]{32}(:\d{1,16}){1,2}$/.test(value)) return value;
-  throw usageError(`--request-id ${value} is not valid`, 'take it from the error message of the earlier attempt');
+  throw usageError(
+    `--request-id ${value} is not valid`,
+    'copy the request id from the error message of the earlier attempt',
+  );
 }

@@ -80,7 +80,7 @@ export class LocalCluster {
     if (known.length > 0 && !known.includes(first)) {
       throw usageError(
         `${known[0]?.directory} belongs to a cluster, but ${first.directory} is missing`,
-        'restore it, or give another --data',
+        'restore it, or specify another --data directory',
       );
     }
     await Promise.all((known.length > 0 ? known : [first]).map((node) => this.#startNode(node, first)));
@@ -98,7 +98,7 @@ export class LocalCluster {
       while (voters(await client.execute<'status'>({ type: 'status' })) < nodes.length) {
         if (this.#stopping) return;
         if (this.#io.nowMs() > deadlineMs) {
-          const problem = `not all ${nodes.length} nodes vote after ${votersTimeoutMs / 1000} s`;
+          const problem = `not all ${nodes.length} nodes became voters within ${votersTimeoutMs / 1000} s`;
           throw new NodeFailed(problem, 'NOT_READY', 'see holdfast status', exitCodes.notReady);
         }
         await new Promise((resolve) => setTimeout(resolve, pollMs));
@@ -171,11 +171,11 @@ export class LocalCluster {
             const exitCode = code === null || code === 0 ? exitCodes.unexpected : code;
             // What `start` calls --listen is --port here.
             const hint = (failure?.hint ?? '').replace('--listen HOST:PORT', '--port PORT');
-            reject(new NodeFailed(`${name} ended (${how})${why}`, failure?.code ?? 'INTERNAL', hint, exitCode));
+            reject(new NodeFailed(`${name} exited (${how})${why}`, failure?.code ?? 'INTERNAL', hint, exitCode));
           } else if (!this.#stopping) {
             this.#io.stderr.write(
-              `${name} ended (${how})${printable(why)}; ${this.#running} of ${this.nodes.length} nodes run\n` +
-                `  start it again:  npx holdfast start --data ${directory} --redis ${node.redis}\n`,
+              `${name} exited (${how})${printable(why)}; ${this.#running} of ${this.nodes.length} nodes ` +
+                `running\n  start it again:  npx holdfast start --data ${directory} --redis ${node.redis}\n`,
             );
           }
         }),

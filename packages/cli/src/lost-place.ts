@@ -40,11 +40,11 @@ async function isSettled(
     const { nodes } = await client.execute<'status'>({ type: 'status' });
     if (nodes.find((one) => one.peerId === lost.peerId)?.state !== 'down') return false;
     await client.execute<'replace-member'>({ type: 'replace-member', oldId: lost.nodeId, newId: own.nodeId });
-    log('warn', 'this node votes in the place of a lost one', { name, lost: lost.nodeId, node: own.nodeId });
+    log('warn', 'this node replaced a lost voter', { name, lost: lost.nodeId, node: own.nodeId });
     return true;
   } catch (error) {
     // It has not caught up, or there is no majority.
-    log('debug', 'this node does not vote yet', { problem: problemOf(error) });
+    log('debug', 'this node is not a voter yet', { problem: problemOf(error) });
     return false;
   }
 }

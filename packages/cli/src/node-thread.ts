@@ -62,11 +62,13 @@ export function startNodeThread({ log, signal, ...settings }: NodeSettings): Pro
   });
   const ended = new Promise<Error | undefined>((resolve) => {
     worker.once('error', resolve);
-    worker.once('exit', (code) => resolve(code === 0 ? undefined : new Error(`the node's thread ended with ${code}`)));
+    worker.once('exit', (code) =>
+      resolve(code === 0 ? undefined : new Error(`the node's thread exited with code ${code}`)),
+    );
   });
   return new Promise((resolve, reject) => {
     void ended.then((error) => {
-      const problem = error ?? new Error("the node's thread has ended");
+      const problem = error ?? new Error("the node's thread has exited");
       reject(problem);
       fail(problem);
     });

@@ -51,7 +51,7 @@ function parsed(option: Option, text: string): unknown {
 function switchOf(option: Option, text: string): true | undefined {
   if (text === 'true' || text === '1') return true;
   if (text === 'false' || text === '0') return undefined;
-  throw usageError(`${variableOf(option)} ${text} is not valid`, 'give true or false');
+  throw usageError(`${variableOf(option)} ${text} is not valid`, 'use true or false');
 }
 
 /** Whoever set a variable did not write the flag that the error speaks of. */

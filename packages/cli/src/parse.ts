@@ -13,7 +13,7 @@ export function integerOption(name: string, min: number, max: number): (value: s
   return (value) => {
     const parsed = /^\d{1,16}$/.test(value) ? Number(value) : Number.NaN;
     if (Number.isSafeInteger(parsed) && parsed >= min && parsed <= max) return parsed;
-    throw usageError(`${name} ${value} is not valid`, `give a whole number from ${min} to ${max}`);
+    throw usageError(`${name} ${value} is not valid`, `specify an integer from ${min} to ${max}`);
   };
 }
 
@@ -23,8 +23,9 @@ export function durationOption(name: string, minMs: number): (value: string) => 
     // Signs are no durations; a negative one deserves the reason, not the grammar.
     const durationMs = value.startsWith('-') ? -1 : parseDurationMs(value, name);
     if (durationMs >= minMs && durationMs <= limits.ttlMsMax) return durationMs;
-    const problem = durationMs < minMs ? (minMs > 0 ? 'must be more than 0' : 'must not be negative') : 'is too long';
-    throw usageError(`${name} ${value}: it ${problem}`, 'write it as 500ms, 30s, 15m, 12h or 7d');
+    const problem =
+      durationMs < minMs ? (minMs > 0 ? 'must be greater than 0' : 'must not be negative') : 'is too long';
+    throw usageError(`${name} ${value}: the duration ${problem}`, 'write it as 500ms, 30s, 15m, 12h or 7d');
   };
 }
 
@@ -69,17 +70,17 @@ function notAnAddress(name: string, value: string): RequestError {
   const bare = value.replace(/^[a-z]+:\/\//i, '').replace(/\/$/, '');
   const port = /^:?(\d{1,5})$/.exec(bare)?.[1];
   const likely = [`127.0.0.1:${port}`, bare, `${bare}:7400`].find((one) => isHostPort(one, 1));
-  const every = name === '--listen' && value.startsWith(':') ? `, or 0.0.0.0${value} for every network` : '';
-  const example = likely === undefined ? 'such as 127.0.0.1:7400' : `here perhaps ${likely}${every}`;
+  const every = name === '--listen' && value.startsWith(':') ? `, or 0.0.0.0${value} for all interfaces` : '';
+  const example = likely === undefined ? 'such as 127.0.0.1:7400' : `such as ${likely}${every}`;
   return usageError(`${name} "${value}" is not an address`, `write it as HOST:PORT, ${example}`);
 }
 
 /** A path. One that begins with ~ was meant for the shell, which leaves it alone in quotes and behind `=`. */
 export function pathOption(name: string): (value: string) => string {
   return (value) => {
-    if (value === '') throw usageError(`${name} is empty`, 'give a path; was a variable of the shell not set?');
+    if (value === '') throw usageError(`${name} is empty`, 'specify a path; check for an unset shell variable');
     if (!/^~[^/]*(\/|$)/.test(value) || existsSync(value)) return value;
-    throw usageError(`${name} ${value}: the shell has not put a directory in the place of ~`, 'write "$HOME/…"');
+    throw usageError(`${name} ${value}: the shell did not expand ~`, 'write "$HOME/…"');
   };
 }
 

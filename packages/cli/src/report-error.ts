@@ -61,14 +61,14 @@ function hintOf(failure: Failure, command: string | undefined): string {
     if (command === 'token') return 'see holdfast token list; revoke a new token whose secret was not printed';
     if (command === 'restore') return 'a restore applies fully or not at all: check holdfast count before repeating it';
     if (command === 'cleanup') return 'it is safe to run cleanup again';
-    return `repeat the command with --request-id ${failure.requestId}: it is applied once`;
+    return `repeat the command with --request-id ${failure.requestId}; it will not be applied twice`;
   }
   // A node that starts asks members, not clients' nodes.
   if (failure.code === 'UNREACHABLE' && command === 'start') {
-    return 'is that member running? give the address of one that runs with --join';
+    return 'check that --join names a running member';
   }
   // It has no client whose sessions could go, and `status` cannot ask it.
-  if (failure.code === 'NO_SPACE' && command === 'start') return 'free some space there, then start it again';
+  if (failure.code === 'NO_SPACE' && command === 'start') return 'free disk space, then restart the node';
   if (failure.code === 'NO_QUORUM' && command === 'backup') {
     return 'start a majority of the voters; if their data is lost, stop a survivor and add --data DIR, or see holdfast recover --help';
   }
@@ -100,7 +100,7 @@ function usageHint(code: string, word: string, suggestion: string, { command, ta
   if (code !== 'commander.unknownOption') return help;
   if (command === undefined) return 'options follow their command: holdfast COMMAND [options]';
   if (!takesWords) return help;
-  return `${help}; if it is no option, put it last, behind --: holdfast ${command} -- ${word}`;
+  return `${help}; to pass it as an argument, put it after --: holdfast ${command} -- ${word}`;
 }
 
 /** What storage and transport throw at a node that starts: a word that is stable, and perhaps a hint. */
@@ -119,7 +119,8 @@ const otherExitCodes: Readonly<Record<string, number>> = {
 function ofOther(error: unknown): Report {
   const said = problemOf(error);
   const code = property(error, 'code') ?? 'INTERNAL';
-  const hint = code === 'ADDRESS_IN_USE' ? 'stop what uses it, or choose another --listen HOST:PORT' : '';
+  const hint =
+    code === 'ADDRESS_IN_USE' ? 'stop the process that uses the port, or choose another --listen HOST:PORT' : '';
   // Errors of storage end with their hint, which is told apart here.
   const message = said.replace(`; ${property(error, 'hint')}`, '');
   return {

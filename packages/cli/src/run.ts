@@ -43,11 +43,11 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
 async function programFor(argv: readonly string[], io: Io): Promise<Command> {
   const wanted = commandIn(argv);
   const program = baseCommand(io, 'holdfast')
-    .description('A session store that survives: every session on a majority of the nodes.')
+    .description('A fault-tolerant session store, replicated with Raft.')
     .version(version, '-V, --version', 'print the version')
     .usage('COMMAND [options]')
-    .helpCommand('help [command]', 'show the help of a command')
-    .addHelpText('after', `\n${exitCodesText}\n\nholdfast COMMAND --help tells the options of one command.`);
+    .helpCommand('help [command]', 'show help for a command')
+    .addHelpText('after', `\n${exitCodesText}\n\nRun holdfast COMMAND --help for the options of a command.`);
   for (const entry of commandTable) {
     const command = entry.name === wanted ? await entry.load(io) : new Command(entry.name);
     program.addCommand(command.summary(entry.summary));

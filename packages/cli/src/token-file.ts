@@ -59,7 +59,7 @@ export async function readRootSecrets(path: string, warn: (warning: string) => v
   throw usageError(`${path}${at > 0 ? '.next' : ''} contains a client token`, "a node needs the cluster's root secret");
 }
 
-const hint = 'put one line with the secret into it, such as the output of: openssl rand -hex 32';
+const hint = 'the file must contain the secret on one line; generate one with: openssl rand -hex 32';
 
 function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EACCES';
@@ -67,5 +67,5 @@ function isDenied(error: unknown): boolean {
 
 /** Containers run as users that the machine outside may not know by name. */
 function accessHint(): string {
-  return `give it to the user that runs this, such as by chown ${process.getuid?.()}, or name a copy that it may read`;
+  return `make the file readable by the current user, for example with chown ${process.getuid?.()}, or specify a readable copy`;
 }

@@ -48,7 +48,7 @@ async function readBytes(
   }
   if (argument === undefined && io.stdin.isTTY) throw noValue();
   const notice = setTimeout(() => {
-    if (options.json !== true) io.stderr.write('waiting for the value on standard input, up to its end\n');
+    if (options.json !== true) io.stderr.write('reading the value from standard input until end of file\n');
   }, noticeAfterMs);
   const bytes = await io.stdin.readAll(inputBytesMax).finally(() => clearTimeout(notice));
   if (bytes === undefined) throw tooLarge(inputBytesMax + 1);
@@ -57,7 +57,7 @@ async function readBytes(
 }
 
 function noValue(): RequestError {
-  return usageError('there is no value', 'give it as JSON after the id, as @FILE, or through a pipe');
+  return usageError('there is no value', 'pass it as JSON after the id, as @FILE, or through a pipe');
 }
 
 async function readInputFile(path: string): Promise<Uint8Array> {
@@ -68,7 +68,7 @@ async function readInputFile(path: string): Promise<Uint8Array> {
     return await file.readFile();
   } catch (error) {
     if (error instanceof RequestError) throw error;
-    throw usageError(`cannot read ${path}: ${reasonOf(error)}`, 'give a file that you can read');
+    throw usageError(`cannot read ${path}: ${reasonOf(error)}`, 'specify a readable file');
   }
 }
 
@@ -76,13 +76,13 @@ async function readInputFile(path: string): Promise<Uint8Array> {
 function parseJson(bytes: Uint8Array, source: string, { raw }: InputOptions): unknown {
   if (source === argumentSource && /^'[[{"]/.test(Buffer.from(bytes.subarray(0, 2)).toString())) {
     throw usageError(
-      `${source} begins with the single quote of another shell`,
-      `this one wants "{\\"a\\":1}"; or give @FILE`,
+      `${source} begins with a single quote that the shell did not remove`,
+      'in this shell, write "{\\"a\\":1}", or use @FILE',
     );
   }
   const quotes = source === argumentSource ? `inside the shell's quotes: '"text"'` : `around it: "text"`;
   // Only where it is an option, it is false or true.
-  const otherwise = `text needs double quotes ${quotes}${raw === undefined ? '' : '; --raw stores bytes as they are'}`;
+  const otherwise = `a JSON string needs double quotes ${quotes}${raw === undefined ? '' : '; use --raw to store raw bytes'}`;
   return readJson(bytes, source, otherwise);
 }
 

@@ -182,7 +182,7 @@ describe('step-down, promote, remove and replace', () => {
       [
         'replace 3 4',
         { type: 'replace-member', oldId: 3, newId: 4 },
-        'n3 (id 4) votes in the place of n3 (id 3); 2 voters',
+        'n3 (id 4) replaced n3 (id 3) as a voter; 2 voters',
       ],
     ] as const) {
       const io = asked();
@@ -198,9 +198,9 @@ describe('step-down, promote, remove and replace', () => {
   });
 
   for (const [why, line, message] of [
-    ['an unknown name', 'remove n9', /no member is called n9/],
-    ['a name of two', 'remove n3', /2 members are called n3: ids 3 and 4/],
-    ['twice the same node', 'replace 3 3', /cannot take its own place/],
+    ['an unknown name', 'remove n9', /no member is named n9/],
+    ['a name of two', 'remove n3', /2 members are named n3: ids 3 and 4/],
+    ['twice the same node', 'replace 3 3', /cannot replace itself/],
   ] as const) {
     it(`are refused with ${why}, and change nothing`, async () => {
       const io = asked();
@@ -244,7 +244,7 @@ describe('drain', () => {
     };
     const drain = (forMs: number) => ({ type: 'drain', nodeId: 7, forMs });
     assert.deepEqual(await asked('drain n1'), ['n1 may be stopped; 2 of 3 voters stay up\n', drain(600_000)]);
-    assert.deepEqual(await asked('drain n1 --for 0'), ['n1 takes requests again\n', drain(0)]);
+    assert.deepEqual(await asked('drain n1 --for 0'), ['n1 is no longer draining\n', drain(0)]);
   });
 
   it('works with nodes of the first release, which nobody can tell that they are about to stop', async () => {
@@ -254,14 +254,14 @@ describe('drain', () => {
     const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
     const { exitCode, stderr, stdout } = await io.run('drain n1');
     assert.deepEqual([exitCode, stdout], [0, 'n1 may be stopped; 2 of 3 voters stay up\n']);
-    assert.match(stderr, /readyz may still say yes/);
+    assert.match(stderr, /readyz may still report ready/);
   });
 
   it('is refused when the others are no majority, or nobody has that name', async () => {
     const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower', 'down'));
     const { exitCode, stderr } = await io.run('drain n1');
     assert.equal(exitCode, 6);
-    assert.match(stderr, /without n1 1 of 3 voters are up: no majority/);
+    assert.match(stderr, /stopping n1 would leave no quorum: only 1 of 3 voters would be up/);
     assert.equal(steps(io), 0);
     assert.equal((await cluster(node('n1', 'leader')).run('drain n9')).exitCode, 2);
   });
@@ -318,7 +318,7 @@ describe('faults met in use', () => {
                 { nodeId: 2, name: 'n2' },
               ],
             };
-      assert.match((await io.run(`${command} n4`)).stderr, /no member is called n4\n {2}hint: there are n1, n2\n/);
+      assert.match((await io.run(`${command} n4`)).stderr, /no member is named n4\n {2}hint: the members are n1, n2\n/);
     }
   });
 });

@@ -48,8 +48,8 @@ describe('failures', () => {
   });
 
   for (const [failure, next] of [
-    [{ code: 'NOT_READY', problem: 'this node is starting' }, /try again; .* log of the node/],
-    [{ code: 'TIMEOUT', timeoutMs: 5 }, /try again; .* holdfast status/],
+    [{ code: 'NOT_READY', problem: 'this node is starting' }, /retry; .* node's log/],
+    [{ code: 'TIMEOUT', timeoutMs: 5 }, /retry; .* holdfast status/],
   ] as const) {
     it(`${failure.code} may go on for long: the hint says where the reason is`, async () => {
       const io = new FakeIo();
@@ -67,7 +67,7 @@ describe('failures', () => {
     };
     const { exitCode, stderr } = await io.run('start --data n1');
     assert.equal(exitCode, 6);
-    assert.equal(stderr, 'error: no space for n1/log (ENOSPC)\n  hint: free some space there, then start it again\n');
+    assert.equal(stderr, 'error: no space for n1/log (ENOSPC)\n  hint: free disk space, then restart the node\n');
   });
 
   it('an error without a code is unexpected: exit code 1', async () => {

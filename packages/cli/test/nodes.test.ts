@@ -63,7 +63,7 @@ describe('start', () => {
       const io = new FakeIo();
       const { exitCode, stderr } = await io.run(`start --data d ${flag}`);
       assert.equal(exitCode, 2);
-      assert.match(stderr, /give --backup-dir DIR and --backup-every 1h, or neither/);
+      assert.match(stderr, /specify both, such as --backup-dir DIR --backup-every 1h/);
       assert.deepEqual(io.started, []);
     });
   }

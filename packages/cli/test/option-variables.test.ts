@@ -71,7 +71,7 @@ describe('options of start from the environment', () => {
     ['HOLDFAST_SESSION_MEMORY', 'big', /HOLDFAST_SESSION_MEMORY/],
     ['HOLDFAST_CLEANUP_INTERVAL', '5', /HOLDFAST_CLEANUP_INTERVAL/],
     ['HOLDFAST_LOG_LEVEL', 'loud', /^error: HOLDFAST_LOG_LEVEL loud is not valid\n {2}hint: Allowed choices are debug/],
-    ['HOLDFAST_JSON', 'yes', /^error: HOLDFAST_JSON yes is not valid\n {2}hint: give true or false\n$/],
+    ['HOLDFAST_JSON', 'yes', /^error: HOLDFAST_JSON yes is not valid\n {2}hint: use true or false\n$/],
     ['HOLDFAST_TOKEN_FILE', '/no/such/file', /cannot read the token file \/no\/such\/file/],
   ] as const) {
     it(`name ${variable} when it is wrong`, async () => {

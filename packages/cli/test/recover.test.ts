@@ -103,10 +103,10 @@ describe('a cluster that loses its quorum', function () {
 
   it('backs up the stopped node, for a restore into another cluster', async () => {
     assert.equal((await holdfast(['backup', 'create', at('export'), '--data', at('n1')])).exitCode, 0);
-    await refuses(['backup', 'create', at('export'), '--data', at('n1')], 2, /there is a backup/);
+    await refuses(['backup', 'create', at('export'), '--data', at('n1')], 2, /already contains a backup/);
     const { stdout, stderr } = await holdfast(['restore', at('export'), '--node', await start('other')]);
     assert.match(stdout, /restored\s+1/);
-    assert.match(stderr, /restart applications/);
+    assert.match(stderr, /restart that cluster's applications/);
   });
 
   it('serves its running clients again, with new revisions', async () => {

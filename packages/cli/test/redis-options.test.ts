@@ -37,6 +37,6 @@ describe('start with a port for clients of Redis', () => {
   it('refuses a certificate without an address', async () => {
     const { exitCode, stderr } = await new FakeIo().run('start --data d --redis-cert c.pem');
     assert.equal(exitCode, 2);
-    assert.match(stderr, /give --redis HOST:PORT too/);
+    assert.match(stderr, /add --redis HOST:PORT/);
   });
 });

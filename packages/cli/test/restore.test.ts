@@ -39,14 +39,14 @@ describe('restoring a backup', () => {
       await restored(0, 0, '--merge', 'new'),
       /^warning: .*logouts and deletions after 1970\S+ are undone$/m,
     );
-    assert.match(await restored(0, 0, '--merge'), /^warning: sessions without an expiry come back/m);
+    assert.match(await restored(0, 0, '--merge'), /^warning: sessions without an expiry are restored/m);
     assert.doesNotMatch(await restored(0, 0, '--include-deleted'), /warning/);
   });
 
   it('tells why sessions stayed away, and how those that were deleted come back', async () => {
     const both = await restored(3, 2, '--replace');
     assert.match(both, /^skipped, as expired: 1$/m);
-    assert.match(both, /^skipped, as deleted after revision 2: 2; restore with --include-deleted brings them back$/m);
+    assert.match(both, /^skipped, as deleted after revision 2: 2; use --include-deleted to restore them$/m);
     assert.match(await restored(1, 0, '--merge'), /^skipped, as expired or in the cluster already: 1$/m);
     assert.doesNotMatch(await restored(0, 0, '--replace'), /skipped, as/);
   });

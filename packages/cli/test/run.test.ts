@@ -47,7 +47,7 @@ describe('command line', () => {
     ['--json status', /"message":"unknown option '--json'"/],
     ['get s1 --timeout', /error: option '--timeout <duration>' argument missing/],
     ['start --dta d', /error: unknown option '--dta'\n {2}hint: Did you mean --data\?/],
-    ['start', /error: there is no data directory\n {2}hint: give one with --data/],
+    ['start', /error: a data directory is required\n {2}hint: specify one with --data/],
     ['help nothing', /error: unknown command/],
   ] as const) {
     it(`answers "${line}" with exit code 2`, async () => {

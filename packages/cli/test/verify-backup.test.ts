@@ -29,7 +29,7 @@ describe('verifying a backup', () => {
   it('says nothing more of one that is whole', async () => {
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 0);
-    assert.doesNotMatch(stderr, /does not count|no part/);
+    assert.doesNotMatch(stderr, /is ignored|not part/);
     const { stdout } = await verify('--json');
     const { unfinishedFiles, otherFiles } = JSON.parse(stdout);
     assert.deepEqual([unfinishedFiles, otherFiles], [[], []]);
@@ -42,7 +42,7 @@ describe('verifying a backup', () => {
     assert.match(stdout, /^revision\t2$/m);
     assert.match(
       stderr,
-      /link 3 does not count.*0003\.data\.partial.*ends with link 2, revision 2, 1970-01-01T00:00:02/,
+      /link 3 has no manifest and is ignored.*0003\.data\.partial.*ends with link 2, revision 2, 1970-01-01T00:00:02/,
     );
     assert.match(stderr, /holdfast backup create .* --incremental/);
     const { unfinishedFiles } = JSON.parse((await verify('--json')).stdout);
@@ -53,15 +53,15 @@ describe('verifying a backup', () => {
     await remove('0002.manifest');
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 0);
-    assert.match(stderr, /link 2 does not count.*0002\.data.*ends with link 1, revision 1/);
-    assert.match(stderr, /manifest is lost: look for that in another copy/);
+    assert.match(stderr, /link 2 has no manifest and is ignored.*0002\.data.*ends with link 1, revision 1/);
+    assert.match(stderr, /manifest was lost; check other copies/);
   });
 
   it('tells files that are none of the backup', async () => {
     await writeFile(join(directory, 'notes\u001b.txt'), '');
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 0);
-    assert.match(stderr, /no part of the backup, and not verified: notes.+txt/);
+    assert.match(stderr, /not part of the backup and not verified: notes.+txt/);
     assert.equal(stderr.includes('\u001b'), false);
     assert.deepEqual(JSON.parse((await verify('--json')).stdout).otherFiles, ['notes\u001b.txt']);
   });
@@ -71,7 +71,10 @@ describe('verifying a backup', () => {
     for (const name of names) await mkdir(join(directory, 'all', name), { recursive: true });
     const { exitCode, stderr } = await new FakeIo().run(['backup', 'verify', join(directory, 'all')]);
     assert.equal(exitCode, 2);
-    assert.match(stderr, /there is no backup in .*all, but 2 below it\n {2}hint: give one of them: .*20261124T000000Z/);
+    assert.match(
+      stderr,
+      /there is no backup in .*all, but its subdirectories contain 2\n {2}hint: specify one of them, such as .*20261124T000000Z/,
+    );
   });
 
   it('is not for a second one who adds a link at the same time: that is a usage error', async () => {
@@ -100,7 +103,7 @@ describe('verifying a backup', () => {
     await remove('0001.manifest', '0002.manifest', '0002.data');
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 9);
-    assert.match(stderr, /was interrupted and is not finished/);
+    assert.match(stderr, /was interrupted and is incomplete/);
   });
 
   it('refuses one that has lost a link in the middle, whatever is left of the others', async () => {

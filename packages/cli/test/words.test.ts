@@ -78,16 +78,16 @@ describe('faults met in use', () => {
   }
 
   for (const [line, message] of [
-    ['start --data d --listen 7400', /hint: write it as HOST:PORT, here perhaps 127\.0\.0\.1:7400\n/],
-    ['start --data d --listen :7400', /127\.0\.0\.1:7400, or 0\.0\.0\.0:7400 for every network\n/],
-    ['start --data d --join db-1', /here perhaps db-1:7400\n/],
-    ['get s1 --node http://db-1:7500/', /here perhaps db-1:7500\n/],
+    ['start --data d --listen 7400', /hint: write it as HOST:PORT, such as 127\.0\.0\.1:7400\n/],
+    ['start --data d --listen :7400', /127\.0\.0\.1:7400, or 0\.0\.0\.0:7400 for all interfaces\n/],
+    ['start --data d --join db-1', /such as db-1:7400\n/],
+    ['get s1 --node http://db-1:7500/', /such as db-1:7500\n/],
     ['get s1 --node db-1:70000', /"db-1:70000" is not an address\n/],
-    ['start --data=~/n1', /--data ~\/n1: the shell has not put a directory in the place of ~\n/],
+    ['start --data=~/n1', /--data ~\/n1: the shell did not expand ~\n/],
     ['backup create ~/monday', /the directory ~\/monday: the shell/],
     ['get s1 --token-file=', /--token-file is empty\n/],
     ['store s1 1 --ttl 30 m', /--ttl "30" is not a duration\n {2}hint: write a number and a unit/],
-    ['backup verify /dev/null', /\/dev\/null is no directory\n/],
+    ['backup verify /dev/null', /\/dev\/null is not a directory\n/],
     ['key', /^Usage: holdfast key /],
     ['key foo', /unknown command 'foo'\n {2}hint: see holdfast key --help/],
   ] as const) {
@@ -105,7 +105,7 @@ describe('faults met in use', () => {
     io.stdinEnds = new Promise((resolve) => setTimeout(resolve, 600));
     const { exitCode, stderr } = await io.run('store s1');
     assert.equal(exitCode, 0);
-    assert.equal(stderr, 'waiting for the value on standard input, up to its end\n');
+    assert.equal(stderr, 'reading the value from standard input until end of file\n');
   });
 
   describe('in a JSON file', () => {
@@ -121,20 +121,16 @@ describe('faults met in use', () => {
       ['UTF-16 of the other order', bytes('\ufeff{"a":1}', 'utf16le').swap16(), /is UTF-16/],
       ['UTF-16 without a mark', bytes('{"a":1}', 'utf16le'), /is UTF-16/],
       ['Windows-1252', bytes('{"a":"müller"}', 'latin1'), /not UTF-8.*\n {2}hint: it may be Windows-1252/],
-      [
-        'a trailing comma',
-        bytes('{"a":[1,2,\n]}', 'utf8'),
-        /line 2, column 1 .*\n {2}hint: remove the comma before it/,
-      ],
-      ['a trailing comma and spaces', bytes('{"a":1, }', 'utf8'), /hint: remove the comma before it/],
-      ['a comment', bytes('{\n  // mine\n  "a":1}', 'utf8'), /line 2, column 3 .*\n {2}hint: JSON has no comments/],
-      ['curly quotes', bytes('{“a”:1}', 'utf8'), /hint: names and text stand in straight double quotes/],
-      ['a value of another language', bytes('{"a":NaN}', 'utf8'), /hint: JSON has no such value: write null/],
+      ['a trailing comma', bytes('{"a":[1,2,\n]}', 'utf8'), /line 2, column 1 .*\n {2}hint: remove the trailing comma/],
+      ['a trailing comma and spaces', bytes('{"a":1, }', 'utf8'), /hint: remove the trailing comma/],
+      ['a comment', bytes('{\n  // mine\n  "a":1}', 'utf8'), /line 2, column 3 .*\n {2}hint: remove the comment/],
+      ['curly quotes', bytes('{“a”:1}', 'utf8'), /hint: enclose keys and strings in straight double quotes/],
+      ['a value of another language', bytes('{"a":NaN}', 'utf8'), /hint: JSON does not support this value; use null/],
       ['a text over two lines', bytes('{"a":"b\nc"}', 'utf8'), /hint: a string ends on its line/],
-      ['nothing in it', bytes('\n', 'utf8'), /hint: it is empty/],
-      ['its end missing', bytes('{"a":[1', 'utf8'), /hint: its end is missing/],
-      ['a fence of Markdown', bytes('```json\n{}\n```\n', 'utf8'), /hint: remove the lines of backquotes/],
-      ['a word', bytes('{"a":hello}', 'utf8'), /hint: text needs double quotes around it/],
+      ['nothing in it', bytes('\n', 'utf8'), /hint: the input is empty/],
+      ['its end missing', bytes('{"a":[1', 'utf8'), /hint: check whether the input was truncated/],
+      ['a fence of Markdown', bytes('```json\n{}\n```\n', 'utf8'), /hint: remove the Markdown code fence/],
+      ['a word', bytes('{"a":hello}', 'utf8'), /hint: a JSON string needs double quotes around it/],
     ] as const) {
       it(`${what}: named, with what to change`, async () => {
         const file = join(directory, 'value.json');

@@ -271,13 +271,13 @@ describe('txn', () => {
 
   for (const [document, message] of [
     [[], /the transaction is not a JSON object/],
-    [{ guard: [] }, /"guard", which means nothing/],
-    [{ guards: {} }, /"guards" is not a list/],
-    [{ guards: [1] }, /number 1 of "guards" is not a JSON object/],
-    [{ else: [{ type: 'take', id: 'a' }] }, /type of number 1 of "else" is not known/],
-    [{ else: [{ type: 'touch' }] }, /has no "id"/],
-    [{ else: [{ type: 'touch', id: 1 }] }, /"id" of number 1 of "else" is not text/],
-    [{ else: [{ type: 'touch', id: 'a', ttl: 5 }] }, /"ttl", which means nothing/],
+    [{ guard: [] }, /unknown field "guard"/],
+    [{ guards: {} }, /"guards" is not an array/],
+    [{ guards: [1] }, /item 1 of "guards" is not a JSON object/],
+    [{ else: [{ type: 'take', id: 'a' }] }, /item 1 of "else" has an unknown type/],
+    [{ else: [{ type: 'touch' }] }, /is missing "id"/],
+    [{ else: [{ type: 'touch', id: 1 }] }, /"id" of item 1 of "else" is not text/],
+    [{ else: [{ type: 'touch', id: 'a', ttl: 5 }] }, /unknown field "ttl"/],
     [{ else: [{ type: 'touch', id: 'a', ttlMs: 0 }] }, /time to live is 0 ms/],
     [{ else: [{ type: 'store', id: 'a', data: 1, user: 'u', userLimit: 3 }] }, /"userLimit" of .* is not \{"sessions"/],
   ] as const) {

@@ -98,8 +98,8 @@ export class Client extends Operations implements AsyncDisposable {
     if (!request.isWrite) {
       throw new RequestError({
         code: 'VALIDATION',
-        problem: `${request.operation} changes nothing, so it has no request id`,
-        hint: 'ask again without one',
+        problem: `${request.operation} is a query and does not accept a request id`,
+        hint: 'omit the request id',
       });
     }
     const id = parseRequestId(requestId);

@@ -61,10 +61,10 @@ function checkDeletionFilter(filter: ListFilter): void {
   }
   for (const [name, value] of conditions) {
     if (value === undefined) {
-      throw invalid(`the condition ${name} is undefined`, 'give it a value, or omit it to delete regardless of it');
+      throw invalid(`the condition ${name} is undefined`, 'set a value, or omit the condition');
     }
     if (/(After|Before)$/.test(name) && value >= 1e9 && value < 1e10) {
-      throw invalid(`${name} is ${value}, which looks like seconds`, 'give milliseconds since 1970');
+      throw invalid(`${name} is ${value}, which looks like seconds`, 'use milliseconds since 1970');
     }
   }
 }

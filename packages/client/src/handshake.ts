@@ -93,7 +93,7 @@ function verifyNode(
 ): Uint8Array | undefined {
   if (credentials.length === 0) {
     if (!tokenRequired) return undefined;
-    throw notAuthorised('the cluster requires a token', 'give one with --token-file or HOLDFAST_TOKEN_FILE');
+    throw notAuthorised('the cluster requires a token', 'provide one with --token-file or HOLDFAST_TOKEN_FILE');
   }
   const known = credentials.find((own) => proof !== null && isSameProof(proof, proofOf(own)));
   if (known !== undefined) return known;
@@ -101,7 +101,7 @@ function verifyNode(
   if (hasToken && extensions === undefined) {
     throw notAuthorised('this node is too old to accept tokens', 'upgrade it, or use the root secret');
   }
-  if (proof !== null) throw notAuthorised('the node does not know this token', 'use the token of this cluster');
+  if (proof !== null) throw notAuthorised('the node does not recognize this token', 'use the token of this cluster');
   if (hasToken || tokenRequired || !remote.loopback) {
     throw notAuthorised('the node did not prove that it knows the token', 'check the address of the node');
   }

@@ -19,7 +19,7 @@ export function parseRequestId(text: string): RequestId {
     throw new RequestError({
       code: 'VALIDATION',
       problem: `${excerpt(String(text), 80)} is not a request id`,
-      hint: 'it is 32 hexadecimal digits, the birth of the client and a number, joined by colons',
+      hint: 'use the request id from the OUTCOME_UNKNOWN error: 32 hexadecimal digits and two numbers, separated by colons',
     });
   }
   return { clientId: Uint8Array.from(Buffer.from(hex, 'hex')), bornMs, sequence };

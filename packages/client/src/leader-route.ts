@@ -48,7 +48,7 @@ export class LeaderRoute {
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
       // It may be gone without a word; what was under way is asked of the next, and applied once.
-      this.#connection?.abandon('another node leads now');
+      this.#connection?.abandon('the leader changed');
       this.drop();
       this.#address = address;
       this.#failures = 0;

@@ -259,7 +259,7 @@ function failureOf(error: unknown, addresses: readonly string[]): Failure {
   if (code === 'INVALID_ADDRESS') return { code: 'VALIDATION', problem, hint: 'write addresses as host:port' };
   if (code === 'PROTOCOL_NOT_SUPPORTED') {
     // As a node does while it starts.
-    return { code: 'NOT_READY', problem: `${problem}: it is starting, or is no Holdfast node` };
+    return { code: 'NOT_READY', problem: `${problem}: it is still starting or is not a Holdfast node` };
   }
   return { code: 'UNREACHABLE', addresses: [...addresses], problem };
 }

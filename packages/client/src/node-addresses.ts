@@ -12,10 +12,10 @@ const usualPort = 7_400;
  */
 export function nodeAddresses(nodes: unknown): string[] {
   const given: unknown = typeof nodes === 'string' ? nodes.split(',') : nodes;
-  if (!Array.isArray(given)) throw invalid(`nodes is ${shown(nodes)}`, `give addresses, as in nodes: ['${example}']`);
+  if (!Array.isArray(given)) throw invalid(`nodes is ${shown(nodes)}`, `pass addresses, as in nodes: ['${example}']`);
   const addresses = given.map(nodeAddress);
   if (addresses.length === 0)
-    throw invalid('no node is named', `give the address of a node, as in nodes: ['${example}']`);
+    throw invalid('no node address was specified', `pass at least one address, as in nodes: ['${example}']`);
   return [...new Set(addresses)];
 }
 
@@ -38,7 +38,7 @@ function nodeAddress(given: unknown): string {
   } catch (error) {
     throw invalid(problemOf(error), `write it as host:port, such as ${example}, or [::1]:${usualPort}`);
   }
-  throw invalid(what, 'give the port that the node listens on');
+  throw invalid(what, 'specify the port that the node listens on');
 }
 
 function shown(value: unknown): string {

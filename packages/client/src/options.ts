@@ -59,7 +59,7 @@ export function settingsOf(options: ClientOptions): Settings {
   const { timeoutMs = 5_000, token, inFlightMax = 1_024, leaderWrites = true } = given;
   const nodes = nodeAddresses(given.nodes);
   if (!Number.isSafeInteger(inFlightMax) || inFlightMax < 1) {
-    throw invalid(`inFlightMax is ${inFlightMax}`, 'give a whole number of at least 1');
+    throw invalid(`inFlightMax is ${inFlightMax}`, 'use an integer of at least 1');
   }
   checkTimeout(timeoutMs);
   return {
@@ -88,7 +88,7 @@ function credentialSource(token: ClientOptions['token']): Settings['token'] {
 function credentialsOf(given: Credentials): Uint8Array[] {
   const list: readonly unknown[] = Array.isArray(given) ? given : [given];
   if (list.length >= 1 && list.length <= credentialsMax) return list.map(tokenBytes);
-  throw invalid(`${list.length} tokens are given`, 'give one, or the old and the new one during a rotation');
+  throw invalid(`${list.length} tokens were specified`, 'pass one token, or the old and the new one during a rotation');
 }
 
 function tokenBytes(token: unknown): Uint8Array {
@@ -96,13 +96,13 @@ function tokenBytes(token: unknown): Uint8Array {
   if (bytes instanceof Uint8Array && bytes.length > 0) return bytes;
   // Its value is nobody's to see.
   const isEmpty = bytes instanceof Uint8Array;
-  const problem = isEmpty ? 'the token is empty' : 'the token is neither text nor bytes';
-  throw invalid(problem, 'give what is in the token file of the nodes, or leave token out');
+  const problem = isEmpty ? 'the token is empty' : 'the token must be a string or a Uint8Array';
+  throw invalid(problem, 'pass an access token or the root secret, or omit the token option');
 }
 
 function checkTimeout(timeoutMs: number): void {
   if (timeoutMs > 0 && Number.isFinite(timeoutMs)) return;
-  throw invalid(`the timeout is ${timeoutMs} ms`, 'give a number of milliseconds above 0');
+  throw invalid(`the timeout is ${timeoutMs} ms`, 'use a positive number of milliseconds');
 }
 
 /** @throws {RequestError} VALIDATION for what is no AbortSignal, such as its controller */
@@ -111,7 +111,7 @@ export function checkSignal(signal: AbortSignal | undefined): void {
   // By its parts: one of another realm is a signal too.
   const { aborted, addEventListener } = Object(signal) as Partial<AbortSignal>;
   if (typeof aborted === 'boolean' && typeof addEventListener === 'function') return;
-  throw invalid('the signal is no AbortSignal', 'give the signal of an AbortController, as controller.signal');
+  throw invalid('the signal is not an AbortSignal', 'pass the signal property of an AbortController');
 }
 
 function invalid(problem: string, hint: string): RequestError {

@@ -54,7 +54,7 @@ export function outcomeAtDeadline(request: OpenRequest, way: Way): Failure {
   if (!request.isWrite) return failure ?? { code: 'TIMEOUT', timeoutMs: request.timeoutMs };
   if (mayHappen(request)) return outcomeUnknown(request, way);
   if (failure !== undefined) return failure;
-  if (!way.isConnected) return unreachable(way, 'no connection in time');
-  const problem = 'it was not sent in time, behind other requests of this client';
+  if (!way.isConnected) return unreachable(way, 'the connection attempt timed out');
+  const problem = "the request timed out in the client's queue before it was sent";
   return { code: 'OVERLOADED', problem };
 }

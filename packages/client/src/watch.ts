@@ -197,8 +197,8 @@ export class Watch<T> implements WatchApi<T> {
 function namedPlace({ from, fromRevision }: WatchOptions): EventPlace | undefined {
   if (from === undefined) return fromRevision === undefined ? undefined : { revision: fromRevision, order: 0 };
   if (fromRevision === undefined) return parsePlace(from);
-  const problem = 'a watch cannot begin at a revision and at a place';
-  throw new RequestError({ code: 'VALIDATION', problem, hint: 'give fromRevision or from, not both' });
+  const problem = 'fromRevision and from are mutually exclusive';
+  throw new RequestError({ code: 'VALIDATION', problem, hint: 'specify only one of them' });
 }
 
 function toEvent<T>({ data, ...place }: SessionEvent): WatchEvent<T> {

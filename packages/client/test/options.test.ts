@@ -22,7 +22,7 @@ describe('faults met in use', () => {
   for (const [options, problem, hint] of [
     [undefined, /^nodes is undefined$/, /127\.0\.0\.1:7400/],
     [{}, /^nodes is undefined$/, /127\.0\.0\.1:7400/],
-    [{ nodes: [] }, /^no node is named$/, /127\.0\.0\.1:7400/],
+    [{ nodes: [] }, /^no node address was specified$/, /127\.0\.0\.1:7400/],
     [{ nodes: '' }, /^the address of a node is ""$/, /host:port/],
     [{ nodes: [undefined] }, /^the address of a node is undefined$/, /host:port/],
     [{ nodes: 7400 }, /^nodes is 7400$/, /127\.0\.0\.1:7400/],
@@ -30,11 +30,11 @@ describe('faults met in use', () => {
     [{ nodes: '::1:7400' }, /"?::1:7400"?: write an IPv6 address as \[address\]:port$/, /\[::1\]:7400/],
     [{ nodes: 'a:0' }, /^the address of a node is "a:0"$/, /port/],
     [{ nodes: 'a:b' }, /a:b/, /host:port/],
-    [{ nodes: 'a', timeoutMs: Number.NaN }, /^the timeout is NaN ms$/, /above 0/],
-    [{ nodes: 'a', timeoutMs: '5s' }, /^the timeout is 5s ms$/, /above 0/],
+    [{ nodes: 'a', timeoutMs: Number.NaN }, /^the timeout is NaN ms$/, /positive number/],
+    [{ nodes: 'a', timeoutMs: '5s' }, /^the timeout is 5s ms$/, /positive number/],
     [{ nodes: 'a', inFlightMax: 0 }, /^inFlightMax is 0$/, /at least 1/],
-    [{ nodes: 'a', token: ' \n' }, /^the token is empty$/, /token file/],
-    [{ nodes: 'a', token: 5 }, /^the token is neither text nor bytes$/, /token file/],
+    [{ nodes: 'a', token: ' \n' }, /^the token is empty$/, /access token or the root secret/],
+    [{ nodes: 'a', token: 5 }, /^the token must be a string or a Uint8Array$/, /access token or the root secret/],
   ] as const) {
     it(`new Client(${JSON.stringify(options)}) is refused at once, and told what would be right`, () => {
       assert.throws(

@@ -50,8 +50,8 @@ describe('arguments of the wrong type', () => {
     ['txn', [{ thenDo: [null] }], /an operation of the transaction is null/],
     ['txn', [{ thenDo: [{ type: 'take', id: 'a' }] }], /the type of an operation of the transaction is "take"/],
     ['txn', [{ thenDo: [{ type: 'delete', id: 'a' }] }], /the list of ids is undefined/],
-    ['get', ['a', { signal: new AbortController() }], /the signal is no AbortSignal/],
-    ['store', ['a', 1, { signal: null }], /the signal is no AbortSignal/],
+    ['get', ['a', { signal: new AbortController() }], /the signal is not an AbortSignal/],
+    ['store', ['a', 1, { signal: null }], /the signal is not an AbortSignal/],
     ['store', ['a', 1, { requestId: 5 }], /"5" is not a request id/],
     ['execute', [{ type: 'nope' }], /the type of the request is "nope"/],
   ];
@@ -68,6 +68,6 @@ describe('arguments of the wrong type', () => {
 
   it('watch({ signal: controller })', () => {
     const signal = new AbortController() as unknown as AbortSignal;
-    assert.throws(() => client.watch({ signal }), /the signal is no AbortSignal/);
+    assert.throws(() => client.watch({ signal }), /the signal is not an AbortSignal/);
   });
 });

@@ -33,12 +33,12 @@ export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Set
   if (typeof options !== 'object' || options === null) throw invalid(`the options are ${shown(options)}`, neededHint);
   const { client, nodes, prefix = defaultPrefix, timeoutMs = 3_000 } = options;
   if (typeof prefix !== 'string')
-    throw invalid(`the prefix is ${shown(prefix)}`, `give text, such as ${defaultPrefix}`);
+    throw invalid(`the prefix is ${shown(prefix)}`, `use a string, such as ${defaultPrefix}`);
   if (!(typeof timeoutMs === 'number' && timeoutMs > 0 && Number.isFinite(timeoutMs))) {
-    throw invalid(`timeoutMs is ${shown(timeoutMs)}`, 'give a number of milliseconds above 0');
+    throw invalid(`timeoutMs is ${shown(timeoutMs)}`, 'use a positive number of milliseconds');
   }
   if (client !== undefined && nodes !== undefined) {
-    throw invalid('both a client and nodes are given', 'give one of them: a client knows its nodes');
+    throw invalid('the client and nodes options are mutually exclusive', 'specify only one of them');
   }
   if (client !== undefined && typeof client?.store !== 'function') {
     throw invalid(`the client is ${shown(client)}`, neededHint);
@@ -47,7 +47,7 @@ export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Set
 }
 
 function clientOf({ nodes, token }: KeyStoreOptions): Client {
-  if (nodes === undefined) throw invalid('neither a client nor nodes are given', neededHint);
+  if (nodes === undefined) throw invalid('either the client or the nodes option is required', neededHint);
   return new Client({ nodes, ...(token === undefined ? {} : { token }) });
 }
 
@@ -60,12 +60,12 @@ export function ttlMsOf(ttl: unknown, unitMs: number): number | undefined {
   if (ttl === undefined || ttl === null) return undefined;
   if (typeof ttl !== 'number' || Number.isNaN(ttl)) {
     const unit = unitMs === 1 ? 'milliseconds' : 'seconds';
-    throw invalid(`the time to live is ${shown(ttl)}`, `give a number of ${unit}, or none for no expiry`);
+    throw invalid(`the time to live is ${shown(ttl)}`, `use a number of ${unit}, or omit it for no expiry`);
   }
   return Math.min(Math.ceil(ttl * unitMs), limits.ttlMsMax);
 }
 
-const neededHint = "give { client }, a Client of @holdfast/client, or { nodes: ['127.0.0.1:7400'] }";
+const neededHint = "pass { client } with a Holdfast Client, or { nodes: ['127.0.0.1:7400'] }";
 
 /** A wrong value as it would be written, and short: an object may hold secrets. */
 function shown(value: unknown): string {

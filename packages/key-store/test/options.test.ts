@@ -11,7 +11,7 @@ const refused = (named: RegExp) => (error: unknown) =>
 describe('faults met in use', () => {
   for (const [options, named] of [
     [undefined, /the options are undefined/],
-    [{}, /neither a client nor nodes/],
+    [{}, /either the client or the nodes option is required/],
     [{ client: 5 }, /the client is 5/],
     [{ client: null }, /the client is null/],
     [{ client: { nodes: [] } }, /the client is an object/],

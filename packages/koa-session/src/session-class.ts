@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { makeSessionsIgnorable } from '@holdfast/session-store';
 
 const names = ['save', 'regenerate', 'commit'];
-const unused = () => Promise.reject(new Error('this store is never asked'));
+const unused = () => Promise.reject(new Error('this placeholder store must not be called'));
 
 interface KoaSession {
   createSession(options: object, app: object): unknown;

@@ -111,17 +111,17 @@ export function describe(failure: Failure): string {
         ? `there is no session ${failure.id} to compare with`
         : `session ${failure.id} is at revision ${failure.currentRevision}`;
     case 'USER_LIMIT':
-      return `user ${failure.user} has ${failure.sessionsMax} sessions, and may have no more`;
+      return `user ${failure.user} has reached the limit of ${failure.sessionsMax} sessions`;
     case 'COMPACTED':
-      return `events before revision ${failure.revision} are no longer kept`;
+      return `events before revision ${failure.revision} are no longer retained`;
     case 'UNREACHABLE':
       return `no node answered at ${failure.addresses.join(', ')}: ${failure.problem}`;
     case 'TIMEOUT':
       return `no answer within ${failure.timeoutMs} ms`;
     case 'OUTCOME_UNKNOWN':
-      return `no answer in time: request ${failure.requestId} may or may not have been applied`;
+      return `timed out: request ${failure.requestId} may or may not have been applied`;
     case 'CLIENT_EXPIRED':
-      return 'the cluster no longer remembers this client';
+      return "the cluster's deduplication record for this client has expired";
     case 'WRONG_CLUSTER':
       // Applications log the message without the hint.
       return `expected cluster ${failure.expected}, found ${failure.actual}; if the cluster was replaced, restart its clients`;
@@ -137,36 +137,36 @@ export function hintFor(failure: Failure): string {
     case 'CORRUPT':
       return failure.hint;
     case 'TOO_LARGE':
-      return 'store less in one session, or split it';
+      return 'reduce the size, or split the data across sessions';
     case 'NOT_FOUND':
       return 'it may have expired or been deleted';
     case 'CONFLICT':
-      return 'read it again, then decide';
+      return 'read the session again, and retry if the change still applies';
     case 'USER_LIMIT':
-      return 'delete one of them, or use drop-oldest, which deletes the oldest';
+      return "delete one of the user's sessions, or use drop-oldest to do so automatically";
     case 'COMPACTED':
-      return 'read the sessions again, then watch from the revision of that reading';
+      return 'read the sessions again, then watch from the revision of that read';
     case 'BACKUP_GAP':
       return 'take a full backup into another directory: holdfast backup create DIR';
     case 'UNREACHABLE':
-      return 'is the node running? name others with --node ADDR,ADDR or HOLDFAST_NODE';
+      return 'check that the node is running, or specify others with --node ADDR,ADDR or HOLDFAST_NODE';
     case 'NO_QUORUM':
       return 'a majority of the voters must be running: see holdfast status';
     case 'NOT_READY':
-      return 'try again; if it goes on, the log of the node says what it waits for';
+      return "retry; if the error persists, check the node's log";
     case 'OVERLOADED':
     case 'TIMEOUT':
-      return 'try again; if it goes on, see holdfast status';
+      return 'retry; if the error persists, see holdfast status';
     case 'OUTCOME_UNKNOWN':
-      return 'read the session to see, or repeat the command with this --request-id: it is applied once';
+      return 'read the session to check, or retry with this --request-id; the request will not be applied twice';
     case 'CLIENT_EXPIRED':
       return 'read the session to see whether the earlier attempt took effect, then send a new request';
     case 'WRONG_CLUSTER':
       return 'check the address; to move a node to another cluster, start it with an empty data directory and --join';
     case 'NO_SPACE':
-      return 'free disk space on the nodes that lack it (DISK in holdfast status), or delete sessions';
+      return 'free disk space on the affected nodes (DISK in holdfast status), or delete sessions';
     case 'UPGRADE_REQUIRED':
-      return 'install the newer version of holdfast here';
+      return 'upgrade this installation of holdfast';
     case 'NOT_SUPPORTED':
     case 'INTERNAL':
       return '';

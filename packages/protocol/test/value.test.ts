@@ -108,7 +108,7 @@ describe('session data', () => {
     refuses({ 'first name': [() => {}] }, /: \["first name"\]\[0\] is a function/);
     refuses(new Set(), /it is a Set/);
     refuses(undefined, /it is undefined/);
-    refuses(circle, /self\[0\]\.self\[0\].*….*nested deeper than 1000 levels, or holds itself/);
+    refuses(circle, /self\[0\]\.self\[0\].*….*nested deeper than 1000 levels, or circular/);
     assert.throws(() => encodeValue([new Set()], 'cart'), /: cart\[0\] is a Set/);
   });
 

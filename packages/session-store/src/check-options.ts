@@ -18,21 +18,21 @@ export function checkClient(client: unknown): void {
   const { getRaw, delete: deletes } = Object(client) as Record<string, unknown>;
   if (typeof getRaw === 'function' || typeof deletes === 'function') return;
   throw invalid(
-    client === undefined ? 'the store has no client' : `client is ${told(client)}, not a client of Holdfast`,
-    "give one: new HoldfastStore({ client: new Client({ nodes: ['127.0.0.1:7400'] }) })",
+    client === undefined ? 'the client option is required' : `client is ${told(client)}, not a Holdfast client`,
+    "pass a client: new HoldfastStore({ client: new Client({ nodes: ['127.0.0.1:7400'] }) })",
   );
 }
 
 /** @throws {RequestError} VALIDATION */
 export function checkChoice(name: string, value: unknown, choices: readonly string[]): void {
   if (typeof value === 'string' && choices.includes(value)) return;
-  throw invalid(`${name} is ${told(value)}`, `give ${choices.join(' or ')}`);
+  throw invalid(`${name} is ${told(value)}`, `use ${choices.join(' or ')}`);
 }
 
 /** @throws {RequestError} VALIDATION */
 export function checkSwitch(name: string, value: unknown): void {
   if (value !== undefined && typeof value !== 'boolean')
-    throw invalid(`${name} is ${told(value)}`, 'give true or false');
+    throw invalid(`${name} is ${told(value)}`, 'use true or false');
 }
 
 /** @throws {RequestError} VALIDATION */
@@ -51,7 +51,7 @@ export function durationOf(name: string, value: unknown, unit: 's' | 'ms', hint?
   const amount = amountOf(value, unit);
   if (amount > 0) return amount;
   const unitName = unit === 's' ? 'seconds' : 'milliseconds';
-  throw invalid(`${name} is ${told(value)}`, hint ?? `give a number of ${unitName} above 0, or text such as 30m`);
+  throw invalid(`${name} is ${told(value)}`, hint ?? `use a positive number of ${unitName}, or a duration such as 30m`);
 }
 
 /** NaN for what is no amount of time. */
@@ -67,7 +67,8 @@ export function amountOf(value: unknown, unit: 's' | 'ms'): number {
 
 /** The option `ttlMs` of a store. @throws {RequestError} VALIDATION */
 export function ttlMsOption(options: { readonly ttlMs?: Duration }): number {
-  if (Object.hasOwn(options, 'ttl')) throw invalid('this store has no option ttl', 'give ttlMs, in milliseconds');
+  if (Object.hasOwn(options, 'ttl'))
+    throw invalid('this store does not support the ttl option', 'use ttlMs, in milliseconds');
   const { ttlMs = DEFAULT_TTL_MS } = options;
   return Math.min(durationOf('ttlMs', ttlMs, 'ms'), limits.ttlMsMax);
 }

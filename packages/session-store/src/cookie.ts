@@ -28,10 +28,16 @@ const WAY_MS = 50;
 /** @throws {RequestError} VALIDATION */
 export function checkTtlOptions(options: CookieTtlOptions): void {
   const { ttl, disableTTL } = options;
-  if (Object.hasOwn(options, 'ttlMs')) throw invalid('this store has no option ttlMs', 'give ttl, in seconds');
+  if (Object.hasOwn(options, 'ttlMs'))
+    throw invalid('this store does not support the ttlMs option', 'use ttl, in seconds');
   checkSwitch('disableTTL', disableTTL);
   if (ttl === undefined || typeof ttl === 'function') return;
-  durationOf('ttl', ttl, 's', 'give seconds above 0, or text such as 30m; with disableTTL: true sessions never expire');
+  durationOf(
+    'ttl',
+    ttl,
+    's',
+    'use a positive number of seconds or a duration such as 30m; set disableTTL: true for no expiry',
+  );
 }
 
 /**
@@ -49,7 +55,7 @@ export function ttlMsOf(
   }
   const value: unknown = ttl(session as SessionFields);
   const ttlMs = amountOf(value, 's') * 1_000;
-  if (Number.isNaN(ttlMs)) throw invalid(`ttl told ${told(value)} of a session`, 'let it tell a number of seconds');
+  if (Number.isNaN(ttlMs)) throw invalid(`the ttl function returned ${told(value)}`, 'return a number of seconds');
   return ttlMs;
 }
 

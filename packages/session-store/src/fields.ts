@@ -27,13 +27,13 @@ export function storedFields(session: object, serializer: Serializer | undefined
 /** @throws {RequestError} VALIDATION when the data was not stored as fields, or not by this serializer */
 export function sessionFields(stored: unknown, serializer: Serializer | undefined, id: string): SessionFields {
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored) || stored instanceof Uint8Array) {
-    throw invalid(`the data of ${id} is not an object`, 'use another prefix than whoever stored it');
+    throw invalid(`the data of ${id} is not an object`, 'use a prefix that no other application writes to');
   }
   if (serializer === undefined) return stored as SessionFields;
   const fields = Object.entries(stored).map(([field, value]) => {
     if (typeof value === 'string') return [field, serializer.parse(value)] as const;
     throw invalid(
-      `the field ${field} of ${id} is not text`,
+      `the field ${field} of ${id} is not a string`,
       'it was stored without this serializer: use another prefix',
     );
   });
@@ -83,7 +83,7 @@ function plain(value: object): SessionFields {
     const problem = error instanceof Error ? error.message : String(error);
     throw invalid(
       `the session cannot be stored: ${fieldPath(pathToProblem(value))}: ${problem}`,
-      'keep plain values in sessions, or give a serializer',
+      'store only plain values in sessions, or set the serializer option',
     );
   }
 }

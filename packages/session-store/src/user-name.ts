@@ -8,5 +8,8 @@ export function userNameOf(user: unknown): string | undefined {
   if (user === undefined || user === null || user === '' || user === false) return undefined;
   const name = typeof user === 'function' || user === true ? '' : String(user);
   if (name !== '' && !name.startsWith('[object ') && name !== 'NaN') return name;
-  throw invalid(`the user of the session is ${told(user)}`, 'let the option user tell text or a number, at once');
+  throw invalid(
+    `the user of the session is ${told(user)}`,
+    'the user function must synchronously return a string or a number',
+  );
 }

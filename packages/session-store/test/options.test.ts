@@ -14,8 +14,8 @@ describe('faults met in use', () => {
   it('refuses options that mean nothing when the store is made, and names the value', () => {
     const user = () => 'ada';
     const cases: [object | undefined, RegExp][] = [
-      [undefined, /no client/],
-      [{ client: undefined }, /no client/],
+      [undefined, /client option is required/],
+      [{ client: undefined }, /client option is required/],
       [{ client: { get: () => 1, set: () => 1 } }, /client is an object/],
       [{ prefix: 5 }, /prefix is 5/],
       [{ hashIds: 'no' }, /hashIds is "no"/],

@@ -74,5 +74,5 @@ function ttlOf(seconds: unknown): number | undefined {
   const ttlMs = ttlMsOf(seconds, 1_000);
   if (ttlMs === undefined || ttlMs >= 0) return ttlMs || undefined;
   const problem = `the time to live is ${String(seconds)}`;
-  throw new RequestError({ code: 'VALIDATION', problem, hint: 'give seconds, as a number above 0' });
+  throw new RequestError({ code: 'VALIDATION', problem, hint: 'use a positive number of seconds' });
 }

@@ -29,16 +29,16 @@ export function remarksOn({ remaining }: BackupDirectory, directory: string, lin
     const { number, revision, logTimeMs } = lastOf(links);
     const isWhole = unfinished.some((name) => name.endsWith('.data'));
     remarks.push(
-      `link ${number + 1} does not count, since it has no manifest (${namesOf(unfinished)}): ` +
-        `the backup ends with link ${number}, revision ${revision}, ${formatTime(logTimeMs)}`,
+      `link ${number + 1} has no manifest and is ignored (${namesOf(unfinished)}): the backup ends with link ` +
+        `${number}, revision ${revision}, ${formatTime(logTimeMs)}`,
       isWhole
-        ? '  it was interrupted just before its end, or its manifest is lost: look for that in another copy'
-        : '  it was interrupted, or is being taken now',
+        ? '  it was interrupted just before completion, or its manifest was lost; check other copies of the backup'
+        : '  it was interrupted or is still being written',
       `  to take it again: holdfast backup create ${directory} --incremental`,
     );
   }
   if (others.length > 0) {
-    remarks.push(`no part of the backup, and not verified: ${namesOf(others)}; keep such files elsewhere`);
+    remarks.push(`not part of the backup and not verified: ${namesOf(others)}; move these files elsewhere`);
   }
   return remarks;
 }

@@ -23,13 +23,13 @@ interface CreateOptions extends ClusterOptions, KeyOptions {
 
 const keyOption = [
   '--encryption-key-file <file>',
-  'the keys that seal and open the backup',
+  'key file for encrypting and decrypting the backup',
   pathOption('--encryption-key-file'),
 ] as const;
 
 export function backupCommand(io: Io): Command {
   return newCommand(io, 'backup')
-    .description('Takes backups through any node, and checks them.')
+    .description('Creates, verifies and inspects backups. Any node can serve a backup.')
     .addCommand(createCommand(io))
     .addCommand(verifyCommand(io))
     .addCommand(inspectCommand(io));
@@ -37,14 +37,15 @@ export function backupCommand(io: Io): Command {
 
 function createCommand(io: Io): Command {
   return clusterCommand(io, 'create')
-    .summary('take a full backup into a new directory, or add what has changed since')
+    .summary('take a full or incremental backup')
     .description(
-      'Takes a full backup at one revision, while writes go on. With --incremental it adds a link to an existing backup: ' +
-        'what has changed since its last link. An interrupted backup or link does not count.',
+      'Takes a consistent full backup without blocking writes. A backup is a chain of links: the first is the ' +
+        'full backup, and --incremental appends one with the changes since the previous link. An interrupted link ' +
+        'is ignored.',
     )
-    .argument('<dir>', 'directory of the backup; is made if it does not exist', pathOption('the directory'))
+    .argument('<dir>', 'backup directory; created if it does not exist', pathOption('the directory'))
     .option(...keyOption)
-    .option('--incremental', 'adds what has changed since the last link in the directory')
+    .option('--incremental', 'append the changes since the last backup in the directory')
     .addOption(
       new Option('--data <dir>', "read a stopped node's data directory; needs no quorum")
         .argParser(pathOption('--data'))
@@ -80,7 +81,8 @@ async function create(io: Io, directory: string, options: CreateOptions): Promis
     });
     if (holdProblem !== undefined) {
       io.stderr.write(
-        `the backup is finished; the cluster may not keep its log for an incremental one: ${holdProblem}\n`,
+        'the backup is complete, but the cluster might not retain the log for the next incremental backup: ' +
+          `${holdProblem}\n`,
       );
     }
     printSummary(io, backup, directory, options);
@@ -89,14 +91,14 @@ async function create(io: Io, directory: string, options: CreateOptions): Promis
 
 function verifyCommand(io: Io): Command {
   return newCommand(io, 'verify')
-    .summary('read every byte of a backup')
+    .summary('verify the integrity of a backup')
     .description(
-      'Reads every byte of a backup and proves that it is as it was written. Exits with 9 if it is not, or if no link is ' +
-        'finished. An unfinished link at the end is reported, and does no harm to those before it.',
+      'Reads a whole backup and verifies its integrity. Exits with 9 if it is corrupt or has no complete full ' +
+        'backup. An incomplete incremental backup at the end is reported and does not affect earlier ones.',
     )
     .argument('<dir>', 'a backup', pathOption('the directory'))
     .option(...keyOption)
-    .option('--json', 'print one JSON document')
+    .option('--json', 'print the result as JSON')
     .action(async (directory: string, options: FileOptions) => {
       const backup = await openBackup(directory, { ...options, warn: warningsOf(io, options) });
       const links = linksOf(backup, directory);
@@ -107,11 +109,14 @@ function verifyCommand(io: Io): Command {
 
 function inspectCommand(io: Io): Command {
   return newCommand(io, 'inspect')
-    .summary('print what a backup holds')
-    .description('Prints the links of a backup by their manifests. It does not read their data: see verify.')
+    .summary('list the contents of a backup')
+    .description(
+      'Lists the links (the full and incremental backups) in a backup directory. Reads only the manifests; use ' +
+        'verify to check the data.',
+    )
     .argument('<dir>', 'a backup', pathOption('the directory'))
     .option(...keyOption)
-    .option('--json', 'print one JSON document')
+    .option('--json', 'print the result as JSON')
     .action(async (directory: string, options: FileOptions) => {
       const output = new Output(io, options.json === true);
       const backup = await openBackup(directory, { ...options, warn: warningsOf(io, options) });

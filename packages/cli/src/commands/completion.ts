@@ -27,7 +27,7 @@ export function completionCommand(io: Io, table: readonly Entry[]): Command {
       'Prints a script that completes commands and options. Add it to ~/.bashrc or ~/.zshrc, or write it to ' +
         '~/.config/fish/completions/holdfast.fish.',
     )
-    .addArgument(new Argument('<shell>', 'whose script').choices(Object.keys(shells)))
+    .addArgument(new Argument('<shell>', 'shell to generate the script for').choices(Object.keys(shells)))
     .action(async (shell: keyof typeof shells) => {
       const commands = await Promise.all(table.map(async (entry) => wordsOf(await entry.load(io), entry.summary)));
       io.stdout.write(shells[shell](commands));

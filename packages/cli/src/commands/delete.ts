@@ -14,16 +14,18 @@ interface DeleteOptions extends WriteOptions {
 export function deleteCommand(io: Io): Command {
   return writeCommand(io, 'delete')
     .description(
-      `Removes sessions by id, by user or by prefix. It takes up to ${limits.idsPerCommandMax} ids, and removes those sessions at once \
-unless they have more than 4 MiB of data. Ids that are not there are no error.`,
+      `Deletes sessions by id, user or prefix. Accepts up to ${limits.idsPerCommandMax} ids and deletes them atomically unless their data exceeds 4 MiB. Ids that do not exist are ignored.`,
     )
     .argument('[id...]', 'session ids')
-    .option('--user <user>', 'all sessions of this user: log out everywhere', once('--user'))
-    .option('--prefix <prefix>', 'all sessions whose ids begin with this', once('--prefix'))
+    .option('--user <user>', 'delete all sessions of this user (log out everywhere)', once('--user'))
+    .option('--prefix <prefix>', 'delete all sessions with this id prefix', once('--prefix'))
     .action(async (ids: readonly string[], options: DeleteOptions) => {
       const { user, prefix } = options;
       if ([ids.length > 0, user !== undefined, prefix !== undefined].filter(Boolean).length !== 1) {
-        throw usageError('say what to delete, in one way', 'give ids, or --user, or --prefix');
+        throw usageError(
+          'delete requires exactly one way to select sessions',
+          'specify either ids, --user or --prefix',
+        );
       }
       if (user === undefined && prefix === undefined) await deleteIds(io, ids, options);
       else await deleteMany(io, options);
@@ -50,10 +52,13 @@ async function deleteIds(io: Io, ids: readonly string[], options: DeleteOptions)
 async function deleteMany(io: Io, options: DeleteOptions): Promise<void> {
   const { user, prefix, requestId } = options;
   if (requestId !== undefined) {
-    throw usageError('--request-id repeats one command, and this may take several', 'delete again: it does no harm');
+    throw usageError(
+      '--request-id retries a single request, but this deletion may need several',
+      'run delete again without --request-id; it is safe to repeat',
+    );
   }
   if (prefix === '')
-    throw usageError('the prefix is empty, and would mean every session', 'give at least one character');
+    throw usageError('the prefix is empty, which matches every session', 'specify at least one character');
   const filter: ListFilter = user === undefined ? { prefix: prefix ?? '' } : { user };
   checkQuery({ type: 'count', filter });
   await withClient(io, options, async (client) => {

@@ -21,17 +21,18 @@ const defaultRedisPort = 6379;
 
 export function devCommand(io: Io): Command {
   return newCommand(io, 'dev')
-    .description('Runs a local cluster of real processes for trying things out. Ctrl-C stops all of them.')
-    .option('--nodes <n>', 'how many', integerOption('--nodes', 1, 9), 3)
+    .description('Runs a local cluster for development, with one process per node. Ctrl-C stops all nodes.')
+    .option('--nodes <n>', 'number of nodes', integerOption('--nodes', 1, 9), 3)
+    .option('--data <dir>', 'data directory (default: a temporary directory, removed on exit)', pathOption('--data'))
     .option(
-      '--data <dir>',
-      'keep the data here (default: a temporary directory, removed at the end)',
-      pathOption('--data'),
+      '--port <port>',
+      'port of the first node; the others use consecutive ports',
+      integerOption('--port', 1, portMax),
+      defaultPort,
     )
-    .option('--port <port>', 'of the first node; the others follow', integerOption('--port', 1, portMax), defaultPort)
     .option(
       '--redis-port <port>',
-      'Redis port of the first node; the others follow',
+      'Redis port of the first node; the others use consecutive ports',
       integerOption('--redis-port', 1, portMax),
       defaultRedisPort,
     )
@@ -42,7 +43,7 @@ async function runDev(io: Io, { nodes, data, port, redisPort }: DevOptions): Pro
   for (const [option, first] of Object.entries({ '--port': port, '--redis-port': redisPort })) {
     const last = first + nodes - 1;
     if (last > portMax)
-      throw usageError(`${nodes} nodes from port ${first} on would need port ${last}`, `choose a lower ${option}`);
+      throw usageError(`${nodes} nodes starting at port ${first} would need port ${last}`, `choose a lower ${option}`);
   }
   const stopAsked = new Promise<StopReason>((resolve) => io.onStop(resolve));
   const temporary = data === undefined ? await loadedDirectory() : undefined;
@@ -58,7 +59,7 @@ async function runDev(io: Io, { nodes, data, port, redisPort }: DevOptions): Pro
     const outcome = await Promise.race([shown, stopAsked]);
     const reason = outcome ?? (await Promise.race([cluster.allEnded(), stopAsked]));
     if (reason === undefined) {
-      throw new NodeFailed('all nodes ended', 'INTERNAL', '', exitCodes.unexpected);
+      throw new NodeFailed('all nodes exited', 'INTERNAL', '', exitCodes.unexpected);
     }
     io.stderr.write('stopping\n');
     stoppedBy = reason;

@@ -20,13 +20,14 @@ interface DrainOptions extends ClusterOptions {
 export function drainCommand(io: Io): Command {
   return clusterCommand(io, 'drain')
     .description(
-      'Prepares a node for a stop: tells whether the others can go on without it (exits with 6 if they cannot), has its ' +
-        '/readyz say no, so that load balancers leave it alone, and hands over its leadership.',
+      'Prepares a node for shutdown. Checks that the other nodes have a quorum without it (exits with 6 if not), ' +
+        'makes its /readyz probe fail so that load balancers stop routing to it, and transfers leadership if it is ' +
+        'the leader.',
     )
-    .argument('<name>', 'the node, by its name or address')
+    .argument('<name>', 'name or address of the node')
     .option(
       '--for <duration>',
-      'when it takes requests again if it is not stopped; 0: now (default 10m)',
+      'end the drain after this long if the node is still running; 0 ends it now (default 10m)',
       durationOption('--for', 0),
       DRAINED_MS,
     )
@@ -42,11 +43,11 @@ export function drainCommand(io: Io): Command {
         if (options.for === 0) {
           await client.execute<'drain'>({ type: 'drain', nodeId: await idOf(client, node), forMs: 0 });
           if (output.json) output.document({ ...told, leader });
-          else output.line(`${printable(node.name)} takes requests again`);
+          else output.line(`${printable(node.name)} is no longer draining`);
           return;
         }
         if (othersUp <= voters.length / 2) {
-          const problem = `without ${node.name} ${othersUp} of ${voters.length} voters are up: no majority`;
+          const problem = `stopping ${node.name} would leave no quorum: only ${othersUp} of ${voters.length} voters would be up`;
           throw new RequestError({ code: 'NO_QUORUM', problem });
         }
         if (node.state === 'up') await leaveAlone(client, node, options.for, output);
@@ -70,10 +71,10 @@ async function leaveAlone(client: SessionClient, node: NodeStatus, forMs: number
   const hint = (text: string) => (output.json ? undefined : output.hint(text));
   try {
     await client.execute<'drain'>({ type: 'drain', nodeId: await idOf(client, node), forMs });
-    hint(`its /readyz says no for ${formatDuration(forMs)}: stop it when load balancers have seen that`);
+    hint(`/readyz reports not ready for ${formatDuration(forMs)}; stop the node once load balancers have removed it`);
   } catch (error) {
     if (!isRequestError(error)) throw error;
     // Those of the first release have none, and pass nothing on.
-    hint(`its /readyz may still say yes: ${printable(describe(error.failure))}`);
+    hint(`/readyz may still report ready: ${printable(describe(error.failure))}`);
   }
 }

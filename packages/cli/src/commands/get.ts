@@ -14,10 +14,17 @@ interface GetOptions extends ClusterOptions {
 
 export function getCommand(io: Io): Command {
   return clusterCommand(io, 'get')
-    .description('Prints the data of a session, with every write that was acknowledged before.')
+    .description(
+      'Prints the data of a session. By default the read is linearizable: it reflects every acknowledged write.',
+    )
     .argument('<id>', 'session id')
-    .option('--stale', 'print what the asked node has, without asking the others: fast, perhaps old')
-    .addOption(new Option('--raw', 'the bytes of a session stored with --raw, as they are').conflicts('json'))
+    .option('--stale', "read the node's local copy without a quorum; faster, but possibly stale")
+    .addOption(
+      new Option(
+        '--raw',
+        'print the bytes stored with --raw: exact in a pipe or file, escaped on a terminal',
+      ).conflicts('json'),
+    )
     .action(async (id: string, options: GetOptions) => {
       const query = { type: 'get', id, stale: options.stale === true } as const;
       checkQuery(query);

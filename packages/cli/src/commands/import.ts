@@ -36,7 +36,10 @@ export function importCommand(io: Io): Command {
     )
     .option('--prefix <prefix>', 'import only keys with this literal prefix')
     .option('--follow', 'keep copying changes; Ctrl-C copies the remaining ones and exits')
-    .option('--source <name>', 'which source this Redis is (default: detected from its IDs and address)')
+    .option(
+      '--source <name>',
+      'name that identifies this Redis across imports (default: detected from its IDs and address)',
+    )
     .option('--again', 'import even though an application already uses the keys in the cluster')
     .option('--allow-mass-delete', 'delete imported keys even if Redis has lost most of them')
     .option('--redis-ca <file>', 'CA certificates for rediss:// (PEM)', pathOption('--redis-ca'))

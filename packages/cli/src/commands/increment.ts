@@ -16,12 +16,14 @@ interface IncrementOptions extends WriteOptions {
 
 export function incrementCommand(io: Io): Command {
   return writeCommand(io, 'increment')
-    .description('Adds to a number in a top-level field, and prints the sum. A field that is not there counts as 0.')
+    .description(
+      'Atomically increments a numeric top-level field and prints the new value. A missing field counts as 0.',
+    )
     .argument('<id>', 'session id')
     .argument('<field>', 'name of the field')
-    .option('--by <number>', 'how much; may be negative', numberOption, 1)
-    .option('--create', 'make a session of this field alone if there is none')
-    .option('--ttl <duration>', 'time to live of a session that is made', durationOption('--ttl', 1))
+    .option('--by <number>', 'amount to add; may be negative', numberOption, 1)
+    .option('--create', 'create the session if it does not exist')
+    .option('--ttl <duration>', 'time to live of a newly created session', durationOption('--ttl', 1))
     .action(async (id: string, field: string, options: IncrementOptions) => {
       const settings = { by: options.by, create: options.create === true };
       const command = commandOfIncrement(

@@ -17,9 +17,9 @@ interface FileOptions {
 
 export function keyCommand(io: Io): Command {
   const create = newCommand(io, 'create')
-    .description('Makes a key file with one new key, readable by its owner alone.')
-    .argument('<file>', 'a file that does not exist yet', pathOption('the file'))
-    .option('--json', 'print one JSON document')
+    .description("Creates a key file containing one new key. Only the file's owner can read it.")
+    .argument('<file>', 'path of the new key file; must not exist', pathOption('the file'))
+    .option('--json', 'print the result as JSON')
     .action(async (file: string, options: FileOptions) =>
       printMade(io, file, await usable(createKeyFile(file)), options),
     );
@@ -28,26 +28,26 @@ export function keyCommand(io: Io): Command {
       'Adds a new key to a key file. Nodes that use the file encrypt with it after the next `key rotate`, or their next start.',
     )
     .argument('<file>', 'the key file')
-    .option('--json', 'print one JSON document')
+    .option('--json', 'print the result as JSON')
     .action(async (file: string, options: FileOptions) =>
       printMade(io, file, await usable(addKey(file, warningsOf(io, options))), options),
     );
   const rotate = clusterCommand(io, 'rotate')
     .description(
-      'Encrypts the data of all nodes with the newest key of their key files, one node after the other, while they serve.',
+      'Re-encrypts the data of each node with the newest key in its key file, one node at a time and without downtime.',
     )
     .action((options: ClusterOptions) => rotateAll(io, options));
   const status = clusterCommand(io, 'status')
-    .description('Prints which keys the files of each node are encrypted with.')
+    .description('Prints the encryption keys in use on each node.')
     .action(async (options: ClusterOptions) => {
       const reports: KeyReport[] = [];
       const output = new Output(io, options.json === true);
       const silent = await eachNode(io, options, async (ask) => void reports.push(await ask(false)));
-      for (const [name] of silent) output.hint(`${name} does not answer`);
+      for (const [name] of silent) output.hint(`${name} is not responding`);
       printReports(output, reports);
     });
   return newCommand(io, 'key')
-    .description('Makes keys for encryption at rest, and replaces old ones.')
+    .description('Creates and rotates keys for encryption at rest.')
     .addCommand(create)
     .addCommand(add)
     .addCommand(rotate)
@@ -82,18 +82,21 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
     }
     const { node, keys, rotation } = report;
     if (rotation?.phase === 'failed') {
-      throw new RequestError({ code: 'INTERNAL', problem: `the rotation of node ${node} failed: ${rotation.problem}` });
+      throw new RequestError({ code: 'INTERNAL', problem: `key rotation failed on node ${node}: ${rotation.problem}` });
     }
     if (keys === null || keys.inUse.some((id) => id !== keys.newest)) {
-      throw new RequestError({ code: 'NOT_READY', problem: `node ${node} was restarted meanwhile; rotate again` });
+      throw new RequestError({
+        code: 'NOT_READY',
+        problem: `node ${node} restarted during the rotation; run holdfast key rotate again`,
+      });
     }
-    output.hint(`${node}: everything is under key ${keys.newest}`);
+    output.hint(`${node}: all data is encrypted with key ${keys.newest}`);
     reports.push(report);
   });
   printReports(output, reports);
   if (!output.json) output.hint('backups are not re-encrypted: keep the old keys as long as you keep old backups');
   if (silent.length === 0) return;
-  const problem = `these may still use older keys: ${silent.map(([name]) => name).join(', ')}; start them, then rotate again`;
+  const problem = `these nodes may still use older keys: ${silent.map(([name]) => name).join(', ')}; start them, then rotate again`;
   throw new RequestError({ code: 'UNREACHABLE', addresses: silent.map(([, address]) => address), problem });
 }
 
@@ -137,7 +140,7 @@ async function eachNode(
         const report = await client.execute<'keys'>({ type: 'keys', rotate });
         if (report.node === name) return report;
         // Another one has answered in its place.
-        throw new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: `${name} does not answer` });
+        throw new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: `${name} is not responding` });
       }),
     );
     await asking.catch((error: unknown) => {

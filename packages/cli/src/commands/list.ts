@@ -33,13 +33,13 @@ function filtered(command: Command): Command {
     }
   }
   return command
-    .option('--prefix <prefix>', 'ids that begin with this')
-    .option('--user <user>', 'of this user')
+    .option('--prefix <prefix>', 'with this id prefix')
+    .option('--user <user>', 'belonging to this user')
     .option('--tag <tag>', 'with this tag')
     .option('--expiring-in <duration>', 'expiring within this time', durationOption('--expiring-in', 0))
     .option('--idle-for <duration>', 'not accessed for this long', durationOption('--idle-for', 0))
-    .option('--min-size <size>', 'of at least this many bytes (10k, 1M)', sizeOption('--min-size'))
-    .option('--max-size <size>', 'of at most this many bytes', sizeOption('--max-size'))
+    .option('--min-size <size>', 'minimum size in bytes (10k, 1M)', sizeOption('--min-size'))
+    .option('--max-size <size>', 'maximum size in bytes', sizeOption('--max-size'))
     .option('--shard <n>', 'in this shard', integerOption('--shard', 0, 65_535));
 }
 
@@ -80,9 +80,9 @@ function filterOf(options: FilterOptions, nowMs: number): ListFilter {
 export function listCommand(io: Io): Command {
   return filtered(clusterCommand(io, 'list'))
     .description('Lists the sessions that meet all conditions, in no particular order.')
-    .option('--limit <n>', 'at most this many a page', integerOption('--limit', 1, limits.listLimitMax), 50)
-    .option('--cursor <cursor>', 'go on after the page that gave this cursor')
-    .option('--data', 'include the data of each session; unlike get, this counts as no access')
+    .option('--limit <n>', 'maximum number of sessions per page', integerOption('--limit', 1, limits.listLimitMax), 50)
+    .option('--cursor <cursor>', 'continue from the cursor of the previous page')
+    .option('--data', 'include the data of each session; does not count as an access')
     .action(async (options: ListOptions) => {
       const query = {
         type: 'list',

@@ -14,16 +14,16 @@ interface StepDownOptions extends ClusterOptions {
 export function stepDownCommand(io: Io): Command {
   return clusterCommand(io, 'step-down')
     .description(
-      'Lets another voter lead: the one of --to, or the one that is most up to date. Writes wait some milliseconds.',
+      'Transfers leadership to the voter given with --to, or to the most up-to-date voter. Writes pause briefly.',
     )
-    .option('--to <name>', 'the node that shall lead, by its name, address or id, as members prints them')
+    .option('--to <name>', 'name, address or id of the new leader (see holdfast members)')
     .action(async (options: StepDownOptions) => {
       await withClient(io, options, async (client) => {
         const to = options.to === undefined ? null : (await memberOf(client, options.to)).nodeId;
         const { leader } = await client.execute<'step-down'>({ type: 'step-down', to });
         const output = new Output(io, options.json === true);
         if (output.json) output.document({ leader });
-        else output.line(`${printable(leader)} leads`);
+        else output.line(`${printable(leader)} is the leader`);
       });
     });
 }
@@ -31,15 +31,15 @@ export function stepDownCommand(io: Io): Command {
 export function promoteCommand(io: Io): Command {
   return clusterCommand(io, 'promote')
     .description(
-      'Lets a node vote that has joined and caught up. Nodes begin to vote by themselves, with one exception: while a voter ' +
-        'of the same name is down. Use promote if the new node is another machine, and replace if it is the same one.',
+      'Promotes a learner that has caught up to voter. Promotion is automatic unless a voter with the same name ' +
+        'is down. In that case, use promote to add the new node, or replace to substitute it for that voter.',
     )
-    .argument('<name>', 'the node, by its name, address or id, as members prints them')
+    .argument('<name>', 'name, address or id of the node (see holdfast members)')
     .action(async (name: string, options: ClusterOptions) => {
       await withClient(io, options, async (client) => {
         const learner = await memberOf(client, name);
         const { items } = await client.execute<'promote-member'>({ type: 'promote-member', nodeId: learner.nodeId });
-        tell(io, options, items, { added: nameAndId(learner) }, `${told(learner)} votes`);
+        tell(io, options, items, { added: nameAndId(learner) }, `${told(learner)} is a voter`);
       });
     });
 }
@@ -47,10 +47,10 @@ export function promoteCommand(io: Io): Command {
 export function removeCommand(io: Io): Command {
   return clusterCommand(io, 'remove')
     .description(
-      'Takes a node out of the cluster for good; it stops by itself. To come back it needs an empty data directory and ' +
-        '--join. Refused if the remaining voters would have no majority.',
+      'Permanently removes a node from the cluster, which shuts the node down. To rejoin, it needs an empty data ' +
+        'directory and --join. Fails if the remaining voters would have no quorum.',
     )
-    .argument('<name>', 'the node, by its name, address or id, as members prints them')
+    .argument('<name>', 'name, address or id of the node (see holdfast members)')
     .action(async (name: string, options: ClusterOptions) => {
       await withClient(io, options, async (client) => {
         const old = await memberOf(client, name);
@@ -63,19 +63,20 @@ export function removeCommand(io: Io): Command {
 export function replaceCommand(io: Io): Command {
   return clusterCommand(io, 'replace')
     .description(
-      'Puts a node that has joined and caught up in the place of a lost one, in one step. This is for a machine that comes ' +
-        'back without its old peer.key; with that file it takes its place by itself.',
+      'Replaces a lost member with a node that has joined and caught up, in one membership change. Use it when a ' +
+        'machine returns without its old peer.key; with that file, replacement is automatic.',
     )
-    .argument('<old>', 'the node that is lost, by its name, address or id, as members prints them')
-    .argument('<new>', 'the node that takes its place')
+    .argument('<old>', 'name, address or id of the lost node (see holdfast members)')
+    .argument('<new>', 'name, address or id of the replacement')
     .action(async (oldName: string, newName: string, options: ClusterOptions) => {
       await withClient(io, options, async (client) => {
         const [old, added] = [await memberOf(client, oldName), await memberOf(client, newName)];
-        if (old.nodeId === added.nodeId) throw usageError('a node cannot take its own place', 'name two nodes');
+        if (old.nodeId === added.nodeId)
+          throw usageError('a node cannot replace itself', 'specify two different nodes');
         const query = { type: 'replace-member', oldId: old.nodeId, newId: added.nodeId } as const;
         const { items } = await client.execute<'replace-member'>(query);
         const change = { removed: nameAndId(old), added: nameAndId(added) };
-        tell(io, options, items, change, `${told(added)} votes in the place of ${told(old)}`);
+        tell(io, options, items, change, `${told(added)} replaced ${told(old)} as a voter`);
       });
     });
 }
@@ -108,10 +109,10 @@ async function memberOf(client: SessionClient, name: string): Promise<MemberInfo
   if (first !== undefined && found.length === 1) return first;
   if (first === undefined) throw unknownMember(name, items);
   const ids = found.map(({ nodeId }) => nodeId).join(' and ');
-  const problem = `${found.length} members are called ${name}: ids ${ids}`;
-  throw new RequestError({ code: 'VALIDATION', problem, hint: 'take the id from holdfast members' });
+  const problem = `${found.length} members are named ${name}: ids ${ids}`;
+  throw new RequestError({ code: 'VALIDATION', problem, hint: 'specify the id shown by holdfast members' });
 }
 
 export function unknownMember(name: string, members: readonly { readonly name: string }[]): RequestError {
-  return usageError(`no member is called ${name}`, `there are ${members.map((member) => member.name).join(', ')}`);
+  return usageError(`no member is named ${name}`, `the members are ${members.map((member) => member.name).join(', ')}`);
 }

@@ -30,7 +30,7 @@ interface SaveOptions extends FieldOptions {
 
 export function patchCommand(io: Io): Command {
   return fieldCommand(io, 'patch')
-    .description('Sets top-level fields of a session to the values of a JSON object; other fields and the expiry stay.')
+    .description('Sets top-level fields of a session from a JSON object. Other fields and the expiry are unchanged.')
     .option('--if-revision <n>', 'only if the session is at this revision', revisionOption('--if-revision'))
     .action(async (id: string, value: string | undefined, options: PatchOptions) => {
       const set = await readFields(io, value, options);
@@ -46,19 +46,19 @@ export function patchCommand(io: Io): Command {
 export function saveCommand(io: Io): Command {
   return fieldCommand(io, 'save')
     .description(
-      'Saves fields that changed since the session was read at a revision. Changes of other fields by others stay. ' +
-        'If the session was deleted meanwhile, nothing is saved: the command says so, and exits with 0.',
+      'Saves the fields that changed since the session was read, preserving concurrent changes to other fields. ' +
+        'If the session has since been deleted, reports that nothing was saved and exits with 0.',
     )
-    .requiredOption('--base-revision <n>', 'the revision that was read', revisionOption('--base-revision'))
+    .requiredOption('--base-revision <n>', 'revision at which the session was read', revisionOption('--base-revision'))
     .addOption(
-      new Option('--conflict <policy>', 'what becomes of fields that others changed too')
+      new Option('--conflict <policy>', 'how to resolve concurrent changes to the same field')
         .choices(['merge', 'last-write', 'reject'])
         .default('merge'),
     )
     .option('--ttl <duration>', 'set a new time to live', durationOption('--ttl', 1))
     .option(
       '--lifetime <duration>',
-      'let it end this long after its creation at the latest',
+      "maximum lifetime, measured from the session's creation",
       durationOption('--lifetime', 1),
     )
     .action(async (id: string, value: string | undefined, options: SaveOptions) => {
@@ -79,7 +79,7 @@ export function saveCommand(io: Io): Command {
           output.document({ id, saved, conflicts, metadata: saved ? metadataDocument(metadata) : null });
         } else if (saved) {
           printChange(output, 'saved', id, metadata);
-          if (conflicts > 0) output.hint(`${conflicts} of the fields had been changed by others meanwhile`);
+          if (conflicts > 0) output.hint(`${conflicts} of the fields had been changed concurrently`);
         } else {
           output.line(output.isTTY ? `dropped: session ${text(id).human} is gone` : `${text(id).plain}\tdropped`);
         }
@@ -90,10 +90,8 @@ export function saveCommand(io: Io): Command {
 function fieldCommand(io: Io, name: string): Command {
   return writeCommand(io, name)
     .argument('<id>', 'session id')
-    .addArgument(
-      new Argument('[fields]', 'a JSON object, @FILE, or - for standard input (also without it, when piped)'),
-    )
-    .option('--unset <field>', 'remove this field; may be given again', collect);
+    .addArgument(new Argument('[fields]', 'a JSON object, @FILE, or - for standard input (the default when piped)'))
+    .option('--unset <field>', 'remove this field (repeatable)', collect);
 }
 
 /** With `--unset` there need not be anything to set. */

@@ -8,7 +8,9 @@ import { Output } from '../output.ts';
 
 export function persistCommand(io: Io): Command {
   return writeCommand(io, 'persist')
-    .description('Removes the time to live of a session. It then stays until it is deleted, or its lifetime ends.')
+    .description(
+      'Removes the time to live of a session. The session remains until it is deleted or reaches its maximum lifetime.',
+    )
     .argument('<id>', 'session id')
     .action(async (id: string, options: WriteOptions) => {
       const command = { type: 'persist', id } as const;

@@ -28,11 +28,11 @@ export function recoverCommand(io: Io): Command {
         'Writes that did not reach this node are lost. Prints a plan, and asks before it changes anything.',
     )
     .requiredOption('--data <dir>', "the survivor's data directory", pathOption('--data'))
-    .option('--encryption-key-file <file>', "the node's keys", pathOption('--encryption-key-file'))
+    .option('--encryption-key-file <file>', "the node's encryption key file", pathOption('--encryption-key-file'))
     .option('--drop-sessions', 'delete all sessions and Redis keys, so that no logout is undone')
     .addOption(new Option('--dry-run', 'only print the plan').conflicts('yes'))
     .option('--yes', 'confirm that the other members are fenced, and that logouts may be undone')
-    .option('--json', 'print one JSON document')
+    .option('--json', 'print the result as JSON')
     .action((options: RecoverOptions) => recover(io, options));
 }
 

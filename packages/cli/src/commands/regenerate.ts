@@ -8,9 +8,9 @@ import { Output } from '../output.ts';
 
 export function regenerateCommand(io: Io): Command {
   return writeCommand(io, 'regenerate')
-    .description('Moves a session to a new id, as after a login; the old id is gone at the same moment.')
+    .description('Atomically moves a session to a new id and invalidates the old one, for example after a login.')
     .argument('<id>', 'session id')
-    .argument('<new-id>', 'its id from now on; must not be in use')
+    .argument('<new-id>', 'new session id; must not be in use')
     .action(async (id: string, newId: string, options: WriteOptions) => {
       const command = { type: 'regenerate', id, newId } as const;
       checkCommand(command);

@@ -26,27 +26,23 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
 export function restoreCommand(io: Io): Command {
   return clusterCommand(io, 'restore')
     .description(
-      'Brings the sessions of a backup into a cluster, all at one moment or not at all. The whole backup is verified first. ' +
-        'Expired sessions are left out. So are sessions that were deleted since the backup from the cluster it was taken from.',
+      'Verifies a backup, then restores its sessions atomically. Expired sessions are skipped. When restoring ' +
+        'into the original cluster, sessions deleted since the backup are also skipped.',
     )
     .argument('<dir>', 'a backup', pathOption('the directory'))
-    .option('--at <time>', 'restore the sessions as they were then, by the clock of the cluster', timeOption('--at'))
-    .option(
-      '--to-revision <n>',
-      'restore the sessions as they were at that revision',
-      integerOption('--to-revision', 0, Number.MAX_SAFE_INTEGER),
-    )
+    .option('--at <time>', "restore to this point in time, by the cluster's clock", timeOption('--at'))
+    .option('--to-revision <n>', 'restore to this revision', integerOption('--to-revision', 0, Number.MAX_SAFE_INTEGER))
     .option('--replace', 'replace all sessions of the cluster')
-    .option('--merge', 'keep the sessions of the cluster, and add those that are missing')
+    .option('--merge', 'keep existing sessions and add only the missing ones')
     .option('--include-deleted', 'also restore sessions that were deleted since the backup')
-    .option('--yes', 'replace sessions without asking')
-    .option('--encryption-key-file <file>', 'the keys that open the backup', pathOption('--encryption-key-file'))
+    .option('--yes', 'confirm that existing sessions may be removed')
+    .option('--encryption-key-file <file>', 'key file for decrypting the backup', pathOption('--encryption-key-file'))
     .action((directory: string, options: RestoreOptions) => restore(io, directory, options));
 }
 
 async function restore(io: Io, directory: string, options: RestoreOptions): Promise<void> {
   if (options.replace && options.merge)
-    throw usageError('--replace and --merge exclude each other', 'give one of them');
+    throw usageError('--replace and --merge are mutually exclusive', 'specify only one of them');
   const isShown = options.json !== true;
   const warn = warningsOf(io, options);
   if (isShown) {
@@ -91,12 +87,14 @@ function printOutcome(
     ['from time', output.time(backupTimeMs)],
   ]);
   if (isOtherCluster)
-    output.hint('the backup is of another cluster: restart applications that used it, or they fail with WRONG_CLUSTER');
+    output.hint(
+      "the backup is from another cluster: restart that cluster's applications, or they will fail with WRONG_CLUSTER",
+    );
   const others = skipped - skippedDeleted;
   if (others > 0) output.hint(`skipped, as expired${replace ? '' : ' or in the cluster already'}: ${others}`);
   if (skippedDeleted === 0) return;
   const which = `skipped, as deleted after revision ${backupRevision}: ${skippedDeleted}`;
-  output.hint(`${which}; restore with --include-deleted brings them back`);
+  output.hint(`${which}; use --include-deleted to restore them`);
 }
 
 /** What is there is not removed by a slip of the hand. */
@@ -104,5 +102,5 @@ async function refuseUnasked(client: BackupClient): Promise<void> {
   const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
   if (totalSessions === 0) return;
   const problem = `the cluster holds ${totalSessions} ${totalSessions === 1 ? 'session' : 'sessions'}`;
-  throw usageError(`${problem}, which --replace removes`, 'add --yes if that is what you want');
+  throw usageError(`${problem}, which --replace removes`, 'add --yes to confirm');
 }

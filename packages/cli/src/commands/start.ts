@@ -15,12 +15,15 @@ import { settingsOf } from '../start/settings.ts';
 export function startCommand(io: Io): Command {
   return withStartOptions(newCommand(io, 'start'))
     .description(
-      'Runs one node until Ctrl-C. With a new data directory it begins a new cluster, or joins one with --join. ' +
-        'With a known directory it needs only --data, and --token-file if it had one.',
+      'Runs one node until Ctrl-C. With an empty data directory, it bootstraps a new cluster, or joins one with ' +
+        '--join. To restart a node, repeat the same command: the data directory stores only --listen, --advertise, ' +
+        '--name, --backend and --shards, so all other options must be given at every start.',
     )
     .addHelpText(
       'after',
-      '\nEach option may also come from the environment: --token-file from HOLDFAST_TOKEN_FILE. A flag wins.',
+      '\n' +
+        'Every option can also be set by an environment variable, such as HOLDFAST_TOKEN_FILE\n' +
+        'for --token-file. Flags take precedence.',
     )
     .action(withVariables(io, (options: StartOptions) => runNode(io, options)));
 }
@@ -84,8 +87,8 @@ async function scheduleOf(
 }
 
 function halfASchedule(): Error {
-  const hint = 'give --backup-dir DIR and --backup-every 1h, or neither';
-  return usageError('backups need both a directory and how often they are taken', hint);
+  const hint = 'specify both, such as --backup-dir DIR --backup-every 1h';
+  return usageError('scheduled backups require both a directory and an interval', hint);
 }
 
 function announce(io: Io, node: StartedNode, options: StartOptions): void {

@@ -8,7 +8,7 @@ import { type Cell, Output, size, text } from '../output.ts';
 
 export function statsCommand(io: Io): Command {
   return clusterCommand(io, 'stats')
-    .description('Prints exact totals, the sessions of every shard, and figures of the asked node’s backend.')
+    .description('Prints exact totals, session counts per shard, and storage statistics of the queried node.')
     .action(async (options: ClusterOptions) => {
       await withClient(io, options, async (client) => {
         const stats = await client.execute<'stats'>({ type: 'stats' });
@@ -46,7 +46,8 @@ function shardRows(output: Output, shards: Readonly<Record<string, number>>): [s
 export function cleanupCommand(io: Io): Command {
   return clusterCommand(io, 'cleanup')
     .description(
-      'Removes every expired session now. Expired sessions are never returned, cleaned up or not. Without --timeout, it waits as long as the cluster responds.',
+      'Removes all expired sessions now. Reads never return expired sessions, even before cleanup. Without ' +
+        '--timeout, waits as long as the cluster responds.',
     )
     .action(async (options: ClusterOptions, command: Command) => {
       await withClient(io, options, async (client) => {

@@ -12,9 +12,16 @@ interface TakeOptions extends WriteOptions {
 
 export function takeCommand(io: Io): Command {
   return writeCommand(io, 'take')
-    .description('Prints the data of a session and deletes it, in one step. Of several callers, only one gets it.')
+    .description(
+      'Atomically reads and deletes a session, and prints its data. Only one of several concurrent callers receives it.',
+    )
     .argument('<id>', 'session id')
-    .addOption(new Option('--raw', 'the bytes of a session stored with --raw, as they are').conflicts('json'))
+    .addOption(
+      new Option(
+        '--raw',
+        'print the bytes stored with --raw: exact in a pipe or file, escaped on a terminal',
+      ).conflicts('json'),
+    )
     .action(async (id: string, options: TakeOptions) => {
       const command = { type: 'take', id } as const;
       checkCommand(command);

@@ -33,7 +33,7 @@ export function tokenCommand(io: Io): Command {
   const create = clusterCommand(io, 'create')
     .description('Creates a token and prints it. It cannot be shown again: the cluster stores only a verifier.')
     .argument('<name>', 'identifies the token in the audit log and in metrics')
-    .addOption(new Option('--role <role>', 'what it may do').choices(tokenRoles).makeOptionMandatory())
+    .addOption(new Option('--role <role>', 'role of the token (see below)').choices(tokenRoles).makeOptionMandatory())
     .option('--prefix <prefix>', 'restrict it to ids and keys with this prefix')
     .option('--db <n>', 'restrict it to this Redis database (default with --prefix: 0)', integerOption('--db', 0, 15))
     .option(

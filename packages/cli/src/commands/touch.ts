@@ -13,9 +13,9 @@ interface TouchOptions extends WriteOptions {
 
 export function touchCommand(io: Io): Command {
   return writeCommand(io, 'touch')
-    .description('Restarts the time to live of a session, and records the access. Never creates a session.')
+    .description('Resets the time to live of a session and records an access. Never creates a session.')
     .argument('<id>', 'session id')
-    .option('--ttl <duration>', 'set a new time to live first', durationOption('--ttl', 1))
+    .option('--ttl <duration>', 'set a new time to live', durationOption('--ttl', 1))
     .action(async (id: string, options: TouchOptions) => {
       const command = { type: 'touch', id, ttlMs: options.ttl ?? null } as const;
       checkCommand(command);

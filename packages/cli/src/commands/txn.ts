@@ -16,9 +16,9 @@ interface TxnOptions extends WriteOptions {
 export function txnCommand(io: Io): Command {
   return writeCommand(io, 'txn')
     .description(
-      `Changes several sessions at one moment, or none. If every guard holds, it does
-everything in "then", and otherwise everything in "else". It prints what was
-done, and exits with 4 if a guard did not hold.
+      `Changes several sessions atomically. Runs the operations in "then" if every
+guard holds, and those in "else" otherwise. Prints the results, and exits
+with 4 if a guard failed.
 
   {"guards": [...], "then": [...], "else": [...]}
 

@@ -8,7 +8,7 @@ import { version } from '../version.ts';
 export function versionCommand(io: Io): Command {
   return newCommand(io, 'version')
     .description('Prints the version of this command. The nodes’ versions are in `holdfast status`.')
-    .option('--json', 'print one JSON document')
+    .option('--json', 'print the result as JSON')
     .action(({ json }: { json?: true }) => {
       const output = new Output(io, json === true);
       if (output.json) output.document({ version, node: process.version });

@@ -21,19 +21,19 @@ interface WatchFlags extends ClusterOptions {
 export function watchCommand(io: Io): Command {
   return clusterCommand(io, 'watch')
     .description(
-      'Prints what happens to sessions, in order, one JSON object a line, until Ctrl-C. It changes to another node by itself if one fails.',
+      'Streams session events in order, as JSON lines, until Ctrl-C. Fails over to another node automatically.',
     )
-    .option('--prefix <prefix>', 'only sessions whose ids begin with this')
+    .option('--prefix <prefix>', 'only sessions with this id prefix')
     .option('--user <user>', 'only sessions of this user')
     .option('--id <id>', 'only this session')
     .option('--touches', 'include touches')
     .option(
       '--from-revision <n>',
-      'begin at this revision instead of now',
+      'start at this revision (default: new events only)',
       integerOption('--from-revision', 1, Number.MAX_SAFE_INTEGER),
     )
     .addOption(
-      new Option('--from <place>', 'go on where an earlier watch ended: the "next" of its last event')
+      new Option('--from <place>', 'resume an earlier watch from the "next" cursor of its last event')
         .argParser((value) => formatPlace(parsePlace(value)))
         .conflicts('fromRevision'),
     )
@@ -72,7 +72,7 @@ export function watchCommand(io: Io): Command {
         } catch (error) {
           if (stopped === undefined) throw error;
         }
-        if (watch.position !== undefined) output.hint(`to go on from here: --from ${watch.position}`);
+        if (watch.position !== undefined) output.hint(`to resume: --from ${watch.position}`);
       });
       if (stopped !== undefined) exitAfter(stopped);
     });

@@ -50,75 +50,66 @@ export function withStartOptions(command: Command): Command {
   return (
     command
       // Not a required option: commander would report it missing before it reports a misspelled flag.
-      .option('--data <dir>', 'directory for all data of the node; always needed', dataPath)
+      .option('--data <dir>', 'data directory (required)', dataPath)
       .option(
         '--listen <host:port>',
-        'address for members and clients (default 127.0.0.1:7400)',
+        'listen address for members and native clients (default 127.0.0.1:7400)',
         listenAddress('--listen'),
       )
       .option(
         '--advertise <host:port>',
-        'address at which others reach this node, if it is another one',
+        'address announced to members and clients, if different from --listen',
         listenAddress('--advertise'),
       )
-      .option('--join <addr>', 'address of a member of the cluster to join; may be given again', addresses)
+      .option('--join <addr>', 'address of a member of the cluster to join (repeatable)', addresses)
       .option(
         '--expect <n>',
-        'found a new cluster only when so many nodes have met; --join names them all, this one included',
+        'wait for this many nodes before bootstrapping; --join must list all of them, including this one',
         integerOption('--expect', 1, 1_000),
       )
-      .option(
-        '--replace-lost',
-        'when this node comes without data, and a member of its name is down: vote in the place of that one',
-      )
+      .option('--replace-lost', 'when starting without data, replace the member of the same name if it is down')
       .option(
         '--token-file <file>',
-        'the root secret; required to listen beyond loopback. Reloaded on change; FILE.next is accepted too',
+        'file containing the root secret; required to listen beyond loopback. Reloaded on change; the secret in ' +
+          'FILE.next is also accepted',
         pathOption('--token-file'),
       )
       .addOption(
-        new Option('--auth <mode>', 'who needs a token: remote callers (default), or always, on loopback too').choices([
-          'remote',
-          'always',
-        ]),
+        new Option(
+          '--auth <mode>',
+          'require authentication from remote clients only (default), or always, including on loopback',
+        ).choices(['remote', 'always']),
       )
       .option(
         '--http <host:port>',
-        'address for probes, metrics, dashboard and the HTTP API, or none (default: 127.0.0.1, 1000 above --listen)',
+        'listen address for probes, metrics, the dashboard and the HTTP API, or none (default: 127.0.0.1, ' +
+          '--listen port + 1000)',
         (value) => (value === 'none' ? value : listenAddress('--http')(value)),
       )
-      .option('--http-cert <file>', 'certificate for HTTPS, with its chain, as PEM', pathOption('--http-cert'))
-      .option('--http-key <file>', 'key of that certificate, as PEM', pathOption('--http-key'))
-      .option('--http-name <name>', 'a name under which the HTTP port is asked; may be given again', names)
-      .option(
-        '--redis <host:port>',
-        'address at which clients of Redis are served (default: none are)',
-        listenAddress('--redis'),
-      )
-      .option(
-        '--redis-cert <file>',
-        'certificate for clients of Redis, with its chain, as PEM',
-        pathOption('--redis-cert'),
-      )
-      .option('--redis-key <file>', 'key of that certificate, as PEM', pathOption('--redis-key'))
+      .option('--http-cert <file>', 'TLS certificate chain for HTTPS (PEM)', pathOption('--http-cert'))
+      .option('--http-key <file>', 'private key of that certificate (PEM)', pathOption('--http-key'))
+      .option('--http-name <name>', 'additional host name to accept in the Host header (repeatable)', names)
+      .option('--redis <host:port>', 'listen address for Redis clients (default: disabled)', listenAddress('--redis'))
+      .option('--redis-cert <file>', 'TLS certificate chain for the Redis listener (PEM)', pathOption('--redis-cert'))
+      .option('--redis-key <file>', 'private key of that certificate (PEM)', pathOption('--redis-key'))
       .option(
         '--redis-advertise <host:port>',
-        'where all clients of Redis reach this node: nodes that stop send theirs there',
+        'address announced to Redis clients for failover',
         listenAddress('--redis-advertise'),
       )
       .option(
         '--redis-sentinel <host:port>',
-        'answers clients that ask a Redis Sentinel for the master',
+        'listen address for Redis Sentinel clients',
         listenAddress('--redis-sentinel'),
       )
       .option(
         '--redis-sentinel-advertise <host:port>',
-        'where clients reach the Sentinel port, behind a port mapping',
+        'Sentinel address announced to clients, for use with port mapping',
         listenAddress('--redis-sentinel-advertise'),
       )
       .option(
         '--redis-cache <db:size:ttl>',
-        'a database of Redis is a cache: beyond the size, and unused for so long, its keys go (repeatable)',
+        'use a Redis database as a cache: evict LRU keys above SIZE, and non-expiring keys idle for TTL (repeatable)',
         cacheOption,
       )
       .option('--hold-upgrade', 'keep the current state machine version, so that nodes can be rolled back')
@@ -126,11 +117,11 @@ export function withStartOptions(command: Command): Command {
       .option('--backend <backend>', 'storage engine: memory, disk, or a path or package (default disk)')
       .option(
         '--encryption-key-file <file>',
-        'keys that encrypt all stored data; needed at every start, from the first on',
+        'key file for encryption at rest; required at every start, including the first',
         pathOption('--encryption-key-file'),
       )
       .addOption(
-        new Option('--compression <codec>', 'how sessions are compressed (default brotli)').choices([
+        new Option('--compression <codec>', 'compression algorithm for sessions (default brotli)').choices([
           'none',
           'deflate',
           'brotli',
@@ -138,53 +129,59 @@ export function withStartOptions(command: Command): Command {
       )
       .option(
         '--compression-threshold <size>',
-        'smaller sessions are not compressed (default 1k)',
+        'minimum session size to compress (default 1k)',
         sizeOption('--compression-threshold'),
       )
       .option('--shards <n>', 'number of shards of a new cluster (default 64)', integerOption('--shards', 1, 4_096))
       .option(
         '--cleanup-interval <duration>',
-        'time between removals of expired sessions; 0: only by command (default 10s)',
+        'interval between removals of expired sessions; 0 disables automatic cleanup (default 10s)',
         interval,
       )
       .option(
         '--session-memory <size>',
-        'memory for sessions; others are read from disk (default 1G, or a third of the machine)',
+        'memory for caching sessions; the rest are read from disk (default 1G, at most a third of system memory)',
         sizeOption('--session-memory'),
       )
       .option(
         '--log-keep-size <size>',
-        'log kept for members that lag behind (default 64M)',
+        'amount of log retained for lagging members (default 64M)',
         sizeOption('--log-keep-size'),
       )
       .option(
         '--backup-log-limit <size>',
-        'log kept for the next incremental backup (default 1G)',
+        'maximum amount of log retained for the next incremental backup (default 1G)',
         sizeOption('--backup-log-limit'),
       )
       .option(
         '--snapshot-rate <size>',
-        'most that is sent a second when another node is filled; 0: no limit (default 32M)',
+        'snapshot bandwidth limit in bytes per second; 0 is unlimited (default 32M)',
         sizeOption('--snapshot-rate'),
       )
       .option(
         '--disk-reserve <size>',
-        'stores are refused when less disk space is free (default 64M)',
+        'refuse to store sessions when free disk space is below this size (default 64M)',
         sizeOption('--disk-reserve'),
       )
-      .option('--backup-dir <dir>', 'directory for scheduled backups; needs --backup-every', pathOption('--backup-dir'))
+      .option(
+        '--backup-dir <dir>',
+        'directory for scheduled backups; requires --backup-every',
+        pathOption('--backup-dir'),
+      )
       .option(
         '--backup-every <duration>',
-        'time between scheduled backups; one node takes each for the whole cluster',
+        'interval between scheduled backups; each is taken by only one node',
         durationOption('--backup-every', 1),
       )
       .option(
         '--backup-keep <n>',
-        'number of scheduled backups to keep, each with its incremental links (default: all)',
+        'number of scheduled full backups to keep, each with its incremental backups (default: all)',
         integerOption('--backup-keep', 1, 1_000_000),
       )
       .addOption(
-        new Option('--log-level <level>', 'least level that is logged to stderr').choices(logLevels).default('warn'),
+        new Option('--log-level <level>', 'minimum level of messages logged to stderr')
+          .choices(logLevels)
+          .default('warn'),
       )
       .option('--json', 'print events and logs as JSON lines')
   );

@@ -11,7 +11,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
   const { data, listen, advertise, name, backend, shards, tokenFile } = options;
   const { sessionMemory, logKeepSize, backupLogLimit, snapshotRate, diskReserve, cleanupInterval } = options;
   const { encryptionKeyFile, compression, compressionThreshold } = options;
-  if (!data) throw usageError('there is no data directory', 'give one with --data, such as --data ./n1');
+  if (!data) throw usageError('a data directory is required', 'specify one with --data, such as --data ./n1');
   const log = nodeLogger(io, options.logLevel, options.json === true);
   const [token, nextToken] =
     tokenFile === undefined ? [] : await readRootSecrets(tokenFile, (warning) => log('warn', warning));
@@ -58,23 +58,20 @@ function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullabl
 function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
   const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisSentinelAdvertise, redisCache } = options;
   if (redisSentinelAdvertise !== undefined && redisSentinel === undefined) {
-    throw usageError('--redis-sentinel-advertise needs a Sentinel port', 'give --redis-sentinel HOST:PORT too');
+    throw usageError('--redis-sentinel-advertise requires a Sentinel listener', 'add --redis-sentinel HOST:PORT');
   }
   if (redis === undefined) {
     if (redisAdvertise !== undefined) {
-      throw usageError('there is an address to tell clients of Redis, but no port', 'give --redis HOST:PORT too');
+      throw usageError('--redis-advertise requires a Redis listener', 'add --redis HOST:PORT');
     }
     if (redisSentinel !== undefined) {
-      throw usageError(
-        'there is a port for the questions to a Sentinel, but none for Redis',
-        'give --redis HOST:PORT too',
-      );
+      throw usageError('--redis-sentinel requires a Redis listener', 'add --redis HOST:PORT');
     }
     if (redisCache !== undefined) {
-      throw usageError('there is a cache for clients of Redis, but no address', 'give --redis HOST:PORT too');
+      throw usageError('--redis-cache requires a Redis listener', 'add --redis HOST:PORT');
     }
     if (redisCert === undefined && redisKey === undefined) return {};
-    throw usageError('there is a certificate for clients of Redis, but no address', 'give --redis HOST:PORT too');
+    throw usageError('--redis-cert and --redis-key require a Redis listener', 'add --redis HOST:PORT');
   }
   return {
     redis: {

@@ -24,7 +24,7 @@ const levelsMax = limits.valueDepthMax - 2;
 export function encodeValue(value: unknown, name?: string): Uint8Array {
   try {
     const copy = copyOf(value, 1);
-    if (copy === undefined) throw new Unstorable('undefined', 'give null, or leave it out');
+    if (copy === undefined) throw new Unstorable('undefined', 'use null, or omit the value');
     return packr.encode(copy);
   } catch (error) {
     const { what, hint, path } = error instanceof Unstorable ? error : unstorable(error);
@@ -65,9 +65,9 @@ function copyOf(value: unknown, level: number): unknown {
       return value === null ? null : copyOfObject(value, level);
     case 'bigint':
       if (BigInt.asIntN(64, value) === value || BigInt.asUintN(64, value) === value) return value;
-      throw new Unstorable('a bigint of more than 64 bits', 'store it as text');
+      throw new Unstorable('a bigint of more than 64 bits', 'store it as a string');
     default:
-      throw new Unstorable(`a ${typeof value}`, 'leave it out');
+      throw new Unstorable(`a ${typeof value}`, 'omit the value');
   }
 }
 
@@ -86,7 +86,10 @@ function copyOfObject(value: object, level: number): unknown {
   }
   if (!isPlain) checkClass(value);
   if (level > limits.valueLevelsMax) {
-    throw new Unstorable(`nested deeper than ${limits.valueLevelsMax} levels, or holds itself`, 'store less of it');
+    throw new Unstorable(
+      `nested deeper than ${limits.valueLevelsMax} levels, or circular`,
+      'reduce the nesting or remove the circular reference',
+    );
   }
   const copy = Array.isArray(value) ? copyOfList(value, level + 1) : copyOfFields(value, level + 1);
   return level > 1 && level % levelsMax === 1 ? { [deeperKey]: packr.encode(copy) } : copy;
@@ -94,7 +97,7 @@ function copyOfObject(value: object, level: number): unknown {
 
 function copyOfDate(date: Date): Date {
   const timeMs = Date.prototype.getTime.call(date);
-  if (Number.isNaN(timeMs)) throw new Unstorable('an invalid date', 'store null, or a date with a time');
+  if (Number.isNaN(timeMs)) throw new Unstorable('an invalid date', 'store null or a valid date');
   return new Date(timeMs);
 }
 
@@ -150,6 +153,6 @@ function checkClass(value: object): void {
     throw new Unstorable(`a ${kind}`, 'store it as a list, Array.from(value), or its bytes as a Uint8Array');
   }
   if (hint !== undefined || Object.keys(value).length === 0) {
-    throw new Unstorable(`a ${kind}`, hint ?? 'store plain values instead: text, or an object of its fields');
+    throw new Unstorable(`a ${kind}`, hint ?? 'convert it to a string or a plain object');
   }
 }

@@ -8,7 +8,7 @@ let used = poolBytes;
 export function passingBytes(sizeBytes: number): Uint8Array {
   if (sizeBytes > poolBytes / 4) return new Uint8Array(sizeBytes);
   // One such size would make the pieces of all others overlap.
-  if (sizeBytes >>> 0 !== sizeBytes) throw new RangeError(`${sizeBytes} is no number of bytes`);
+  if (sizeBytes >>> 0 !== sizeBytes) throw new RangeError(`${sizeBytes} is not a valid byte count`);
   if (used + sizeBytes >= poolBytes) {
     pool = new ArrayBuffer(poolBytes);
     // Who passes a piece on to another thread must not take the others along.

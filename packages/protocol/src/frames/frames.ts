@@ -47,7 +47,7 @@ export function frameKind(frame: Uint8Array): FrameKind {
     if (frame[1] !== frameVersion) {
       throw new RequestError({
         code: 'UPGRADE_REQUIRED',
-        problem: `the far end sends frames of version ${frame[1]}; this one knows version ${frameVersion}`,
+        problem: `the peer sends frames of version ${frame[1]}; the supported version is ${frameVersion}`,
       });
     }
     return name as FrameKind;

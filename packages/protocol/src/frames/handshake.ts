@@ -204,7 +204,7 @@ function checkVersion(version: number): void {
   if (version === protocolVersion) return;
   throw new RequestError({
     code: 'UPGRADE_REQUIRED',
-    problem: `the far end speaks protocol version ${version}; this one speaks ${protocolVersion}`,
+    problem: `the peer uses protocol version ${version}; the supported version is ${protocolVersion}`,
   });
 }
 

@@ -88,12 +88,11 @@ export function checkHowMany(
 ): void {
   if (Number.isSafeInteger(count) && count >= 1 && count <= countMax) return;
   const named = `${count} ${unit}${count === 1 ? '' : unit.endsWith('s') ? 'es' : 's'}`;
-  throw invalid(`${what} has ${named}`, `give 1 to ${countMax} at once`);
+  throw invalid(`${what} has ${named}`, `specify 1 to ${countMax} per request`);
 }
 
 export function checkCount(value: number, what: string): void {
-  if (!Number.isSafeInteger(value) || value < 0)
-    throw invalid(`${what} is ${value}`, 'give a whole number that is not negative');
+  if (!Number.isSafeInteger(value) || value < 0) throw invalid(`${what} is ${value}`, 'use a non-negative integer');
 }
 
 export function invalid(problem: string, hint: string): RequestError {

@@ -77,7 +77,7 @@ export const createToken = write({
     checkName(name);
     checkScope(command);
     if (validMs !== null && (validMs < 1 || validMs > validMsMax)) {
-      throw invalid(`a token cannot expire after ${validMs} ms`, 'give up to 3650d, or no expiry');
+      throw invalid(`a token cannot expire after ${validMs} ms`, 'specify at most 3650d, or omit the expiry');
     }
     if (storedKey.length !== keyBytes || serverKey.length !== keyBytes) {
       throw invalid(`the keys of the verifier are not ${keyBytes} bytes long`, 'use holdfast token create');
@@ -134,7 +134,7 @@ function checkScope({ role, prefix, db }: TokenRights): void {
     );
   }
   if (db !== null && (db < 0 || db > databaseMax))
-    throw invalid(`there is no database ${db}`, `give 0 to ${databaseMax}`);
+    throw invalid(`there is no database ${db}`, `use a database from 0 to ${databaseMax}`);
   if (prefix === null) return;
   checkText(prefix, 'the prefix', prefixBytesMax);
   if (/\p{Cc}/u.test(prefix)) throw invalid('the prefix contains a control character', 'use printable characters');

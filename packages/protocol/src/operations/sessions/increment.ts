@@ -61,7 +61,7 @@ export const increment = part({
     checkId(id);
     checkField(field);
     checkTtl(ttlMs);
-    if (!Number.isFinite(by)) throw invalid(`the increment is ${by}`, 'give a finite number');
+    if (!Number.isFinite(by)) throw invalid(`the increment is ${by}`, 'use a finite number');
   },
   answer: answer<Incremented>({ value: number, metadata }),
   shape: { id: 'text', field: 'text', 'by?': 'number', 'create?': 'boolean', 'ttlMs?': 'number' },

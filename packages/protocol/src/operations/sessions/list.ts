@@ -52,8 +52,8 @@ export const list = query({
     checkFilter(filter);
     if (!Number.isSafeInteger(limit) || limit < 1 || limit > limits.listLimitMax) {
       throw invalid(
-        `the limit of the page is ${limit}`,
-        `give 1 to ${limits.listLimitMax}, then go on with the cursor`,
+        `the page limit is ${limit}`,
+        `use a limit from 1 to ${limits.listLimitMax}, and fetch further pages with the cursor`,
       );
     }
     if (cursor !== null) checkText(cursor, 'the cursor', limits.cursorBytesMax);

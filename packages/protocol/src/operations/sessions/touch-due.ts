@@ -30,7 +30,7 @@ export const touchDue = query({
     checkId(id);
     checkTtl(ttlMs);
     if (!(skipBelow >= 0 && skipBelow <= 1)) {
-      throw invalid(`skipBelow is ${skipBelow}`, 'give a share of the time to live, from 0 to 1');
+      throw invalid(`skipBelow is ${skipBelow}`, 'use a fraction of the time to live, from 0 to 1');
     }
   },
   answer: answer<TouchDue>({ isDue: boolean, metadata }),

@@ -87,15 +87,18 @@ export const watch = query({
   check({ from, filter, waitMs }) {
     if (from !== null) {
       checkCount(from.revision, 'the revision to watch from');
-      checkCount(from.order, 'the place to watch from');
-      if (from.revision === 0) throw invalid('the revision to watch from is 0', 'revisions begin with 1');
+      checkCount(from.order, 'the watch cursor');
+      if (from.revision === 0) throw invalid('the revision to watch from is 0', 'revisions start at 1');
     }
     if (filter.id !== undefined) checkId(filter.id);
     checkPrefix(filter.prefix);
     if (filter.user !== undefined) checkText(filter.user, 'the user', limits.userBytesMax);
-    checkCount(waitMs, 'the wait for events');
+    checkCount(waitMs, 'the event wait time');
     if (waitMs > limits.watchWaitMsMax) {
-      throw invalid(`the wait for events is ${waitMs} ms`, `give at most ${limits.watchWaitMsMax}, then ask again`);
+      throw invalid(
+        `the event wait time is ${waitMs} ms`,
+        `use at most ${limits.watchWaitMsMax}, and poll again to wait longer`,
+      );
     }
   },
   answer: answer<EventPage>({ next: place, events: nested(each(nested(event))) }),

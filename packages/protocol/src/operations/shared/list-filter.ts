@@ -43,7 +43,8 @@ export function checkFilter(filter: ListFilter): void {
   checkObject(filter, 'the filter');
   // A misspelt one would let everything through, also to a deletion.
   for (const name of Object.keys(filter)) {
-    if (!names.includes(name)) throw invalid(`a filter has no ${name}`, `it has ${names.join(', ')}`);
+    if (!names.includes(name))
+      throw invalid(`unknown filter condition ${name}`, `the valid conditions are ${names.join(', ')}`);
   }
   checkPrefix(filter.prefix);
   if (filter.user !== undefined) checkText(filter.user, 'the user', limits.userBytesMax);
