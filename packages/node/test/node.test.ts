@@ -106,7 +106,8 @@ describe('a node', function () {
   describe('restarted without its token', () => {
     it('warns once on loopback, and not when it has the token or never had one', async () => {
       await stop(await start('one', { ...anyPort, token }));
-      await stop(await start('one', { token }));
+      assert.match(log.splice(0).join('\n'), /^warn .*is weak.*\nwarn .*--auth always$/);
+      await stop(await start('one', { token: Buffer.from('a secret that is long enough'), auth: 'always' }));
       assert.deepEqual(log, []);
       await stop(await start('one'));
       assert.equal(log.filter((line) => /^warn .*--token-file/.test(line)).length, 1, log.join('\n'));
