@@ -136,6 +136,8 @@ export class Gateways {
       },
       stop: async () => {
         await this.#closeRedis();
+        // Ends retries and event streams while their callers can still be answered.
+        this.requests.close();
         // Until its end HTTP says that the node stops.
         await node.stop().finally(() => this.#closeRest());
       },
@@ -145,12 +147,13 @@ export class Gateways {
   /** When there is no node to serve. */
   async close(): Promise<void> {
     await this.#closeRedis();
+    this.requests.close();
     await this.#closeRest();
   }
 
   async #closeRest(): Promise<void> {
     await this.#http?.close();
-    this.requests.close();
+    this.requests.audit.flush();
   }
 
   readonly #keyspace: Statistics['keyspace'] = async () =>
