@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { splitHostPort } from '@holdfast/base';
 import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
+import type { HttpBackend } from './backend.ts';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
 import { dashboard } from './dashboard/dashboard.ts';
 import type { Door } from './exchange/admission.ts';
@@ -17,7 +18,6 @@ import { withDocument } from './openapi/document.ts';
 import { probes } from './probes/probes.ts';
 import { sessionRoutes } from './sessions/routes.ts';
 import type { HttpSettings } from './settings.ts';
-import type { Subject } from './subject.ts';
 
 /** Who has not sent a whole head by then is silent, and gives its place up. */
 const HEAD_TIMEOUT_MS = 10_000;
@@ -47,21 +47,21 @@ export class HttpPort {
    * Undefined when an optional port is taken; that is told as a warning.
    * @throws {RequestError} VALIDATION
    */
-  static async open(settings: HttpSettings, subject: Subject): Promise<HttpPort | undefined> {
-    const certificate = await ServedCertificate.read(settings, 'http', subject.report);
+  static async open(settings: HttpSettings, backend: HttpBackend): Promise<HttpPort | undefined> {
+    const certificate = await ServedCertificate.read(settings, 'http', backend.report);
     const server = createServerFor(certificate, settings.connectionsMax ?? CONNECTIONS_MAX);
     const names = new Set(
       [splitHostPort(settings.listen).host, ...ownNames(), ...(settings.names ?? [])].map((name) => name.toLowerCase()),
     );
     const door: Door = {
-      authenticator: subject.authenticator,
+      authenticator: backend.authenticator,
       // Whom the certificate names has been asked under that name before: no page can bind it to this address.
       isOwnName: (name) => names.has(name) || certificate?.isFor(name) === true,
       isEncrypted: certificate !== undefined,
     };
-    const routes = [...probes(subject), metrics(subject), ...clusterRoutes(subject), ...sessionRoutes(subject)];
+    const routes = [...probes(backend), metrics(backend), ...clusterRoutes(backend), ...sessionRoutes(backend)];
     const router = new Router([dashboard, ...withDocument(routes)]);
-    const ports = { router, door, requests: subject.requests, bodies: new Bodies() };
+    const ports = { router, door, requests: backend.requests, bodies: new Bodies() };
     server.on('request', (request, response) => void exchange(request, response, ports));
     server.on('clientError', answerMalformed);
     let address: string;
@@ -72,11 +72,11 @@ export class HttpPort {
       const problem = `HTTP cannot listen on ${settings.listen}: ${isTaken ? 'the port is in use' : problemOf(error)}`;
       const hint = 'choose another --http HOST:PORT, or --http none';
       if (settings.isOptional !== true) throw new RequestError({ code: 'VALIDATION', problem, hint });
-      subject.report('warn', `${problem}; ${hint}`);
+      backend.report('warn', `${problem}; ${hint}`);
       return undefined;
     }
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
-    subject.meters.facts.provide('http-certificate', () => ({
+    backend.meters.facts.provide('http-certificate', () => ({
       httpCertificateNotBeforeMs: certificate?.validity.notBeforeMs,
       httpCertificateNotAfterMs: certificate?.validity.notAfterMs,
     }));

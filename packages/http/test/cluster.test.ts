@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Overview, RequestError } from '@holdfast/protocol';
+import type { HttpBackend } from '../src/backend.ts';
 import { HttpPort } from '../src/http-port.ts';
-import type { Subject } from '../src/subject.ts';
 import { startingNode } from './starting-node.ts';
 
 describe('the cluster over HTTP', () => {
@@ -10,7 +10,7 @@ describe('the cluster over HTTP', () => {
   let port: HttpPort | undefined;
   const starting = () => new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
 
-  const subject: Subject = {
+  const backend: HttpBackend = {
     ...startingNode,
     overview() {
       if (isStarting) throw starting();
@@ -20,7 +20,7 @@ describe('the cluster over HTTP', () => {
   };
 
   before(async () => {
-    port = await HttpPort.open({ listen: '127.0.0.1:0' }, subject);
+    port = await HttpPort.open({ listen: '127.0.0.1:0' }, backend);
   });
 
   after(() => port?.close());

@@ -2,9 +2,9 @@ import { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
-import type { Subject } from '../src/subject.ts';
+import type { HttpBackend } from '../src/backend.ts';
 
-export const startingNode: Subject = {
+export const startingNode: HttpBackend = {
   authenticator: authenticatorOf(),
   report: () => {},
   requests: testService(),

@@ -1,5 +1,5 @@
 /** The border between the connection to a client and the node's proposals and reads: no promise per request crosses it. */
-import { type Failure, problemOf, RequestError } from './errors.ts';
+import { type Failure, isRequestError, problemOf } from './errors.ts';
 import type { RequestIdentity } from './frames/wire.ts';
 import type { Operation, Query } from './operations/table.ts';
 
@@ -33,5 +33,5 @@ export interface RequestSink<Q extends Query = Query> {
 
 /** Any error as the failure that a reply carries. */
 export function failureOf(error: unknown): Failure {
-  return error instanceof RequestError ? error.failure : { code: 'INTERNAL', problem: problemOf(error) };
+  return isRequestError(error) ? error.failure : { code: 'INTERNAL', problem: problemOf(error) };
 }

@@ -1,7 +1,7 @@
 import { invalid, limits, RequestError } from '@holdfast/protocol';
+import type { HttpBackend } from '../backend.ts';
 import type { Route } from '../exchange/route.ts';
 import { describe } from '../openapi/describe.ts';
-import type { Subject } from '../subject.ts';
 import { runConditionally } from './conditions.ts';
 import type { Call, Operation } from './operation.ts';
 import { integer, type Parameter, type Parameters, readQuery, text } from './parameter.ts';
@@ -18,7 +18,7 @@ const timeout: Parameter<number> = {
   },
 };
 
-export function routeOf(operation: Operation, subject: Subject): Route {
+export function routeOf(operation: Operation, backend: HttpBackend): Route {
   const { method, path, query, body, isRepeatable = false } = operation;
   const isOfOne = path.includes('{id}');
   const parameters: Parameters = {
@@ -35,7 +35,7 @@ export function routeOf(operation: Operation, subject: Subject): Route {
     async answer(asked) {
       const { timeoutMs, requestId, ...given } = readQuery(asked.query, parameters);
       const { id, ...others } = given;
-      if (!subject.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
+      if (!backend.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
       const { requester } = asked;
       // Before the body is read. Also, a deletion by filter that matches nothing would submit no write.
       if (method !== 'GET') requester.require('write', operation.name);

@@ -1,12 +1,12 @@
+import type { HttpBackend } from '../backend.ts';
 import { json } from '../exchange/answer.ts';
 import type { Description, Route } from '../exchange/route.ts';
 import { ref } from '../openapi/schema.ts';
-import type { Subject } from '../subject.ts';
 import { OverviewFeed } from './overview-feed.ts';
 
 /** The whole cluster at one look: once, or every second. */
-export function clusterRoutes(subject: Subject): readonly Route[] {
-  const feed = new OverviewFeed(subject);
+export function clusterRoutes(backend: HttpBackend): readonly Route[] {
+  const feed = new OverviewFeed(backend);
   return [
     {
       method: 'GET',
@@ -19,7 +19,7 @@ export function clusterRoutes(subject: Subject): readonly Route[] {
       ),
       answer({ requester }) {
         requester.require('monitor', 'overview', 'all');
-        return json(subject.overview());
+        return json(backend.overview());
       },
     },
     {

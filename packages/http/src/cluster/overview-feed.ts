@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { problemOf } from '@holdfast/protocol';
-import type { Subject } from '../subject.ts';
+import type { HttpBackend } from '../backend.ts';
 
 const EVERY_MS = 1_000;
 
 /** The overview as server-sent events: made once a second for all who listen, and not at all while nobody does. */
 export class OverviewFeed {
-  readonly #subject: Pick<Subject, 'overview'>;
+  readonly #backend: Pick<HttpBackend, 'overview'>;
   #next: Promise<string> | undefined;
 
-  constructor(subject: Pick<Subject, 'overview'>) {
-    this.#subject = subject;
+  constructor(backend: Pick<HttpBackend, 'overview'>) {
+    this.#backend = backend;
   }
 
   /** Whoever reads slowly is told less often, and always the newest. */
@@ -30,7 +30,7 @@ export class OverviewFeed {
   /** A comment while there is nothing to tell: an error would end the stream for good, as browsers take it. */
   #event(): string {
     try {
-      return `data: ${JSON.stringify(this.#subject.overview())}\n\n`;
+      return `data: ${JSON.stringify(this.#backend.overview())}\n\n`;
     } catch (error) {
       return `: ${JSON.stringify(problemOf(error))}\n\n`;
     }

@@ -1,12 +1,4 @@
-import {
-  describe,
-  type Failure,
-  type FailureCode,
-  hintFor,
-  isRequestError,
-  isRetryable,
-  problemOf,
-} from '@holdfast/protocol';
+import { describe, type Failure, type FailureCode, failureOf, hintFor, isRetryable } from '@holdfast/protocol';
 import { Refusal } from './refusal.ts';
 
 export interface Answer {
@@ -52,10 +44,6 @@ export function failed(error: unknown): Answer {
     },
     body,
   };
-}
-
-function failureOf(error: unknown): Failure {
-  return isRequestError(error) ? error.failure : { code: 'INTERNAL', problem: problemOf(error) };
 }
 
 /** Where others name options of the command line. */

@@ -4,14 +4,14 @@ import type { Route } from '../exchange/route.ts';
 import type { Look } from './metric.ts';
 import { nodeMetrics } from './node-metrics.ts';
 
-export interface MetricsSubject {
+export interface MetricsBackend {
   readonly meters: Meters;
   gauges(): Gauges;
 }
 
 /** For Prometheus. It answers at any time, also while the node starts and without a majority. */
-export function metrics(subject: MetricsSubject): Route {
-  const page = new MetricsPage(subject);
+export function metrics(backend: MetricsBackend): Route {
+  const page = new MetricsPage(backend);
   return {
     method: 'GET',
     path: '/metrics',
@@ -22,12 +22,12 @@ export function metrics(subject: MetricsSubject): Route {
 
 /** What a node knows of itself, as Prometheus reads it. */
 export class MetricsPage {
-  readonly #subject: MetricsSubject;
+  readonly #backend: MetricsBackend;
   readonly #registry = new Registry();
   #look: Look;
 
-  constructor(subject: MetricsSubject) {
-    this.#subject = subject;
+  constructor(backend: MetricsBackend) {
+    this.#backend = backend;
     this.#look = this.#lookAround();
     for (const { name, help, type, read } of nodeMetrics) {
       // All that is asked of a metric to print it. Those of the library keep values of their own, and ours are in the meters.
@@ -47,6 +47,6 @@ export class MetricsPage {
   }
 
   #lookAround(): Look {
-    return { meters: this.#subject.meters, gauges: this.#subject.gauges() };
+    return { meters: this.#backend.meters, gauges: this.#backend.gauges() };
   }
 }

@@ -1,9 +1,9 @@
+import type { HttpBackend } from '../backend.ts';
 import { text } from '../exchange/answer.ts';
 import type { Route } from '../exchange/route.ts';
-import type { Subject } from '../subject.ts';
 
 /** For load balancers and supervisors. */
-export function probes(subject: Subject): readonly Route[] {
+export function probes(backend: HttpBackend): readonly Route[] {
   return [
     { method: 'GET', path: '/livez', access: 'anyone', answer: () => text('ok\n') },
     {
@@ -13,7 +13,7 @@ export function probes(subject: Subject): readonly Route[] {
       answer: async ({ query }) => {
         const probe = query.get('probe') ?? 'write';
         if (probe !== 'read' && probe !== 'write') return text('probe must be read or write\n', 400);
-        const problem = await subject.notReady(probe);
+        const problem = await backend.notReady(probe);
         return problem === undefined ? text('ok\n') : text(`${problem}\n`, 503);
       },
     },

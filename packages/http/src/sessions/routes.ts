@@ -1,11 +1,11 @@
 import { routeOf } from '../api/route-of.ts';
+import type { HttpBackend } from '../backend.ts';
 import type { Route } from '../exchange/route.ts';
-import type { Subject } from '../subject.ts';
 import { events } from './events.ts';
 import { manySessions } from './many-sessions.ts';
 import { oneSession } from './one-session.ts';
 
 /** Sessions for programs in any language. */
-export function sessionRoutes(subject: Subject): readonly Route[] {
-  return [...oneSession, ...manySessions, events].map((operation) => routeOf(operation, subject));
+export function sessionRoutes(backend: HttpBackend): readonly Route[] {
+  return [...oneSession, ...manySessions, events].map((operation) => routeOf(operation, backend));
 }

@@ -1,6 +1,6 @@
 /** This node as its HTTP and Redis listeners see it: from before it has opened its disk, and across in-process restarts. */
 import type { Backend } from '@holdfast/frontend';
-import type { Subject as HttpBackend } from '@holdfast/http';
+import type { HttpBackend } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
 import type { Subject as RedisBackend } from '@holdfast/redis';

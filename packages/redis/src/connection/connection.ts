@@ -1,7 +1,7 @@
 /** One connection: requests in, replies out in their order. */
 
 import type { Socket } from 'node:net';
-import { isLoopback } from '@holdfast/base';
+import { isLoopback, joinHostPort } from '@holdfast/base';
 import { type Authenticator, type Principal, Requester, type RequestService } from '@holdfast/frontend';
 import type { KeyCommand } from '../commands/call.ts';
 import { Call } from '../commands/call.ts';
@@ -84,12 +84,12 @@ export class Connection implements ClientSession {
   #isClosed = false;
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
-    const { remoteAddress, remotePort, localAddress, localPort } = socket;
+    const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = socket;
     this.id = id;
     this.#socket = socket;
     this.#ports = ports;
-    this.address = addressOf(remoteAddress, remotePort);
-    this.localAddress = addressOf(localAddress, localPort);
+    this.address = joinHostPort(remoteAddress, remotePort);
+    this.localAddress = joinHostPort(localAddress, localPort);
     this.isNear = isLoopback(remoteAddress ?? '');
     this.login = new Login(ports.authenticator, { address: this.address, isLocal: this.isNear }, () => this.destroy());
     if (this.principal === undefined) this.#waitForPassword();
@@ -362,8 +362,4 @@ function doneNow(run: () => Reply): () => Reply {
   } catch (error) {
     return () => replyErrorOf(error, true);
   }
-}
-
-function addressOf(host = '', port = 0): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }

@@ -6,7 +6,7 @@ import type { ClusterStatus, Overview } from '@holdfast/protocol';
 export type Probe = 'read' | 'write';
 
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
-export interface Subject extends Backend {
+export interface HttpBackend extends Backend {
   /**
    * The cluster as this node sees it, also without a majority.
    * @throws {RequestError} NOT_READY while the node opens what its disk holds
