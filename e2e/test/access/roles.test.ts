@@ -1,0 +1,242 @@
+/** Every role against every operation, route and command. The expected rights are stated here, apart from the tables. */
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import {
+  type AccessLevel,
+  checkCommand,
+  checkQuery,
+  isWrite,
+  type Operation,
+  type Request,
+  type RequestError,
+} from '../../../packages/protocol/src/index.ts';
+import { queries, writes } from '../../../packages/protocol/src/operations/table.ts';
+import { command, query } from '../../../packages/protocol/test/arbitraries.ts';
+import { commandOf } from '../../../packages/redis/src/commands/table.ts';
+import { Wire } from '../../../packages/redis/test/wire.ts';
+import { SecuredCluster, type TokenHolder } from './secured-cluster.ts';
+
+const rightsOfRoles = {
+  monitor: ['monitor'],
+  read: ['monitor', 'read'],
+  app: ['monitor', 'read', 'write'],
+  admin: ['monitor', 'read', 'write', 'admin'],
+  root: ['monitor', 'read', 'write', 'admin'],
+};
+
+/** All others need admin access. */
+const operationRights: Partial<Record<AccessLevel, string>> = {
+  monitor: 'status members overview stats check keys',
+  read: 'get meta list count watch',
+  write:
+    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged txn cleanup',
+};
+const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/openapi.json'];
+const adminCommands = [
+  'client kill id 999999',
+  'config set timeout 0',
+  'config resetstat',
+  'script flush',
+  'script kill',
+  'function flush',
+];
+
+function rightOf(request: Request): string {
+  if (request.type === 'keys' && request.rotate) return 'admin';
+  return Object.entries(operationRights).find(([, names]) => names.split(' ').includes(request.type))?.[0] ?? 'admin';
+}
+
+function isValid(request: Request): boolean {
+  try {
+    if (isWrite(request)) checkCommand(request);
+    else checkQuery(request);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** One valid request of every operation. Those that are written out must not wait or disturb the node. */
+function sampleRequests(): readonly Request[] {
+  const key = new Uint8Array(32);
+  const candidates: Request[] = [
+    { type: 'watch', from: null, filter: { prefix: 'elsewhere' }, waitMs: 0 },
+    { type: 'list', filter: { prefix: 'elsewhere' }, limit: 1, cursor: null },
+    { type: 'count', filter: { prefix: 'elsewhere' } },
+    { type: 'txn', guards: [{ type: 'exists', id: 'elsewhere' }], thenDo: [], elseDo: [] },
+    { type: 'keys', rotate: false },
+    { type: 'drain', nodeId: 1, forMs: 0 },
+    { type: 'step-down', to: 1 },
+    { type: 'remove-member', nodeId: 99 },
+    { type: 'backup-begin', since: { index: 1, term: 99, machineVersion: 1 } },
+    {
+      type: 'create-token',
+      name: 'x',
+      role: 'read',
+      prefix: null,
+      db: null,
+      validMs: null,
+      storedKey: key,
+      serverKey: key,
+    },
+    { type: 'revoke-token', name: 'x' },
+    { type: 'list-tokens' },
+    { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null },
+    { type: 'restore-drop', restoreId: 'r' },
+    ...(fc.sample(fc.oneof(command, query), { seed: 1, numRuns: 1_500 }) as Request[]),
+  ];
+  const sampleOf = (type: Operation) =>
+    candidates.find((each) => each.type === type && isValid(each)) ?? assert.fail(`add a sample of ${type}`);
+  return [...[...writes, ...queries].map(({ type }) => sampleOf(type)), { type: 'keys', rotate: true }];
+}
+
+/** Every argument is `1`, which is a valid key, number and count of keys. */
+function sampleArguments(name: string): string[] {
+  const { arity } = commandOf(Buffer.from(name))!;
+  return Array.from({ length: arity > 0 ? arity - 1 : Math.max(-arity - 1, 4) }, () => '1');
+}
+
+describe('roles', function () {
+  this.timeout(60_000);
+  const cluster = new SecuredCluster();
+  let requests: readonly Request[];
+  let routes: (readonly [method: string, path: string])[];
+  let commands: string[];
+
+  before(async () => {
+    await cluster.start(1);
+    requests = sampleRequests();
+    const paths: Record<string, object> = (await cluster.root.http('GET /v1/openapi.json')).json.paths;
+    routes = Object.entries(paths).flatMap(([path, methods]) =>
+      Object.keys(methods).map((method) => [method.toUpperCase(), path.replace('{id}', 'x')] as const),
+    );
+    commands = (await cluster.root.redis.call('command', 'list')) as string[];
+    assert.ok(routes.length > 20 && commands.length > 100);
+  });
+  after(() => cluster.stop());
+
+  async function refusalOf({ native }: TokenHolder, request: Request): Promise<string | undefined> {
+    return native.execute(request).then(
+      () => undefined,
+      (error: RequestError) => (error.code === 'FORBIDDEN' ? error.message : undefined),
+    );
+  }
+
+  /** On a connection of its own, since a command may change or close it. */
+  async function replyTo({ redis: { options } }: TokenHolder, line: string): Promise<string> {
+    const replies = await new Wire(options.port!).end(`auth ${options.password}\r\n${line}\r\n`);
+    assert.match(replies, /^\+OK\r\n./, line);
+    return replies.slice('+OK\r\n'.length);
+  }
+
+  for (const [role, rights] of Object.entries(rightsOfRoles) as [keyof typeof rightsOfRoles, string[]][]) {
+    describe(role, () => {
+      let holder: TokenHolder;
+      before(async () => {
+        holder = role === 'root' ? cluster.root : await cluster.createToken(role, { role });
+      });
+
+      it('over the native protocol', async () => {
+        for (const request of requests) {
+          const right = rightOf(request);
+          const refusal = `'${request.type}' needs ${right} access, but token ${role} has the role ${role}`;
+          assert.equal(await refusalOf(holder, request), rights.includes(right) ? undefined : refusal);
+        }
+      });
+
+      it('over HTTP', async () => {
+        for (const [method, path] of [...routes, ['GET', '/'] as const]) {
+          const right =
+            method !== 'GET' ? 'write' : monitorRoutes.includes(path) || !path.startsWith('/v1/') ? 'monitor' : 'read';
+          const status = await holder.httpStatus(method, path);
+          assert.ok(
+            (rights.includes(right) ? [200, 400, 404] : [403]).includes(status),
+            `${method} ${path}: ${status}`,
+          );
+        }
+      });
+
+      it('over the Redis protocol', async () => {
+        const cases = [
+          ...commands.map(
+            (name) => [[name, ...sampleArguments(name)].join(' '), commandOf(Buffer.from(name))!.access] as const,
+          ),
+          ...adminCommands.map((line) => [line, 'admin'] as const),
+        ];
+        await Promise.all(
+          cases.map(async ([line, right]) => {
+            const missing = /^-NOPERM .* needs (\w+) access/.exec(await replyTo(holder, line))?.[1];
+            assert.equal(missing, rights.includes(right) ? undefined : right, line);
+          }),
+        );
+      });
+    });
+  }
+
+  it('with a scope are refused every operation and command on other keys', async () => {
+    const holder = await cluster.createToken('scoped', { role: 'app', prefix: 'scoped:' });
+    const allowed: string[] = [];
+    for (const request of requests) if ((await refusalOf(holder, request)) === undefined) allowed.push(request.type);
+    assert.deepEqual(allowed.sort(), ['delete-by-user', 'keys', 'members', 'status']);
+    const onKeys = commands.filter((name) => commandOf(Buffer.from(name))?.kind === 'keys');
+    for (const name of [...onKeys, 'watch', 'select', 'publish', 'subscribe']) {
+      assert.match(
+        await replyTo(holder, [name, ...sampleArguments(name)].join(' ')),
+        /^-NOPERM .* outside the scope/,
+        name,
+      );
+    }
+    for (const path of ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/sessions/x', '/v1/events?id=x']) {
+      assert.equal(await holder.httpStatus('GET', path), 403, path);
+    }
+  });
+
+  it('abort a transaction that contains a refused command', async () => {
+    const holder = await cluster.createToken('aborted', { role: 'app', prefix: 'a:' });
+    for (const refused of ['set b:1 x', 'config set timeout 0']) {
+      assert.match(
+        await replyTo(holder, `multi\r\nset a:1 x\r\n${refused}\r\nexec\r\nexists a:1`),
+        /-NOPERM.*-EXECABORT.*:0\r\n$/s,
+      );
+    }
+  });
+
+  it('show a monitor no id, user or value', async () => {
+    const monitor = await cluster.createToken('watcher', { role: 'monitor' });
+    await cluster.root.native.store('canary-id', 'canary-value', { user: 'canary-user', tags: ['canary-tag'] });
+    await cluster.root.redis.get('canary-id');
+    const seen: unknown[] = [await replyTo(monitor, 'info everything\r\nclient list\r\nconfig get *')];
+    for (const request of requests) seen.push(await monitor.native.execute(request).catch(String));
+    for (const path of ['/', '/metrics', '/v1/cluster', '/v1/stats'])
+      seen.push(String((await monitor.http(`GET ${path}`)).bytes));
+    assert.doesNotMatch(JSON.stringify(seen), /canary/);
+  });
+});
+
+describe('the audit log and token metrics', function () {
+  this.timeout(60_000);
+  const cluster = new SecuredCluster();
+  before(() => cluster.start(1));
+  after(() => cluster.stop());
+
+  it('name the token and the address on every protocol, and no key', async () => {
+    const shop = await cluster.createToken('shop', { role: 'app', prefix: 'shop:' });
+    await assert.rejects(shop.native.get('secret-id'), { code: 'FORBIDDEN' });
+    assert.equal((await shop.http('GET /v1/sessions/secret-id')).json.error.code, 'FORBIDDEN');
+    await assert.rejects(shop.redis.get('secret-id'), /NOPERM/);
+    await Promise.all([shop.native.get('shop:1'), shop.http('GET /v1/sessions/shop:1'), shop.redis.get('shop:1')]);
+    await cluster.root.redis.flushall();
+
+    const records = cluster.auditRecords;
+    assert.deepEqual(
+      records.map(({ audit, token, action }) => `${token} ${action ?? audit}`),
+      ['root create-token', 'shop refusal', 'shop refusal', 'shop refusal', 'root flushall'],
+    );
+    assert.equal(records[0]?.details, 'name="shop" role="app" prefix="shop:"');
+    for (const { address } of records) assert.match(String(address), /127\.0\.0\.1/);
+    assert.doesNotMatch(JSON.stringify(records), /secret-id/);
+    const metrics = String((await shop.http('GET /metrics')).bytes);
+    assert.match(metrics, /holdfast_token_requests_total\{token="shop",outcome="ok"\} 3\n/);
+    assert.match(metrics, /holdfast_token_requests_total\{token="shop",outcome="forbidden"\} 3\n/);
+  });
+});

@@ -1,0 +1,89 @@
+/** What a tenant may attempt, on its own keys and on those of another. */
+import type { Scope } from '../../../packages/protocol/src/index.ts';
+import { idOf } from '../../../packages/redis/src/values/ids.ts';
+import type { TokenHolder } from './secured-cluster.ts';
+
+export interface Choices {
+  /** The scopes that the two keys are taken from. */
+  readonly scopes: readonly [Scope, Scope];
+  /** Varies names and options. */
+  readonly n: number;
+  /** Both tenants use the same ones. */
+  readonly requestId: string;
+  readonly value: string;
+}
+
+export function tenantSteps(
+  { native, redis, http }: TokenHolder,
+  { scopes: [first, second], n, requestId, value }: Choices,
+): readonly (() => Promise<unknown>)[] {
+  const [key, key2] = [`${first.prefix}k${n % 5}`, `${second.prefix}k${(n + 1) % 5}`];
+  const binaryKey = Buffer.concat([Buffer.from(key), Buffer.of(0xff)]);
+  const [id, id2] = [idOf(first.db, Buffer.from(key)), idOf(second.db, Buffer.from(key2))];
+  const user = `user${n % 2}`;
+  const labels = {
+    user,
+    tags: ['tag'],
+    userLimit: { sessions: 2, whenFull: n % 3 === 0 ? 'reject' : 'drop-oldest' },
+  } as const;
+  const filter = [
+    {},
+    { user },
+    { tag: 'tag' },
+    { prefix: id.slice(0, 1) },
+    { prefix: id },
+    { prefix: '\u0011' },
+    { prefix: '\u0010' },
+  ][n % 7]!;
+  const path = `/v1/sessions/${encodeURIComponent(id)}`;
+  const json = async (what: string, body?: unknown) => (await http(what, body)).json;
+  return [
+    () => native.store(id, { value }, { user, tags: ['tag'] }),
+    () => native.store(id, { value }, labels),
+    () => native.store(id, { value }, { requestId }),
+    () => native.take(id, { requestId }),
+    async () => native.save(id, (await native.meta(id))?.revision ?? 1, { set: { value } }, { labels }),
+    () =>
+      native.txn({
+        guards: [{ type: 'exists', id: id2 }],
+        thenDo: [{ type: 'delete', ids: [id] }],
+        elseDo: [{ type: 'store', id, data: { value }, ...labels }],
+      }),
+    () => native.get(id),
+    () => native.regenerate(id, id2),
+    () => native.increment(id, 'count', { create: true }),
+    () => native.delete([id, id2]),
+    () => native.deleteByUser(user),
+    () => native.deleteMatching(filter),
+    () => native.list(filter, { withData: true, limit: 2 }),
+    () => native.count(filter),
+    () => native.stats(),
+    async () => (await native.status()).nodes.map(({ sessions }) => sessions),
+    () => json(`PUT ${path}?user=${user}&userLimit=1&whenFull=drop-oldest`, { value }),
+    () => json(`PUT ${path}?user=${user}&requestId=${requestId}`, { value }),
+    () => json(`GET ${path}`),
+    () => json('GET /v1/sessions?withData=true'),
+    () => json(`GET /v1/count?user=${user}`),
+    () => json(`DELETE /v1/sessions?user=${user}`),
+    () => redis.set(key, value),
+    () => redis.set(binaryKey, value),
+    () => redis.mset(key, value, key2, value),
+    () => redis.mget(key, key2, binaryKey),
+    () => redis.rename(key, key2),
+    () => redis.multi().hset(key, 'field', value).del(key2).exec(),
+    () => redis.eval("return redis.call('getset', ARGV[1] .. ARGV[2], ARGV[3])", 0, first.prefix, `k${n % 5}`, value),
+    () => redis.eval("redis.pcall('select', ARGV[1]) return redis.pcall('get', ARGV[2])", 0, first.db, key),
+    () => redis.eval("return redis.call('keys', '*')", 0),
+    () => redis.eval("return redis.call('publish', ARGV[1], ARGV[2])", 0, key, value),
+    () => redis.keys(n % 2 === 0 ? '*' : `${first.prefix}*`),
+    () => redis.scan(0, 'COUNT', 100),
+    () => redis.dbsize(),
+    async () => (await redis.randomkey()) === null,
+    () => redis.info('keyspace'),
+    () => (n % 2 === 0 ? redis.flushdb() : redis.flushall()),
+    () => redis.publish(key, value),
+    () => redis.publish(`__keyevent@${first.db}__:expired`, key),
+    () => redis.pubsub('CHANNELS'),
+    () => redis.pubsub('NUMSUB', `${first.prefix}k0`),
+  ];
+}
