@@ -5,7 +5,7 @@ import { findLostNumber } from './json-numbers.ts';
 import { findJsonProblem } from './json-problem.ts';
 import { decodeText, utf16Error } from './utf8-text.ts';
 
-const depthMax = 200;
+export const jsonDepthMax = 200;
 
 /**
  * @param bytes UTF-8, perhaps with a byte-order mark
@@ -20,8 +20,9 @@ export function readJson(
   otherwise: string,
   sizeBytesMax: number = limits.commandBytesMax,
 ): unknown {
-  const sizeBytes = bytes.length > sizeBytesMax ? storedBytesMin(bytes) : 0;
-  if (sizeBytes > sizeBytesMax) throw tooLarge(source, sizeBytes, sizeBytesMax);
+  // A transaction may hold several values.
+  const itemsMax = (sizeBytesMax > limits.valueBytesMax ? 2 : 1) * limits.valueItemsMax;
+  if (bytes.length > Math.min(sizeBytesMax, itemsMax)) checkSize(bytes, source, sizeBytesMax, itemsMax);
   const text = decodeText(bytes, source).replace(/^\ufeff/, '');
   const value = parse(text, source, otherwise);
   checkStorable(value, source, 0);
@@ -34,24 +35,27 @@ export function readJson(
 }
 
 /**
- * What the value takes at least: a byte for every number, list and character. Text of this length may hold millions of
+ * The value takes at least a byte for every number, list and character. Text of this length may hold millions of
  * values, and to parse them takes seconds, in which a node does nothing else.
  */
-function storedBytesMin(json: Uint8Array): number {
-  let sizeBytes = 1;
+function checkSize(json: Uint8Array, source: string, sizeBytesMax: number, itemsMax: number): void {
+  let textBytes = 0;
+  let items = 1;
   let isText = false;
   for (let at = 0; at < json.length; at += 1) {
     const byte = json[at];
     if (byte === quote) isText = !isText;
     else if (isText) {
-      sizeBytes += 1;
+      textBytes += 1;
       if (byte === backslash) at += json[at + 1] === unicode ? 5 : 1;
-    } else if (byte === comma || byte === colon) sizeBytes += 1;
+    } else if (byte === comma || byte === colon) items += 1;
+    else if (byte === bracket && json[at + 1] !== closingBracket) items += 1;
   }
-  return sizeBytes;
+  if (textBytes + items > sizeBytesMax) throw tooLarge(source, textBytes + items, sizeBytesMax);
+  if (items > itemsMax) throw invalid(`${source} has more than ${itemsMax} items`, 'split it over several keys');
 }
 
-const [quote, backslash, unicode, comma, colon] = Buffer.from('"\\u,:');
+const [quote, backslash, unicode, comma, colon, bracket, closingBracket] = Buffer.from('"\\u,:[]');
 
 function parse(text: string, source: string, otherwise: string): unknown {
   try {
@@ -73,7 +77,7 @@ function checkStorable(value: unknown, source: string, depth: number): void {
     throw invalid(`${source} holds half of a surrogate pair (\\ud800 to \\udfff)`, 'write the whole character');
   }
   if (typeof value !== 'object' || value === null) return;
-  if (depth >= depthMax) throw invalid(`${source} is nested deeper than ${depthMax}`, 'store a flatter value');
+  if (depth >= jsonDepthMax) throw invalid(`${source} is nested deeper than ${jsonDepthMax}`, 'store a flatter value');
   if (Array.isArray(value)) {
     for (const part of value) checkStorable(part, source, depth + 1);
     return;

@@ -7,6 +7,7 @@ import {
   type Failure,
   frameKind,
   isQuick,
+  legacyLimits,
   limits,
   problemOf,
   requestHeadBytes,
@@ -53,6 +54,8 @@ export class Connection {
   readonly address: string;
   readonly identity: Identity;
   readonly welcome: Welcome;
+  /** A node of an earlier release closes the channel on a large frame. */
+  readonly commandBytesMax: number;
   /** Address of the leader, as this node last said; null when it knew none. */
   leader: string | null;
   /** As the node last reported them. */
@@ -90,7 +93,7 @@ export class Connection {
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
         credentials: options.token(),
-        extensions: { memberUpdates: true },
+        extensions: { memberUpdates: true, largeFrames: true },
         signal,
       });
       return new Connection(channel, address, welcome, sentAtMs, options);
@@ -115,6 +118,9 @@ export class Connection {
     this.memberAddresses = welcome.members.map((member) => member.address);
     this.identity = options.identity;
     this.#events = options.events;
+    const { frameBytesMax, commandBytesMax } = welcome.extensions?.largeFrames === true ? limits : legacyLimits;
+    this.commandBytesMax = commandBytesMax;
+    channel.frameBytesMax = frameBytesMax;
     channel.onClose = () => this.#lose(undefined);
     channel.onDrain = () => this.#events.onDrain();
     channel.onFrame = (frame) => this.#receive(frame);
@@ -131,6 +137,10 @@ export class Connection {
     return this.#underWay.size;
   }
 
+  get underWayBytes(): number {
+    return this.#underWayBytes;
+  }
+
   get requests(): Iterable<OpenRequest> {
     return this.#underWay.values();
   }
@@ -140,7 +150,7 @@ export class Connection {
     return !this.draining && this.#channel.queuedBytes < queuedBytesMax;
   }
 
-  /** Bytes of requests that may be sent now. One may go over: it is far smaller. */
+  /** Bytes of requests that may be sent now. One may go over. */
   get roomBytes(): number {
     return underWayBytesMax - this.#underWayBytes;
   }

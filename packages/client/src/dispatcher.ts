@@ -1,5 +1,5 @@
 import { PassingMap } from '@holdfast/base';
-import { bornTooLateMs, type Failure, RequestError, type WireReply } from '@holdfast/protocol';
+import { bornTooLateMs, type Failure, RequestError, tooLarge, type WireReply } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import { ClusterTime } from './cluster-time.ts';
@@ -166,6 +166,11 @@ export class Dispatcher implements LinkEvents {
 
   /** Numbers a write at its first sending. False when it cannot be sent now, or not at all (it is settled then). */
   #identify(request: OpenRequest, connection: Connection): boolean {
+    if (request.body.length > connection.commandBytesMax) {
+      const refusal = tooLarge('the command', request.body.length, connection.commandBytesMax);
+      this.#fail(request, request.inDoubt || request.isRepeat ? outcomeUnknown(request, this.#way) : refusal.failure);
+      return false;
+    }
     if (request.identity === connection.identity) return true;
     if (request.inDoubt || request.isRepeat) {
       // It was under way when the cluster forgot that client: nobody can tell any more.

@@ -10,9 +10,9 @@ const deadMs = 5_000;
 /** Gives up a connection whose node owes an answer and has said nothing for too long, whatever it was asked. */
 export function leaveIfSilent(connection: Connection, nowMs: number): void {
   if (nowMs - connection.heardAtMs < silenceMs) return;
-  for (const { operation, sentAtMs } of connection.requests) {
+  for (const { operation, sentAtMs, body } of connection.requests) {
     if (nowMs - sentAtMs < silenceMs) return;
-    if (nowMs - sentAtMs < answerWithinMs(operation)) continue;
+    if (nowMs - sentAtMs < answerWithinMs(operation) + transferMs(body.length)) continue;
     connection.abandon(`${connection.address} owes an answer and is silent`);
     return;
   }
@@ -23,11 +23,17 @@ export function leaveIfSilent(connection: Connection, nowMs: number): void {
  * But when its machine was lost, the system finds out only after a quarter of an hour, while the address may serve again.
  */
 export function leaveIfDead(connection: Connection, nowMs: number): void {
-  if (nowMs - connection.silentSinceMs >= deadMs) connection.abandon(`${connection.address} has said nothing for long`);
+  if (nowMs - connection.silentSinceMs >= deadMs + transferMs(connection.underWayBytes))
+    connection.abandon(`${connection.address} has said nothing for long`);
 }
 
 /** A node that says nothing for so long after it was asked is given up; Infinity where the work may take any time. */
 function answerWithinMs(operation: Operation): number {
   if (operation === 'watch') return silenceMs + watchWaitMs;
   return isQuick(operation) ? silenceMs : Number.POSITIVE_INFINITY;
+}
+
+/** Additional time to send and replicate a large request: a quarter of a second for each MiB. */
+function transferMs(sizeBytes: number): number {
+  return Math.floor(sizeBytes / 1_048_576) * 250;
 }

@@ -83,8 +83,8 @@ describe('a client', () => {
 
   it('refuses what is over a limit before it dials', async () => {
     const client = clientOf(['127.0.0.1:1']);
-    await assert.rejects(client.get('x'.repeat(513)), withCode('TOO_LARGE'));
-    await assert.rejects(client.storeRaw('x', new Uint8Array(1_048_577)), withCode('TOO_LARGE'));
+    await assert.rejects(client.get('x'.repeat(45_057)), withCode('TOO_LARGE'));
+    await assert.rejects(client.storeRaw('x', new Uint8Array(8 * 1_048_576 + 1)), withCode('TOO_LARGE'));
     await assert.rejects(client.store('x', 1, { ttlMs: -1 }), withCode('VALIDATION'));
     await assert.rejects(
       client.store('x', () => {}),

@@ -104,7 +104,7 @@ describe('saves of one session at the same time', function () {
     const { store } = open();
     await store.set('s', data({ n: 0 }));
     const mine = await read(store);
-    const failing = store.set('s', Object.assign(mine, { n: 1, big: 'x'.repeat(1_100_000) }));
+    const failing = store.set('s', Object.assign(mine, { n: 1, big: 'x'.repeat(8_400_000) }));
     const second = store.set('s', Object.assign(mine, { big: undefined }));
     await assert.rejects(failing, code('TOO_LARGE'));
     await second;

@@ -29,7 +29,8 @@ const CHECK_EVERY_MS = 2_000;
 const CONNECTIONS_MAX = 4_096;
 /** Of them: from here on connections that are kept but not used make room, since a probe must get through. */
 const CROWDED_SHARE = 0.9;
-const HEAD_BYTES_MAX = 16_384;
+/** 16 KiB of headers, and a percent-encoded Redis key of 32 KiB in the path. */
+const HEAD_BYTES_MAX = 112 * 1_024;
 
 export class HttpPort {
   readonly #server: Server;

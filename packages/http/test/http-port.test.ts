@@ -61,7 +61,7 @@ describe('the HTTP port', () => {
   it('answers what is no HTTP with an error, and goes on', async () => {
     for (const [sent, status] of [
       ['\x16\x03\x01', 400],
-      [`GET /${'a'.repeat(20_000)} HTTP/1.1\r\n\r\n`, 431],
+      [`GET /${'a'.repeat(120_000)} HTTP/1.1\r\n\r\n`, 431],
     ] as const) {
       const { port: number, hostname: host } = new URL(`http://${port?.address}`);
       const socket = createConnection({ port: Number(number), host });

@@ -76,7 +76,7 @@ describe('sessions over HTTP', () => {
   });
 
   it('are told to be too large, and the connection is not torn', async () => {
-    const { status, json } = await http.ask('PUT /v1/sessions/large', 'x'.repeat(9 * 1_048_576));
+    const { status, json } = await http.ask('PUT /v1/sessions/large', 'x'.repeat(25 * 1_048_576));
     assert.deepEqual([status, json.error.code], [413, 'TOO_LARGE']);
   });
 

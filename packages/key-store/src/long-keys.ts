@@ -1,15 +1,15 @@
-/** Keys that no session id can hold: too long, or with half of a surrogate pair. They are stored under their hash. */
+/** Keys over 512 bytes, or with half of a surrogate pair, are stored under their hash. Stored ids depend on this rule. */
 import { createHash } from 'node:crypto';
-import { limits } from '@holdfast/protocol';
+import { legacyLimits } from '@holdfast/protocol';
 
 const mark = '#holdfast-sha256=';
 const hashed = /#holdfast-sha256=[\w-]{43}$/;
-const headBytesMax = limits.idBytesMax - mark.length - 43;
+const headBytesMax = legacyLimits.idBytesMax - mark.length - 43;
 
 /** The session id of a key: the key itself wherever that can be one. */
 export function idOf(key: string): string {
   // What looks like a hash is hashed too, so that no two keys share an id.
-  if (Buffer.byteLength(key) <= limits.idBytesMax && !/\p{Surrogate}/u.test(key) && !isHashed(key)) return key;
+  if (Buffer.byteLength(key) <= legacyLimits.idBytesMax && !/\p{Surrogate}/u.test(key) && !isHashed(key)) return key;
   // JSON writes half of a surrogate pair as its number; UTF-8 has no form for it.
   return headOf(key) + mark + createHash('sha256').update(JSON.stringify(key)).digest('base64url');
 }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { limits } from '@holdfast/protocol';
+import { legacyLimits } from '@holdfast/protocol';
 import { headOf, idOf, isHashed } from '../src/long-keys.ts';
 
 describe('long keys', () => {
-  const long = 'k'.repeat(limits.idBytesMax + 1);
+  const long = 'k'.repeat(legacyLimits.idBytesMax + 1);
 
   it('have an id of their own that is short enough, begins as they do, and is always the same', () => {
     const names = [long, `${long}a`, `${'ä'.repeat(300)}`, `a${'€'.repeat(300)}`, `${'🎉'.repeat(200)}`, idOf(long)];
     const ids = names.map(idOf);
     assert.equal(new Set(ids).size, names.length);
     for (const [i, id] of ids.entries()) {
-      assert.ok(Buffer.byteLength(id) <= limits.idBytesMax && isHashed(id), id);
+      assert.ok(Buffer.byteLength(id) <= legacyLimits.idBytesMax && isHashed(id), id);
       assert.ok(id.startsWith(headOf(names[i]!)) && names[i]!.startsWith(headOf(names[i]!)));
       assert.equal(idOf(names[i]!), id);
     }
@@ -19,7 +19,7 @@ describe('long keys', () => {
   });
 
   it('are those only that cannot be an id', () => {
-    for (const name of ['a', 'k'.repeat(limits.idBytesMax), 'ä'.repeat(256), 'a#holdfast-sha256=b']) {
+    for (const name of ['a', 'k'.repeat(legacyLimits.idBytesMax), 'ä'.repeat(256), 'a#holdfast-sha256=b']) {
       assert.equal(idOf(name), name);
     }
   });

@@ -170,7 +170,7 @@ describe('client handler', () => {
   for (const [what, request, expected] of [
     ['a bad id', store(1, { id: '' }), 'VALIDATION'],
     ['a negative time to live', store(1, { ttlMs: -1 }), 'VALIDATION'],
-    ['too much data', store(1, { data: bytes(1_048_577) }), 'TOO_LARGE'],
+    ['too much data', store(1, { data: bytes(8 * 1_048_576 + 1) }), 'TOO_LARGE'],
     ['a body that is none', { ...store(1), body: bytes(5, 0xc1) }, 'VALIDATION'],
     ['no sequence', { ...store(1), sequence: 0, lowestUnanswered: 0 }, 'VALIDATION'],
     ["a command of the cluster's own", { ...store(1), operationCode: operationCodes.expire }, 'NOT_SUPPORTED'],

@@ -67,16 +67,16 @@ describe('peer links', () => {
     const [one, two] = await pair();
     world.network.cut('peer-1', 'peer-2');
     const entries = [{ term: 1, index: 2, type: 'EntryNormal' as const, data: bytes(1_048_576) }];
-    for (let i = 0; i < 12; i++) one.links.send([message({ type: 'MsgApp', from: 1, to: 2, entries })]);
+    for (let i = 0; i < 34; i++) one.links.send([message({ type: 'MsgApp', from: 1, to: 2, entries })]);
     assert.equal(
       one.events.filter((event) => event === 'unreachable 2').length,
       5,
-      'seven of a MiB each fit below 8 MiB',
+      '29 of a MiB each fit below 30 MiB',
     );
     one.links.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
     world.network.heal();
     await settled();
-    assert.equal(two.received.length, 8, 'the control lane is not behind the full one');
+    assert.equal(two.received.length, 30, 'the control lane is not behind the full one');
   });
 
   it('sees the death of a peer at once, and tells it once', async () => {

@@ -1,8 +1,10 @@
 /** The pipeline from source to cluster: sequential reads feed concurrent writes. */
+
 import { idOf, ReplyError } from '@holdfast/redis/values';
 import type { ImportContext } from './context.ts';
 import type { SourceKey } from './source/key-reader.ts';
 import type { Source } from './source/source.ts';
+import { ignoring } from './target/client.ts';
 import type { SessionWriter } from './target/session-writer.ts';
 import { forEachConcurrently } from './task-pool.ts';
 
@@ -91,9 +93,19 @@ export class KeyCopier {
       id = idOf(database, key);
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
-      return tally.setSkipped(database, key, isPresent(found) ? 'with a name of more than 512 bytes' : undefined);
+      return tally.setSkipped(database, key, isPresent(found) ? 'with a name of more than 32 KiB' : undefined);
     }
-    const result = applicationWrites.has(id) ? 'kept' : await this.#writer.write(id, found, isFirstCopy);
+    const result = applicationWrites.has(id)
+      ? 'kept'
+      : await ignoring('TOO_LARGE', this.#writer.write(id, found, isFirstCopy));
+    if (result === undefined) {
+      await ignoring('TOO_LARGE', this.#writer.write(id, { key, expiresAt: null }, false));
+      return tally.setSkipped(
+        database,
+        key,
+        isPresent(found) ? 'too large until the cluster upgrade is complete' : undefined,
+      );
+    }
     tally.setSkipped(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
     if (result !== 'foreign' && result !== 'absent') tally.outcomes[result] += 1;
   }

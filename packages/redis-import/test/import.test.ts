@@ -13,7 +13,7 @@ describe('import: copying', () => {
     await t.source.set(Buffer.concat([Buffer.from('a:'), bytes]), bytes);
     await t.source.hset('a:hash', { name: 'Ada', visits: '3' });
     await t.source.sadd('a:set', 'x', 'y');
-    await t.source.set('a:large', Buffer.alloc(1_048_577, 'x'));
+    await t.source.set('a:large', Buffer.alloc(8 * 1_048_576 + 1, 'x'));
     await t.source.rpush('a:list', '1');
     await t.source.zadd('a:[sorted]', 1, 'x');
     await t.source.set('b:other', '1');
@@ -22,7 +22,7 @@ describe('import: copying', () => {
     const { outcomes, skipped, isExact } = await t.run({ prefix: 'a:' });
     assert.deepEqual(outcomes, { created: 5, updated: 0, deleted: 0, unchanged: 0, kept: 0 });
     assert.deepEqual(skipped.map(({ reason, keys }) => [reason, ...keys]).sort(), [
-      ['larger than 1 MiB', 'a:large'],
+      ['larger than 8 MiB', 'a:large'],
       ['list', 'a:list'],
       ['sorted set', 'a:[sorted]'],
     ]);

@@ -51,7 +51,7 @@ describe('the protocol of Redis', () => {
   });
 
   it('refuses a value that is too long, and goes on', async () => {
-    const value = 'x'.repeat(2_000_000);
+    const value = 'x'.repeat(9_000_000);
     const asked = `*3\r\n$3\r\nSET\r\n$4\r\nlong\r\n$${value.length}\r\n${value}\r\nPING\r\n`;
     assert.match(await wire.ask(asked, '+PONG\r\n'), /^-ERR string exceeds maximum allowed size.*\r\n\+PONG\r\n$/);
   });

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { limits } from '@holdfast/protocol';
+import { legacyLimits } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
 import { startRedisNode } from './redis-node.ts';
 
 describe('SET', () => {
   it('waits for room at a leader that has too much uncommitted', async () => {
-    await using server = await startRedisNode({ uncommittedBytesMax: 4 * limits.valueBytesMax });
+    await using server = await startRedisNode({ uncommittedBytesMax: 4 * legacyLimits.valueBytesMax });
     const redis = new Redis(server.port, server.host);
     const keys = [...'abcde'];
     const pipeline = redis.pipeline();
     // The SETs come while these are written one by one, and then begin in one turn.
     for (let i = 0; i < 50; i += 1) pipeline.mset(keys.flatMap((key) => [key, '']));
-    for (const key of keys) pipeline.set(key, Buffer.alloc(limits.valueBytesMax));
+    for (const key of keys) pipeline.set(key, Buffer.alloc(legacyLimits.valueBytesMax));
     const outcomes = await pipeline.exec().finally(() => redis.disconnect());
     assert.deepEqual(new Set(outcomes?.map(([error, reply]) => error?.message ?? reply)), new Set(['OK']));
   });

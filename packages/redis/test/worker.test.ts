@@ -152,7 +152,7 @@ describe('a command on a key', () => {
   });
 
   it('is told alone what is wrong with it', async () => {
-    const long = 'x'.repeat(1_048_577);
+    const long = 'x'.repeat(8 * 1_048_576 + 1);
     const [first, second] = await run(key, 'incr key', `set key ${long}`);
     assert.equal(first, 1n);
     assert.match(String(second), /^ERR string exceeds maximum allowed size/);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
-import { decodeBatch, limits, type RequestIdentity } from '@holdfast/protocol';
+import { decodeBatch, legacyLimits, type RequestIdentity } from '@holdfast/protocol';
 import type { Reply } from '@holdfast/sessions';
 import { Proposals, type ProposeOutcome } from '../src/writes/proposals.ts';
 import { bytes } from './messages.ts';
@@ -106,7 +106,7 @@ describe('proposals', () => {
 
   it('begin a new entry above 1 MiB, and let one larger command have its own', () => {
     for (const number of [1, 2, 3]) submit(number, { sizeBytes: 400_000 });
-    submit(4, { sizeBytes: limits.valueBytesMax + 100 });
+    submit(4, { sizeBytes: legacyLimits.valueBytesMax + 100 });
     proposals.flush();
     assert.deepEqual(
       proposed.map(({ commands }) => commands.length),

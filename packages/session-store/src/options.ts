@@ -1,5 +1,5 @@
 import type { ClientApi } from '@holdfast/client';
-import { type ConflictPolicy, type Failure, limits, type UserLimit, utf8Bytes } from '@holdfast/protocol';
+import { type ConflictPolicy, type Failure, legacyLimits, limits, type UserLimit, utf8Bytes } from '@holdfast/protocol';
 import {
   amountOf,
   checkChoice,
@@ -150,8 +150,8 @@ export function settingsOf(options: SessionStoreOptions): Settings {
 
 function checkPrefix(prefix: unknown): void {
   if (typeof prefix !== 'string') throw invalid(`prefix is ${told(prefix)}`, "give text, such as 'sess:'");
-  if (utf8Bytes(prefix) < limits.idBytesMax) return;
-  throw invalid(`the prefix has ${utf8Bytes(prefix)} bytes`, `leave room for ids: ${limits.idBytesMax} in all`);
+  if (utf8Bytes(prefix) < legacyLimits.idBytesMax) return;
+  throw invalid(`the prefix has ${utf8Bytes(prefix)} bytes`, `leave room for ids: ${legacyLimits.idBytesMax} in all`);
 }
 
 function checkUserLimit(userLimit: unknown, hasUser: boolean): void {

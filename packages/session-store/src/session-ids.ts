@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isWellFormed, limits, utf8Bytes } from '@holdfast/protocol';
+import { isWellFormed, legacyLimits, utf8Bytes } from '@holdfast/protocol';
 
 /** What the cluster calls the sessions of one store. */
 export class SessionIds {
@@ -12,13 +12,13 @@ export class SessionIds {
   }
 
   /**
-   * The digest stands for an id that the cluster would refuse, too: any text may come in a cookie, and is the id of a
+   * The digest stands for an invalid id or one over 512 bytes, too: any text may come in a cookie, and is the id of a
    * session that is not there, no error.
    */
   of(sessionId: string): string {
     if (this.#isHashed) return this.prefix + createHash('sha256').update(sessionId).digest('base64url');
     const id = this.prefix + sessionId;
-    if (id !== '' && utf8Bytes(id) <= limits.idBytesMax && isWellFormed(id)) return id;
+    if (id !== '' && utf8Bytes(id) <= legacyLimits.idBytesMax && isWellFormed(id)) return id;
     return this.prefix + createHash('sha256').update(sessionId, 'utf16le').digest('base64url');
   }
 

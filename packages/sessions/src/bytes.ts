@@ -4,7 +4,7 @@ import { setText, textAt } from '@holdfast/protocol';
 
 /** The UTF-8 of the text that was asked for last. */
 class LastText {
-  /** Ids and users are at most 512 bytes; it grows for longer text. */
+  /** It grows for longer text. */
   bytes = new Uint8Array(4_096);
   view = viewOf(this.bytes);
   length = 0;

@@ -4,6 +4,7 @@ import {
   encodeAnswer,
   encodeArray,
   encodeFailure,
+  legacyLimits,
   limits,
   operationCodes,
   type RequestIdentity,
@@ -41,7 +42,7 @@ const reply: fc.Arbitrary<Reply> = fc.oneof(
       ),
   },
   text.map((id): Reply => ({ ok: false, failure: { code: 'CONFLICT', id, currentRevision: 7 } })),
-  fc.constantFrom(0, 300, 5_000, 70_000, limits.valueBytesMax).map((bytes): Reply => {
+  fc.constantFrom(0, 300, 5_000, 70_000, legacyLimits.valueBytesMax).map((bytes): Reply => {
     return { ok: true, operation: 'take', answer: { id: 'a', data: new Uint8Array(bytes).fill(5), metadata } };
   }),
   fc.nat(100).map((length): Reply => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { limits, type RequestIdentity } from '@holdfast/protocol';
+import { legacyLimits, limits, type RequestIdentity } from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';
 import { Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -119,7 +119,7 @@ describe('exactly once (Raft thesis §6.3)', () => {
 
   it('keeps large replies of one client up to a bound, and takes more writes once it has them', async () => {
     const node = await Driven.open();
-    const data = new Uint8Array(limits.valueBytesMax);
+    const data = new Uint8Array(legacyLimits.valueBytesMax);
     for (const id of ['a', 'b', 'c']) node.done(1_000, store(id, { data }));
     const take = (id: string, sequence: number, lowestUnanswered: number) =>
       node.apply(1_001, { command: { type: 'take', id }, identity: identity(sequence, { lowestUnanswered }) });
@@ -154,9 +154,10 @@ describe('exactly once (Raft thesis §6.3)', () => {
     const node = await Driven.open();
     const tags = Array.from({ length: limits.tagsMax }, (_, i) => `${i}`.padEnd(limits.tagBytesMax, 't'));
     const user = 'u'.repeat(limits.userBytesMax);
-    const name = (i: number) => `${i}`.padEnd(limits.idBytesMax, 'i');
+    const name = (i: number) => `${i}`.padEnd(legacyLimits.idBytesMax, 'i');
     const thenDo = Array.from({ length: limits.txnOperationsMax }, () => store(name(0), { user, tags }));
-    for (const id of ['large', 'large2']) node.done(1_000, store(id, { data: new Uint8Array(limits.valueBytesMax) }));
+    for (const id of ['large', 'large2'])
+      node.done(1_000, store(id, { data: new Uint8Array(legacyLimits.valueBytesMax) }));
     const small = Array.from({ length: limits.clientWindow - 5 }, () => store(name(1), { user, tags }));
     const txn = { type: 'txn', guards: [], thenDo, elseDo: [] } as const;
     const commands = [...small, txn, txn, txn, { type: 'take', id: 'large' } as const];

@@ -3,7 +3,7 @@ import {
   type Answers,
   decodeValue,
   encodeValue,
-  limits,
+  legacyLimits,
   patchCommand,
   type RequestOf,
   type SaveAnswer,
@@ -67,7 +67,7 @@ describe('patch', () => {
   }
 
   it('over 1 MiB is refused, and changes nothing', async () => {
-    const node = await withData({ large: 'x'.repeat(limits.valueBytesMax - 100) });
+    const node = await withData({ large: 'x'.repeat(legacyLimits.valueBytesMax - 100) });
     assert.equal(node.failed(1_000, patchCommand('a', { set: { n: 'y'.repeat(200) } })).code, 'TOO_LARGE');
     assert.equal(node.machine.revision, 1);
   });

@@ -82,8 +82,9 @@ export class StreamChannel implements Channel {
   send(...parts: Uint8Array[]): void {
     let length = 0;
     for (const part of parts) length += part.length;
-    if (length > this.#frameBytesMax) {
-      throw new TransportError({ code: 'FRAME_TOO_LARGE', sizeBytes: length, sizeBytesMax: this.#frameBytesMax });
+    const sizeBytesMax = Math.max(this.#frameBytesMax, this.frameBytesMax);
+    if (length > sizeBytesMax) {
+      throw new TransportError({ code: 'FRAME_TOO_LARGE', sizeBytes: length, sizeBytesMax });
     }
     if (this.#state === 'open') this.#sender.send(length, parts);
   }

@@ -19,7 +19,10 @@ export interface Remote {
 /** One long-lived, encrypted, ordered stream of length-prefixed frames. */
 export interface Channel {
   readonly remote: Remote;
-  /** Longest frame that may come from now on; a longer one closes the channel. At first it is the host's limit. */
+  /**
+   * Longest frame that may come from now on; a longer one closes the channel. At first it is the host's limit. A higher value
+   * also applies to `send`.
+   */
   frameBytesMax?: number;
   /** `remote.peerId` as the far end sees it. What proves something with it proves it on this link alone. */
   readonly selfId?: string;

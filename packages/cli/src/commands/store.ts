@@ -25,7 +25,7 @@ export function storeCommand(io: Io): Command {
   return writeCommand(io, 'store')
     .description(
       `Creates or replaces a session. This also replaces its user, tags and time to live, or removes those that are not \
-given; --keep-ttl keeps them. Limits: id ${limits.idBytesMax} bytes, value 1 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
+given; --keep-ttl keeps them. Limits: id ${limits.idBytesMax} bytes, value 8 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
     )
     .argument('<id>', 'session id')
     .addArgument(new Argument('[value]', 'JSON, @FILE, or - for standard input (also without it, when piped)'))

@@ -11,7 +11,7 @@ export const bytesType = 'application/octet-stream';
 /** What JSON text may come as: `curl -d` calls it a form. */
 const jsonTypes = /^(application\/(json|x-www-form-urlencoded|.+\+json)|text\/(plain|json))?$/;
 /** JSON text may be longer than what is stored of it: spaces, escapes. */
-const textBytesMax = 8 * limits.valueBytesMax;
+const textBytesMax = 3 * limits.valueBytesMax;
 
 export interface Content<T> {
   /** By media type. */

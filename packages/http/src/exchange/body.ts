@@ -5,7 +5,7 @@ import { whenEnded } from './ending.ts';
 /** What all bodies take that are held at once. */
 const HELD_BYTES_MAX = 256 * 1_048_576;
 /** What is left of a body when its answer is known is still taken, up to this. */
-const REST_BYTES_MAX = 16 * 1_048_576;
+const REST_BYTES_MAX = 48 * 1_048_576;
 const REST_WITHIN_MS = 2_000;
 
 /** The bodies that a port holds: many senders together must not take more memory than there is. */

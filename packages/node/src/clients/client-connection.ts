@@ -4,17 +4,15 @@ import type { Logger } from '@holdfast/base';
 import { PassingMap } from '@holdfast/base';
 import type { RequestService } from '@holdfast/frontend';
 import {
-  type Answers,
   decodeRequestFrame,
-  encodeAnswer,
   encodeErrorFrame,
   encodeLeader,
   encodeReplyFrame,
   type Failure,
   failureOf,
-  frameHeadBytes,
   frameKinds,
   isQueryCode,
+  legacyLimits,
   limits,
   type Operation,
   operationCodes,
@@ -28,6 +26,7 @@ import {
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './client-handshake.ts';
+import { encodeAnswerWithin } from './size-limits.ts';
 
 const handshakeTimeoutMs = 5_000;
 /** Who has not shown yet that it may ask for anything is given little memory. A hello has some hundred bytes. */
@@ -69,6 +68,7 @@ export class ClientConnection implements ReplyTarget {
   #replies: WireReply[] = [];
   #repliesBytes = 0;
   #isPaused = false;
+  #frameBytesMax: number = legacyLimits.frameBytesMax;
 
   constructor(channel: Channel, ports: ClientConnectionPorts) {
     this.#channel = channel;
@@ -103,15 +103,9 @@ export class ClientConnection implements ReplyTarget {
     }
     let body: Uint8Array;
     try {
-      body = encodeAnswer(operation, answer as Answers[typeof operation]);
+      body = encodeAnswerWithin(this.#frameBytesMax, operation, answer);
     } catch (error) {
       this.#push({ number, ok: false, failure: failureOf(error) });
-      return;
-    }
-    if (body.length > limits.frameBytesMax - frameHeadBytes - replyHeadBytes) {
-      const { frameBytesMax: sizeBytesMax } = limits;
-      const failure = { code: 'TOO_LARGE', what: 'the answer', sizeBytes: body.length, sizeBytesMax } as const;
-      this.#push({ number, ok: false, failure });
       return;
     }
     this.#push({ number, ok: true, body });
@@ -156,7 +150,8 @@ export class ClientConnection implements ReplyTarget {
   #opened(client: AcceptedClient): void {
     this.#client = client;
     this.#state = 'open';
-    this.#channel.frameBytesMax = limits.frameBytesMax;
+    if (client.extensions.largeFrames === true) this.#frameBytesMax = limits.frameBytesMax;
+    this.#channel.frameBytesMax = this.#frameBytesMax;
     this.#timer?.cancel();
     const { clock, restriction } = this.#ports;
     this.#timer =
@@ -193,7 +188,7 @@ export class ClientConnection implements ReplyTarget {
     const { restriction, requests } = this.#ports;
     if (restriction !== undefined && !this.#isServed(request)) {
       requests.reject(client.principal, request, restriction.refusal, this);
-    } else if (this.#open.size > openRequestsMax || this.#openBytes > openBytesMax) {
+    } else if (this.#open.size > openRequestsMax || this.#openBytes > openBytesMax + excessOf(request)) {
       const problem = `this client has ${this.#open.size} requests (${this.#openBytes} bytes) open`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
     } else requests.submitEncoded(client, request, this);
@@ -250,4 +245,9 @@ export class ClientConnection implements ReplyTarget {
     this.#replies = [];
     this.#ports.onClose(this);
   }
+}
+
+/** A large request is accepted whatever its own size, so it does not count against the room that it needs. */
+function excessOf({ body }: WireRequest): number {
+  return body.length > legacyLimits.commandBytesMax ? body.length : 0;
 }

@@ -112,7 +112,8 @@ export class ClientHandshake {
       );
       this.#authenticate(credentials, ({ principal, verifier }) => {
         const proof = verifier === undefined ? null : nodeProof(verifier, transcript);
-        const about = { extensions: {}, ...this.#ports.welcome() };
+        const welcome = this.#ports.welcome();
+        const about = { ...welcome, extensions: { ...welcome.extensions, largeFrames: true } };
         this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));
         this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });
       });

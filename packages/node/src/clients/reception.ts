@@ -2,6 +2,7 @@ import {
   type Answers,
   type ClusterQuery,
   type Failure,
+  hasLegacyLimits,
   isAlwaysAnswered,
   isClusterQuery,
   type Overview,
@@ -16,12 +17,13 @@ import type { Replica } from '@holdfast/replica';
 import type { Administration } from '../members/administration.ts';
 import type { ClusterView } from '../members/cluster-view.ts';
 import type { ConsistencyCheck } from '../members/consistency-check.ts';
+import { legacyQueryFailure, legacyWriteFailure } from './size-limits.ts';
 
 /** Of the cluster's own commands that an answer may take. */
 const COMMAND_TIMEOUT_MS = 5_000;
 
 export interface ReceptionPorts {
-  readonly replica: Pick<Replica, 'requests' | 'notReady'>;
+  readonly replica: Pick<Replica, 'requests' | 'notReady' | 'machine'>;
   readonly view: ClusterView;
   readonly check: ConsistencyCheck;
   readonly administration: Administration;
@@ -47,14 +49,16 @@ export class Reception implements RequestSink {
     replyNumber: number,
   ): void {
     const { replica, notReady } = this.#ports;
-    const failure = notReady();
+    const failure = notReady() ?? (this.#hasLegacyLimits ? legacyWriteFailure(operationCode, body) : undefined);
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else replica.requests.submitWrite(identity, operationCode, body, timeoutMs, reply, replyNumber);
   }
 
   submitQuery(query: Query, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
     const { replica, notReady } = this.#ports;
-    const failure = isAlwaysAnswered(query) ? undefined : notReady();
+    const failure = isAlwaysAnswered(query)
+      ? undefined
+      : (notReady() ?? (this.#hasLegacyLimits ? legacyQueryFailure(query) : undefined));
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else if (!isClusterQuery(query)) replica.requests.submitQuery(query, timeoutMs, reply, replyNumber);
     else {
@@ -63,6 +67,12 @@ export class Reception implements RequestSink {
         (error) => reply.fail(replyNumber, failureOf(error)),
       );
     }
+  }
+
+  /** A replica that is not ready does not know the version, and refuses the request itself. */
+  get #hasLegacyLimits(): boolean {
+    const { replica } = this.#ports;
+    return hasLegacyLimits(replica.machine.version) && replica.notReady === undefined;
   }
 
   async #answer(query: ClusterQuery): Promise<Answers[ClusterQuery['type']]> {

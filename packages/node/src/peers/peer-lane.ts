@@ -1,7 +1,7 @@
 /** One outgoing channel to one peer, kept open: dialled, introduced, and dialled again with growing pauses. */
 
 import type { Logger } from '@holdfast/base';
-import { problemOf } from '@holdfast/protocol';
+import { limits, problemOf } from '@holdfast/protocol';
 import { type Clock, PeerError, type Timer } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
 import type { Member } from '../members/member-directory.ts';
@@ -15,7 +15,10 @@ export const laneProtocols: Readonly<Record<LaneName, string>> = {
   append: '/holdfast/raft-append/1',
 };
 /** Bytes that may wait in a lane; what comes beyond them is dropped, which Raft permits. */
-const queuedBytesMax: Readonly<Record<LaneName, number>> = { control: 1_048_576, append: 8 * 1_048_576 };
+const queuedBytesMax: Readonly<Record<LaneName, number>> = {
+  control: 1_048_576,
+  append: 8 * 1_048_576 + limits.entryBytesMax,
+};
 const dialTimeoutMs = 3_000;
 const redialMsMin = 20;
 const redialMsMax = 500;
@@ -155,6 +158,7 @@ export class PeerLane {
     }
     channel.onFrame = () => this.reset(new PeerError('MALFORMED', 'a frame on a channel that only we send on'));
     channel.onClose = (error) => this.reset(new PeerError('CLOSED', error?.message ?? 'closed by the peer'));
+    if (this.name === 'append') channel.frameBytesMax = limits.frameBytesMax;
     this.#state = 'open';
     this.#openedAtMs = this.#ports.clock.monotonicMs();
     const objection = this.#ports.onOpen(answer.welcome);

@@ -1,5 +1,6 @@
 /** Everything between this node and one other member: two lanes out, two lanes in, and whether they live. */
 
+import { limits } from '@holdfast/protocol';
 import type { Message, NodeId } from '@holdfast/raft';
 import { decodeMessages, type PeerClaim, PeerError, type PeerFrameHeader } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
@@ -71,6 +72,7 @@ export class PeerLink {
     const previous = this.#incoming.get(lane);
     if (previous !== undefined) drop(previous, new PeerError('CLOSED', 'replaced by a newer channel'));
     this.#observeBoot(bootCounter);
+    if (lane === 'append') channel.frameBytesMax = limits.frameBytesMax;
     this.#incoming.set(lane, channel);
     this.#heardAtMs = this.#ports.clock.monotonicMs();
     channel.onClose = () => {

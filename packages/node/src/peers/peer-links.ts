@@ -1,7 +1,7 @@
 /** The node's channels to all other members: who is dialled, who is let in, and which message takes which lane. */
 
 import type { Logger } from '@holdfast/base';
-import { limits } from '@holdfast/protocol';
+import { legacyLimits, limits } from '@holdfast/protocol';
 import type { Message, NodeId } from '@holdfast/raft';
 import {
   type Clock,
@@ -146,7 +146,11 @@ export class PeerLinks {
       if (frameHeaderBytes + messageSize > limits.frameBytesMax) {
         throw new RangeError(`${message.type} of ${messageSize} bytes does not fit a frame`);
       }
-      if (batch.length > 0 && (size + messageSize > limits.frameBytesMax || batch.length === messagesPerFrameMax)) {
+      // Only a single large entry makes a frame that earlier releases refuse.
+      if (
+        batch.length > 0 &&
+        (size + messageSize > legacyLimits.frameBytesMax || batch.length === messagesPerFrameMax)
+      ) {
         sent = this.#sendFrame(link, lane, batch, size) && sent;
         batch = [];
         size = frameHeaderBytes;

@@ -31,9 +31,7 @@ import { redisEndpointsCodec } from './redis-endpoints-codec.ts';
 
 export const peerQueryProtocol = '/holdfast/peer/1';
 const version = 1;
-const questionBytesMax = limits.frameBytesMax / 4;
-/** An entry may be that large. */
-const answerBytesMax = limits.frameBytesMax;
+const questionBytesMax = 1_048_576;
 const servedMax = 64;
 const requestTimeoutMs = 5_000;
 const confirmTimeoutMs = 2_000;
@@ -280,6 +278,7 @@ export class PeerQueries {
     this.#conversations.add(conversation);
     try {
       const answer = await this.#answer(await conversation.next(requestTimeoutMs), channel.remote.peerId);
+      channel.frameBytesMax = limits.frameBytesMax;
       conversation.send(encodeArray(['ok', answer]));
     } catch (error) {
       log('debug', 'a question of a peer failed', { peerId: channel.remote.peerId, problem: problemOf(error) });
@@ -337,8 +336,9 @@ export async function askOn<K extends PeerQuestionKind>(
   timeoutMs: number,
 ): Promise<PeerQuestions[K]['answer']> {
   const codec: Codec<K> = codecs[question.kind];
+  conversation.channel.frameBytesMax = limits.frameBytesMax;
   conversation.send(encodeArray([version, clusterId, question.kind, codec.ask(question)]));
-  const fields = open(await conversation.next(timeoutMs), answerBytesMax);
+  const fields = open(await conversation.next(timeoutMs), limits.frameBytesMax);
   if (fields.choice('kind', ['ok', 'refused']) === 'refused') {
     throw new RequestError(decodeFailure(fields.bytes('failure')));
   }

@@ -9,7 +9,7 @@ import { deeperKey, originalText, signByte } from './stored-text.ts';
 const options = { useRecords: false, moreTypes: false, copyBuffers: true };
 const packr = new Packr({ ...options, mapsAsObjects: true });
 const mapPackr = new Packr({ ...options, mapsAsObjects: false });
-const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueBytesMax, anyValue: true };
+const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
 
 /**
  * The value that was given to `encodeValue`. It is scanned first: no kind of value that runs code, bounded depth.

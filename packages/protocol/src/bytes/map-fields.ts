@@ -2,13 +2,15 @@
  * The top-level fields of session data that is one msgpack map with text keys, read and replaced as raw bytes: what a
  * patch does not name keeps the very bytes its writer chose.
  */
+
 import { RequestError } from '../errors.ts';
+import { checkItems } from '../limits/check-items.ts';
 import { limits } from '../limits/limits.ts';
 import { readLength, scanValue } from './pack.ts';
 import { textOfBytes } from './text.ts';
 
 /** One level less than session data may have: the map around the fields is a level too. */
-const fieldLimits = { depthMax: limits.valueDepthMax - 1, itemsMax: limits.valueBytesMax, anyValue: true };
+const fieldLimits = { depthMax: limits.valueDepthMax - 1, itemsMax: limits.valueItemsMax, anyValue: true };
 
 /** Where a field stands within the data. */
 export interface MapField {
@@ -46,12 +48,13 @@ export function fieldValueProblem(value: Uint8Array): string | undefined {
  * The data with some fields set and some removed. Fields keep their places; new ones come last, in the order given.
  * @param fields of `data`, from `readFields`
  * @param changes by field: one msgpack value; undefined removes the field
- * @throws {RequestError} TOO_LARGE over `limits.valueBytesMax`
+ * @throws {RequestError} TOO_LARGE over `sizeBytesMax`; VALIDATION for too many fields
  */
 export function spliceFields(
   data: Uint8Array,
   fields: ReadonlyMap<string, MapField>,
   changes: ReadonlyMap<string, Uint8Array | undefined>,
+  sizeBytesMax: number = limits.valueBytesMax,
 ): Uint8Array {
   const parts: Uint8Array[] = [];
   let count = 0;
@@ -71,7 +74,7 @@ export function spliceFields(
     parts.push(encodeText(name), value);
     count += 1;
   }
-  return join(encodeMapHead(count), parts);
+  return join(encodeMapHead(count), parts, sizeBytesMax);
 }
 
 /** Data of fields alone. @throws {RequestError} TOO_LARGE over `limits.valueBytesMax` */
@@ -79,12 +82,12 @@ export function dataOfFields(values: ReadonlyMap<string, Uint8Array | undefined>
   return spliceFields(new Uint8Array(0), new Map(), values);
 }
 
-function join(head: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
+function join(head: Uint8Array, parts: readonly Uint8Array[], sizeBytesMax: number): Uint8Array {
   let sizeBytes = head.length;
   for (const part of parts) sizeBytes += part.length;
-  if (sizeBytes > limits.valueBytesMax) {
+  if (sizeBytes > sizeBytesMax) {
     const what = 'the session data with these fields';
-    throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax: limits.valueBytesMax });
+    throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
   }
   const joined = new Uint8Array(sizeBytes);
   joined.set(head);
@@ -93,6 +96,7 @@ function join(head: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
     joined.set(part, at);
     at += part.length;
   }
+  checkItems(joined);
   return joined;
 }
 
@@ -126,10 +130,17 @@ function encodeMapHead(fields: number): Uint8Array {
   return Uint8Array.of(0xdf, fields >>> 24, (fields >>> 16) & 0xff, (fields >>> 8) & 0xff, fields & 0xff);
 }
 
+function textHead(length: number): readonly number[] {
+  if (length <= 0x1f) return [0xa0 | length];
+  if (length <= 0xff) return [0xd9, length];
+  if (length <= 0xffff) return [0xda, length >>> 8, length & 0xff];
+  return [0xdb, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff];
+}
+
 function encodeText(text: string): Uint8Array {
-  const bytes = new TextEncoder().encode(text);
+  const bytes = Buffer.from(text);
   const { length } = bytes;
-  const head = length <= 0x1f ? [0xa0 | length] : length <= 0xff ? [0xd9, length] : [0xda, length >>> 8, length & 0xff];
+  const head = textHead(length);
   const encoded = new Uint8Array(head.length + length);
   encoded.set(head);
   encoded.set(bytes, head.length);

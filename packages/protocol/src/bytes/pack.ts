@@ -55,6 +55,10 @@ export function malformed(what: string, problem: string): RequestError {
 
 const tooShort = 'it ends too early';
 
+export function tooManyItems(itemsMax: number): string {
+  return `it has more than ${itemsMax} values`;
+}
+
 /** Walks bytes that must be one msgpack value, without building it; returns what is wrong with them, if anything. */
 export function scan(bytes: Uint8Array, limits: PackLimits): string | undefined {
   const end = scanValue(bytes, 0, limits);
@@ -83,7 +87,7 @@ export function scanValue(
     open[level] = left - 1;
     if (at >= end) return tooShort;
     items += 1;
-    if (items > itemsMax) return `it has more than ${itemsMax} values`;
+    if (items > itemsMax) return tooManyItems(itemsMax);
     const token = bytes[at++] ?? 0;
     if (token < 0x80 || token >= 0xe0 || token === 0xc0 || token === 0xc2 || token === 0xc3) continue;
     let textBytes = -1;

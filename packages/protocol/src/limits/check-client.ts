@@ -4,6 +4,7 @@ import { fieldValueProblem } from '../bytes/map-fields.ts';
 import { excerpt } from '../bytes/text.ts';
 import type { FieldValue } from '../operations/shared/field-changes.ts';
 import type { Labels } from '../operations/shared/labels.ts';
+import { checkItems } from './check-items.ts';
 import {
   checkBytes,
   checkHowMany,
@@ -21,17 +22,24 @@ const bytes32 = 0xc6;
 const bytes32HeaderBytes = 5;
 
 /** Bytes that a user gave as they are (`--raw`) count without what msgpack puts before them; other values as stored. */
-export function checkData(data: Uint8Array): void {
+export function checkData(data: Uint8Array, bytesMax: number = limits.valueBytesMax): void {
   checkBytes(data, 'the session data');
-  if (data.length <= limits.valueBytesMax) return;
+  if (data.length > bytesMax) checkUserBytes(data, bytesMax);
+  checkItems(data);
+}
+
+function checkUserBytes(data: Uint8Array, bytesMax: number): void {
   const userBytes = data.length - bytes32HeaderBytes;
   const isBytes = data[0] === bytes32 && new DataView(data.buffer, data.byteOffset).getUint32(1) === userBytes;
   const sizeBytes = isBytes ? userBytes : data.length;
-  if (sizeBytes > limits.valueBytesMax) throw tooLarge('the session data', sizeBytes, limits.valueBytesMax);
+  if (sizeBytes > bytesMax) throw tooLarge('the session data', sizeBytes, bytesMax);
 }
 
-export function checkLabels({ user, tags, userLimit }: Labels): void {
-  if (user !== null) checkText(user, 'the user', limits.userBytesMax);
+export function checkLabels(id: string, { user, tags, userLimit }: Labels): void {
+  if (user !== null) {
+    checkText(user, 'the user', limits.userBytesMax);
+    checkText(id, 'the id of a session with a user', limits.userSessionIdBytesMax);
+  }
   checkTags(tags);
   if (userLimit === null) return;
   checkObject(userLimit, 'the limit of the user');

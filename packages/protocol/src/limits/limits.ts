@@ -1,9 +1,17 @@
 /** What one request may be. Every limit is checked where bytes enter: by the client, the CLI and the node. */
 export const limits = {
-  /** Session id, UTF-8 bytes. */
-  idBytesMax: 512,
+  /** Session id, UTF-8 bytes: room for a binary Redis key of 32 KiB. Stored formats have 16 bits for its length. */
+  idBytesMax: 44 * 1_024,
+  /** The id of a session that has a user: one record lists up to 1,000 of them. */
+  userSessionIdBytesMax: 512,
   /** Session data as stored, bytes. Data that is nothing but bytes counts without the 5 that mark it as such. */
-  valueBytesMax: 1_048_576,
+  valueBytesMax: 8 * 1_048_576,
+  /** Keys and values in session data, at all levels. Decoding them blocks the event loop. */
+  valueItemsMax: 1_048_576,
+  /** Top-level fields or members of data over 1 MiB. A change to one of them rewrites all. */
+  largeValueMembersMax: 65_536,
+  /** Data that `take` returns. The reply is kept for retries, and must fit the frame of every client. */
+  takeBytesMax: 3 * 1_048_576,
   /** Maps and arrays inside each other, where data is decoded. */
   valueDepthMax: 128,
   /** Objects and lists inside each other, of data that `encodeValue` makes: what is deeper than msgpack may be is packed. */
@@ -11,14 +19,16 @@ export const limits = {
   userBytesMax: 512,
   tagsMax: 16,
   tagBytesMax: 64,
-  /** One command with everything in it. */
-  commandBytesMax: 2 * 1_048_576,
+  /** The arguments of a Redis request or transaction. */
+  transactionBytesMax: 16 * 1_048_576,
+  /** One encoded command: a whole transaction with its overhead. */
+  commandBytesMax: 20 * 1_048_576,
   /** A batch is closed when it reaches this. */
   batchBytesMax: 1_048_576,
   /** One log entry without its record header. */
-  entryBytesMax: 3 * 1_048_576,
-  /** One frame on any stream. */
-  frameBytesMax: 4 * 1_048_576,
+  entryBytesMax: 22 * 1_048_576,
+  /** One frame between authenticated ends that both support it. */
+  frameBytesMax: 24 * 1_048_576,
   listPageBytesMax: 1_048_576,
   listLimitMax: 10_000,
   /** Events of one answer to a watcher, about; and their bytes, unless one alone has more. */
@@ -61,9 +71,26 @@ export const limits = {
   clientsMax: 100_000,
   shardsMax: 4_096,
   /** Sessions of a backup in one command that stages them: one of the largest, or many. */
-  restoreChunkBytesMax: 1_572_864,
+  restoreChunkBytesMax: 9 * 1_048_576,
   /** Backups that hold the log at once; a further one takes the place of the oldest. */
   backupHoldsMax: 8,
   /** How long the log is kept for the next link of a backup (log time). */
   backupHoldMs: 24 * 3_600_000,
 } as const;
+
+/** The limits before state machine version 3, and of earlier releases. Log replay and stored ids depend on these values. */
+export const legacyLimits = {
+  idBytesMax: 512,
+  valueBytesMax: 1_048_576,
+  commandBytesMax: 2 * 1_048_576,
+  frameBytesMax: 4 * 1_048_576,
+  restoreChunkBytesMax: 1_572_864,
+} as const;
+
+export function hasLegacyLimits(machineVersion: number): boolean {
+  return machineVersion < 3;
+}
+
+export function limitsAt(machineVersion: number): Readonly<Record<keyof typeof legacyLimits, number>> {
+  return hasLegacyLimits(machineVersion) ? legacyLimits : limits;
+}

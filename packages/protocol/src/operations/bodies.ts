@@ -1,8 +1,9 @@
 /** Bodies of requests and answers: what stands in frames and, for commands, the same bytes in the log. */
 
 import { RequestError } from '../errors.ts';
-import { tooLarge } from '../limits/check-values.ts';
-import { limits } from '../limits/limits.ts';
+import { checkData } from '../limits/check-client.ts';
+import { checkText, tooLarge } from '../limits/check-values.ts';
+import { legacyLimits, limits } from '../limits/limits.ts';
 import { definitionOf, definitionOfCode } from './lookup.ts';
 import type { Answers, Command, CommandType, Operation, Query, SystemAnswers } from './table.ts';
 
@@ -59,6 +60,24 @@ export function decodeQuery(operationCode: number, body: Uint8Array): Query {
 /** As `checkCommand`. */
 export function checkQuery(query: Query): void {
   definitionOf(query.type).check?.(query);
+}
+
+/**
+ * Refuses a request that a cluster before state machine version 3 does not accept.
+ * @throws {RequestError} TOO_LARGE
+ */
+export function checkLegacyLimits(request: Command | Query): void {
+  const { idBytesMax, valueBytesMax, restoreChunkBytesMax } = legacyLimits;
+  const definition = definitionOf(request.type);
+  if (definition.kind === 'system write') return;
+  for (const id of definition.idsOf?.(request) ?? []) checkText(id, 'the session id', idBytesMax);
+  if ('filter' in request && request.filter.prefix) checkText(request.filter.prefix, 'the prefix', idBytesMax);
+  if (request.type === 'watch' && request.filter.id) checkText(request.filter.id, 'the session id', idBytesMax);
+  if (request.type === 'store') checkData(request.data, valueBytesMax);
+  if (request.type === 'txn') for (const part of [...request.thenDo, ...request.elseDo]) checkLegacyLimits(part);
+  if (request.type === 'restore-chunk' && request.chunk.length > restoreChunkBytesMax) {
+    throw tooLarge('the chunk', request.chunk.length, restoreChunkBytesMax);
+  }
 }
 
 type AnyAnswers = Answers & SystemAnswers;

@@ -2,7 +2,7 @@
  * Reads keys and encodes them as the Redis port does. Replies count against the source's `maxmemory` and can cause
  * evictions, so only one batch of bounded size is in flight.
  */
-import { isRequestError, limits } from '@holdfast/protocol';
+import { isRequestError, legacyLimits, limits } from '@holdfast/protocol';
 import { encodeText, encodeValue, fieldNameOf, ReplyError } from '@holdfast/redis/values';
 import type { SourceCommand, SourceConnection } from './connection.ts';
 import { SourceUnavailable } from './errors.ts';
@@ -29,7 +29,8 @@ type Content = Pick<SourceKey, 'data' | 'skipReason'>;
 /** A larger value is a batch of its own. */
 const batchBytesMax = 256 * 1_024;
 const attemptsMax = 10;
-const tooLarge: Content = { skipReason: 'larger than 1 MiB' };
+const tooLarge: Content = { skipReason: 'larger than 8 MiB' };
+const tooManyElements: Content = { skipReason: 'larger than 1 MiB with more than 65,536 elements' };
 const noSuchKey = -2;
 
 export class KeyReader implements SourceClock {
@@ -135,7 +136,8 @@ function isReadable(entry: SizedKey): boolean {
   return !entry.isTooLarge && (entry.type === 'string' || isCollection(entry));
 }
 
-function withoutValue({ key, type, isTooLarge }: SizedKey): SourceKey {
+function withoutValue({ key, type, isTooLarge, elements }: SizedKey): SourceKey {
+  if (elements > limits.largeValueMembersMax) return { key, expiresAt: null, ...tooManyElements };
   if (type === 'none') return { key, expiresAt: null };
   return { key, expiresAt: null, ...(isTooLarge ? tooLarge : { skipReason: type === 'zset' ? 'sorted set' : type }) };
 }
@@ -179,9 +181,11 @@ function* pairs(type: string, items: readonly Buffer[]): Generator<[Buffer, Buff
 function encodeCollection(value: Map<string, Uint8Array> | Set<string>): Content {
   try {
     const data = encodeValue(value);
+    if (data.length > legacyLimits.valueBytesMax && value.size > limits.largeValueMembersMax) return tooManyElements;
     return data.length > limits.valueBytesMax ? tooLarge : { data };
   } catch (error) {
     if (isRequestError(error) && error.code === 'TOO_LARGE') return tooLarge;
+    if (isRequestError(error) && error.code === 'VALIDATION') return tooManyElements;
     throw error;
   }
 }

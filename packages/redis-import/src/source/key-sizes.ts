@@ -1,5 +1,5 @@
 /** Measures keys before their values are requested. */
-import { limits } from '@holdfast/protocol';
+import { legacyLimits, limits } from '@holdfast/protocol';
 import type { SourceConnection } from './connection.ts';
 
 export interface SizedKey {
@@ -13,7 +13,7 @@ export interface SizedKey {
 }
 
 /** A collection with more distinct elements than this cannot fit into a session. */
-const elementsMax = limits.valueBytesMax / 3;
+const elementsMax = legacyLimits.valueBytesMax / 3;
 /** Generous bounds on Redis's memory overhead, so that a collection that fits is not ruled out. */
 const elementOverheadBytes = 256;
 const allocationFactor = 4;

@@ -1,5 +1,6 @@
 /** Commands on strings. */
 
+import { limits } from '@holdfast/protocol';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Keyspace } from '../work/keyspace.ts';
 import { tooLong } from '../work/problems.ts';
@@ -10,7 +11,7 @@ import { setMany } from './many-keys.ts';
 
 const empty = Buffer.alloc(0);
 /** Longer strings are refused when they are written; no memory is taken for them before. */
-const lengthMax = 1_048_576;
+const lengthMax = limits.valueBytesMax;
 
 interface SetOptions {
   readonly expiry: { readonly unit: TimeUnit; readonly at: number } | undefined;

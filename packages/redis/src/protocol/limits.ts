@@ -1,5 +1,7 @@
 /** What one request may be. Where Redis has the same limit, it is that of Redis. */
+import { limits } from '@holdfast/protocol';
 
+export const keyBytesMax = 32_768;
 /** Arguments of one request. */
 export const argumentsMax = 1_048_576;
 /** One argument; longer ones end the connection. */
@@ -7,10 +9,10 @@ export const argumentBytesMax = 512 * 1_048_576;
 /** A line: an inline command, or the head of an array or of an argument. */
 export const lineBytesMax = 65_536;
 /** Arguments of one request are kept up to here. Beyond, the request is read to its end and refused, as no command takes it. */
-export const requestBytesMax = 16 * 1_048_576;
+export const requestBytesMax = limits.transactionBytesMax;
 /** Who has not shown yet that it may ask is given little memory. */
 export const strangerArgumentsMax = 10;
 export const strangerArgumentBytesMax = 16_384;
 /** A channel or a pattern: room for the longest key behind `__keyspace@15__:`. */
-export const channelBytesMax = 1_024;
+export const channelBytesMax = keyBytesMax + 1_024;
 export const messageBytesMax = 524_288;

@@ -2,8 +2,10 @@
  * Keys of Redis as ids of sessions, both ways. A key that is text is its own id, so that every tool shows it as it is. Other
  * databases than 0, and keys that no id can be, have a sign before them which no application types.
  */
+
 import { isUtf8 } from 'node:buffer';
-import { limits, textAt, utf8Bytes } from '@holdfast/protocol';
+import { legacyLimits, textAt, utf8Bytes } from '@holdfast/protocol';
+import { keyBytesMax } from '../protocol/limits.ts';
 import { ReplyError } from '../protocol/reply.ts';
 
 export const databasesMax = 16;
@@ -12,6 +14,8 @@ export const databasesMax = 16;
 export const databaseSign = '\u0010';
 /** Stands before the bytes of a key, one character for each. */
 const bytesSign = '\u0011';
+/** Beyond these bytes a binary key continues in base64url, which takes at most 4 bytes of UTF-8 for 3 instead of 6. */
+const plainBytesMax = legacyLimits.idBytesMax;
 const firstSign = 0x10;
 const lastSign = 0x11;
 
@@ -22,12 +26,19 @@ export function prefixOf(database: number): string {
 
 /** @throws {ReplyError} for a key that is too long */
 export function idOf(database: number, key: Buffer): string {
-  const id = prefixOf(database) + nameOf(key);
-  // A character is at most three bytes, so that short ids need no count.
-  if (id.length * 3 > limits.idBytesMax && utf8Bytes(id) > limits.idBytesMax) {
-    throw new ReplyError(`ERR key is too long: at most ${limits.idBytesMax} bytes are possible`);
-  }
-  return id;
+  if (key.length > keyBytesMax) throw keyTooLong(keyBytesMax);
+  const name = nameOf(key);
+  if (key.length <= plainBytesMax || !name.startsWith(bytesSign)) return prefixOf(database) + name;
+  return prefixOf(database) + name.slice(0, 1 + plainBytesMax) + key.toString('base64url', plainBytesMax);
+}
+
+/** @throws {ReplyError} for an id that a cluster before state machine version 3 refuses */
+export function checkLegacyId(id: string): void {
+  if (utf8Bytes(id) > legacyLimits.idBytesMax) throw keyTooLong(legacyLimits.idBytesMax);
+}
+
+function keyTooLong(bytesMax: number): ReplyError {
+  return new ReplyError(`ERR key is too long: at most ${bytesMax} bytes are possible`);
 }
 
 function nameOf(key: Buffer): string {
@@ -48,14 +59,18 @@ export function keyOf(database: number, id: string): Buffer | undefined {
   const prefix = prefixOf(database);
   if (!id.startsWith(prefix) || (database === 0 && id.startsWith(databaseSign))) return undefined;
   const name = id.slice(prefix.length);
-  return name.startsWith(bytesSign) ? Buffer.from(name.slice(1), 'latin1') : Buffer.from(name, 'utf8');
+  if (name.length <= 1 + plainBytesMax || !name.startsWith(bytesSign)) return fieldOf(name);
+  return Buffer.concat([
+    fieldOf(name.slice(0, 1 + plainBytesMax)),
+    Buffer.from(name.slice(1 + plainBytesMax), 'base64url'),
+  ]);
 }
 
-/** What ids begin with whose keys begin with `start`: as text, and as bytes. */
+/** What ids begin with whose keys begin with `start`: as text, and as bytes. Other long binary keys may match too. */
 export function prefixesOf(database: number, start: Buffer): readonly string[] {
   const prefix = prefixOf(database);
   if (start.length === 0) return [prefix];
-  const asBytes = prefix + bytesSign + start.toString('latin1');
+  const asBytes = prefix + bytesSign + start.toString('latin1', 0, plainBytesMax);
   return isUtf8(start) ? [prefix + start.toString('utf8'), asBytes] : [asBytes];
 }
 

@@ -1,18 +1,23 @@
 /** Strings of Redis as msgpack values, both ways: text as text, so that every tool shows it, and other bytes as bytes. */
 import { isUtf8 } from 'node:buffer';
-import { decodeStored, limits, passingBytes } from '@holdfast/protocol';
+import { decodeStored, legacyLimits, limits, passingBytes } from '@holdfast/protocol';
 
 /** What msgpack puts before the longest string. Of bytes it does not count against the limit, of text it does. */
 const headBytesMax = 5;
 
 export function encodeText(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
-  const isText = length <= limits.valueBytesMax - headBytesMax && isUtf8(bytes);
+  const isText =
+    !isJustWithin(legacyLimits.valueBytesMax, length) && !isJustWithin(limits.valueBytesMax, length) && isUtf8(bytes);
   const head = isText ? textHead(length) : bytesHead(length);
   const value = passingBytes(head.length + length);
   value.set(head);
   value.set(bytes, head.length);
   return value;
+}
+
+function isJustWithin(bytesMax: number, length: number): boolean {
+  return length > bytesMax - headBytesMax && length <= bytesMax;
 }
 
 function textHead(length: number): readonly number[] {

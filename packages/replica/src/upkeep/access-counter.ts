@@ -6,6 +6,8 @@ import { type CountedSession, ReadCounts } from './read-counts.ts';
 const FLUSH_INTERVAL_MS = 1_000;
 /** Sessions with uncounted reads at most; reaching it flushes early, and reads of others are not counted until then. */
 const SESSIONS_MAX = 131_072;
+/** The same for the bytes of their ids. */
+const BYTES_MAX = 32 * 1_048_576;
 const COMMAND_TIMEOUT_MS = 10_000;
 /** Counts are not worth a longer stop, as where all nodes stop at once and nobody is left to commit them. */
 const STOP_MAX_MS = 2_000;
@@ -85,9 +87,9 @@ export class AccessCounter {
   #note(session: CountedSession, nowMs: number, reads: number): UncountedReads {
     const counts = this.#counts;
     let row = counts.find(session);
-    if (row < 0 && counts.size < SESSIONS_MAX) row = counts.add(session);
+    if (row < 0 && !isFull(counts)) row = counts.add(session);
     if (row >= 0) counts.note(row, reads, nowMs);
-    if (this.#timer === undefined || counts.size === SESSIONS_MAX) this.#schedule();
+    if (this.#timer === undefined || isFull(counts)) this.#schedule();
     return this.#together(session, row);
   }
 
@@ -104,8 +106,7 @@ export class AccessCounter {
     if (this.#stopped || this.#flush !== undefined) return;
     const { clock } = this.#ports;
     this.#timer?.cancel();
-    const isFull = this.#counts.size >= SESSIONS_MAX;
-    const dueMs = isFull ? 0 : Math.max(0, this.#flushedAtMs + FLUSH_INTERVAL_MS - clock.monotonicMs());
+    const dueMs = isFull(this.#counts) ? 0 : Math.max(0, this.#flushedAtMs + FLUSH_INTERVAL_MS - clock.monotonicMs());
     this.#timer = clock.after(dueMs, () => void this.#flushNow());
   }
 
@@ -126,11 +127,13 @@ export class AccessCounter {
     this.#flushedAtMs = clock.monotonicMs();
     // Evenly over the interval: applied one after the other, many of them would hold up every node at once.
     // Larger commands would cost less, but a node that must read their sessions from disk would miss heartbeats.
-    const commands = Math.ceil(this.#flushing.size / limits.idsPerCommandMax);
+    const commands = Math.ceil(
+      Math.max(this.#flushing.size / limits.idsPerCommandMax, this.#flushing.rows.end / limits.batchBytesMax),
+    );
     const pauseMs = Math.floor(FLUSH_INTERVAL_MS / commands);
     try {
       for (let row = 0; row < this.#flushing.rows.end; ) {
-        const accesses = this.#flushing.rows.part(row, limits.idsPerCommandMax);
+        const accesses = this.#flushing.rows.part(row, limits.idsPerCommandMax, limits.batchBytesMax);
         row += accesses.end;
         await this.#replicate(accesses, row);
         if (commands > 1) await this.#pause(pauseMs);
@@ -184,4 +187,8 @@ export class AccessCounter {
     this.#sequence += 1;
     return { ...this.#identity, sequence: this.#sequence, lowestUnanswered: this.#sequence };
   }
+}
+
+function isFull(counts: ReadCounts): boolean {
+  return counts.size >= SESSIONS_MAX || counts.rows.end >= BYTES_MAX;
 }

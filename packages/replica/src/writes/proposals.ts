@@ -6,6 +6,7 @@ import {
   batchCommandBytes,
   encodeBatch,
   type Failure,
+  legacyLimits,
   limits,
   type Operation,
   type RequestIdentity,
@@ -15,6 +16,8 @@ import { firstVersion, type Reply, refuseAbove } from '@holdfast/sessions';
 /** Own commands waiting for their outcome at most; more are refused, since they would only wait. */
 const COMMANDS_MAX = 8_192;
 const BYTES_MAX = 8 * 1_048_576;
+/** Commands over 2 MiB have a budget of their own, so that neither kind keeps the other out. */
+const LARGE_BYTES_MAX = 32 * 1_048_576;
 /** Own batches proposed and not yet applied at most. What arrives meanwhile makes the next batch larger. */
 const BATCHES_IN_FLIGHT_MAX = 4;
 /** With so many commands under way the next batch is let grow, but for no longer than this and a tick. */
@@ -22,6 +25,8 @@ const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /** A proposal not applied for this long may have been lost on its way: it is proposed again. */
 const RESEND_AFTER_MS = 1_000;
+/** That time is allowed for each such part of a large batch. */
+const RESEND_BYTES = 4 * 1_048_576;
 
 /** Who waits for one command. */
 interface Waiter {
@@ -77,7 +82,7 @@ export class Proposals {
   readonly #inFlight = new Map<number, Batch>();
   #nextNumber = 1;
   #commandCount = 0;
-  #sizeBytes = 0;
+  readonly #sizeBytes = { small: 0, large: 0 };
   #isClosed = false;
 
   constructor(ports: ProposalsPorts) {
@@ -86,7 +91,7 @@ export class Proposals {
 
   /** What was taken in and has no outcome yet. */
   get sizeBytes(): number {
-    return this.#sizeBytes;
+    return this.#sizeBytes.small + this.#sizeBytes.large;
   }
 
   /** Queues one command; its outcome goes to `target`. Refuses at once when too much waits already. */
@@ -102,10 +107,12 @@ export class Proposals {
       target.fail(number, stopping);
       return;
     }
-    if (this.#commandCount >= COMMANDS_MAX || this.#sizeBytes + body.length > BYTES_MAX) {
+    const budget = budgetOf(body);
+    const bytesMax = budget === 'large' ? LARGE_BYTES_MAX : BYTES_MAX;
+    if (this.#commandCount >= COMMANDS_MAX || this.#sizeBytes[budget] + body.length > bytesMax) {
       target.fail(number, {
         code: 'OVERLOADED',
-        problem: `this node has ${this.#commandCount} writes (${this.#sizeBytes} bytes) waiting already`,
+        problem: `this node has ${this.#commandCount} writes (${this.sizeBytes} bytes) waiting already`,
       });
       return;
     }
@@ -125,7 +132,7 @@ export class Proposals {
     batch.version = Math.max(batch.version, version);
     if (deadlineMs < batch.earliestDeadlineMs) batch.earliestDeadlineMs = deadlineMs;
     this.#commandCount += 1;
-    this.#sizeBytes += sizeBytes;
+    this.#sizeBytes[budget] += sizeBytes;
     this.#ports.wake();
   }
 
@@ -204,7 +211,7 @@ export class Proposals {
       if (!batch.waiters.some(isWaiting)) {
         this.#inFlight.delete(batch.number);
         this.#drop(batch);
-      } else if (!batch.isAppended && nowMs - (batch.proposedAtMs ?? nowMs) >= RESEND_AFTER_MS) {
+      } else if (!batch.isAppended && nowMs - (batch.proposedAtMs ?? nowMs) >= resendAfterMs(batch)) {
         this.#propose(batch);
       }
     }
@@ -302,7 +309,7 @@ export class Proposals {
       const sizeBytes = batchCommandBytes(command);
       batch.sizeBytes -= sizeBytes;
       this.#commandCount -= 1;
-      this.#sizeBytes -= sizeBytes;
+      this.#sizeBytes[budgetOf(command.body)] -= sizeBytes;
       return false;
     });
     batch.waiters = waiters.filter(isWaiting);
@@ -331,7 +338,7 @@ export class Proposals {
 
   #release(batch: Batch): void {
     this.#commandCount -= batch.commands.length;
-    for (const command of batch.commands) this.#sizeBytes -= batchCommandBytes(command);
+    for (const command of batch.commands) this.#sizeBytes[budgetOf(command.body)] -= batchCommandBytes(command);
   }
 }
 
@@ -339,4 +346,12 @@ const stopping: Failure = { code: 'NOT_READY', problem: 'the node is stopping' }
 
 function isWaiting(waiter: Waiter | undefined): boolean {
   return waiter !== undefined;
+}
+
+function budgetOf(body: Uint8Array): 'small' | 'large' {
+  return body.length > legacyLimits.commandBytesMax ? 'large' : 'small';
+}
+
+function resendAfterMs({ sizeBytes }: Batch): number {
+  return RESEND_AFTER_MS * Math.max(1, sizeBytes / RESEND_BYTES);
 }

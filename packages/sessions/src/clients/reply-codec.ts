@@ -5,9 +5,11 @@ import {
   decodeFailure,
   encodeAnswer,
   encodeFailure,
+  type Failure,
   isClientCommandCode,
   isSystemCommandCode,
   keptBytesOf,
+  legacyLimits,
   operationCodes,
   operationOf,
   RequestError,
@@ -22,7 +24,7 @@ const failureCode = 0;
 export function writeReply(to: PackWriter, reply: Reply): void {
   if (!reply.ok) {
     to.integer(failureCode);
-    to.binary(encodeFailure(reply.failure));
+    to.binary(encodeFailure(withShortId(reply.failure)));
     return;
   }
   const { operation, answer } = reply;
@@ -47,4 +49,10 @@ export function decodeReply(code: number, body: Uint8Array): Reply {
 /** Bytes of a reply that may be large; failures are small. */
 export function largeBytesOf(reply: Reply): number {
   return reply.ok ? keptBytesOf(reply.operation, reply.answer) : 0;
+}
+
+/** Keeps failures small. Whoever retries knows the full id. */
+function withShortId(failure: Failure): Failure {
+  if (!('id' in failure) || failure.id.length <= legacyLimits.idBytesMax) return failure;
+  return { ...failure, id: `${failure.id.slice(0, legacyLimits.idBytesMax).toWellFormed()}…` };
 }

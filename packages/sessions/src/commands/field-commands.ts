@@ -6,6 +6,7 @@ import {
   encodeNumber,
   type FieldValue,
   isSameValue,
+  limitsAt,
   type MapField,
   type RequestOf,
   readFields,
@@ -172,7 +173,7 @@ function dataChanges(
 ): Partial<SessionRecord> {
   if (changed.size === 0) return {};
   const revision = state.revision + 1;
-  const data = spliceFields(record.data, fields, changed);
+  const data = spliceFields(record.data, fields, changed, limitsAt(state.version).valueBytesMax);
   return {
     data,
     sizeBytes: data.length,

@@ -1,5 +1,5 @@
 /** Commands after which a session is no longer under its id. */
-import type { RequestOf, Session } from '@holdfast/protocol';
+import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
 import { hashId } from '../hash.ts';
 import { isLive, metadataOf, plain } from '../records/session-record.ts';
@@ -33,6 +33,7 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
 export function runTake({ changes, times }: Context, { id }: RequestOf<'take'>): Reply {
   const record = changes.get(id, hashId(id));
   if (record === undefined || !isLive(record, times.timeMs)) return notFound(id);
+  if (record.sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', record.sizeBytes, limits.takeBytesMax);
   const answer: Session = { id, data: copyOf(record.data), metadata: metadataOf(record) };
   changes.remove(record);
   return { ok: true, operation: 'take', answer };

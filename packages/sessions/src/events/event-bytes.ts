@@ -4,9 +4,11 @@ import {
   type EventFilter,
   type EventPlace,
   eventTypes,
+  legacyLimits,
   RequestError,
   type SessionEvent,
   type SessionMetadata,
+  utf8Bytes,
 } from '@holdfast/protocol';
 import { utf8Copy } from '../bytes.ts';
 import type { PackReader } from '../pack-reader.ts';
@@ -86,20 +88,31 @@ function readMetadata(from: PackReader): SessionMetadata {
 const otherBytes = 128;
 
 export function sizeOf({ id, data, metadata }: SessionEvent): number {
-  let sizeBytes = otherBytes + id.length + (metadata.user?.length ?? 0) + (data?.length ?? 0);
+  let sizeBytes = otherBytes + utf8Bytes(id) + (metadata.user?.length ?? 0) + (data?.length ?? 0);
   for (const tag of metadata.tags) sizeBytes += tag.length;
   return sizeBytes;
 }
 
-/** Bytes of the last data that an event carries. */
+/** What an event counts against the byte limit of the event log: its last data, and the excess of a long id. */
+export function dataBytesOf({ id, data }: SessionEvent): number {
+  return (data?.length ?? 0) + (id.length * 3 > legacyLimits.idBytesMax ? excessOf(utf8Bytes(id)) : 0);
+}
+
+function excessOf(idBytes: number): number {
+  return Math.max(0, idBytes - legacyLimits.idBytesMax);
+}
+
+/** `dataBytesOf` an encoded event. */
 export function readDataBytes(from: PackReader): number {
   from.array();
   // Up to the metadata, and up to its tags.
-  for (let i = 0; i < 5; i++) from.skip();
+  for (let i = 0; i < 3; i++) from.skip();
+  const idBytes = from.skip();
+  from.skip();
   from.array();
   for (let i = 0; i < 9; i++) from.skip();
   for (let left = from.array(); left > 0; left -= 1) from.skip();
-  return from.skip();
+  return from.skip() + excessOf(idBytes);
 }
 
 export function readPlace(from: PackReader): EventPlace {

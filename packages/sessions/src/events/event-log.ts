@@ -52,7 +52,7 @@ export class EventLog {
     const start = behind(revision);
     const [changesFrom, touchesFrom] = loaded?.keptFrom ?? [start, start];
     this.#changes = new EventRing(eventKinds.change, changesFrom, { countMax: eventsMax, dataBytesMax });
-    this.#touches = new EventRing(eventKinds.touch, touchesFrom, { countMax: touchesMax, dataBytesMax: 0 });
+    this.#touches = new EventRing(eventKinds.touch, touchesFrom, { countMax: touchesMax, dataBytesMax });
     for (const page of loaded?.changes ?? []) this.#changes.load(page);
     for (const page of loaded?.touches ?? []) this.#touches.load(page);
   }

@@ -1,7 +1,7 @@
 import type { EventPlace, SessionEvent } from '@holdfast/protocol';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
-import { readDataBytes, readEvent, readPlace, writeEvent } from './event-bytes.ts';
+import { dataBytesOf, readDataBytes, readEvent, readPlace, writeEvent } from './event-bytes.ts';
 
 /** Bounds of what stands under one key in the engine. A start takes such pages up again: never lower them. */
 const pageEvents = 128;
@@ -57,7 +57,7 @@ export class EventPage {
     writeEvent(this.#events, event);
     this.#count += 1;
     this.#starts[this.#count] = this.#events.length;
-    this.#dataBytes += event.data?.length ?? 0;
+    this.#dataBytes += dataBytesOf(event);
   }
 
   /** Its data is a view: bytes of events never change, they only become more. */

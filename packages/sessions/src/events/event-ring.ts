@@ -1,7 +1,7 @@
 import { type EventFilter, type EventPlace, isBefore, placeAfter, type SessionEvent } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import { eventKey } from '../engine/keys.ts';
-import { matcherOf, sizeOf } from './event-bytes.ts';
+import { dataBytesOf, matcherOf, sizeOf } from './event-bytes.ts';
 import type { StoredPage } from './event-codec.ts';
 import { EventPage, wholePageEvents } from './event-page.ts';
 
@@ -49,7 +49,7 @@ export class EventRing {
   add(event: SessionEvent): void {
     this.#append(event);
     const { countMax, dataBytesMax } = this.#bounds;
-    let mayPushOut = Math.max(pushedOutBytes, 2 * (event.data?.length ?? 0));
+    let mayPushOut = Math.max(pushedOutBytes, 2 * dataBytesOf(event));
     for (;;) {
       const oldest = this.#pages[0];
       if (oldest === undefined) return;
@@ -129,7 +129,7 @@ export class EventRing {
       last === undefined || last.isClosed ? this.#begin(eventKey(this.#kind, event.revision, event.order)) : last;
     page.add(event);
     this.#count += 1;
-    this.#dataBytes += event.data?.length ?? 0;
+    this.#dataBytes += dataBytesOf(event);
   }
 
   #begin(key: Uint8Array): EventPage {

@@ -2,7 +2,7 @@
  * Sessions of a backup on their way into a cluster: each as u32 length and the item that a snapshot holds of it. A chunk
  * comes from outside, so all of it is checked before it is kept: what was staged must be fit to be applied.
  */
-import { checkCommand, RequestError } from '@holdfast/protocol';
+import { checkCommand, checkLegacyLimits, hasLegacyLimits, machineVersionMax, RequestError } from '@holdfast/protocol';
 import { viewOf } from '../bytes.ts';
 import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
 import type { SessionRecord } from '../types.ts';
@@ -34,12 +34,13 @@ export function* readRestoreChunk(
   chunk: Uint8Array,
   shards: number,
   hashBytes: (bytes: Uint8Array, seed: number) => number,
+  machineVersion: number = machineVersionMax,
 ): Generator<SessionRecord> {
   for (let at = 0; at < chunk.length; ) {
     const end = at + lengthBytes + (at + lengthBytes <= chunk.length ? viewOf(chunk).getUint32(at) : 0);
     if (at + lengthBytes > chunk.length || end > chunk.length) throw wrong('it ends within a session');
     const record = decodeItem(chunk.subarray(at + lengthBytes, end), shards, hashBytes);
-    checkRecord(record);
+    checkRecord(record, machineVersion);
     yield record;
     at = end;
   }
@@ -54,10 +55,12 @@ function decodeItem(item: Uint8Array, shards: number, hashBytes: (bytes: Uint8Ar
   }
 }
 
-function checkRecord(record: SessionRecord): void {
+function checkRecord(record: SessionRecord, machineVersion: number): void {
   const { id, data, ttlMs, lifetimeMs, user, tags } = record;
   const asStored = { userLimit: null, ifAbsent: false, ifRevision: null, keepTtl: false };
-  checkCommand({ type: 'store', id, data, ttlMs, lifetimeMs, user, tags, ...asStored });
+  const command = { type: 'store', id, data, ttlMs, lifetimeMs, user, tags, ...asStored } as const;
+  if (hasLegacyLimits(machineVersion)) checkLegacyLimits(command);
+  checkCommand(command);
   for (const number of [record.createdAt, record.lastAccessedAt, record.expiresAt ?? 0, record.accessCount]) {
     if (!Number.isSafeInteger(number) || number < 0) throw wrong(`session ${id} has the number ${number}`);
   }

@@ -40,7 +40,7 @@ export function runRestoreChunk(context: Context, command: RestoreChunkCommand):
   if (restore === undefined) return refused(gone);
   if (command.number > restore.chunks) return refused(outOfOrder(command.number, restore.chunks));
   if (command.number === restore.chunks) {
-    for (const _record of readRestoreChunk(command.chunk, state.counters.shards, hashBytes)) {
+    for (const _record of readRestoreChunk(command.chunk, state.counters.shards, hashBytes, state.version)) {
       // Reading is checking.
     }
     staging.put(restore.chunks, command.chunk);

@@ -1,4 +1,4 @@
-/** List cursors: the id of the last item, and a check that it is ours and of this filter. */
+/** List cursors: the id of the last item (see `positionOf` for long ones), and a check that it is ours and of this filter. */
 import { type ListFilter, RequestError } from '@holdfast/protocol';
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
 import { finish, murmur3 } from '../hash.ts';

@@ -1,10 +1,11 @@
 /** `list` and `count` by filter, in slices, as of the moment of the call. */
+
 import { type Answers, type ListFilter, type ListItem, limits, type RequestOf } from '@holdfast/protocol';
 import type { Engine, EngineSnapshot } from '@holdfast/storage';
 import { copyOf, utf8Copy } from '../bytes.ts';
 import { readFailure } from '../engine/engine-damage.ts';
 import { dataKey, sessionKey } from '../engine/keys.ts';
-import { type HashBytes, hashId, shardOf } from '../hash.ts';
+import { type HashBytes, hashId } from '../hash.ts';
 import { dataOf, decodeSession, type SessionHead } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { metadataOf } from '../records/session-record.ts';
@@ -12,8 +13,8 @@ import { StoredRecord } from '../records/stored-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { matches } from './list-filter.ts';
+import { inListOrder, isLong, positionOf, scanStartOf } from './long-ids.ts';
 import { matching, named, type StateView, type Wanted } from './matching.ts';
-import type { Place } from './scan-order.ts';
 import { scanFor } from './scan-ranges.ts';
 
 /** What a page is asked to hold. */
@@ -46,13 +47,24 @@ export class Lister {
 
   async list({ filter, limit, cursor, withData = false }: ListPage, nowMs: number): Promise<Answers['list']> {
     const { cursorSecret } = this.#options;
-    const order = { after: cursor === null ? undefined : this.#placeOf(cursor, filter), limit: limit + 1 };
-    return this.#look(filter, nowMs, order, async (found, { snapshot }) => {
-      const { heads, isLast } = await pageOf(found, limit, withData);
-      const items = withData ? await this.#withData(snapshot, heads) : heads.map((head) => itemOf(head, null));
-      const last = heads.at(-1);
-      return { items, cursor: isLast || last === undefined ? null : encodeCursor(last.id, filter, cursorSecret) };
-    });
+    const position = cursor === null ? '' : decodeCursor(cursor, filter, cursorSecret);
+    const after = cursor === null ? undefined : scanStartOf(position, this.#options.shards);
+    const read = (scanLimit: number) =>
+      this.#look(filter, nowMs, { after, limit: scanLimit }, async (found, { snapshot }) => {
+        const { heads, isLast } = await pageOf(inListOrder(found, position, limit + 1), limit, withData);
+        const items = withData ? await this.#withData(snapshot, heads) : heads.map((head) => itemOf(head, null));
+        const last = heads.at(-1);
+        return {
+          items,
+          cursor: isLast || last === undefined ? null : encodeCursor(positionOf(last), filter, cursorSecret),
+        };
+      });
+    if (!isLong(position)) {
+      const page = await read(limit + 1);
+      if (page.cursor === null || !isLong(page.items.at(-1)?.id ?? '')) return page;
+    }
+    // A page that begins or ends among long ids must see all that have the same stem.
+    return read(Number.POSITIVE_INFINITY);
   }
 
   async count(filter: ListFilter, nowMs: number): Promise<number> {
@@ -133,11 +145,6 @@ export class Lister {
     const value = await snapshot.get(sessionKey(shard, id));
     const inline = value === undefined ? undefined : decodeSession(id, shards, value).data;
     return dataOf(head, inline ?? (await snapshot.get(dataKey(shard, id))), hashBytes);
-  }
-
-  #placeOf(cursor: string, filter: ListFilter): Place {
-    const id = decodeCursor(cursor, filter, this.#options.cursorSecret);
-    return { shard: shardOf(id, this.#options.shards), id: utf8Copy(id) };
   }
 }
 

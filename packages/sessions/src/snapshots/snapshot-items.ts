@@ -2,7 +2,7 @@
  * A snapshot is a stream of items, u8 kind | u32 length | payload, cut into chunks wherever a chunk is full. First the
  * preamble and the state, then clients, rosters, staged chunks, tombstones and sessions, last a seal with the counters of all that came before.
  */
-import { RequestError } from '@holdfast/protocol';
+import { limits, RequestError } from '@holdfast/protocol';
 import { textOf, viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { decodeSession, joinSession } from '../records/record-codec.ts';
@@ -21,8 +21,8 @@ export const itemKinds = {
 } as const;
 const chunkBytesMax = 262_144;
 const itemHeadBytes = 5;
-/** The largest is a client with as many and as large kept replies as may be: 5 MiB. A session fits by far. */
-const itemBytesMax = 8 * 1_048_576;
+/** The largest is a log entry in an incremental backup. */
+const itemBytesMax = limits.entryBytesMax + 1_024;
 
 /** An item as it was read. */
 export interface ItemBytes {
@@ -74,27 +74,44 @@ export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGe
  * @throws {RequestError} CORRUPT
  */
 export async function* fromChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<ItemBytes> {
-  let rest = new Uint8Array(0);
+  let pending: Uint8Array[] = [];
+  let pendingBytes = 0;
+  // An item that spans many chunks is joined once, when it is complete.
+  let neededBytes = 0;
   for await (const chunk of chunks) {
-    let at = 0;
-    if (rest.length === 0) rest = new Uint8Array(chunk);
-    else {
-      const joined = new Uint8Array(rest.length + chunk.length);
-      joined.set(rest);
-      joined.set(chunk, rest.length);
-      rest = joined;
+    pendingBytes += chunk.length;
+    if (pendingBytes < neededBytes) {
+      pending.push(new Uint8Array(chunk));
+      continue;
     }
+    const rest = concat([...pending, chunk], pendingBytes);
+    let at = 0;
+    neededBytes = 0;
     while (rest.length - at >= itemHeadBytes) {
       const length = viewOf(rest).getUint32(at + 1);
       if (length > itemBytesMax) throw damagedSnapshot(`an item of ${length} bytes`);
       const end = at + itemHeadBytes + length;
-      if (end > rest.length) break;
+      if (end > rest.length) {
+        neededBytes = end - at;
+        break;
+      }
       yield { kind: rest[at] ?? 0, payload: rest.subarray(at + itemHeadBytes, end) };
       at = end;
     }
-    rest = rest.slice(at);
+    pending = [rest.slice(at)];
+    pendingBytes -= at;
   }
-  if (rest.length > 0) throw damagedSnapshot('it ends within an item');
+  if (pendingBytes > 0) throw damagedSnapshot('it ends within an item');
+}
+
+function concat(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
+  const joined = new Uint8Array(sizeBytes);
+  let at = 0;
+  for (const part of parts) {
+    joined.set(part, at);
+    at += part.length;
+  }
+  return joined;
 }
 
 /**

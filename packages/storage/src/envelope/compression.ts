@@ -21,14 +21,16 @@ const HEAD_BYTES = 1;
 const PLAIN_HEAD = Uint8Array.of(FORMAT);
 /** Behind the head of a compressed payload: its size, u32. */
 const COMPRESSED_HEAD_BYTES = 5;
-/** Larger payloads are never stored; a size that speaks of one is damaged. */
+/** Larger payloads are stored as they are: compressing them would block the event loop for too long. */
+const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
+/** Larger payloads were never compressed; a size that speaks of one is damaged. */
 const PAYLOAD_BYTES_MAX = 16 * 1_048_576;
 const DEFLATE_LEVEL = 1;
 const BROTLI_QUALITY = 1;
 
 /** A payload as it is stored: compressed when that makes it smaller. The payload is not copied when it is not. */
 export function pack(payload: Uint8Array, { codec, thresholdBytes }: Compression): Uint8Array[] {
-  if (codec !== 'none' && payload.length >= thresholdBytes && payload.length <= PAYLOAD_BYTES_MAX) {
+  if (codec !== 'none' && payload.length >= thresholdBytes && payload.length <= COMPRESSIBLE_BYTES_MAX) {
     const compressed = codec === 'deflate' ? deflate(payload) : brotli(payload);
     if (compressed.length + COMPRESSED_HEAD_BYTES < payload.length + HEAD_BYTES) {
       const head = new Uint8Array(COMPRESSED_HEAD_BYTES);

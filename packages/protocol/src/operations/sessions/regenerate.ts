@@ -1,5 +1,6 @@
 import { request, text } from '../../bytes/parts.ts';
-import { checkId, invalid } from '../../limits/check-values.ts';
+import { checkId, checkText, invalid } from '../../limits/check-values.ts';
+import { limits } from '../../limits/limits.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
@@ -22,7 +23,8 @@ export const regenerate = part({
   request: request<RegenerateCommand>('regenerate', { id: text, newId: text }),
   check({ id, newId }) {
     checkId(id);
-    checkId(newId);
+    // The session may have a user.
+    checkText(newId, 'the session id', limits.userSessionIdBytesMax);
     if (id === newId) throw invalid('the new id is the old one', 'give another one');
   },
   // Of the session under its new id.

@@ -44,7 +44,7 @@ export const store = part({
     checkData(command.data);
     checkTtl(command.ttlMs);
     checkLifetime(command.lifetimeMs);
-    checkLabels(command);
+    checkLabels(command.id, command);
     if (command.ifRevision !== null) checkCount(command.ifRevision, 'the revision to compare with');
     if (command.ifAbsent && command.ifRevision !== null) {
       throw invalid('a session cannot be absent and have a revision', 'give if-absent or if-revision, not both');

@@ -1,5 +1,7 @@
 import { request, text } from '../../bytes/parts.ts';
+import { utf8Bytes } from '../../bytes/text.ts';
 import { checkId } from '../../limits/check-values.ts';
+import { legacyLimits } from '../../limits/limits.ts';
 import { write } from '../definition.ts';
 import { sessionAnswer } from '../shared/session-body.ts';
 
@@ -20,5 +22,8 @@ export const take = write({
   request: request<TakeCommand>('take', { id: text }),
   check: ({ id }) => checkId(id),
   answer: sessionAnswer,
-  kept: { bytesOf: ({ data }) => data.length, bytesMaxOf: () => undefined },
+  kept: {
+    bytesOf: ({ id, data }) => data.length + Math.max(0, utf8Bytes(id) - legacyLimits.idBytesMax),
+    bytesMaxOf: () => undefined,
+  },
 });

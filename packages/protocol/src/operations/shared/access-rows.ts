@@ -98,11 +98,11 @@ export class AccessRows {
     this.view.setFloat64(row + at.lastAccessedAt, lastAccessedAt);
   }
 
-  /** A copy of up to so many rows. */
-  part(from: AccessRow, lengthMax: number): AccessRows {
+  /** A copy of up to so many rows, ending with the one that reaches `bytesMax`. */
+  part(from: AccessRow, lengthMax: number, bytesMax = Number.POSITIVE_INFINITY): AccessRows {
     let end = from;
     let length = 0;
-    for (; length < lengthMax && end < this.end; length += 1) end = this.after(end);
+    for (; length < lengthMax && end < this.end && end - from < bytesMax; length += 1) end = this.after(end);
     return new AccessRows(this.bytes.slice(from, end), length);
   }
 

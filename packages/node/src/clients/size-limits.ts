@@ -1,0 +1,57 @@
+/** The limits that depend on the version of the cluster or of the client. */
+import {
+  type Answers,
+  checkLegacyLimits,
+  decodeCommandBody,
+  encodeAnswer,
+  type Failure,
+  failureOf,
+  frameHeadBytes,
+  legacyLimits,
+  type Operation,
+  type Query,
+  replyHeadBytes,
+  tooLarge,
+} from '@holdfast/protocol';
+
+/** Why a cluster before state machine version 3 refuses this write, if it does. */
+export function legacyWriteFailure(operationCode: number, body: Uint8Array): Failure | undefined {
+  const { idBytesMax, commandBytesMax } = legacyLimits;
+  if (body.length <= idBytesMax) return undefined;
+  return failureIn(() => {
+    checkLegacyLimits(decodeCommandBody(operationCode, body));
+    if (body.length > commandBytesMax) throw tooLarge('the command', body.length, commandBytesMax);
+  });
+}
+
+export function legacyQueryFailure(query: Query): Failure | undefined {
+  return failureIn(() => checkLegacyLimits(query));
+}
+
+function failureIn(check: () => void): Failure | undefined {
+  try {
+    check();
+    return undefined;
+  } catch (error) {
+    return failureOf(error);
+  }
+}
+
+/**
+ * Encodes an answer for a client with this frame limit. Lists and watches continue past a value that does not fit: it is
+ * alone on its page, and is sent without data.
+ * @throws {RequestError} TOO_LARGE
+ */
+export function encodeAnswerWithin(frameBytesMax: number, operation: Operation, answer: object): Uint8Array {
+  const body = encodeAnswer(operation, answer as Answers[Operation]);
+  if (body.length <= frameBytesMax - frameHeadBytes - replyHeadBytes) return body;
+  if (operation === 'list') {
+    const page = answer as Answers['list'];
+    return encodeAnswer(operation, { ...page, items: page.items.map((item) => ({ ...item, data: null })) });
+  }
+  if (operation === 'watch') {
+    const page = answer as Answers['watch'];
+    return encodeAnswer(operation, { ...page, events: page.events.map((event) => ({ ...event, data: null })) });
+  }
+  throw tooLarge('the answer', body.length, frameBytesMax);
+}

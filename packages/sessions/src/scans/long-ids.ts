@@ -1,0 +1,76 @@
+/**
+ * List order of ids that do not fit into a cursor. Ids of one shard with the same stem (their first 960 bytes) are adjacent
+ * in a scan. A list orders them by digest, so that stem, digest and shard mark a position, even after that id is deleted.
+ */
+import { textOf, utf8, utf8Copy } from '../bytes.ts';
+import { murmur3, shardOf } from '../hash.ts';
+import type { SessionHead } from '../records/record-codec.ts';
+import type { Place } from './scan-order.ts';
+
+const stemBytes = 960;
+const digestLength = 16;
+
+/** Ends with a whole character. Undefined for an id that is no longer than its stem. */
+function stemOf(id: string): string | undefined {
+  if (id.length * 3 <= stemBytes) return undefined;
+  const { bytes, length } = utf8(id);
+  let end = stemBytes;
+  while (end < length && ((bytes[end] ?? 0) & 0xc0) === 0x80) end += 1;
+  return end < length ? textOf(bytes.subarray(0, end)) : undefined;
+}
+
+export function isLong(idOrPosition: string): boolean {
+  return stemOf(idOrPosition) !== undefined;
+}
+
+/** What a cursor holds. For a short id, the id itself. */
+export function positionOf({ id, shard }: SessionHead): string {
+  const stem = stemOf(id);
+  if (stem === undefined) return id;
+  const { bytes, length } = utf8(id);
+  const lanes = [1, 2].map((seed) => (murmur3(bytes, length, seed) >>> 0).toString(16).padStart(8, '0'));
+  return stem + lanes.join('') + shard;
+}
+
+/** Where a scan resumes. For a long id, that is before all ids with its stem. */
+export function scanStartOf(position: string, shards: number): Place {
+  const stem = stemOf(position);
+  if (stem === undefined) return { shard: shardOf(position, shards), id: utf8Copy(position) };
+  return { shard: (Number(position.slice(stem.length + digestLength)) >>> 0) % shards, id: utf8Copy(stem) };
+}
+
+/** Equal for positions with the same stem and shard; undefined for a short id. */
+function groupOf(position: string): string | undefined {
+  const stem = stemOf(position);
+  return stem === undefined ? undefined : stem + position.slice(stem.length + digestLength);
+}
+
+/** Puts a scan from `scanStartOf(after)` into list order. Only the first `limit` results are valid. */
+export async function* inListOrder(
+  slices: AsyncIterable<readonly SessionHead[]>,
+  after: string,
+  limit: number,
+): AsyncGenerator<readonly SessionHead[]> {
+  const resumed = groupOf(after);
+  let current: string | undefined;
+  let members: { readonly position: string; readonly head: SessionHead }[] = [];
+  const sorted = () => members.sort((left, right) => (left.position < right.position ? -1 : 1)).slice(0, limit);
+  for await (const slice of slices) {
+    const ready: SessionHead[] = [];
+    for (const head of slice) {
+      const position = positionOf(head);
+      const group = groupOf(position);
+      if (group !== current) {
+        for (const member of sorted()) ready.push(member.head);
+        members = [];
+        current = group;
+      }
+      if (group === undefined) ready.push(head);
+      else if (group !== resumed || position > after) members.push({ position, head });
+      if (members.length >= 2 * limit) members = sorted();
+      if (ready.length >= limit) break;
+    }
+    yield ready;
+  }
+  yield sorted().map(({ head }) => head);
+}
