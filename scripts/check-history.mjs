@@ -22,7 +22,8 @@ function main(args) {
   const seed = history.seed === null ? '' : `, seed ${history.seed}`;
   console.log(`${result.verdict}: ${history.operations.length} operations on ${keys} keys${seed}`);
   if (result.verdict === 'violation') console.log(result.explanation);
-  if (result.verdict === 'undecided') console.log(`too hard (raise --configurations): ${result.keys.join(' ')}`);
+  if (result.verdict === 'undecided')
+    console.log(`search budget exceeded (raise --configurations): ${result.keys.join(' ')}`);
   return { linearizable: 0, undecided: 1, violation: 9 }[result.verdict];
 }
 

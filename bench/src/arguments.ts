@@ -37,17 +37,17 @@ export const usage = `usage: npm run bench -- [options]
   --in-flight LIST   operations in flight of the pipelined client (default 1,16,64,256)
   --mode M           pipelined (one client process), separate (64 clients in 4 processes,
                      one operation each) or both (default pipelined)
-  --workloads LIST   of store,get,mix (mix = 90 % get, 10 % store; default all)
+  --workloads LIST   any of store,get,mix (mix = 90 % get, 10 % store; default all)
   --keys N           number of sessions (default 100000)
   --rounds N         measure all systems N times in turn and compare the medians (default 1)
-  --in-turns         run all systems of a round at once, and load them in turns of a second
+  --in-turns         run all systems of a round together, alternating the load every second
   --peers            also run etcd, redis-server and nats-server where they are installed
   --encryption       also run Holdfast with encryption at rest
   --compression      also run Holdfast with every stored payload compressed
-  --beside DIR       also run the nodes and the client of another clone, which is built
-  --systems LIST     exactly these of holdfast,sealed,packed,other,etcd,redis,nats
+  --beside DIR       also run the nodes and the client of another built clone
+  --systems LIST     run only these: holdfast,sealed,packed,other,etcd,redis,nats
   --directory DIR    parent of the servers' temporary data (default: the system's)
-  --json FILE        write every figure to FILE
+  --json FILE        write all results to FILE
 `;
 
 /** @throws {UsageError} naming the option and what it takes */
@@ -85,7 +85,7 @@ export function parseArguments(argv: readonly string[]): Options {
     return typeof value === 'string' ? value : undefined;
   };
   if (values.peers === true && text('systems') !== undefined) {
-    throw new UsageError('--peers and --systems exclude each other');
+    throw new UsageError('--peers and --systems are mutually exclusive');
   }
   const beside = text('beside');
   if (beside === undefined && text('systems')?.split(',').includes('other') === true) {
@@ -123,7 +123,7 @@ function modesOf(value: string): readonly Mode[] {
     case 'separate':
       return [value];
     default:
-      throw new UsageError(`--mode is pipelined, separate or both, not "${value}"`);
+      throw new UsageError(`--mode must be pipelined, separate or both, not "${value}"`);
   }
 }
 
@@ -144,7 +144,7 @@ function integer(option: string, value: string, min: number, max: number): numbe
 function names<T extends string>(option: string, value: string, known: readonly T[]): readonly T[] {
   return value.split(',').map((part) => {
     const found = known.find((name) => name === part);
-    if (found === undefined) throw new UsageError(`${option} takes ${known.join(', ')}; "${part}" is none of them`);
+    if (found === undefined) throw new UsageError(`${option} takes ${known.join(', ')}, not "${part}"`);
     return found;
   });
 }

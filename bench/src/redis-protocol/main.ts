@@ -114,7 +114,7 @@ async function main([seconds = '2', rounds = '5']: readonly string[]): Promise<v
   await ours.close?.();
   const sides: Side[] = [{ name: 'holdfast', address: `127.0.0.1:${ports[leader]}`, scene: ourScene, waits: false }];
   const program = findProgram('redis-server');
-  if (program === undefined) process.stdout.write('redis-server is not installed: holdfast alone\n');
+  if (program === undefined) process.stdout.write('redis-server is not installed; measuring only Holdfast\n');
   else {
     const [address = ''] = (await redisWith(1).start(peerScene, program)).addresses;
     sides.unshift({ name: 'redis-server', address, scene: peerScene, waits: true });

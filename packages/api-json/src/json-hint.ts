@@ -7,7 +7,7 @@ const nextSteps: readonly (readonly [pattern: RegExp, hint: string])[] = [
   [/^(NaN|-?Infinity|undefined|None|nil)\b/i, 'JSON does not support this value; use null'],
   [/^true\b/i, 'use lowercase: true'],
   [/^false\b/i, 'use lowercase: false'],
-  [/^\r?\n/, 'a string ends on its line: write \\n for a line end within it'],
+  [/^\r?\n/, 'escape line breaks inside a string as \\n'],
   [/^\t/, 'write \\t for a tab within a string'],
   [/^[\u00a0\u2000-\u200b\u202f\u3000\ufeff]/, 'replace this invisible character with an ordinary space'],
 ];

@@ -14,12 +14,12 @@ import {
 } from '@holdfast/storage';
 import { isBackupName } from './series-names.ts';
 
-/** The links of a backup, the full one first. */
+/** The links of a backup chain: the full backup, followed by its incremental backups. */
 export type BackupLinks = readonly [BackupLink, ...BackupLink[]];
 
 export interface KeyOptions {
   readonly encryptionKeyFile?: string;
-  /** Hears of a key file that others can read. */
+  /** Called with a warning if the key file is readable by other users. */
   readonly warn?: (warning: string) => void;
 }
 
@@ -42,8 +42,8 @@ async function refuseFile(directory: string): Promise<void> {
 }
 
 /**
- * Makes the directory if need be, and takes it for this process: of two that add a link, one is refused.
- * @returns what gives it back
+ * Creates the directory if necessary and locks it against concurrent backups.
+ * @returns the means to release the lock
  * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `IO`
  */
 export async function lockBackup(directory: string): Promise<() => Promise<void>> {
@@ -54,7 +54,7 @@ export async function lockBackup(directory: string): Promise<() => Promise<void>
   return () => lock.remove();
 }
 
-/** The links of a backup that must be whole. @throws {RequestError} CORRUPT, VALIDATION */
+/** Returns the complete links of a backup. @throws {RequestError} CORRUPT, VALIDATION if there are none */
 export function linksOf(backup: BackupDirectory, directory: string): BackupLinks {
   const [first, ...rest] = backup.links;
   if (first !== undefined) return [first, ...rest];
@@ -78,7 +78,7 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
   });
 }
 
-/** Of the data files. */
+/** Returns the total size of the data files in bytes. */
 export function bytesOf(links: readonly BackupLink[]): number {
   return links.reduce((sum, { bytes }) => sum + bytes, 0);
 }

@@ -18,13 +18,13 @@ export interface BackupSchedulePorts {
   readonly series: BackupSeries;
   readonly everyMs: number;
   readonly node: BackedUpNode;
-  /** Through that node. */
+  /** A client connected to that node. */
   readonly client: BackupClient;
   readonly log: BackupLog;
   readonly nowMs: () => number;
 }
 
-/** Takes a backup whenever it is this node's turn; what comes of it is told in the log and in `status`. */
+/** Takes a backup whenever it is this node's turn, and reports the result in the log and in `status`. */
 export class BackupSchedule {
   readonly #ports: BackupSchedulePorts;
   readonly #sinceMs: number;
@@ -43,7 +43,7 @@ export class BackupSchedule {
     this.#running = this.#run();
   }
 
-  /** One that is being taken is given up, and leaves nothing behind; one whose disk hangs holds up nobody's end. */
+  /** Stops the schedule and aborts any backup in progress. A hung disk does not block shutdown. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#ports.client.close();

@@ -17,9 +17,9 @@ const followingBytesMin = 16 * 1_048_576;
 const linksMax = 1_000;
 
 export interface BackupSeriesOptions extends KeyOptions {
-  /** Made when it is not there. */
+  /** Created if it does not exist. */
   readonly directory: string;
-  /** How many whole backups stay; absent: all. */
+  /** Number of full backups to keep. Default: all. */
   readonly keep?: number;
   readonly log: BackupLog;
   readonly nowMs: () => number;
@@ -48,7 +48,9 @@ export class BackupSeries {
     this.#directory = resolve(options.directory);
   }
 
-  /** When the newest was taken, or somewhat earlier: the log time up to which it goes. Null when there is none. @throws as `take` */
+  /**
+   * Returns the log time at which the newest backup ends, or null if there is none. @throws the same errors as `take`
+   */
   async newestMs(): Promise<number | null> {
     const newest = await this.#newest();
     if (newest === undefined) return null;
@@ -56,7 +58,7 @@ export class BackupSeries {
     return links.at(-1)?.logTimeMs ?? null;
   }
 
-  /** What somebody should see to. */
+  /** Returns a problem that needs an operator's attention, or null. */
   async warning(): Promise<string | null> {
     if (this.#damaged !== undefined && !(await isThere(this.#damaged.path))) this.#damaged = undefined;
     if (this.#damaged !== undefined) {
@@ -67,9 +69,9 @@ export class BackupSeries {
   }
 
   /**
-   * Adds a link to the newest backup, or begins another when that cannot or should not go on.
-   * @param onProgress whenever something has come of it
-   * @throws {RequestError | StorageError} `DIRECTORY_LOCKED` while another process takes one
+   * Appends an incremental backup to the newest chain, or starts a new full backup when necessary.
+   * @param onProgress called whenever the backup makes progress
+   * @throws {RequestError | StorageError} `DIRECTORY_LOCKED` while another process is taking a backup
    */
   async take(client: BackupClient, onProgress: () => void): Promise<TakenInSeries> {
     const taken = await this.#takeLink(client, onProgress);

@@ -6,7 +6,10 @@ import { requireQuorum } from './require-quorum.ts';
 import { takeLink } from './take-link.ts';
 
 export interface CreateBackupOptions extends KeyOptions {
-  /** Adds what has changed since the last link in the directory. Default: a full backup into a directory without one. */
+  /**
+   * Append the changes since the last backup in the directory. By default a full backup is taken, and the directory
+   * must not already contain one.
+   */
   readonly incremental?: boolean | undefined;
   /** `total` is in bytes for a full backup, in log entries for an incremental one. */
   readonly progressOf?: (total: number) => ProgressSink;
@@ -15,12 +18,12 @@ export interface CreateBackupOptions extends KeyOptions {
 export interface CreatedBackup {
   readonly backup: BackupDirectory;
   readonly links: BackupLinks;
-  /** Why the cluster may not keep its log for an incremental one; undefined: it does. */
+  /** Why the cluster might not retain the log for the next incremental backup; undefined if it will. */
   readonly holdProblem: string | undefined;
 }
 
 /**
- * Takes a backup, at one revision, while writes go on. One that is interrupted does not count.
+ * Takes a consistent backup without blocking writes. An interrupted backup is never used for a restore.
  * @throws {RequestError | StorageError}
  */
 export async function createBackup(

@@ -1,4 +1,4 @@
-/** Backups of a cluster: taken, verified, restored, and taken again by themselves. */
+/** Creates, verifies, restores and schedules cluster backups. */
 export { type BackupLinks, bytesOf, type KeyOptions, linksOf, openBackup } from './backup-files.ts';
 export { BackupSchedule } from './backup-schedule.ts';
 export { BackupSeries, type BackupSeriesOptions } from './backup-series.ts';

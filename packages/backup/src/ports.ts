@@ -1,8 +1,8 @@
-/** What backups need of whoever takes them. */
+/** Interfaces that callers of the backup functions provide. */
 import type { Logger } from '@holdfast/base';
 import type { Answers, BackupStatus, Operation, Request } from '@holdfast/protocol';
 
-/** The part of a client that is used here: that of `@holdfast/client`, or of an embedded node. */
+/** The client methods that backups need. Satisfied by `Client` and by an embedded node's client. */
 export interface BackupClient {
   /** @throws {RequestError} */
   execute<O extends Operation>(
@@ -12,17 +12,17 @@ export interface BackupClient {
   close(): Promise<void>;
 }
 
-/** Hears how far a job is. */
+/** Receives progress updates. */
 export interface ProgressSink {
-  /** So much of it is done, which is... */
+  /** Reports the amount completed, with a description for display. */
   at(done: number, what: string): void;
-  /** Whether it is all done, or given up. */
+  /** Called when the job completes or is aborted. */
   end(): void;
   /** Called every few seconds after `end` while the cluster finishes the job. */
   waiting?(reason: string): void;
 }
 
-/** For whoever does not look. */
+/** Discards progress updates. */
 export const noProgress: ProgressSink = { at: () => {}, end: () => {} };
 
 export type BackupLog = Logger;
@@ -30,6 +30,6 @@ export type BackupLog = Logger;
 /** The node that backups are taken for. */
 export interface BackedUpNode {
   readonly peerId: string;
-  /** How it stands with its backups, for `status`. */
+  /** Reports the node's backup status, which `status` displays. */
   tellBackup(status: BackupStatus): void;
 }

@@ -10,26 +10,29 @@ import { restoreSessions } from './restore-sessions.ts';
 import { verifyBackup } from './verify-backup.ts';
 
 export interface RestoreBackupOptions extends KeyOptions, PointOptions {
-  /** `replace`: what is in the cluster goes. `merge`: it stays, and what is missing comes back. Default: only into an empty one. */
+  /**
+   * `replace` removes existing sessions. `merge` keeps them and adds the missing ones. By default the cluster must be
+   * empty.
+   */
   readonly mode?: 'replace' | 'merge' | undefined;
-  /** Brings back what was deleted in the same cluster since the backup, too. Default false. */
+  /** Also restore sessions that were deleted from the same cluster after the backup. Default false. */
   readonly includeDeleted?: boolean | undefined;
-  /** For each of its parts: `total` is in bytes, log entries or sessions. */
+  /** Called once per phase. `total` is in bytes (verify), log entries (replay) or sessions (restore). */
   readonly progressOf?: (part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink;
 }
 
-/** What a restore came to, and which moment of the backup it was. */
+/** The result of a restore, including the point in time that was restored. */
 export interface RestoredBackup extends RestoreOutcome {
   readonly backupRevision: number;
-  /** Log time, ms since 1970. */
+  /** Milliseconds since 1970 by the cluster's clock. */
   readonly backupTimeMs: number;
   /** The backup is of another cluster, whose running clients refuse this one until they are restarted. */
   readonly isOtherCluster: boolean;
 }
 
 /**
- * Brings the sessions of a backup into a cluster, all at one moment or not at all. The whole backup is verified first.
- * @throws {RequestError | StorageError} nothing was changed then, unless it is OUTCOME_UNKNOWN
+ * Verifies a backup, then restores its sessions atomically.
+ * @throws {RequestError | StorageError} no session was changed, unless the code is OUTCOME_UNKNOWN
  */
 export async function restoreBackup(
   client: BackupClient,

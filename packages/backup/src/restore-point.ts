@@ -16,7 +16,7 @@ export interface RestorePoint {
 }
 
 export interface PointOptions {
-  /** Log time, ms since 1970. */
+  /** The point in time to restore, in milliseconds since 1970 by the cluster's clock. */
   readonly at?: number;
   readonly toRevision?: number;
 }

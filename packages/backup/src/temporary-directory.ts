@@ -16,8 +16,8 @@ const markerFile = 'temporary';
 const removal = { recursive: true, force: true, maxRetries: 5 } as const;
 
 /**
- * @param prefix of its name, by which those of the same kind are known
- * @throws {RequestError} VALIDATION when none can be made
+ * @param prefix name prefix, also used to find abandoned directories
+ * @throws {RequestError} VALIDATION if the directory cannot be created
  */
 export async function temporaryDirectory(prefix: string): Promise<TemporaryDirectory> {
   const path = await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {

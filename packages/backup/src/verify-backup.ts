@@ -9,7 +9,7 @@ import type { ProgressSink } from './ports.ts';
 const lookEvery = 256;
 
 /**
- * Reads every byte of every link, and what is in them.
+ * Reads the full backup and all incremental backups, and verifies their contents.
  * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
  */
 export async function verifyBackup(backup: BackupDirectory, links: BackupLinks, progress: ProgressSink): Promise<void> {

@@ -1,23 +1,23 @@
 import { KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
 import { RateLimits } from './rate-limits.ts';
 
-/** `prefix` is `auth:` unless it is given. */
+/** `prefix` defaults to `auth:`. */
 export type SecondaryStorageOptions = KeyStoreOptions;
 
-/** What Better Auth keeps beside its database: sessions, rate limits, one-time values. */
+/** Better Auth's secondary storage, which holds sessions, rate limits and one-time values. */
 export interface HoldfastSecondaryStorage {
   get(key: string): Promise<string | null>;
-  /** Of several who ask, one gets the value. */
+  /** Atomically reads and deletes a key. Only one of several concurrent callers receives the value. */
   getAndDelete(key: string): Promise<string | null>;
   /**
-   * Adds one, and answers the sum. A counter that is made lives for `ttlSeconds`; later additions do not prolong it. While
-   * the cluster does not answer, the attempts of Better Auth's rate limiter are counted by this process alone.
+   * Increments a counter and returns the new value. A new counter expires after `ttlSeconds`; later increments do not
+   * extend it. While the cluster is unavailable, rate limits are counted per process.
    */
   increment(key: string, ttlSeconds: number): Promise<number>;
-  /** @param ttlSeconds none: no expiry; 0 or below: it is over already, so the key is deleted */
+  /** @param ttlSeconds omit for no expiry; zero or a negative value deletes the key */
   set(key: string, value: string, ttlSeconds?: number): Promise<void>;
   delete(key: string): Promise<void>;
-  /** Closes the client, if it was made from `nodes`. */
+  /** Closes the client if it was created from `nodes`. A client passed by the application stays open. */
   close(): Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export interface HoldfastSecondaryStorage {
 const counter = 'count';
 
 /**
- * Secondary storage for Better Auth. Methods fail with a `RequestError` of `@holdfast/protocol`, by their deadline.
+ * Secondary storage for Better Auth. Methods reject with a `RequestError` on failure or timeout.
  * @throws {RequestError} VALIDATION
  */
 export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSecondaryStorage {

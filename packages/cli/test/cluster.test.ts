@@ -174,9 +174,9 @@ describe('step-down, promote, remove and replace', () => {
 
   it('take a name or an id, and ask for what was said', async () => {
     for (const [line, request, said] of [
-      ['step-down', { type: 'step-down', to: null }, 'n2 leads'],
-      ['step-down --to n1', { type: 'step-down', to: 1 }, 'n2 leads'],
-      ['promote 4', { type: 'promote-member', nodeId: 4 }, 'n3 (id 4) votes; 2 voters'],
+      ['step-down', { type: 'step-down', to: null }, 'n2 is the leader'],
+      ['step-down --to n1', { type: 'step-down', to: 1 }, 'n2 is the leader'],
+      ['promote 4', { type: 'promote-member', nodeId: 4 }, 'n3 (id 4) is a voter; 2 voters'],
       ['remove n1', { type: 'remove-member', nodeId: 1 }, 'removed n1 (id 1); 2 voters'],
       ['remove 4', { type: 'remove-member', nodeId: 4 }, 'removed n3 (id 4); 2 voters'],
       [

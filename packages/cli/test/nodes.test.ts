@@ -240,8 +240,8 @@ describe('dev', () => {
     const running = io.run('dev');
     await until(() => io.output.includes('Ctrl-C'));
     io.spawned[1]?.end(null, 'SIGKILL');
-    await until(() => io.errors.includes('n2 ended'));
-    assert.match(io.errors, /n2 ended \(killed by SIGKILL\); 2 of 3 nodes run/);
+    await until(() => io.errors.includes('n2 exited'));
+    assert.match(io.errors, /n2 exited \(killed by SIGKILL\); 2 of 3 nodes run/);
     io.stop('SIGTERM');
     assert.equal((await running).exitCode, 0);
   });
@@ -259,7 +259,7 @@ describe('dev', () => {
     };
     const { exitCode, stderr } = await io.run('dev');
     assert.equal(exitCode, 2);
-    assert.match(stderr, /error: n2 ended \(exit 2\): port 7401 is in use\n {2}hint: give another --port PORT/);
+    assert.match(stderr, /error: n2 exited \(exit 2\): port 7401 is in use\n {2}hint: give another --port PORT/);
     assert.ok(io.spawned[0]?.stopped);
   });
 

@@ -27,7 +27,7 @@ describe('faults met in use', () => {
           ...(command === 'save' ? ['--base-revision', '1'] : []),
         ]);
         assert.deepEqual([exitCode, stdout, io.requests.length], [2, '', 0]);
-        assert.match(stderr, new RegExp(`hint: .* behind --: holdfast ${command} -- ${id}\n`));
+        assert.match(stderr, new RegExp(`hint: .* after --: holdfast ${command} -- ${id}\n`));
       }
     });
   }
@@ -126,7 +126,7 @@ describe('faults met in use', () => {
       ['a comment', bytes('{\n  // mine\n  "a":1}', 'utf8'), /line 2, column 3 .*\n {2}hint: remove the comment/],
       ['curly quotes', bytes('{“a”:1}', 'utf8'), /hint: enclose keys and strings in straight double quotes/],
       ['a value of another language', bytes('{"a":NaN}', 'utf8'), /hint: JSON does not support this value; use null/],
-      ['a text over two lines', bytes('{"a":"b\nc"}', 'utf8'), /hint: a string ends on its line/],
+      ['a text over two lines', bytes('{"a":"b\nc"}', 'utf8'), /hint: escape line breaks inside a string/],
       ['nothing in it', bytes('\n', 'utf8'), /hint: the input is empty/],
       ['its end missing', bytes('{"a":[1', 'utf8'), /hint: check whether the input was truncated/],
       ['a fence of Markdown', bytes('```json\n{}\n```\n', 'utf8'), /hint: remove the Markdown code fence/],

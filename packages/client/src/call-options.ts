@@ -1,4 +1,4 @@
-/** What the methods of a client take beside what they are about, and the session that some give back. */
+/** Option and result types of the client's methods. */
 import type { IncrementSettings, SaveSettings, SessionMetadata, StoreSettings } from '@holdfast/protocol';
 import type { RequestOptions } from './options.ts';
 
@@ -6,28 +6,28 @@ export interface StoreOptions extends RequestOptions, StoreSettings {}
 export interface SaveOptions extends RequestOptions, SaveSettings {}
 export interface IncrementOptions extends RequestOptions, IncrementSettings {}
 export interface ReadOptions extends RequestOptions {
-  /** What the asked node has, without asking the others: fast, perhaps old. */
+  /** Read the node's local copy without a quorum. Faster, but the result may be stale. */
   readonly stale?: boolean;
 }
 export interface ListOptions extends RequestOptions {
-  /** At most so many. Default 50. */
+  /** Maximum number of sessions per page. Default 50. */
   readonly limit?: number;
-  /** Goes on after the page that gave it. */
+  /** The cursor returned with the previous page. */
   readonly cursor?: string | null;
-  /** Whether each item has its `data`, as it is stored: see `decodeValue`. Counts no access. Default false. */
+  /** Include each item's encoded `data` (see `decodeValue`). Does not count as an access. Default false. */
   readonly withData?: boolean;
 }
 export interface TouchOptions extends RequestOptions {
-  /** A new time to live; default: the one that the session has. */
+  /** A new time to live. Default: unchanged. */
   readonly ttlMs?: number;
   /**
-   * Writes nothing when the expiry would move by less than this share of the time to live; 0.01 saves nearly all touches
-   * of busy sessions. That is decided by a linearizable read, which answers as it stands and counts as an access, told to
-   * the cluster within a second. Default 0: always writes.
+   * Skip the write if the expiry would move by less than this fraction of the time to live; 0.01 avoids nearly all
+   * writes for busy sessions. A skipped touch is a linearizable read: it returns the current metadata, and its access
+   * is recorded within a second. Default 0: always write.
    */
   readonly skipBelow?: number;
 }
-/** A session with its data as a value. */
+/** A session with its decoded data. */
 export interface LoadedSession<T> {
   readonly id: string;
   readonly data: T;

@@ -20,11 +20,12 @@ import { Operations } from './operations.ts';
 import { type ClientOptions, checkOptions, type RequestOptions, type Settings, settingsOf } from './options.ts';
 
 /**
- * A client of one cluster, through any of its nodes. Nothing is dialled before the first request. All requests of one
- * turn of the event loop travel together, so issue them together: `Promise.all`, not one `await` after another.
+ * A client for one cluster. It connects to any of the nodes on the first request.
  *
- * Every method fails with a `RequestError`, whose `failure` says what happened and what may be done. A write that ends
- * in `OUTCOME_UNKNOWN` may be repeated with the `requestId` it names: it is applied once.
+ * Requests issued in the same event loop turn are batched, so prefer `Promise.all` to sequential `await`s.
+ *
+ * Methods reject with a `RequestError`, whose `failure` describes the cause. After `OUTCOME_UNKNOWN`, retry the write
+ * with the failure's `requestId`; it will not be applied twice.
  */
 export class Client extends Operations implements AsyncDisposable {
   readonly #settings: Settings;
@@ -58,8 +59,8 @@ export class Client extends Operations implements AsyncDisposable {
   }
 
   /**
-   * The cluster's time now, in whole ms since 1970, as far as this client knows it: what `expiresAt` and the other times
-   * of a session are counted in. Undefined before the first contact with a node.
+   * Estimates the cluster's current time in milliseconds since 1970. `expiresAt` and the other session timestamps use
+   * this clock. Returns undefined before the first connection.
    */
   clusterNowMs(): number | undefined {
     return this.#dispatcher.clusterNowMs;
@@ -109,7 +110,7 @@ export class Client extends Operations implements AsyncDisposable {
     return this.#earlier.repeat(request, id, signal);
   }
 
-  /** Fails what is open and closes the connection. */
+  /** Rejects pending requests and closes the connections. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;

@@ -1,4 +1,4 @@
-/** The client of Holdfast, with what its methods take, answer and throw. */
+/** The Holdfast client, with its option, result and error types. */
 export {
   type EventFilter,
   type Failure,

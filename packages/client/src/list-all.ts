@@ -3,7 +3,7 @@ import type { Answers, ListFilter, ListItem } from '@holdfast/protocol';
 import type { RequestOptions } from './options.ts';
 
 export interface ListAllOptions extends RequestOptions {
-  /** Sessions asked for at once. Default 500. */
+  /** Number of sessions fetched per request. Default 500. */
   readonly pageSize?: number;
 }
 

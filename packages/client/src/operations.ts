@@ -63,7 +63,7 @@ export abstract class Operations {
     return attempt(() => this.execute(storeCommand(id, encodeValue(data), options), options));
   }
 
-  /** Like `store`, with data that is one msgpack value already (`encodeValue`). The bytes must not change afterwards. */
+  /** Like `store`, for data already encoded with `encodeValue`. Do not modify the bytes afterwards. */
   storeRaw(id: string, data: Uint8Array, options: StoreOptions = {}): Promise<SessionMetadata> {
     return attempt(() => {
       const command = storeCommand(id, data, options);
@@ -73,25 +73,30 @@ export abstract class Operations {
     });
   }
 
-  /** Reads a session with every write that was acknowledged before; undefined when there is none. Counts the access. */
+  /**
+   * Reads a session and counts an access. Linearizable unless `stale` is set. Returns undefined if it does not exist.
+   */
   get<T = unknown>(id: string, options: ReadOptions = {}): Promise<LoadedSession<T> | undefined> {
     const query = { type: 'get', id, stale: options.stale ?? false } as const;
     return this.submit(query, options, readLoaded, true) as Promise<LoadedSession<T> | undefined>;
   }
 
-  /** Like `get`, with the data as it is stored. */
+  /** Like `get`, but returns the encoded data. */
   getRaw(id: string, options: ReadOptions = {}): Promise<Session | undefined> {
     const query = { type: 'get', id, stale: options.stale ?? false } as const;
     return this.submit(query, options, decodeAnswer, true) as Promise<Session | undefined>;
   }
 
-  /** What is known of a session, without counting an access. */
+  /** Reads a session's metadata without counting an access. */
   meta(id: string, options: ReadOptions = {}): Promise<SessionMetadata | undefined> {
     const query = { type: 'meta', id, stale: options.stale ?? false } as const;
     return this.submit(query, options, decodeAnswer, true) as Promise<SessionMetadata | undefined>;
   }
 
-  /** Moves the last access and the sliding expiry; with `ttlMs` sets a new time to live. Undefined when there is none. */
+  /**
+   * Updates the last access time and resets the sliding expiry, optionally with a new `ttlMs`. Returns undefined if
+   * the session does not exist.
+   */
   touch(id: string, options: TouchOptions = {}): Promise<SessionMetadata | undefined> {
     const { skipBelow = 0, requestId, ttlMs = null } = options;
     if (skipBelow !== 0 && requestId === undefined) return this.#touchIfDue(id, ttlMs, skipBelow, options);
@@ -113,12 +118,14 @@ export abstract class Operations {
     return this.touch(id, { ...options, skipBelow: 0, timeoutMs: Math.max(1, untilMs - monotonicMs()) });
   }
 
-  /** Takes the sliding time to live of a session away; its lifetime stays. Undefined when there is none. */
+  /**
+   * Removes the sliding time to live, but not the maximum lifetime. Returns undefined if the session does not exist.
+   */
   persist(id: string, options: RequestOptions = {}): Promise<SessionMetadata | undefined> {
     return this.submit({ type: 'persist', id }, options, decodeAnswer, true) as Promise<SessionMetadata | undefined>;
   }
 
-  /** Sets and removes top-level fields of a session, whose data must be an object. Undefined when there is none. */
+  /** Sets and removes top-level fields. The data must be an object. Returns undefined if the session does not exist. */
   patch(
     id: string,
     changes: FieldChanges,
@@ -129,71 +136,85 @@ export abstract class Operations {
   }
 
   /**
-   * Saves what changed since the session was read at `baseRevision`. Others' changes of other fields stay. Resolves to
-   * metadata null, and nothing is written, when the session was deleted meanwhile or is a later one of the same id.
-   * @throws {RequestError} CONFLICT for a field that others changed too, with `conflict: 'reject'`
+   * Saves the changes since the session was read at `baseRevision`, preserving concurrent changes to other fields. If
+   * the session was deleted or recreated, nothing is written and the result's `metadata` is null.
+   * @throws {RequestError} CONFLICT with `conflict: 'reject'`, if another writer changed the same field
    */
   save(id: string, baseRevision: number, changes: FieldChanges, options: SaveOptions = {}): Promise<SaveAnswer> {
     return attempt(() => this.execute(saveCommand(id, baseRevision, changes, options), options));
   }
 
-  /** Adds to a number in a top-level field; an absent field counts as 0. Undefined when there is no session. */
+  /**
+   * Increments a numeric top-level field; a missing field counts as 0. Returns undefined if the session does not exist.
+   */
   increment(id: string, field: string, options: IncrementOptions = {}): Promise<Answers['increment'] | undefined> {
     const command = incrementCommand(id, field, options);
     return this.submit(command, options, decodeAnswer, true) as Promise<Answers['increment'] | undefined>;
   }
 
-  /** Gives a session a new id; the old one is gone. Undefined when there is none, CONFLICT when the new id is in use. */
+  /**
+   * Atomically moves a session to a new id. Returns undefined if the session does not exist.
+   * @throws {RequestError} CONFLICT if the new id is in use
+   */
   regenerate(id: string, newId: string, options: RequestOptions = {}): Promise<SessionMetadata | undefined> {
     const command = { type: 'regenerate', id, newId } as const;
     return this.submit(command, options, decodeAnswer, true) as Promise<SessionMetadata | undefined>;
   }
 
-  /** Reads and deletes a session: of several who ask, one gets it. Undefined when there is none. */
+  /**
+   * Atomically reads and deletes a session, so that only one caller receives it. Returns undefined if it does not
+   * exist.
+   */
   take<T = unknown>(id: string, options: RequestOptions = {}): Promise<LoadedSession<T> | undefined> {
     const command = { type: 'take', id } as const;
     return this.submit(command, options, readLoaded, true) as Promise<LoadedSession<T> | undefined>;
   }
 
   /**
-   * Deletes at most 1,000 sessions; those that are not there are no error. Resolves to how many were. It is one step, unless
-   * they have more than 4 MiB of data: then some may be gone when it fails. `timeoutMs` is for each step.
-   * @param options.requestId that of an earlier call's step, which counts what it deleted then
+   * Deletes up to 1,000 sessions and returns the number deleted. Missing ids are ignored. The deletion is atomic up to
+   * 4 MiB of data; above that it runs in batches and can fail partway. `timeoutMs` applies to each batch.
+   * @param options.requestId retries a batch of an earlier call, whose deletions are included in the count
    */
   delete(ids: string | readonly string[], options: RequestOptions = {}): Promise<number> {
     return deleteIds(this, typeof ids === 'string' ? [ids] : ids, options);
   }
 
   /**
-   * Deletes every session of a user: all at once, unless there are more than 1,000 or 4 MiB. Resolves to how many were there.
-   * `timeoutMs` is for each step.
+   * Deletes all sessions of a user and returns their number. Atomic up to 1,000 sessions and 4 MiB; above that it runs
+   * in batches. `timeoutMs` applies to each batch.
    */
   deleteByUser(user: string, options: DeleteManyOptions = {}): Promise<number> {
     return deleteByUser(this, user, options);
   }
 
-  /** Deletes every session that matches, at most 1,000 at a time, each as it was seen. `timeoutMs` is for each step. */
+  /**
+   * Deletes all matching sessions in batches of up to 1,000. A session that changes concurrently is checked against
+   * the filter again. `timeoutMs` applies to each batch.
+   */
   deleteMatching(filter: ListFilter, options: DeleteManyOptions = {}): Promise<number> {
     return deleteMatching(this, filter, options);
   }
 
-  /** Does all of one branch, depending on the guards, or fails and does nothing. At most 128 operations. */
+  /** Atomically runs `thenDo` if all guards hold, otherwise `elseDo`. A branch can have up to 128 operations. */
   txn(transaction: Transaction, options: RequestOptions = {}): Promise<TxnAnswer> {
     return attempt(() => this.execute(txnCommand(transaction), options));
   }
 
-  /** One page of the sessions that match, in no particular order; go on with its cursor until that is null. */
+  /** Returns one page of matching sessions in no particular order. Repeat with the returned cursor until it is null. */
   list(filter: ListFilter = {}, options: ListOptions = {}): Promise<Answers['list']> {
     const { limit = 50, cursor = null, withData = false } = options;
     return this.execute({ type: 'list', filter, limit, cursor, withData }, options);
   }
 
-  /** Every session that matches, in no particular order; those made or deleted meanwhile may be told or not. */
+  /**
+   * Iterates over all matching sessions in no particular order. Sessions created or deleted during iteration may or
+   * may not appear.
+   */
   async *listAll(filter: ListFilter = {}, options: ListAllOptions = {}): AsyncGenerator<ListItem, undefined> {
     for await (const items of listPages(this, filter, options, false)) yield* items;
   }
 
-  /** Like `listAll`, with the data of each session. Unlike `get` it counts no access. */
+  /** Like `listAll`, but includes each session's data. Does not count as an access. */
   async *loadAll<T = unknown>(
     filter: ListFilter = {},
     options: ListAllOptions = {},
@@ -205,7 +226,7 @@ export abstract class Operations {
     }
   }
 
-  /** Tells what happens to sessions, from now on or from a revision on: see `Watch`. */
+  /** Streams session events, starting now or at a given revision. See `Watch`. */
   watch<T = unknown>(options: WatchOptions = {}): Watch<T> {
     const ask: WatchPorts['ask'] = (query, each) => this.execute<'watch'>(query, each);
     return new Watch({ ask, timeoutMs: this.#timeoutMs, closing: this.#closing }, options);
@@ -232,24 +253,24 @@ export abstract class Operations {
     return (await this.execute({ type: 'members' }, options)).items;
   }
 
-  /** Compares the content of all nodes at one point of the log. */
+  /** Compares the data of all nodes at the same log index. */
   check(options: RequestOptions = {}): Promise<CheckReport> {
     return this.execute({ type: 'check' }, options);
   }
 
-  /** A session's data as `storeRaw` takes it. */
+  /** Encodes a value for `storeRaw`. */
   encodeValue(value: unknown): Uint8Array {
     return encodeValue(value);
   }
 
-  /** A session's data as `get` answers it, from what `getRaw` does. */
+  /** Decodes the data returned by `getRaw`. */
   decodeValue(data: Uint8Array): unknown {
     return decodeStored(data);
   }
 
   /**
-   * Any request, in the form of the protocol.
-   * @throws {RequestError} NOT_FOUND too, unlike the methods above
+   * Sends a protocol-level request.
+   * @throws {RequestError} including NOT_FOUND, for which the other methods return undefined
    */
   execute<O extends Operation>(
     request: Extract<Request, { type: O }>,

@@ -6,36 +6,36 @@ type Credentials = string | Uint8Array | readonly (string | Uint8Array)[];
 
 export interface ClientOptions {
   /**
-   * `host:port` or multiaddr of one or more nodes of one cluster; the others are learned. Text may name several, with
-   * commas between them. Without a port it is 7400.
+   * One or more node addresses (`host:port` or multiaddr), as an array or a comma-separated string. The other nodes
+   * are discovered automatically. The default port is 7400.
    */
   readonly nodes: string | readonly string[];
-  /** How long a request may take unless it says otherwise. Default 5,000. */
+  /** Default request timeout in milliseconds. Default 5,000. */
   readonly timeoutMs?: number;
   /**
    * A token or the root secret. In text, surrounding whitespace is ignored. To rotate it, give the old and the new one, or
    * a function, which is called for each new connection.
    */
   readonly token?: Credentials | (() => Credentials);
-  /** The only cluster to talk to. Without it: the first one met, from then on. */
+  /** The expected cluster id. By default the client is pinned to the first cluster it connects to. */
   readonly clusterId?: string;
-  /** Requests under way at once with one node; further ones wait. Default 1,024. */
+  /** Maximum number of requests in flight per node; further requests are queued. Default 1,024. */
   readonly inFlightMax?: number;
-  /** Sends writes to the leader itself, over a second connection, when another node serves the rest. Default true. */
+  /** When connected to a follower, send writes directly to the leader over a second connection. Default true. */
   readonly leaderWrites?: boolean;
-  /** Dials with this host and leaves it open on close. Without it the client starts its own. */
+  /** A transport host to connect with, which `close` leaves open. By default the client creates its own. */
   readonly host?: Host;
 }
 
 /** Options of one request. */
 export interface RequestOptions {
-  /** Give up after this long. Default: the client's. */
+  /** Timeout in milliseconds. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number;
-  /** Gives up early. What was sent may still be carried out. */
+  /** Aborts the request. A request that was already sent may still be applied. */
   readonly signal?: AbortSignal;
   /**
-   * Repeats an earlier write, as `OUTCOME_UNKNOWN` named it: it is applied once. CLIENT_EXPIRED when too much was written
-   * since for its outcome to be kept: 1,023 writes, or takes and transactions whose answers count 1 MiB.
+   * The id from an `OUTCOME_UNKNOWN` failure, to retry that write without applying it twice. Fails with CLIENT_EXPIRED
+   * if the result is no longer retained: after 1,023 later writes, or 1 MiB of `take` and transaction results.
    */
   readonly requestId?: string;
 }

@@ -24,45 +24,45 @@ const answerMs = 3_000;
 const retryMsMin = 50;
 const retryMsMax = 1_000;
 
-/** Which events, and from where on. Conditions must all hold. */
+/** Selects the events to watch and the starting point. An event must match all conditions. */
 export interface WatchOptions extends EventFilter {
-  /**
-   * The first revision to be told of, with all of its events: several may share one. Default: from now on.
-   */
+  /** Start with all events of this revision; several events can share one. Default: new events only. */
   readonly fromRevision?: number;
   /**
-   * Goes on where another watch ended: the `next` of an event, or its `position`. Exact also between two events that share
-   * a revision, and for other conditions too. Undefined: see `fromRevision`, which it does not go together with.
+   * Resume from a cursor: the `next` of an event or the `position` of a watch. Resumption is exact, even within a
+   * revision or with a different filter. Cannot be combined with `fromRevision`.
    */
   readonly from?: string | undefined;
-  /** Ends the watch: the iteration throws its reason. */
+  /** Aborts the watch; the iterator throws the signal's reason. */
   readonly signal?: AbortSignal;
-  /** How long the first contact may take. Default: the client's. Once begun, a watch waits out every failure. */
+  /**
+   * Timeout for starting the watch. Default: the client's `timeoutMs`. Once started, a watch reconnects indefinitely.
+   */
   readonly timeoutMs?: number;
-  /** No node answers at the moment, for this reason. The watch goes on by itself, and misses nothing. */
+  /** Called when the cluster becomes unavailable. The watch resumes automatically without skipping events. */
   readonly onInterruption?: (failure: Failure) => void;
 }
 
-/** What happened to a session. */
+/** A change to a session. */
 export interface WatchEvent<T> {
   readonly type: SessionEvent['type'];
   readonly id: string;
-  /** Of the command that did it. What one transaction, sweep or deletion did shares it. */
+  /** Revision of the change. All events of one transaction, expiry sweep or deletion share a revision. */
   readonly revision: number;
   /**
-   * Right behind this event: `watch({ from: next })` goes on there. `REVISION.ORDER`, a place that is the same on every
-   * node and grows from event to event: first by revision, then by order.
+   * Cursor for resuming after this event with `watch({ from: next })`. Its format is `REVISION.ORDER`. Cursors are the
+   * same on every node and increase by revision, then by order.
    */
   readonly next: string;
-  /** Log time, ms since 1970. */
+  /** Milliseconds since 1970 by the cluster's clock. */
   readonly timeMs: number;
-  /** After it; of a deletion or an expiry, before it. */
+  /** Metadata after the change, or before it for a deletion or expiry. */
   readonly metadata: SessionMetadata;
-  /** The last data; of deletions and expiries only. */
+  /** The session's final data. Set only for deletions and expiries. */
   readonly data?: T;
 }
 
-/** What a `Watch` does, whichever installed copy of this package made it. */
+/** The public interface of `Watch`, compatible across installed copies of this package. */
 export interface WatchApi<T> extends AsyncIterableIterator<WatchEvent<T>>, AsyncDisposable {
   begin(): Promise<number>;
   readonly position: string | undefined;
@@ -76,11 +76,11 @@ export interface WatchPorts {
 }
 
 /**
- * Events in order, none left out, none twice, through whichever node answers. It asks for the next when the last was
- * taken: who takes them slowly holds up nobody, but once the cluster keeps them no longer the iteration fails with
- * COMPACTED, which names the first revision that is left.
+ * Delivers events in order, without gaps or duplicates, and fails over between nodes.
  *
- * Nothing is asked before `begin` or the first `next`.
+ * Events are fetched on demand, so a slow consumer does not block the cluster. If it falls behind the retained
+ * history, iteration fails with COMPACTED, which gives the oldest available revision. No request is sent before
+ * `begin` or the first `next`.
  */
 export class Watch<T> implements WatchApi<T> {
   readonly #ports: WatchPorts;
@@ -91,7 +91,7 @@ export class Watch<T> implements WatchApi<T> {
   #place: EventPlace | undefined;
   #begun: Promise<number> | undefined;
 
-  /** @throws {RequestError} VALIDATION for a signal that is none */
+  /** @throws {RequestError} VALIDATION if `signal` is not an AbortSignal */
   constructor(ports: WatchPorts, options: WatchOptions) {
     this.#ports = ports;
     this.#options = options;
@@ -103,9 +103,9 @@ export class Watch<T> implements WatchApi<T> {
   }
 
   /**
-   * Settles from where on events are told: what is acknowledged after it has resolved will be.
+   * Starts the watch. Every matching write acknowledged after this resolves is delivered.
    * @returns the first revision
-   * @throws {RequestError} when no node answers in time, or the options make no sense
+   * @throws {RequestError} on a timeout or invalid options
    */
   begin(): Promise<number> {
     this.#begun ??= this.#begin();
@@ -113,9 +113,8 @@ export class Watch<T> implements WatchApi<T> {
   }
 
   /**
-   * Where a later watch goes on when all that was taken from this one is done. It moves on also while no event passes the
-   * conditions, so it stays within what the cluster keeps when the `next` of the last event no longer is. Undefined until
-   * the watch has begun.
+   * Cursor for resuming after the events consumed so far; undefined until the watch has started. It also advances past
+   * events that do not match the filter, so it can remain valid after the `next` of the last event has been compacted.
    */
   get position(): string | undefined {
     return this.#place && formatPlace(this.#place);
@@ -125,7 +124,7 @@ export class Watch<T> implements WatchApi<T> {
     return this.#events.next();
   }
 
-  /** Ends the watch; an iteration that waits is done. */
+  /** Ends the watch and completes any pending iteration. */
   async return(): Promise<IteratorResult<WatchEvent<T>, undefined>> {
     this.#ended.abort();
     return this.#events.return(undefined);

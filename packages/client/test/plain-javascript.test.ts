@@ -35,7 +35,7 @@ describe('arguments of the wrong type', () => {
     ['deleteMatching', [new URLSearchParams('user=ann')], /not a plain object/],
     ['deleteMatching', [{ createdAfter: 1_790_000_000 }], /looks like seconds/],
     ['deleteByUser', [], /the user is undefined/],
-    ['txn', [{ guard: [], thenDo: [{ type: 'delete', ids: ['a'] }] }], /a transaction has no "guard"/],
+    ['txn', [{ guard: [], thenDo: [{ type: 'delete', ids: ['a'] }] }], /the transaction has an unknown field "guard"/],
     ['list', [{ user: 5 }], /the user is a number/],
     ['count', [null], /the filter is null/],
     ['increment', ['a'], /the field is undefined/],
@@ -53,7 +53,7 @@ describe('arguments of the wrong type', () => {
     ['get', ['a', { signal: new AbortController() }], /the signal is not an AbortSignal/],
     ['store', ['a', 1, { signal: null }], /the signal is not an AbortSignal/],
     ['store', ['a', 1, { requestId: 5 }], /"5" is not a request id/],
-    ['execute', [{ type: 'nope' }], /the type of the request is "nope"/],
+    ['execute', [{ type: 'nope' }], /unknown request type "nope"/],
   ];
   for (const [method, args, problem] of cases) {
     it(`${method}(${args.map((arg) => JSON.stringify(arg)).join(', ')})`, async () => {

@@ -17,12 +17,14 @@ import { type Session, type SessionData, Store } from 'express-session';
 import type { HoldfastStoreOptions } from './options.ts';
 
 /**
- * An express-session store whose sessions every node of a Holdfast cluster has. Two requests that change one session at
- * once both keep their changes, and a session that was destroyed cannot be saved again by a request that still runs.
+ * An express-session store backed by a Holdfast cluster. Concurrent requests that change different fields of a session
+ * both keep their changes, and a request still in flight cannot recreate a destroyed session.
  *
- * Every method takes a callback, or returns a promise, which nobody need take. They fail with a `RequestError` of
- * `@holdfast/protocol`, by their deadline. Events: `unavailable` (failure) and `available`; `merged` and `dropped` (session id); with
- * `onUnavailable: 'no-session'` also `disconnect` and `connect`, at which express-session stops and resumes.
+ * Store methods take a callback or return a promise, which is safe to ignore. Methods reject with a `RequestError` on
+ * failure or timeout.
+ *
+ * Events: `unavailable` (failure), `available`, `merged` (session id) and `dropped` (session id). With `onUnavailable:
+ * 'no-session'`, `disconnect` and `connect` also suspend and resume express-session.
  */
 export class HoldfastStore extends Store {
   readonly #options: HoldfastStoreOptions;
@@ -49,7 +51,7 @@ export class HoldfastStore extends Store {
     this.#store = new SessionStore(own);
   }
 
-  /** The session as it was saved last, with the expiry of its cookie; null when there is none. */
+  /** Returns the session with its current cookie expiry, or null if it does not exist. */
   override get(sessionId: string): Promise<SessionData | null>;
   override get(sessionId: string, callback: Callback<SessionData | null>): void;
   override get(sessionId: string, callback?: Callback<SessionData | null>): Promise<SessionData | null> | undefined {
@@ -57,8 +59,8 @@ export class HoldfastStore extends Store {
   }
 
   /**
-   * Saves what changed since the session was read, or the whole of a new one. Dropped when it was destroyed meanwhile.
-   * A session whose time to live is over already is destroyed.
+   * Saves a new session, or the changes since the session was read. The save is dropped if the session has since been
+   * destroyed. A session that has already expired is destroyed.
    */
   override set(sessionId: string, session: SessionData): Promise<void>;
   override set(sessionId: string, session: SessionData, callback?: Callback): void;
@@ -66,7 +68,7 @@ export class HoldfastStore extends Store {
     return deliver(this.#set(sessionId, session), callback);
   }
 
-  /** Restarts the time to live. A session that is not there stays so, without an error. */
+  /** Resets the time to live. Does nothing if the session does not exist. */
   override touch(sessionId: string, session: SessionData): Promise<void>;
   override touch(sessionId: string, session: SessionData, callback?: Callback): void;
   override touch(sessionId: string, session: SessionData, callback?: Callback): Promise<void> | undefined {
@@ -79,43 +81,43 @@ export class HoldfastStore extends Store {
     return deliver(this.#store.destroy(sessionId), callback);
   }
 
-  /** Every live session, each with its `id`. Counts as no access. */
+  /** Returns all live sessions, each with its `id`. Does not count as an access. */
   override all(): Promise<(SessionData & { id: string })[]>;
   override all(callback: Callback<(SessionData & { id: string })[]>): void;
   override all(callback?: Callback<(SessionData & { id: string })[]>): Promise<unknown> | undefined {
     return deliver(this.#all(), callback);
   }
 
-  /** Ids of live sessions, of all or of one user. */
+  /** Returns the ids of live sessions, optionally for one user. */
   ids(user?: UserName): Promise<string[]> {
     return this.#store.ids(user);
   }
 
-  /** How many live sessions there are. */
+  /** Returns the number of live sessions. */
   override length(): Promise<number>;
   override length(callback: Callback<number>): void;
   override length(callback?: Callback<number>): Promise<number> | undefined {
     return deliver(this.#store.count(), callback);
   }
 
-  /** Destroys every session of this prefix. */
+  /** Destroys all sessions under this prefix. */
   override clear(): Promise<void>;
   override clear(callback?: Callback): void;
   override clear(callback?: Callback): Promise<void> | undefined {
     return deliver(this.#store.clear(), callback);
   }
 
-  /** Destroys every session of a user under this prefix, as the option `user` told it. Resolves to how many there were. */
+  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
   }
 
-  /** Stops what the store does by itself. The client stays open. */
+  /** Stops the store's background availability checks. The client stays open. */
   close(): void {
     this.#store.close();
   }
 
-  /** What `get` answered becomes the session of a request. */
+  /** Creates a request's session from the result of `get`. */
   override createSession(request: Request, data: SessionData): Session & SessionData {
     const session = super.createSession(request, data);
     this.#chains.pass(data, session);

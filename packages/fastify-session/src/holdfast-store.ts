@@ -35,11 +35,11 @@ class Carried {
 }
 
 /**
- * A store for @fastify/session whose sessions every node of a Holdfast cluster has. Two requests that change one session
- * at once both keep their changes, and a session that was destroyed cannot be saved again by a request that still runs.
+ * A @fastify/session store backed by a Holdfast cluster. Concurrent requests that change different fields of a session
+ * both keep their changes, and a request still in flight cannot recreate a destroyed session.
  *
- * Every method takes a callback, or returns a promise, which nobody need take. They fail with a `RequestError` of
- * `@holdfast/protocol`, by their deadline.
+ * Store methods take a callback or return a promise, which is safe to ignore. Methods reject with a `RequestError` on
+ * failure or timeout.
  */
 export class HoldfastStore implements FastifySessionStore {
   readonly #options: HoldfastStoreOptions;
@@ -55,7 +55,7 @@ export class HoldfastStore implements FastifySessionStore {
     prepareSessionClass();
   }
 
-  /** The session as it was saved last, with the expiry of its cookie; null when there is none. */
+  /** Returns the session with its current cookie expiry, or null if it does not exist. */
   get(sessionId: string): Promise<Session | null>;
   get(sessionId: string, callback: Callback<Session | null>): void;
   get(sessionId: string, callback?: Callback<Session | null>): Promise<Session | null> | undefined {
@@ -63,8 +63,8 @@ export class HoldfastStore implements FastifySessionStore {
   }
 
   /**
-   * Saves what changed since the session was read, or the whole of a new one. Dropped when it was destroyed meanwhile.
-   * A save that changes nothing restarts the time to live, and is not sent when that does next to nothing.
+   * Saves a new session, or the changes since the session was read. The save is dropped if the session has since been
+   * destroyed. Without changes it only resets the time to live, subject to `touchAfterMs`.
    */
   set(sessionId: string, session: Session): Promise<void>;
   set(sessionId: string, session: Session, callback: Callback): void;
@@ -78,12 +78,12 @@ export class HoldfastStore implements FastifySessionStore {
     return deliver(this.#store.destroy(sessionId), callback);
   }
 
-  /** Destroys every session of a user under this prefix, as the option `user` told it. Resolves to how many there were. */
+  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
   }
 
-  /** Stops what the store does by itself. The client stays open. */
+  /** Stops the store's background availability checks. The client stays open. */
   close(): void {
     this.#store.close();
   }

@@ -12,13 +12,13 @@ import { createMiddleware } from 'hono/factory';
 import { RequestStorage } from './request-storage.ts';
 
 export interface HoldfastSessionsOptions extends SessionStoreOptions {
-  /** Sessions end so long after their last use. Default one day. */
+  /** Idle time after which a session expires. Default one day. */
   readonly ttlMs?: Duration;
-  /** Reads do not restart the time to live. Default false. */
+  /** Reset the time to live only on saves, not on reads. Default false. */
   readonly disableTouch?: boolean;
 }
 
-/** What @hono/session looks for in a request. */
+/** The storage interface that @hono/session expects in the request context. */
 interface SessionStorage {
   get(sessionId: string): Promise<SessionFields | null>;
   set(sessionId: string, session: SessionFields): void;
@@ -26,8 +26,8 @@ interface SessionStorage {
 }
 
 /**
- * Sessions of @hono/session in a Holdfast cluster. Two requests that change one session at once both keep their changes,
- * and a session that was destroyed cannot be saved again by a request that still runs.
+ * Storage for @hono/session backed by a Holdfast cluster. Concurrent requests that change different fields of a
+ * session both keep their changes, and a request still in flight cannot recreate a destroyed session.
  */
 export class HoldfastSessions {
   readonly #store: SessionStore;
@@ -42,8 +42,8 @@ export class HoldfastSessions {
   }
 
   /**
-   * Goes before `useSession()`. The answer leaves once the session is saved; when it cannot be, the request fails with
-   * the `RequestError`.
+   * Register this before `useSession()`. The response is sent after the session is saved; if the save fails, the
+   * request fails with the `RequestError`.
    */
   middleware(): MiddlewareHandler<{ Variables: { sessionStorage?: SessionStorage } }> {
     return createMiddleware(async (context, next) => {
@@ -54,12 +54,12 @@ export class HoldfastSessions {
     });
   }
 
-  /** Destroys every session of a user under this prefix, as the option `user` told it. Resolves to how many there were. */
+  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
   }
 
-  /** Stops what the store does by itself. The client stays open. */
+  /** Stops the store's background availability checks. The client stays open. */
   close(): void {
     this.#store.close();
   }

@@ -1,21 +1,21 @@
 import { Client, type ClientApi } from '@holdfast/client';
 import { limits, RequestError } from '@holdfast/protocol';
 
-/** Clients of the first release lack these. */
+/** Methods that older clients lack. */
 type LaterMethod = 'persist' | 'clusterNowMs';
-/** A client of any release, as another installed copy of its package may be. */
+/** A client of any release, possibly from another installed copy of the package. */
 export type AnyClient = Omit<ClientApi, LaterMethod> & Partial<Pick<ClientApi, LaterMethod>>;
 
 export interface KeyStoreOptions {
-  /** The application owns it, and closes it. */
+  /** An existing client. The application is responsible for closing it. */
   readonly client?: AnyClient;
-  /** Instead of a client: nodes, as a client takes them. The store makes a client, and closes it. */
+  /** Node addresses, as an alternative to `client`. The store creates and closes its own client. */
   readonly nodes?: string | readonly string[];
-  /** With `nodes`: the client token, where the cluster asks for one. */
+  /** The token to use with `nodes`, if the cluster requires authentication. */
   readonly token?: string | Uint8Array;
-  /** Before every key. */
+  /** Prefix added to every key. */
   readonly prefix?: string;
-  /** How long a call may take. Default 3,000. */
+  /** Timeout of each call. Default 3,000 ms. */
   readonly timeoutMs?: number;
 }
 

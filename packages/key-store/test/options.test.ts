@@ -16,7 +16,7 @@ describe('faults met in use', () => {
     [{ client: null }, /the client is null/],
     [{ client: { nodes: [] } }, /the client is an object/],
     [{ nodes: [] }, /no node/],
-    [{ nodes: ['127.0.0.1:1'], client: {} }, /both/],
+    [{ nodes: ['127.0.0.1:1'], client: {} }, /mutually exclusive/],
     [{ nodes: '127.0.0.1:1', prefix: 5 }, /the prefix is 5/],
     [{ nodes: '127.0.0.1:1', timeoutMs: Number.NaN }, /timeoutMs is NaN/],
     [{ nodes: '127.0.0.1:1', timeoutMs: '3s' }, /timeoutMs is "3s"/],

@@ -2,14 +2,14 @@ import { EventEmitter } from 'node:events';
 import { KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
 import { withLocalExpiry } from './local-expiry.ts';
 
-/** `prefix` is `keyv:` unless it is given; it stands before the namespace. */
+/** `prefix` precedes the namespace and defaults to `keyv:`. */
 export type KeyvHoldfastOptions = KeyStoreOptions;
 
 /**
- * What the stores for Keyv 5 and 6 have in common. Keyv tells asynchronous methods by their being `async` functions.
+ * Base class of the Keyv 5 and 6 stores. Methods must be declared `async` for Keyv to detect them as asynchronous.
  *
- * Methods fail with a `RequestError` of `@holdfast/protocol`, by their deadline; Keyv tells of it with `error`, and
- * passes it on with `throwOnErrors`.
+ * Methods reject with a `RequestError` on failure or timeout. Keyv emits it as `error`, and rethrows it with
+ * `throwOnErrors`.
  */
 export abstract class Entries extends EventEmitter {
   /** Set by Keyv. */
@@ -22,7 +22,7 @@ export abstract class Entries extends EventEmitter {
     this.#store = new KeyStore(options, 'keyv:');
   }
 
-  /** Undefined when there is none. */
+  /** Returns the value, or undefined if the key does not exist. */
   async get(key: string): Promise<unknown> {
     return this.read(key);
   }
@@ -31,12 +31,12 @@ export abstract class Entries extends EventEmitter {
     return Promise.all(keys.map((key) => this.read(key)));
   }
 
-  /** Whether it was there. */
+  /** Deletes a key and returns whether it existed. */
   async delete(key: string): Promise<boolean> {
     return this.#store.delete(this.#scoped(key));
   }
 
-  /** Deletes every key of the namespace; without one, every key of the prefix. */
+  /** Deletes all keys in the namespace, or all keys under the prefix if there is no namespace. */
   async clear(): Promise<void> {
     await this.#store.clear(scopeOf(this.namespace));
   }
@@ -50,8 +50,8 @@ export abstract class Entries extends EventEmitter {
   }
 
   /**
-   * Keys and values of a namespace, in no particular order. Entries made or deleted meanwhile may be missed or met. Asks
-   * for 500 at a time, whenever the last are used up, each time for as long as a call may take.
+   * Iterates over the keys and values of a namespace in no particular order. Entries created or deleted during
+   * iteration may or may not appear. Fetches 500 entries at a time; the timeout applies to each fetch.
    */
   async *iterator(namespace: string | undefined = this.namespace): AsyncGenerator<[string, unknown], void> {
     const scope = scopeOf(namespace);
@@ -60,7 +60,7 @@ export abstract class Entries extends EventEmitter {
     }
   }
 
-  /** Closes the client if the store made it from `nodes`; one that was given is the application's. */
+  /** Closes the client if it was created from `nodes`. A client passed by the application stays open. */
   async disconnect(): Promise<void> {
     await this.#store.close();
   }
@@ -70,7 +70,7 @@ export abstract class Entries extends EventEmitter {
     return found && withLocalExpiry(found.value, found.leftMs);
   }
 
-  /** @param ttl in milliseconds; undefined or 0: no expiry. One that is over already deletes the key. */
+  /** @param ttl in milliseconds; undefined or 0 means no expiry, and a negative value deletes the key */
   protected async put(key: string, value: unknown, ttl: number | undefined): Promise<boolean> {
     const ttlMs = ttlMsOf(ttl, 1);
     if (ttlMs !== undefined && ttlMs < 0) await this.delete(key);
@@ -78,7 +78,7 @@ export abstract class Entries extends EventEmitter {
     return true;
   }
 
-  /** Of each key, whether it was there. */
+  /** Deletes the keys and returns whether each existed. */
   protected deleteEach(keys: string[]): Promise<boolean[]> {
     return Promise.all(keys.map((key) => this.delete(key)));
   }

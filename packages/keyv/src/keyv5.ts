@@ -5,7 +5,10 @@ export class Keyv5Holdfast extends Entries {
   /** Keyv 5 offers `iterator` for the dialects it lists only; of those, this one is closest. */
   readonly opts = { dialect: 'etcd', url: '' };
 
-  /** Undefined when there is none. Keyv 5 answers that for an error too, and tells of it only if the store does. */
+  /**
+   * Returns the value, or undefined if the key does not exist. Emits failures as `error`, because Keyv 5 treats them
+   * as misses.
+   */
   override async get(key: string): Promise<unknown> {
     try {
       return await this.read(key);
@@ -15,7 +18,7 @@ export class Keyv5Holdfast extends Entries {
     }
   }
 
-  /** @param ttlMs none or 0: no expiry */
+  /** @param ttlMs omit or pass 0 for no expiry */
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     return this.put(key, value, ttlMs);
   }
@@ -24,7 +27,7 @@ export class Keyv5Holdfast extends Entries {
     return Promise.all(entries.map(({ key, value, ttl }) => this.put(key, value, ttl)));
   }
 
-  /** Whether any of them was there. */
+  /** Deletes the keys and returns whether any existed. */
   async deleteMany(keys: string[]): Promise<boolean> {
     return (await this.deleteEach(keys)).includes(true);
   }

@@ -7,7 +7,7 @@ const methodNames = [
 
 /** A store for Keyv 6: entries expire at a time, in milliseconds since 1970. */
 export class Keyv6Holdfast extends Entries {
-  /** That times are absolute; without it Keyv takes them for times to live. */
+  /** Declares that expiry times are absolute; otherwise Keyv would use relative times. */
   readonly capabilities = {
     compatible: true,
     store: 'keyvStorage',
@@ -18,7 +18,7 @@ export class Keyv6Holdfast extends Entries {
     >,
   } as const;
 
-  /** @param expiresAt none: no expiry */
+  /** @param expiresAt omit for no expiry */
   async set(key: string, value: unknown, expiresAt?: number): Promise<boolean> {
     return this.put(key, value, ttlUntil(expiresAt));
   }
@@ -27,7 +27,7 @@ export class Keyv6Holdfast extends Entries {
     return Promise.all(entries.map(({ key, value, expires }) => this.put(key, value, ttlUntil(expires))));
   }
 
-  /** Of each key, whether it was there. */
+  /** Deletes the keys and returns whether each existed. */
   async deleteMany(keys: string[]): Promise<boolean[]> {
     return this.deleteEach(keys);
   }

@@ -12,11 +12,13 @@ import {
 import { prepareClassOf, prepareSessionClasses } from './session-class.ts';
 
 export interface HoldfastStoreOptions extends SessionStoreOptions {
-  /** Time to live of sessions whose cookie lasts as long as the browser (`maxAge: 'session'`). Default one day. */
+  /** Time to live of sessions with a browser-session cookie (`maxAge: 'session'`). Default one day. */
   readonly ttlMs?: Duration;
 }
 
-/** What koa-session gives with every call. Its types leave the context out at times; it does not. */
+/**
+ * Options that koa-session passes to every call. The context is always present, although its types sometimes omit it.
+ */
 interface CallOptions {
   readonly ctx?: { readonly session?: unknown };
 }
@@ -25,9 +27,10 @@ interface CallOptions {
 const isSameField: IsSameField = (field) => field === '_expire';
 
 /**
- * A store for koa-session whose sessions every node of a Holdfast cluster has. Two requests that change one session at
- * once both keep their changes, and a session that was destroyed cannot be saved again by a request that still runs.
- * Methods fail with a `RequestError` of `@holdfast/protocol`, by their deadline. Nobody need take their promises.
+ * A koa-session store backed by a Holdfast cluster. Concurrent requests that change different fields of a session both
+ * keep their changes, and a request still in flight cannot recreate a destroyed session.
+ *
+ * Methods reject with a `RequestError` on failure or timeout. Their promises are safe to ignore.
  */
 export class HoldfastStore {
   readonly #ttlMs: number;
@@ -42,7 +45,7 @@ export class HoldfastStore {
     void prepareSessionClasses();
   }
 
-  /** The session as it was saved last; undefined when there is none. */
+  /** Returns the session, or undefined if it does not exist. */
   get(key: string, _maxAge?: unknown, { ctx }: CallOptions = {}): Promise<SessionFields | undefined> {
     return ignorable(this.#get(key, ctx));
   }
@@ -63,8 +66,8 @@ export class HoldfastStore {
   }
 
   /**
-   * Saves what changed since the request read the session, or the whole of a new one. Dropped when it was destroyed
-   * meanwhile.
+   * Saves a new session, or the changes since the request read it. The save is dropped if the session has since been
+   * destroyed.
    */
   set(key: string, session: object, maxAgeMs?: unknown, { ctx }: CallOptions = {}): Promise<void> {
     return ignorable(this.#set(key, session, maxAgeMs, ctx));
@@ -82,12 +85,12 @@ export class HoldfastStore {
     return this.#store.destroy(key);
   }
 
-  /** Destroys every session of a user under this prefix, as the option `user` told it. Resolves to how many there were. */
+  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
   }
 
-  /** Stops what the store does by itself. The client stays open. */
+  /** Stops the store's background availability checks. The client stays open. */
   close(): void {
     this.#store.close();
   }

@@ -8,17 +8,17 @@ import { SessionModel } from './session-model.ts';
 import type { Result } from './verdict.ts';
 
 export interface CheckOptions {
-  /** Configurations to look at for each key before giving up on it; each costs some microseconds. Default 300,000. */
+  /** Maximum number of configurations to search per key; each takes a few microseconds. Default 300,000. */
   readonly configurationsMax?: number;
 }
 
 const CONFIGURATIONS_MAX = 300_000;
 
 /**
- * Checks every key alone (linearizability is local: Herlihy and Wing 1990, theorem 1), then revisions over all keys and the
- * hashes of the replicas at the end. Reports the first violation it finds.
+ * Checks each key independently (linearizability is local: Herlihy and Wing 1990, theorem 1), then the revision order
+ * across keys and the final replica hashes. Reports the first violation.
  *
- * @throws {HistoryError} two writes have the same value, or an answered operation has no output.
+ * @throws {HistoryError} if two writes have the same value, or a completed operation has no output
  */
 export function checkHistory(history: History, { configurationsMax = CONFIGURATIONS_MAX }: CheckOptions = {}): Result {
   const undecided: string[] = [];

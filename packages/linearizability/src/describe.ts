@@ -36,7 +36,7 @@ function describeRequest(operation: Operation): string {
 
 function describeEnd({ op, status, output }: Operation): string {
   if (status === 'info') return 'outcome unknown';
-  if (status === 'fail' || output === undefined) return 'failed, never done';
+  if (status === 'fail' || output === undefined) return 'failed, not applied';
   const rev = output.rev === undefined ? '' : `, revision ${output.rev}`;
   if (op === 'delete' && output.deleted !== undefined) {
     return `deleted ${output.value === undefined ? output.deleted : quote(output.value)}`;
@@ -72,12 +72,14 @@ export function describeObstacle(
   const isAbsent = state.writer === -1;
   const latestCallNs = Math.max(operation.callNs, ...order.map(({ callNs }) => callNs));
   const isOverdue = !isAbsent && latestCallNs > state.latestAliveNs;
-  const met = isOverdue ? `that session had to be gone by ${ms(state.latestAliveNs)} ms` : describeState(reached, key);
+  const met = isOverdue
+    ? `that session must have expired by ${ms(state.latestAliveNs)} ms`
+    : describeState(reached, key);
   const needsNone =
     (operation.isRefused && (source.op === 'get' || source.op === 'touch')) ||
     (source.op === 'create' && !operation.isRefused) ||
     (source.op === 'delete' && operation.deleted === 0);
-  if (needsNone) return `needs that there is no session, but ${met}`;
+  if (needsNone) return `requires the session to be absent, but ${met}`;
   if (source.op === 'cas' && operation.isRefused) return `was refused, but ${met}`;
   const needed = source.op === 'cas' ? source.expect : source.output?.value;
   if (needed !== undefined && (operation.sees !== state.writer || isOverdue)) {
@@ -87,7 +89,7 @@ export function describeObstacle(
   if (isAbsent || isOverdue) {
     if (needsSession || source.op === 'touch' || source.op === 'cas') return `needs a session, but ${met}`;
   } else if (operation.rev !== null && state.rev !== null && (source.op === 'get' || source.op === 'touch')) {
-    if (operation.rev !== state.rev) return `met revision ${operation.rev}, but ${met}`;
+    if (operation.rev !== state.rev) return `observed revision ${operation.rev}, but ${met}`;
   }
   return describeWait(operation, reached, key, nameOf);
 }
@@ -103,12 +105,12 @@ function describeWait(
   const left = key.operations.filter((other) => other.isRequired && other !== operation && !order.includes(other));
   const reader = left.find(({ sees, isRefused }) => sees === state.writer && sees >= 0 && !isRefused);
   if (reader !== undefined) {
-    return `replaces ${valueHeld(order, state, key)}, which ${nameOf(reader.source)} is still to meet`;
+    return `replaces ${valueHeld(order, state, key)}, which ${nameOf(reader.source)} has yet to observe`;
   }
   const { rev } = operation;
   const lower = left.find(({ revisionAtMost }) => rev !== null && revisionAtMost !== null && revisionAtMost < rev);
   if (lower !== undefined) {
-    return `made revision ${rev}, but ${nameOf(lower.source)} with revision ${lower.revisionAtMost} is still to come`;
+    return `created revision ${rev}, but ${nameOf(lower.source)} with revision ${lower.revisionAtMost} has yet to run`;
   }
   return `does not fit: ${describeState(reached, key)}`;
 }

@@ -15,7 +15,7 @@ const LISTED_BEFORE_END = 8;
 export function explainContradiction(key: string, { reader, evidence, writer, reason }: Contradiction): Violation {
   const operations = byCall([...(writer === undefined ? [] : [writer]), reader, ...evidence]);
   const value = reader.op === 'cas' ? reader.expect : reader.output?.value;
-  const lines = [`key ${key}: ${quote(value ?? '')} was met, but ${reason}`, ...numbered(operations)];
+  const lines = [`key ${key}: ${quote(value ?? '')} was observed, but ${reason}`, ...numbered(operations)];
   return violation(key, lines, operations, []);
 }
 
@@ -44,7 +44,7 @@ export function explainSearch(
   const operations = byCall(smallest?.certain ?? sources);
   const needed = byCall([...operations, ...writersOf(operations, smallest?.assumed ?? [])]);
   const shown = needed.length <= LISTED_MAX ? needed : aroundEnd(needed, furthest);
-  const lines = [`key ${key}: no order explains these answers`, ...numbered(shown)];
+  const lines = [`key ${key}: no order explains these results`, ...numbered(shown)];
   if (shown.length < needed.length) lines.push(`  (and ${needed.length - shown.length} others)`);
   const nameOf = (operation: Operation) => placeOf(operation, shown);
   const ordered = furthest.order.map(({ source }) => nameOf(source));

@@ -15,9 +15,9 @@ const FORMAT = 'skv-history/1';
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Reads a history.
+ * Parses a history.
  *
- * @throws {HistoryError} a line is not JSON, or a field is missing or of the wrong kind; names the line.
+ * @throws {HistoryError} with the line number, for invalid JSON or a missing or mistyped field
  */
 export function parseHistory(text: string): History {
   const operations: Operation[] = [];
@@ -56,7 +56,7 @@ export function parseHistory(text: string): History {
   };
 }
 
-/** Writes a history, so that `parseHistory` reads the same again. */
+/** Serializes a history in the format that `parseHistory` reads. */
 export function formatHistory(history: History): string {
   const { seed, skewMs, lateMs } = history;
   const lines: object[] = [

@@ -1,34 +1,34 @@
 /** What happened in a run, as its clients saw it. Times are nanoseconds on one monotonic clock, the harness's. */
 
 /**
- * - `ok`: answered; `output` says how. A refused condition (conflict, not found) is an answer too.
- * - `fail`: certainly not done, now or later.
- * - `info`: unknown; it may have been done, or be done at any later time, but at most once.
+ * - `ok`: completed, with the result in `output`. Includes conflicts and missing sessions.
+ * - `fail`: was not applied and never will be.
+ * - `info`: outcome unknown; may be applied at any time after the call, at most once.
  */
 export type Status = 'ok' | 'fail' | 'info';
 
-/** The answer of an operation with status `ok`. */
+/** The result of an operation with status `ok`. */
 export interface Output {
   /** False: a conflict (`create`, `cas`) or no such session (`get`, `touch`); nothing was changed. */
   readonly ok: boolean;
   /**
-   * Revision of the session: of a write the one it made, of `get` and `touch` the one it met, of a conflict the one in
-   * the way. Left out: not known. `delete` tells none.
+   * The revision that a write created, or that a `get`, `touch` or conflict observed. Omitted if unknown, and for
+   * `delete`.
    */
   readonly rev?: number;
-  /** What `get` read, or a `delete` that tells it. */
+  /** The value returned by `get`, or optionally by `delete`. */
   readonly value?: string;
-  /** How many live sessions `delete` met: 0 or 1. Left out: not known. */
+  /** Number of sessions that `delete` removed: 0 or 1. Omitted if unknown. */
   readonly deleted?: number;
 }
 
 interface Call {
   readonly client: number;
-  /** The node that was asked. */
+  /** The node that received the request. */
   readonly node: string;
   readonly key: string;
   readonly callNs: number;
-  /** When the client had its answer, or gave up. Nothing follows from it when the status is `info`. */
+  /** When the client received the response or gave up. Ignored if the status is `info`. */
   readonly returnNs: number;
   readonly status: Status;
   /** With status `ok` only. */
@@ -38,11 +38,11 @@ interface Call {
 interface Write {
   /** No two writes of a key have the same value. */
   readonly value: string;
-  /** Time to live; null or left out: it does not expire. */
+  /** Time to live; null or omitted means no expiry. */
   readonly ttlMs?: number | null;
-  /** Keep time to live and deadline of the live session, if there is one. */
+  /** Keep the time to live and expiry of the existing session, if any. */
   readonly keepTtl?: boolean;
-  /** The transaction it is part of, if others are too: its writes, of different keys, share a revision. */
+  /** Identifies the enclosing transaction, whose writes to different keys share a revision. */
   readonly transaction?: string;
 }
 
@@ -50,11 +50,11 @@ interface Write {
 export interface StoreOperation extends Call, Write {
   readonly op: 'store';
 }
-/** Only if there is no live session. */
+/** Writes only if the session does not exist. */
 export interface CreateOperation extends Call, Write {
   readonly op: 'create';
 }
-/** Only if there is a live session, and it holds `expect`, or has the revision `expectRev`; both if both are given. */
+/** Writes only if the session exists and matches `expect` and `expectRev`, where given. */
 export interface CasOperation extends Call, Write {
   readonly op: 'cas';
   readonly expect?: string;
@@ -66,13 +66,13 @@ export interface GetOperation extends Call {
 export interface DeleteOperation extends Call {
   readonly op: 'delete';
 }
-/** Restarts the time to live; with `ttlMs` sets a new one first, which makes a new revision. */
+/** Resets the time to live. Setting a new one with `ttlMs` creates a revision. */
 export interface TouchOperation extends Call {
   readonly op: 'touch';
   readonly ttlMs?: number | null;
 }
 
-/** A further command of the state machine is added here, in `format.ts` and in `session-model.ts`. */
+/** An operation in a history. Add new kinds here, in `format.ts` and in `session-model.ts`. */
 export type Operation =
   | StoreOperation
   | CreateOperation
@@ -82,13 +82,13 @@ export type Operation =
   | TouchOperation;
 export type WriteOperation = StoreOperation | CreateOperation | CasOperation;
 
-/** A fault that was made to happen. For readers only: the verdict does not depend on it. */
+/** An injected fault. Informational: it does not affect the verdict. */
 export interface NemesisEvent {
   readonly kind: string;
   readonly atNs: number;
 }
 
-/** State of a replica at the end: equal hashes at one applied index, or they have diverged. */
+/** The final state of a replica. Replicas at the same applied index must have equal hashes. */
 export interface FinalState {
   readonly node: string;
   readonly applied: number;
@@ -97,11 +97,11 @@ export interface FinalState {
 
 /** One run. */
 export interface History {
-  /** What to replay the run with; null: nothing. */
+  /** The seed that reproduces the run, or null. */
   readonly seed: number | null;
   /** A session may expire this much before or after its time to live has passed. */
   readonly skewMs: number;
-  /** A session may be served this much longer still. */
+  /** Additional time for which an expired session may still be served. */
   readonly lateMs: number;
   /** In any order. */
   readonly operations: readonly Operation[];
@@ -113,7 +113,7 @@ export function isWrite(operation: Operation): operation is WriteOperation {
   return operation.op === 'store' || operation.op === 'create' || operation.op === 'cas';
 }
 
-/** A history that cannot be checked: a file with a bad line, or a run that broke the rules of the format. */
+/** Thrown for a malformed history that cannot be checked. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
 }

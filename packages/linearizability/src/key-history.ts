@@ -109,7 +109,7 @@ function prepare(source: Operation, number: number, beginNs: number): PreparedOp
   const isBefore = source.callNs <= beginNs;
   const isKnown = source.status === 'ok';
   const output = isKnown ? source.output : undefined;
-  if (isKnown && output === undefined) throw new HistoryError(`an answered ${source.op} without output`);
+  if (isKnown && output === undefined) throw new HistoryError(`a completed ${source.op} has no output`);
   const rev = output?.rev ?? null;
   const isRefused = output?.ok === false;
   const expectRev = source.op === 'cas' && isKnown && !isRefused ? (source.expectRev ?? null) : null;
@@ -185,6 +185,6 @@ function evidenceOf(reader: PreparedOperation): Operation[] {
 
 function whyUnwritten(writer: Operation | undefined): string {
   if (writer === undefined) return 'nobody wrote that value';
-  if (writer.status === 'fail') return 'the write of that value failed, which means it is never done';
+  if (writer.status === 'fail') return 'the write of that value failed and cannot have been applied';
   return 'the write of that value was refused';
 }

@@ -73,7 +73,7 @@ function findBackward(sightings: readonly Sighting[]): RevisionConflict | undefi
       next = byReturn[seen];
     }
     if (highest !== undefined && rev <= highest.rev) {
-      const reason = `revision ${rev} was made after revision ${highest.rev} had been answered`;
+      const reason = `revision ${rev} was created after revision ${highest.rev} had been returned`;
       return { operations: [highest.operation, operation], reason };
     }
   }

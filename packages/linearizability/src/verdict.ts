@@ -4,20 +4,20 @@ import type { Operation } from './history.ts';
 export interface Violation {
   readonly ok: false;
   readonly verdict: 'violation';
-  /** The key of which no order is possible; null when revisions of several keys, or replicas, disagree. */
+  /** The key that has no valid order; null if the violation spans several keys or replicas. */
   readonly key: string | null;
-  /** Some lines for people. */
+  /** A human-readable explanation. */
   readonly explanation: string;
-  /** The operations that contradict each other, by call time. Without any of their answers there would be no contradiction. */
+  /** A minimal set of contradictory operations, sorted by call time. */
   readonly operations: readonly Operation[];
-  /** As many operations of the key as can be put in order, from the beginning; empty if that does not apply. */
+  /** The longest valid partial linearization of the key's operations; empty if not applicable. */
   readonly longestOrder: readonly Operation[];
 }
 
 /**
- * - `linearizable`: there is an order.
- * - `violation`: there is certainly none.
- * - `undecided`: the budget was too small for `keys`, all others are in order. Says nothing of right or wrong.
+ * - `linearizable`: a valid order exists.
+ * - `violation`: no valid order exists.
+ * - `undecided`: the search budget ran out for `keys`; all other keys are linearizable.
  */
 export type Result =
   | { readonly ok: true; readonly verdict: 'linearizable' }

@@ -105,7 +105,7 @@ describe('checkHistory', () => {
     assert.equal(result.key, 'k');
     assert.deepEqual(result.operations, staleRead.operations.slice(1));
     assert.deepEqual(result.longestOrder, staleRead.operations.slice(0, 1));
-    assert.match(result.explanation, /\(2\) cannot come next: it replaces "old", which \(3\) is still to meet/);
+    assert.match(result.explanation, /\(2\) cannot come next: it replaces "old", which \(3\) has yet to observe/);
   });
 
   it('finds a write of one key whose revision is not above what was seen of another', () => {
@@ -116,7 +116,7 @@ describe('checkHistory', () => {
       ]),
     );
     assert.equal(result.verdict, 'violation');
-    assert.match(result.explanation, /keys a and b: revision 4 was made after revision 5 had been answered/);
+    assert.match(result.explanation, /keys a and b: revision 4 was created after revision 5 had been returned/);
   });
 
   it('finds two values with one revision, even at the same time', () => {
@@ -219,7 +219,7 @@ describe('npm run check-history', () => {
     assert.deepEqual(good, { status: 0, stdout: 'linearizable: 2 operations on 1 keys\n', stderr: '' });
     const bad = run(formatHistory(staleRead));
     assert.equal(bad.status, 9);
-    assert.match(bad.stdout, /^violation: 3 operations on 1 keys\nkey k: no order explains these answers\n/);
+    assert.match(bad.stdout, /^violation: 3 operations on 1 keys\nkey k: no order explains these results\n/);
     const broken = run('{}');
     assert.equal(broken.status, 2);
     assert.match(broken.stderr, /^error: line 1: not a skv-history\/1 header\n$/);

@@ -64,7 +64,7 @@ const FAULTS: readonly Fault[] = [
       run.store.sessions.delete(key);
       run.alone({ op: 'get', key });
     },
-    says: /needs that there is no session, but the session holds .*expires between/,
+    says: /requires the session to be absent, but the session holds .*expires between/,
   },
   {
     name: 'late expiry',
@@ -75,7 +75,7 @@ const FAULTS: readonly Fault[] = [
       run.pass(1_000 + run.settings.skewMs + run.settings.lateMs + 1);
       run.alone({ op: 'get', key });
     },
-    says: /had to be gone by/,
+    says: /must have expired by/,
   },
   {
     name: 'ghost delete',
@@ -84,7 +84,7 @@ const FAULTS: readonly Fault[] = [
       run.store.sessions.delete(key);
       run.alone({ op: 'get', key });
     },
-    says: /needs that there is no session, but the session holds .*does not expire/,
+    says: /requires the session to be absent, but the session holds .*does not expire/,
   },
   {
     name: 'revision going back',
@@ -102,7 +102,7 @@ const FAULTS: readonly Fault[] = [
       run.alone({ op: 'store', key, value: run.freshValue() }, { status: 'fail' });
       run.alone({ op: 'get', key });
     },
-    says: /the write of that value failed, which means it is never done/,
+    says: /the write of that value failed and cannot have been applied/,
   },
   {
     name: 'value from nowhere',

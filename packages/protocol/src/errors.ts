@@ -1,44 +1,43 @@
-/**
- * Everything a request can fail with. `code` is stable; messages are not. What each code means for the caller:
- * done (never an error), refused (nothing was written), not found, conflict, or unknown.
- */
+/** The ways in which a request can fail. `code` is stable; messages may change between releases. */
 export type Failure =
-  /** Refused: the request itself is wrong. `hint` says what would be right. */
+  /** The request is invalid. `hint` describes how to correct it. */
   | { readonly code: 'VALIDATION'; readonly problem: string; readonly hint: string }
-  /** Refused: something is over a limit. */
+  /** The request exceeds a size limit. */
   | { readonly code: 'TOO_LARGE'; readonly what: string; readonly sizeBytes: number; readonly sizeBytesMax: number }
-  /** There is no live session of that id. */
+  /** The session does not exist or has expired. */
   | { readonly code: 'NOT_FOUND'; readonly id: string }
-  /** Refused: if-absent found a session, or if-revision another revision (null: no session). */
+  /** A condition such as `ifAbsent` or `ifRevision` failed. `currentRevision` is null if the session does not exist. */
   | { readonly code: 'CONFLICT'; readonly id: string; readonly currentRevision: number | null }
-  /** Refused: the user has as many sessions already. */
+  /** The user has reached the session limit. */
   | { readonly code: 'USER_LIMIT'; readonly user: string; readonly sessionsMax: number }
-  /** Events before `revision` are gone; read the sessions anew, then go on from there. */
+  /** Events before `revision` are no longer retained. Read the sessions again and start a new watch. */
   | { readonly code: 'COMPACTED'; readonly revision: number }
-  /** No member has the log from where the backup ends on. Nothing was written. */
+  /** No member retains the log that an incremental backup needs. Nothing was written. */
   | { readonly code: 'BACKUP_GAP'; readonly problem: string }
   /** No node answered at any of these addresses. Nothing was sent. */
   | { readonly code: 'UNREACHABLE'; readonly addresses: readonly string[]; readonly problem: string }
-  /** No leader with a majority at the moment. Nothing was written. */
+  /** No leader currently has a quorum. Nothing was written. */
   | { readonly code: 'NO_QUORUM'; readonly problem: string }
   /** The node is starting, joining or stopping. Nothing was written. */
   | { readonly code: 'NOT_READY'; readonly problem: string }
   /** The node's queues are full. Nothing was written; try again a little later. */
   | { readonly code: 'OVERLOADED'; readonly problem: string }
-  /** Too few disks have room for more data. Nothing was written; reads, deletions and expiry go on. */
+  /** Too few nodes have free disk space. Nothing was written; reads, deletions and expiry still work. */
   | { readonly code: 'NO_SPACE'; readonly problem: string }
   | { readonly code: 'NOT_AUTHORISED'; readonly problem: string; readonly hint: string }
   /** Refused: the token is valid, but its role or scope does not allow the request. `problem` names the missing right. */
   | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
-  /** A read had no answer in time. Nothing to undo: ask again. */
+  /** A read timed out. It is safe to retry. */
   | { readonly code: 'TIMEOUT'; readonly timeoutMs: number }
-  /** It may or may not be written, now or later. Retrying with the same request id is safe: it is applied once. */
+  /**
+   * The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice.
+   */
   | { readonly code: 'OUTCOME_UNKNOWN'; readonly requestId: string }
-  /** The cluster no longer remembers this client id, so it cannot tell a retry from a new request. Nothing was written. */
+  /** The client's deduplication record has expired, so a retry cannot be recognized. This attempt wrote nothing. */
   | { readonly code: 'CLIENT_EXPIRED' }
-  /** Two different clusters met. */
+  /** The node belongs to a different cluster than expected. */
   | { readonly code: 'WRONG_CLUSTER'; readonly expected: string; readonly actual: string }
-  /** The data directory, a node or a reply is of a format this version does not know. */
+  /** The data directory, a node or a reply uses a format that this version does not support. */
   | { readonly code: 'UPGRADE_REQUIRED'; readonly problem: string }
   /** Stored bytes are damaged. */
   | { readonly code: 'CORRUPT'; readonly problem: string; readonly hint: string }
@@ -47,7 +46,7 @@ export type Failure =
 
 export type FailureCode = Failure['code'];
 
-/** A request the cluster refused or lost. `failure` says which, and what to do next. */
+/** A failed request. `failure` holds the error code and details. */
 export class RequestError extends Error {
   override readonly name = 'RequestError';
   readonly failure: Failure;
@@ -61,8 +60,8 @@ export class RequestError extends Error {
 }
 
 /**
- * Whether an error is a `RequestError`, also one of another installed copy of this package, which is no instance of the
- * class here.
+ * Tests for a `RequestError`. Unlike `instanceof`, it also recognizes errors from another installed copy of this
+ * package.
  */
 export function isRequestError(error: unknown): error is RequestError {
   if (error instanceof RequestError) return true;
@@ -128,7 +127,7 @@ export function describe(failure: Failure): string {
   }
 }
 
-/** What to do next, for people; empty when there is nothing useful to say. */
+/** Returns a human-readable next step, or an empty string if there is none. */
 export function hintFor(failure: Failure): string {
   switch (failure.code) {
     case 'VALIDATION':

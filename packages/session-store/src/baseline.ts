@@ -2,16 +2,16 @@ import type { SessionMetadata } from '@holdfast/protocol';
 import type { StoredFields } from './fields.ts';
 
 /**
- * What the application saw of a session: what its save is compared with, here and in the cluster. A session that was
- * read has one; a new one has none until it is saved.
+ * The state of a session as the application last read or saved it. The next save sends the difference from this state.
+ * A new session has no baseline until it is saved.
  */
 export class Baseline {
   readonly id: string;
-  /** Of the read, or of the save that made or replaced the whole session. */
+  /** Revision of the read, or of the save that created or replaced the session. */
   readonly revision: number;
   /** Fields that saves have changed since, each with the revision of the last one. */
   readonly ownChanges: ReadonlyMap<string, number>;
-  /** By the cluster's clock, as all times here; null: no expiry. */
+  /** Expiry by the cluster's clock, like all times in this class; null for no expiry. */
   readonly expiresAt: number | null;
   readonly ttlMs: number | null;
   readonly createdAt: number;
@@ -23,7 +23,7 @@ export class Baseline {
   readonly #read: () => StoredFields;
   #fields: StoredFields | undefined;
 
-  /** @param read the fields, once they are needed: most requests change nothing */
+  /** @param read decodes the fields on demand, since most requests change nothing */
   constructor(
     id: string,
     metadata: SessionMetadata,
@@ -47,7 +47,7 @@ export class Baseline {
     return this.#answeredAt + performance.now() - this.#heardAt;
   }
 
-  /** A time of the cluster by the clock of this machine, which need not be right. */
+  /** Converts a cluster timestamp to the local clock, which may be skewed. */
   localTime(clusterMs: number): number {
     return Math.round(Date.now() + clusterMs - this.nowMs);
   }
@@ -57,7 +57,7 @@ export class Baseline {
     return this.#fields;
   }
 
-  /** What the next save is compared with, after one that changed some fields, at `revision`. */
+  /** Returns the baseline after a save that changed some fields at `revision`. */
   after(changed: readonly string[], revision: number, metadata: SessionMetadata, fields: StoredFields): Baseline {
     const ownChanges = new Map(this.ownChanges);
     for (const field of changed) ownChanges.set(field, revision);
@@ -66,15 +66,17 @@ export class Baseline {
   }
 
   /**
-   * The time to live to ask for. One within 1 % of the session's own counts as its own: what remains of a cookie
-   * shrinks by the milliseconds a request takes, and a new time to live at every touch would be a change each time.
+   * Returns the time to live to request. A value within 1% of the current one is treated as unchanged, because a
+   * cookie's remaining time shrinks slightly during every request.
    */
   ttlFor(ttlMs: number | null): number | null {
     if (ttlMs === null || this.ttlMs === null) return ttlMs;
     return Math.abs(ttlMs - this.ttlMs) <= this.ttlMs / 100 ? this.ttlMs : ttlMs;
   }
 
-  /** The time to live to send: null leaves what others made of it since, when this request did not change it. */
+  /**
+   * Returns the time to live to send, or null if this request did not change it, which preserves concurrent changes.
+   */
   newTtl(ttlMs: number | null): number | null {
     const ttl = this.ttlFor(ttlMs);
     return ttl === this.ttlMs ? null : ttl;
@@ -86,8 +88,8 @@ export class Baseline {
   }
 
   /**
-   * Whether a touch now would do next to nothing: keep the time to live, and move the expiry by less than
-   * `touchAfterMs`, by default 1 % of it; at most half of it, lest a session in use expire.
+   * Whether a touch can be skipped: it would keep the time to live and move the expiry by less than `touchAfterMs`.
+   * That threshold defaults to 1% of the time to live and is capped at half, so that active sessions do not expire.
    */
   isFresh(ttlMs: number | null, touchAfterMs: number | undefined, nowMs = this.nowMs): boolean {
     if (ttlMs === null) return this.ttlMs === null;

@@ -1,12 +1,12 @@
-/** As express-session, its users and those of its shape call back. */
+/** A Node.js-style callback, as used by express-session. */
 export type Callback<T = void> = (error?: unknown, value?: T) => void;
 
 /** As it is when this is loaded: tests of applications replace it, and let time stand still. */
 const { setImmediate } = globalThis;
 
 /**
- * A promise for those who await, a call for those who gave a callback. What a callback throws is thrown outside of any
- * promise, as from every other callback.
+ * Passes the result to the callback if there is one, or returns the promise. An exception thrown by the callback is
+ * raised as an uncaught exception, not as a rejection.
  */
 export function deliver<T>(result: Promise<T>, callback: Callback<T> | undefined): Promise<T> | undefined {
   ignorable(result);
@@ -25,10 +25,7 @@ export function ignorableCount(): number {
   return count;
 }
 
-/**
- * A promise that nobody need wait for. Frameworks and applications call stores so, and Node.js ends the process for a
- * failure that nobody took.
- */
+/** Marks a promise as handled, so that ignoring it cannot terminate the process with an unhandled rejection. */
 export function ignorable<T>(result: Promise<T>): Promise<T> {
   count += 1;
   result.catch(() => {});

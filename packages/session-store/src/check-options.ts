@@ -3,7 +3,7 @@
 import { parseDurationMs } from '@holdfast/api-json';
 import { excerpt, limits, RequestError } from '@holdfast/protocol';
 
-/** A number in the unit of its option, or text with a unit of its own, such as `30m`. */
+/** A number in the option's unit, or a string with a unit, such as `30m`. */
 export type Duration = number | string;
 
 /** Sessions live for a day where neither cookie nor option says how long. */

@@ -14,8 +14,8 @@ interface CookieData {
 /** Times to live, for frameworks that keep a cookie in the session as express-session does. */
 export interface CookieTtlOptions {
   /**
-   * Time to live of sessions whose cookie has no expiry, in seconds, or as text such as `30m`. A function decides for
-   * every session. Default one day.
+   * Time to live of sessions whose cookie has no expiry, in seconds or as a string such as `30m`. A function sets the
+   * time to live of every session. Default one day.
    */
   readonly ttl?: Duration | ((session: SessionFields) => Duration);
   /** Sessions never expire. Default false. */
@@ -41,8 +41,8 @@ export function checkTtlOptions(options: CookieTtlOptions): void {
 }
 
 /**
- * The time to live that a save or touch of a session asks for; null: no expiry.
- * @throws {RequestError} VALIDATION when the function `ttl` tells no time
+ * Returns the time to live for a save or touch, or null for no expiry.
+ * @throws {RequestError} VALIDATION if the `ttl` function returns an invalid duration
  */
 export function ttlMsOf(
   session: object,
@@ -60,8 +60,8 @@ export function ttlMsOf(
 }
 
 /**
- * Puts the expiry that the cluster knows, and that touches moved, into the cookie as it was saved.
- * @param expiresAt by the clock of this machine
+ * Updates the stored cookie with the session's current expiry, which touches may have extended.
+ * @param expiresAt by the local clock
  */
 export function reviveExpiry(session: SessionFields, expiresAt: number | null, options: CookieTtlOptions): void {
   const savedExpiry = cookieExpiry(session);
@@ -85,8 +85,8 @@ function cookieExpiry(session: object): number | undefined {
 }
 
 /**
- * Whether a cookie means what it meant before. Its expiry moves with every request and stands in the time to live;
- * `originalMaxAge` can be a millisecond less after each, since express-session measures it anew.
+ * Compares cookies, ignoring the expiry (which the time to live tracks) and the small drift in `originalMaxAge` that
+ * express-session introduces with each request.
  */
 export const isSameCookie: IsSameField = (field, before, after) => {
   if (field !== 'cookie' || !isCookie(before) || !isCookie(after)) return false;

@@ -6,7 +6,7 @@ import { invalid, type Serializer, type SessionFields } from './options.ts';
 /** Fields as they are stored: by name, in JSON's types, or as the text of a serializer. */
 export type StoredFields = Readonly<Record<string, unknown>>;
 
-/** Whether two values of a field mean the same, for fields that change by themselves, such as a cookie's expiry. */
+/** A custom equality test for fields that change on every request, such as a cookie's expiry. */
 export type IsSameField = (field: string, before: unknown, after: unknown) => boolean;
 
 export interface Changes {

@@ -5,12 +5,12 @@ type Method = (this: unknown, ...args: unknown[]) => unknown;
 const prepared = new WeakSet<object>();
 
 /**
- * Lets applications leave the promises of a framework's sessions alone, as in `request.session.destroy()` without
- * `await`. The framework makes them itself of what the store tells it, so the store cannot take care of them otherwise;
- * with a store in memory they never fail, with one that can be away they would end the process.
+ * Prevents unhandled rejections from session methods called without `await`, such as `request.session.destroy()`. The
+ * framework creates these promises, so the store cannot otherwise mark them as handled, and an outage would terminate
+ * the process.
  *
- * All stores of a process share the class of sessions. Only a call that asks a store of this package at once is meant.
- * @param prototype of the framework's sessions
+ * All stores in a process share the session class. Only calls that synchronously reach a Holdfast store are affected.
+ * @param prototype the prototype of the framework's sessions
  */
 export function makeSessionsIgnorable(prototype: object | null, names: readonly string[]): void {
   if (prototype === null || prepared.has(prototype)) return;

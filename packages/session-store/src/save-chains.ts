@@ -21,8 +21,8 @@ export type Prepare = (baseline: Baseline | undefined, isEnded: boolean) => Send
 const refusals: readonly FailureCode[] = ['CONFLICT', 'USER_LIMIT', 'NOT_FOUND', 'TOO_LARGE', 'VALIDATION'];
 
 /**
- * Saves and touches of one session object, one after another: each builds on what the one before it left. One that
- * fails, or is dropped, leaves what was there before. One whose outcome is not known is repeated before the next.
+ * Serializes the saves and touches of one session object, so that each builds on the previous baseline. A failed or
+ * dropped save leaves the baseline unchanged. A save with an unknown outcome is retried before the next one.
  */
 export class SaveChain {
   readonly sessionId: string;
@@ -39,8 +39,8 @@ export class SaveChain {
   }
 
   /**
-   * Sends what `prepare` makes, when it is its turn: at once, if nothing is under way.
-   * @returns the baseline of what comes next; undefined when the session had ended
+   * Sends the request built by `prepare` after earlier requests finish, or immediately if there are none.
+   * @returns the next baseline, or undefined if the session had ended
    */
   run(turn: Turn, prepare: Prepare): Promise<Baseline | undefined> {
     const step = () => this.#step(turn, prepare);
@@ -96,11 +96,11 @@ function timeLeft({ untilMs }: Turn): number {
   return Math.max(1, untilMs - performance.now());
 }
 
-/** The chains of session objects. Requests of the same session have objects of their own. */
+/** Tracks one save chain per session object. Each request has its own object, even for the same session. */
 export class SaveChains {
   readonly #chains = new WeakMap<object, SaveChain>();
 
-  /** @param baseline of an object without a chain, when it is known */
+  /** @param baseline the initial baseline, used if the object has no chain yet */
   of(session: object, sessionId: string, baseline?: Baseline): SaveChain {
     const known = this.#chains.get(session);
     if (known?.sessionId === sessionId) return known;
@@ -109,12 +109,12 @@ export class SaveChains {
     return chain;
   }
 
-  /** The object was read. */
+  /** Starts a chain for a session object that was just read. */
   begin(session: object, baseline: Baseline): void {
     this.#chains.set(session, new SaveChain(baseline.id, baseline));
   }
 
-  /** The object was made of one that was read, which is used no more. */
+  /** Transfers a chain to the object that replaces `from`. */
   pass(from: object, to: object): void {
     const chain = this.#chains.get(from);
     if (chain !== undefined) this.#chains.set(to, chain);

@@ -20,23 +20,23 @@ import { SessionWrites } from './session-writes.ts';
 import { SparedTouches } from './spared-touches.ts';
 import { type UserName, userNameOf } from './user-name.ts';
 
-/** A session, and what to give back when it is saved or touched. */
+/** A session, with the baseline to pass to `save` or `touch`. */
 export interface ReadSession {
   readonly fields: SessionFields;
   readonly baseline: Baseline;
-  /** Milliseconds since 1970 by the clock of this machine; null: it does not expire. */
+  /** Milliseconds since 1970 by the local clock, or null for no expiry. */
   readonly expiresAt: number | null;
 }
 
-/** A session among others. */
+/** A session returned by `all`. */
 export interface ListedSession {
   readonly id: string;
   readonly fields: SessionFields;
-  /** Milliseconds since 1970 by the clock of this machine; null: it does not expire. */
+  /** Milliseconds since 1970 by the local clock, or null for no expiry. */
   readonly expiresAt: number | null;
 }
 
-/** A field that a touch replaces when it means something else than before, such as a cookie. */
+/** A field, such as a cookie, that a touch also writes if it has changed. */
 export interface TouchedField {
   readonly name: string;
   readonly value: unknown;
@@ -44,10 +44,10 @@ export interface TouchedField {
 }
 
 /**
- * Sessions of web requests, for stores of any framework. A session that was read is saved as what changed since, and
- * the cluster merges it with what others saved meanwhile; a save of a session that ended meanwhile is dropped.
+ * A framework-independent web session store. A save sends only the changes since the read, and the cluster merges them
+ * with concurrent saves. A save is dropped if the session has since ended.
  *
- * Calls fail with a `RequestError`, by their deadline. Nobody need take their promises.
+ * Methods reject with a `RequestError` on failure or timeout. Their promises are safe to ignore.
  */
 export class SessionStore {
   readonly #client: StoreClient;
@@ -77,17 +77,17 @@ export class SessionStore {
     this.#writes = new SessionWrites({ client, settings, ids, availability, spared: this.#spared, tell });
   }
 
-  /** Reads a session with every save that was acknowledged before; undefined when there is none. */
+  /** Reads a session, reflecting every acknowledged save. Returns undefined if it does not exist. */
   read(sessionId: string): Promise<ReadSession | undefined> {
     return ignorable(this.#read(sessionId));
   }
 
   /**
-   * Saves a session. With the baseline of a read, saves what changed since, user and time to live included; without,
-   * or with the policy `last-write`, replaces what is there.
-   * @param ttlMs time to live from now on, until the next save or touch; null: no expiry, or as it was
-   * @param base of a read, or of the save before; or the chain that the save belongs to
-   * @returns the baseline of the next save; undefined when it was dropped, since the session had ended
+   * Saves a session. With a baseline, saves only the changes, including those to the user and time to live. Without
+   * one, or with the `last-write` policy, replaces the session.
+   * @param ttlMs time to live from now; null means no expiry, or unchanged when only changes are saved
+   * @param base the baseline from a read or the previous save, or the session's save chain
+   * @returns the next baseline, or undefined if the save was dropped because the session had ended
    * @throws {RequestError} CONFLICT with the policy `reject`, USER_LIMIT, TOO_LARGE, VALIDATION
    */
   save(
@@ -100,17 +100,17 @@ export class SessionStore {
     return ignorable(this.#save(sessionId, session, ttlMs, base, isSame));
   }
 
-  /** Restarts the time to live; null: as it was. A session that is not there stays so. */
+  /** Resets the time to live; a null `ttlMs` keeps the current duration. Does nothing if the session does not exist. */
   touch(sessionId: string, ttlMs: number | null, base?: Baseline | SaveChain, field?: TouchedField): Promise<void> {
     return ignorable(this.#touch(sessionId, ttlMs, base, field));
   }
 
-  /** Ends a session, for good; one that is not there is no error. */
+  /** Destroys a session. Does nothing if it does not exist. */
   destroy(sessionId: string): Promise<void> {
     return ignorable(this.#destroy(sessionId));
   }
 
-  /** Ends every session of a user under this prefix. Resolves to how many there were. */
+  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#inTime(async (options) => {
       const name = userNameOf(user);
@@ -118,7 +118,9 @@ export class SessionStore {
     });
   }
 
-  /** Ids of live sessions, without the prefix, of all or of one user; hashed ones with `hashIds`. */
+  /**
+   * Returns the ids of live sessions without the prefix, optionally for one user. With `hashIds`, returns the hashes.
+   */
   ids(user?: UserName): Promise<string[]> {
     return this.#inTime(async (options) => {
       const name = userNameOf(user);
@@ -127,24 +129,24 @@ export class SessionStore {
     });
   }
 
-  /** Every live session that can be read. Counts as an access of none. */
+  /** Returns all live sessions that can be decoded. Does not count as an access. */
   all(): Promise<ListedSession[]> {
     return this.#inTime((options) => this.#loadAll(options));
   }
 
-  /** How many live sessions there are. */
+  /** Returns the number of live sessions. */
   count(): Promise<number> {
     return this.#inTime((options) => this.#client.count(this.#ids.filter, options));
   }
 
-  /** Ends every session of this prefix. */
+  /** Destroys all sessions under this prefix. */
   clear(): Promise<void> {
     return this.#inTime(async (options) => {
       await this.#client.deleteMatching(this.#ids.filter, options);
     });
   }
 
-  /** Ends the asking for a cluster that is away. The client stays open. */
+  /** Stops the store's background availability checks. The client stays open. */
   close(): void {
     this.#availability.close();
   }

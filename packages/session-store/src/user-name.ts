@@ -1,6 +1,6 @@
 import { invalid, told } from './check-options.ts';
 
-/** Whoever a session belongs to. What is no text means the same as its text, as a number or the id of a database does. */
+/** Identifies a session's user. Other types, such as numbers and database ids, are converted to strings. */
 export type UserName = string | number | bigint | { toString(): string };
 
 /** Undefined for nobody: null, empty text and false too. @throws {RequestError} VALIDATION for what names nobody */

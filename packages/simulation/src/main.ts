@@ -32,7 +32,7 @@ async function replay({ seed, profile: options, isTraced, historyPath }: Replay)
   console.log(`seed ${seed}: every invariant held over ${(virtualMs / 1_000).toFixed(1)} virtual seconds`);
   console.log(`trace hash ${traceHash}`);
   console.log(`nodes ${profile.nodes}, faults: ${[...profile.faults].join(' ') || 'none'}`);
-  console.log(`well again ${Math.round(recoveryMs ?? 0)} ms after the last fault; ${JSON.stringify(counts)}`);
+  console.log(`recovered ${Math.round(recoveryMs ?? 0)} ms after the last fault; ${JSON.stringify(counts)}`);
   return 0;
 }
 
@@ -56,7 +56,7 @@ async function search({ seeds, profile, processes }: Search): Promise<number> {
   const perMinute = Math.round(done / minutes);
   const perCore = Math.round(done / (cpuMs / 60_000));
   console.log(`${done} seeds, ${violations} violations`);
-  console.log(`${perMinute} seeds/min in ${processes} processes, ${perCore} seeds/min and core (by processor time)`);
+  console.log(`${perMinute} seeds/min in ${processes} processes, ${perCore} seeds/min per core (by CPU time)`);
   console.log(`slowest recovery ${Math.round(recoveryMsMax)} virtual ms`);
   return violations === 0 ? 0 : 1;
 }

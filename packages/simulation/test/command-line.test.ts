@@ -14,7 +14,7 @@ describe('the options of a command of the simulation', () => {
       const message = `--nodes must be a whole number from 1 to 7, not "${text}"`;
       assert.throws(() => wholeNumber(text, 'nodes', 1, 7), new UsageError(message));
     }
-    assert.throws(() => wholeNumber('9007199254740993', 'count', 1), /--count must be a whole number from 1 on/);
+    assert.throws(() => wholeNumber('9007199254740993', 'count', 1), /--count must be a whole number of at least 1/);
   });
 
   for (const [options, problem] of [
@@ -60,6 +60,6 @@ describe('the options of a command of the simulation', () => {
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     assert.equal(status, 2);
     assert.equal(stdout, '');
-    assert.match(stderr, /^--seed is for --walks/);
+    assert.match(stderr, /^--seed requires --walks/);
   });
 });

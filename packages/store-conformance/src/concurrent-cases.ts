@@ -85,6 +85,6 @@ async function readTwice(store: Store, fields: object): Promise<{ id: string; on
   const id = freshId();
   await set(store, id, sessionData(fields));
   const [one, two] = await Promise.all([get(store, id), get(store, id)]);
-  assert.ok(one !== undefined && two !== undefined, 'the session is not there');
+  assert.ok(one !== undefined && two !== undefined, 'the session does not exist');
   return { id, one, two };
 }

@@ -6,5 +6,5 @@ import type { ConformanceCase } from './types.ts';
 
 export type { ConformanceCase, Level, SessionData, Store } from './types.ts';
 
-/** Every case. They need no fresh store, but one clears it: run them against a store of their own. */
+/** All conformance cases. One of them clears the store, so run them against a dedicated store. */
 export const conformanceCases: readonly ConformanceCase[] = [...basicCases, ...furtherCases, ...concurrentCases];

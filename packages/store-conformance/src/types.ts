@@ -17,15 +17,15 @@ export interface Store {
 }
 
 /**
- * What a case is about. `required`, `recommended` and `optional` are express-session's words for methods; a store may
- * leave out recommended and optional ones, and its cases then pass over. `concurrent` is what requests of one session
- * at the same time may hope for: most stores fail it.
+ * The category of a case. `required`, `recommended` and `optional` follow express-session's classification of methods;
+ * cases for the last two are skipped if the store lacks the method. `concurrent` covers simultaneous requests for one
+ * session, which most stores fail.
  */
 export type Level = 'required' | 'recommended' | 'optional' | 'concurrent';
 
 export interface ConformanceCase {
   readonly level: Level;
-  /** Goes on after "a store". */
+  /** The test title, which completes the sentence "a store …". */
   readonly name: string;
   /** Rejects when the store does not conform. */
   run(store: Store): Promise<void>;

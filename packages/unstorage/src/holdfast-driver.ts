@@ -3,17 +3,17 @@ import { type AnyClient, KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfa
 import { RequestError } from '@holdfast/protocol';
 import type { Driver, TransactionOptions } from 'unstorage';
 
-/** `prefix` is `unstorage:` unless it is given. */
+/** `prefix` defaults to `unstorage:`. */
 export interface HoldfastDriverOptions extends KeyStoreOptions {
   /** Time to live of items that are set without one, in seconds. Default: no expiry. */
   readonly ttl?: number;
-  /** Items end so long after they were first set, however often they are set again. Default: never so. */
+  /** Maximum lifetime of an item from its creation, regardless of later writes. Default: unlimited. */
   readonly lifetimeMs?: number;
 }
 
 /**
- * A driver for unstorage, and so for Nitro, Nuxt and the sessions of Astro. Times to live are in seconds, as its option
- * `ttl` has them. Methods fail with a `RequestError` of `@holdfast/protocol`, by their deadline.
+ * A driver for unstorage, as used by Nitro, Nuxt and Astro sessions. Times to live are in seconds. Methods reject with
+ * a `RequestError` on failure or timeout.
  * @throws {RequestError} VALIDATION
  */
 export function holdfastDriver<C extends AnyClient = Client>(

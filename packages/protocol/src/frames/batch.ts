@@ -73,7 +73,7 @@ export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand
 
 /** Writes the log time into a batch, in place: the leader's last touch before the batch enters the log. */
 export function stampTime(payload: Uint8Array, timeMs: number): void {
-  if (payload.length < batchHeadBytes) throw damaged('it is shorter than its head');
+  if (payload.length < batchHeadBytes) throw damaged('it is shorter than its header');
   new DataView(payload.buffer, payload.byteOffset, payload.byteLength).setFloat64(timeOffset, timeMs);
 }
 
@@ -125,7 +125,7 @@ export function decodeBatch(
 }
 
 function openBatch(payload: Uint8Array, versionMax: number): DataView {
-  if (payload.length < batchHeadBytes) throw damaged('it is shorter than its head');
+  if (payload.length < batchHeadBytes) throw damaged('it is shorter than its header');
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
   if (view.getUint8(0) !== batchFormat || view.getUint8(1) !== 0) throw newer(`a batch of format ${view.getUint8(0)}`);
   if (view.getUint16(2) > versionMax) throw newer(`a batch of machine version ${view.getUint16(2)}`);
@@ -140,7 +140,7 @@ function readHeader(view: DataView): BatchHeader {
     timeMs: view.getFloat64(timeOffset),
   };
   if (!isCount(header.originIncarnation) || !isCount(header.batchNumber) || !isCount(header.timeMs)) {
-    throw damaged('a number in its head is wrong');
+    throw damaged('its header contains an invalid number');
   }
   return header;
 }
@@ -158,7 +158,7 @@ function readIdentity(clientId: Uint8Array, view: DataView, at: number): Request
     lowestUnanswered: view.getFloat64(at + 32),
   };
   if (!isCount(identity.bornMs) || !isCount(identity.sequence) || !isCount(identity.lowestUnanswered)) {
-    throw damaged('a number in a request identity is wrong');
+    throw damaged('a request id contains an invalid number');
   }
   return identity;
 }
@@ -171,13 +171,13 @@ function damaged(problem: string): RequestError {
   return new RequestError({
     code: 'CORRUPT',
     problem: `the batch is damaged: ${problem}`,
-    hint: 'the node stops here; see holdfast check on the others',
+    hint: 'this node cannot continue; verify the other nodes with holdfast check',
   });
 }
 
 function newer(what: string): RequestError {
   return new RequestError({
     code: 'UPGRADE_REQUIRED',
-    problem: `the log holds ${what}, which this version does not know`,
+    problem: `the log contains ${what}, which this version does not support`,
   });
 }

@@ -45,7 +45,7 @@ export function definitionOfCode(operationCode: number): AnyDefinition | undefin
 export function definitionOf(type: string): AnyDefinition {
   const definition = byType.get(type);
   if (definition !== undefined) return definition;
-  throw invalid(`the type of the request is ${excerpt(String(type))}`, 'give the name of an operation');
+  throw invalid(`unknown request type ${excerpt(String(type))}`, 'use the name of a supported operation');
 }
 
 /** The operation of a code; undefined when this version knows none. */

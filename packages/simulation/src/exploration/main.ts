@@ -7,23 +7,23 @@ import { checkScope, DEFAULT_SCOPE, type Scope } from './scope.ts';
 import type { Violation } from './violation.ts';
 import { type Walks, walk } from './walk.ts';
 
-const USAGE = `npm run explore -- [options]     every order of events among the real cores of a small cluster
+const USAGE = `npm run explore -- [options]     model-check the Raft implementation on a small cluster
   --nodes N        voters (default ${DEFAULT_SCOPE.nodes})
   --terms N        terms after the first (default ${DEFAULT_SCOPE.terms})
-  --campaigns N    election timeouts in all (default ${DEFAULT_SCOPE.campaigns})
-  --entries N      proposals in all, beside the leaders' own entries (default ${DEFAULT_SCOPE.entries})
-  --crashes N      crashes with loss of all unfinished writes, in all (default ${DEFAULT_SCOPE.crashes})
-  --duplicates N   messages that arrive once more, in all (default ${DEFAULT_SCOPE.duplicates})
-  --heartbeats N   heartbeat timeouts in all (default ${DEFAULT_SCOPE.heartbeats})
-  --reads N        linearizable reads in all (default ${DEFAULT_SCOPE.reads})
-  --product        pre-vote, check-quorum, forgotten leaders: as in the product
+  --campaigns N    total election timeouts (default ${DEFAULT_SCOPE.campaigns})
+  --entries N      total proposals, excluding the leaders' own entries (default ${DEFAULT_SCOPE.entries})
+  --crashes N      total crashes, each losing all unfinished writes (default ${DEFAULT_SCOPE.crashes})
+  --duplicates N   total duplicated messages (default ${DEFAULT_SCOPE.duplicates})
+  --heartbeats N   total heartbeat timeouts (default ${DEFAULT_SCOPE.heartbeats})
+  --reads N        total linearizable reads (default ${DEFAULT_SCOPE.reads})
+  --product        enable pre-vote, check-quorum and forget-leader, as in production
   --paged          one entry in each append
   --apply-later    entries are applied at any time after they are committed
-  --write-at-once  writes are done within the event that asks for them, as in most models of Raft
-  --keep-all       tell states apart also by messages that can do nothing any more
-  --states N       give up after so many (default ${DEFAULT_SCOPE.statesMax})
-  --walks N        go N random ways instead, for scopes too large to visit whole; with --seed N (default 1)
-Any message may be lost (never arrive) or overtake any other. Exit 0: every promise holds; 1: one does not; 2: usage.`;
+  --write-at-once  disk writes complete synchronously, as in most models of Raft
+  --keep-all       include obsolete messages when comparing states
+  --states N       maximum number of states to visit (default ${DEFAULT_SCOPE.statesMax})
+  --walks N        run N random walks instead of an exhaustive search; see also --seed N (default 1)
+Any message may be lost or reordered. Exit codes: 0 all invariants hold, 1 violation, 2 usage error.`;
 
 function main(): number {
   const { values } = parseArgs({
@@ -68,7 +68,7 @@ function main(): number {
     statesMax: number('states', DEFAULT_SCOPE.statesMax),
   });
   const walks = number('walks', 0);
-  if (values.seed !== undefined && walks === 0) throw new UsageError('--seed is for --walks');
+  if (values.seed !== undefined && walks === 0) throw new UsageError('--seed requires --walks');
   console.log(describeScope(scope));
   const startMs = performance.now();
   const secondsSinceStart = () => (performance.now() - startMs) / 1_000;

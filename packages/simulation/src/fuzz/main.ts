@@ -11,8 +11,8 @@ import { type FuzzFinding, type FuzzTally, fuzzOnce, newTally } from './fuzz.ts'
 import { fuzzReaders } from './readers.ts';
 
 const USAGE = `npm run prove -- fuzz [--count 100000] [--seed 1] [--readers 'log,sealed log']
-count: inputs of each reader; readers: only these.
-Exit 0: every input ended in what was written or in a named failure; 1: one did not; 2: usage.`;
+--count: inputs per reader; --readers: fuzz only these readers.
+Exit 0: every input was read correctly or rejected with a known error; 1: one was not; 2: usage.`;
 
 /** One input takes some milliseconds. */
 const HANG_MS = 30_000;

@@ -7,9 +7,9 @@ import { drawMutants, type Mutant, type SourceFile } from './mutant.ts';
 import { runTests } from './run-tests.ts';
 
 const USAGE = `npm run prove -- mutation [--seed 1] [--count 50] [--only FILE]
-  --seed N      which places are changed, and how
-  --count N     how many, each in a process of its own
-  --only FILE   places in files whose names contain this
+  --seed N      selects the mutations
+  --count N     number of mutants, each tested in its own process
+  --only FILE   mutate only files whose names contain this
 Exit 0: at least 85 % of the changes make a test fail; 1: fewer do, or a test fails without a change; 2: usage.`;
 
 const SOURCES = 'packages/raft/src';
@@ -31,7 +31,8 @@ async function main(): Promise<number> {
   const seed = wholeNumber(values.seed, 'seed', 0, SEED_MAX);
   const count = wholeNumber(values.count, 'count', 1);
   const mutants = drawMutants(readSources(values.only), count, new Random(seed, 'mutation'));
-  if (mutants.length === 0) throw new UsageError(`--only: no place in files whose names contain "${values.only}"`);
+  if (mutants.length === 0)
+    throw new UsageError(`--only: nothing to mutate in files whose names contain "${values.only}"`);
   const clean = await runTests(TESTS, undefined, 600_000);
   if (clean.failedBy !== undefined) {
     console.log(`without any change: ${clean.failedBy}\nDOES NOT HOLD`);

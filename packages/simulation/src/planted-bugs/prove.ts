@@ -8,11 +8,11 @@ import type { PlantedBug } from './planted-bug.ts';
 import { plantedBugs } from './planted-bugs.ts';
 
 const USAGE = `npm run prove -- planted-bugs [--seeds 2000] [--only NAMES] [--processes 2] [--clean 20]
-  --seeds N      seeds at most for each bug
-  --only NAMES   bugs whose names contain one of these, with commas between them
-  --processes P  bugs looked for at a time
-  --clean N      seeds that must hold without any bug before the hunt begins
-Exit 0: every bug was found; 1: some were not, or a seed does not hold without a bug; 2: usage.`;
+  --seeds N      maximum number of seeds per bug
+  --only NAMES   only bugs whose names contain one of these comma-separated strings
+  --processes P  number of bugs to search for in parallel
+  --clean N      number of seeds that must first pass without a planted bug
+Exit 0: every bug was found; 1: some were not, or a seed fails without a bug; 2: usage.`;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
@@ -41,7 +41,7 @@ async function main(): Promise<number> {
   const hunts = await inParallel(bugs, processes, (bug) => findBug(bug, seeds), print);
   const missed = hunts.filter(({ found }) => found === undefined);
   console.log(`\n${hunts.length - missed.length} of ${hunts.length} bugs found within ${seeds} seeds each`);
-  console.log('* beside the bug something harmless is changed, without which its place is hardly ever reached');
+  console.log('* includes a harmless extra change, without which the faulty code is rarely reached');
   for (const { bug, unproven } of hunts) {
     for (const { seed, invariant, problem } of unproven) {
       console.log(`not counted: ${bug.name}, seed ${seed}: ${invariant}: ${problem.split('\n')[0]}`);

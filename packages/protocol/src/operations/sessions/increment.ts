@@ -12,18 +12,18 @@ export interface IncrementCommand {
   readonly field: string;
   /** May be negative, or a fraction. */
   readonly by: number;
-  /** Makes a session of this field alone if there is none; else NOT_FOUND. */
+  /** Create the session if it does not exist, instead of failing with NOT_FOUND. */
   readonly create: boolean;
-  /** Of a session that it makes. Null: none. */
+  /** Time to live of a newly created session, or null for no expiry. */
   readonly ttlMs: number | null;
 }
 
 export interface IncrementSettings {
   /** Default 1. */
   readonly by?: number;
-  /** Make a session of this field alone if there is none. Default false. */
+  /** Create the session if it does not exist. Default false. */
   readonly create?: boolean;
-  /** Time to live of a session that is made. Default: no expiry. */
+  /** Time to live of a newly created session. Default: no expiry. */
   readonly ttlMs?: number;
 }
 export type IncrementWrite = {

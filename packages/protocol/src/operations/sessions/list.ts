@@ -17,20 +17,20 @@ import { query } from '../definition.ts';
 import { checkFilter, filter, type ListFilter } from '../shared/list-filter.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 
-/** One page of the sessions that match. Reading their data this way counts no access. */
+/** Requests one page of matching sessions. Does not count as an access. */
 export interface ListQuery {
   readonly type: 'list';
   readonly filter: ListFilter;
-  /** At most so many; a page also ends at `listPageBytesMax`. */
+  /** Maximum number of items. A page is also limited to `listPageBytesMax`. */
   readonly limit: number;
-  /** Of the page before; null: the first one. */
+  /** The cursor of the previous page, or null for the first page. */
   readonly cursor: string | null;
   /** Whether sessions come with their data. Default false. */
   readonly withData?: boolean;
 }
 export interface ListItem {
   readonly id: string;
-  /** Null unless it was asked for. */
+  /** Null unless `withData` was set. */
   readonly data: Uint8Array | null;
   readonly metadata: SessionMetadata;
 }

@@ -23,8 +23,8 @@ export type Guard =
 /** What a transaction may do. */
 export type TxnOperation = RequestOfDefinition<PartDefinition>;
 /**
- * All of one branch, or nothing: `thenDo` if every guard holds, else `elseDo`. Operations see what those before them
- * did. When one fails, the transaction fails with it. All changes have one revision.
+ * Atomically runs `thenDo` if every guard holds, otherwise `elseDo`. Each operation sees the effects of earlier ones.
+ * If one fails, the whole transaction fails. All changes share one revision.
  */
 export interface TxnCommand {
   readonly type: 'txn';
@@ -40,19 +40,19 @@ export type TxnGuard =
 /** One operation of a transaction, as applications write it. */
 export type TxnWrite = Parameters<PartDefinition['commandOf']>[0];
 export interface Transaction {
-  /** All must hold for `thenDo`. Default: none. */
+  /** Conditions that must all hold for `thenDo` to run. Default: none. */
   readonly guards?: readonly TxnGuard[];
   readonly thenDo?: readonly TxnWrite[];
-  /** What is done when a guard does not hold. */
+  /** Operations to run if a guard fails. */
   readonly elseDo?: readonly TxnWrite[];
 }
 
 export interface TxnAnswer {
-  /** Whether all guards held: then the results are those of `thenDo`, else of `elseDo`. */
+  /** True if all guards held and `thenDo` ran; false if `elseDo` ran. */
   readonly succeeded: boolean;
   readonly results: readonly TxnResult[];
 }
-/** The answer to one operation of a transaction. */
+/** The result of one operation in a transaction. */
 export type TxnResult = {
   readonly [D in PartDefinition as D['type']]: {
     readonly operation: D['type'];
@@ -102,7 +102,8 @@ export function txnCommand(transaction: Transaction): TxnCommand {
   const { guards = [], thenDo = [], elseDo = [], ...others } = transaction;
   // Misspelled guards would make the transaction unconditional. A whole command, with its type, is accepted.
   const unknown = Object.keys(others).find((name) => name !== 'type');
-  if (unknown !== undefined) throw invalid(`a transaction has no ${excerpt(unknown)}`, 'use guards, thenDo and elseDo');
+  if (unknown !== undefined)
+    throw invalid(`the transaction has an unknown field ${excerpt(unknown)}`, 'use guards, thenDo and elseDo');
   checkList(guards, 'guards');
   checkList(thenDo, 'thenDo');
   checkList(elseDo, 'elseDo');
@@ -138,7 +139,7 @@ function commandOf(write: TxnWrite): TxnOperation {
 
 function unknownType({ type }: { readonly type?: unknown }, what: string, known: readonly string[]): Error {
   const named = typeof type === 'string' ? excerpt(type) : typeof type;
-  return invalid(`the type of ${what} is ${named}`, `give ${known.slice(0, -1).join(', ')} or ${known.at(-1)}`);
+  return invalid(`the type of ${what} is ${named}`, `use ${known.slice(0, -1).join(', ')} or ${known.at(-1)}`);
 }
 
 /** Every id of a delete is an operation. */

@@ -22,15 +22,15 @@ import { metadata, type SessionMetadata } from '../shared/session.ts';
 
 export const eventTypes = ['create', 'update', 'delete', 'expire', 'touch'] as const;
 
-/** What happened to a session, at one place of the log. */
+/** A change to a session, with its position in the event stream. */
 export interface SessionEvent extends EventPlace {
   readonly type: (typeof eventTypes)[number];
   readonly id: string;
-  /** Log time. */
+  /** Milliseconds since 1970 by the cluster's clock. */
   readonly timeMs: number;
-  /** After it; of deletions and expiries, before it. */
+  /** Metadata after the change, or before it for a deletion or expiry. */
   readonly metadata: SessionMetadata;
-  /** The last data, of deletions and expiries only. */
+  /** The session's final data. Set only for deletions and expiries. */
   readonly data: Uint8Array | null;
 }
 /** All conditions must hold. */
@@ -38,26 +38,25 @@ export interface EventFilter {
   readonly id?: string;
   readonly prefix?: string;
   readonly user?: string;
-  /** Touches too. Default: only what changed sessions. */
+  /** Include touch events. Default false. */
   readonly touches?: boolean;
 }
 export interface EventPage {
   /** In the order in which they happened. */
   readonly events: readonly SessionEvent[];
-  /** Go on from here: every event before it was looked at. */
+  /** The cursor for the next request. */
   readonly next: EventPlace;
 }
 
 /**
- * The events from a place on, as soon as there is one: a watcher asks again and again, each time from `next`. Whoever is
- * slow keeps nobody busy, and learns by COMPACTED that events were dropped before it came.
+ * Long-polls for events from a cursor; repeat with `next`. Fails with COMPACTED if the events are no longer retained.
  */
 export interface WatchQuery {
   readonly type: 'watch';
-  /** Null: from now on. That is answered at once, with no events. */
+  /** Null returns the current cursor immediately, with no events. */
   readonly from: EventPlace | null;
   readonly filter: EventFilter;
-  /** Without any event it is answered after this long. */
+  /** Maximum time to wait for an event. */
   readonly waitMs: number;
 }
 

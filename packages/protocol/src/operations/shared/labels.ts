@@ -1,18 +1,18 @@
 import { choice, integer, members, nestedOrNull, type Part, textOrNull, texts } from '../../bytes/parts.ts';
 
-/** At most so many live sessions of one user. */
+/** Limits the number of live sessions per user. */
 export interface UserLimit {
   /** 1 to `limits.sessionsPerUserMax`. */
   readonly sessions: number;
-  /** What makes room for one more: nothing (the write fails with USER_LIMIT), or the removal of the oldest. */
+  /** At the limit, `reject` fails the write with USER_LIMIT and `drop-oldest` deletes the user's oldest session. */
   readonly whenFull: 'reject' | 'drop-oldest';
 }
 
-/** Whose session it is, and what it is found by. */
+/** The user and tags of a session. */
 export interface Labels {
   readonly user: string | null;
   readonly tags: readonly string[];
-  /** As of a store. */
+  /** The per-user session limit, as for `store`. */
   readonly userLimit: UserLimit | null;
 }
 

@@ -6,15 +6,15 @@ import { integer, integerOrNull, members, type Part, textOrNull, texts } from '.
 export interface SessionMetadata {
   readonly createdAt: number;
   readonly lastAccessedAt: number;
-  /** Null: it does not expire. */
+  /** Milliseconds since 1970 by the cluster's clock, or null for no expiry. */
   readonly expiresAt: number | null;
-  /** The sliding time to live that `touch` and `store` restart; null: none. */
+  /** The sliding time to live, which `touch` and `store` reset; null if there is none. */
   readonly ttlMs: number | null;
-  /** The absolute limit, counted from `createdAt`; null: none. */
+  /** The maximum lifetime, measured from `createdAt`; null if there is none. */
   readonly lifetimeMs: number | null;
   /** Bytes of the data as one msgpack value, before compression and encryption. */
   readonly sizeBytes: number;
-  /** Reads counted since it was created; a replacement keeps them. */
+  /** Number of reads since creation. Replacing the session does not reset it. */
   readonly accessCount: number;
   /** Changes with data, ttl, user and tags; not with reads and touches. */
   readonly revision: number;
@@ -24,7 +24,7 @@ export interface SessionMetadata {
 
 export interface Session {
   readonly id: string;
-  /** One msgpack value; the cluster looks inside only for commands about fields. */
+  /** One msgpack value. Only field operations interpret it. */
   readonly data: Uint8Array;
   readonly metadata: SessionMetadata;
 }
