@@ -35,7 +35,7 @@ describe('a node process whose data is lost', function () {
     await rm(join(second.dataDirectory, 'log'), { recursive: true });
     await writer.acknowledge(50, 60_000);
     await second.restart();
-    assert.match(second.stderr, /the lost data was moved aside.*damaged-\d+T\d+Z/);
+    assert.match(second.stderr, /moved the unusable data aside.*damaged-\d+T\d+Z/);
     await writer.acknowledge(50, 60_000);
     await writer.stop();
     await until('it votes', async () => {

@@ -45,7 +45,7 @@ describe('encryption at rest, in processes', function () {
       assert.match(await refusal(sealed), new RegExp(`key ${keyId}, and no key was given`));
       assert.match(
         await refusal(sealed, flag, other),
-        new RegExp(`key ${keyId}, and the key file holds only ${otherId}`),
+        new RegExp(`key ${keyId}, but the key file contains only ${otherId}`),
       );
       assert.match(await refusal(plain, flag, other), /not encrypted, but a key was given/);
       assert.match(await refusal(sealed, flag, join(directory, 'none')), /key create/);

@@ -76,7 +76,7 @@ describe('deploy/kubernetes', function () {
       pods.map(({ name }) => name),
     );
     await read(first, 'store', 'kept', '{"a":1}');
-    assert.doesNotMatch(first.container.output, /may read/, 'its secret is mounted as it should be');
+    assert.doesNotMatch(first.container.output, /readable by other users/, 'its secret is mounted as it should be');
     assert.equal((await first.container.execute(['mktemp'])).code, 0, 'restores have scratch space');
     const request = JSON.stringify('AUTH "secret of the pods"\r\nSENTINEL sentinels mymaster\r\n');
     const script = `net.connect(26379, '127.0.0.1').end(${request}).pipe(process.stdout)`;

@@ -75,7 +75,7 @@ describe('a cluster that loses its quorum', function () {
     await refuses(['recover', '--yes', '--data', at('typo')], 2, /data directory of a stopped node/);
     assert.equal(existsSync(at('typo')), false);
     await stop('n2');
-    await refuses(['recover', '--yes', '--data', at('n2')], 2, new RegExp(`still answers at ${address}`));
+    await refuses(['recover', '--yes', '--data', at('n2')], 2, new RegExp(`is still running at ${address}`));
   });
 
   it('fails a backup and a restore within --timeout', async () => {

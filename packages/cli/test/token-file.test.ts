@@ -33,7 +33,7 @@ describe('token file', () => {
       chmodSync(file, mode);
       const { exitCode, stderr } = await touch();
       assert.equal(exitCode, 2);
-      assert.match(stderr, /others than its owner may change it .*\n {2}hint: run chmod 600 .*install -m 600/);
+      assert.match(stderr, /the file is writable by other users .*\n {2}hint: run chmod 600 .*install -m 600/);
     });
   }
 
@@ -43,7 +43,7 @@ describe('token file', () => {
         writeFileSync(file, 'secret\n', { mode });
         const { exitCode, stderr, token } = await touch();
         assert.deepEqual([exitCode, token], [0, 'secret']);
-        assert.equal(stderr, `warning: others than its owner may read ${file} (mode 0${mode.toString(8)})\n`);
+        assert.equal(stderr, `warning: ${file} is readable by other users (mode 0${mode.toString(8)})\n`);
         assert.equal((await touch(new FakeIo(), 'touch s1 --json')).stderr, '');
       });
     }

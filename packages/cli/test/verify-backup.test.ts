@@ -113,6 +113,6 @@ describe('verifying a backup', () => {
     assert.deepEqual(await readdir(directory), ['0002.data']);
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 9);
-    assert.match(stderr, /0001\.manifest: it is missing, though there is 0002\.data/);
+    assert.match(stderr, /0001\.manifest: the file is missing, but the later file 0002\.data/);
   });
 });

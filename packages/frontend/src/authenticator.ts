@@ -37,11 +37,12 @@ export interface AuthenticatorOptions {
   readonly onRefusal: (refusal: { address: string; tokenName: string | null; problem: string }) => void;
 }
 
-const HINT = 'give a valid token with --token-file or HOLDFAST_TOKEN_FILE';
+const HINT = 'specify a valid token with --token-file or HOLDFAST_TOKEN_FILE';
 const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
 const cutOff: Failure = {
   code: 'NO_QUORUM',
-  problem: 'this node cannot reach a quorum to verify the token; the root secret and monitor tokens need none',
+  problem:
+    'this node cannot reach a quorum to verify the token; the root secret and monitor tokens work without a quorum',
 };
 /** Retryable: a client that has the new secret reconnects and loses no request. */
 const rotated: Failure = { code: 'NOT_READY', problem: 'the root secret has changed; authenticate again' };
@@ -92,14 +93,15 @@ export class Authenticator {
       throw new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
     };
     const hasRoot = this.#rootSecrets.length > 0;
-    if (!hasRoot && !caller.isLocal) refuse('this node serves its own machine only', 'start it with --token-file');
+    if (!hasRoot && !caller.isLocal)
+      refuse('this node accepts only local connections', 'to allow remote clients, start it with --token-file');
     // Without a root secret, none can be wrong.
     if (credentials.length === 0 || (!hasRoot && tokenName === null)) {
       return this.anonymous(caller) ?? refuse('a token is required');
     }
     const grant = this.#match(caller, credentials);
     if (grant?.principal.role === 'root') return grant;
-    if (tokenName === null) return refuse('the token is not the one of this cluster');
+    if (tokenName === null) return refuse('the token is not valid for this cluster');
     const tokens = this.#tokens;
     if (tokens === undefined) throw new RequestError(starting);
     if (grant !== undefined && (tokens.isRecent || worksWithoutQuorum(grant))) {

@@ -27,18 +27,18 @@ export class Certificate {
     const [cert, key] = await Promise.all([readPem(certificateFile), readPem(keyFile)]);
     const first = parse(
       () => new X509Certificate(cert),
-      `${certificateFile} holds no certificate`,
-      'give a PEM file that begins with the certificate of this node, followed by its chain',
+      `${certificateFile} does not contain a certificate`,
+      "specify a PEM file with this node's certificate, followed by its chain",
     );
     const privateKey = parse(
       () => createPrivateKey(key),
-      `${keyFile} holds no key that can be read`,
-      'give a PEM file with the key of the certificate, without a passphrase',
+      `${keyFile} does not contain a readable private key`,
+      "specify a PEM file with the certificate's private key, without a passphrase",
     );
     if (first.checkPrivateKey(privateKey)) return new Certificate(cert, key, first, certificateFile);
     throw invalid(
-      `the key in ${keyFile} does not belong to the certificate in ${certificateFile}`,
-      'give the two files that were issued together',
+      `the key in ${keyFile} does not match the certificate in ${certificateFile}`,
+      'specify a matching certificate and key',
     );
   }
 
@@ -57,8 +57,8 @@ export class Certificate {
   /** Why no browser or client would take it at that time; undefined when it is valid. */
   problemAt(timeMs: number): string | undefined {
     const { notBeforeMs: fromMs, notAfterMs: toMs } = this.validity;
-    if (timeMs > toMs) return `the certificate in ${this.#file} has expired at ${formatTime(toMs)}`;
-    if (timeMs < fromMs) return `the certificate in ${this.#file} is valid only from ${formatTime(fromMs)} on`;
+    if (timeMs > toMs) return `the certificate in ${this.#file} expired at ${formatTime(toMs)}`;
+    if (timeMs < fromMs) return `the certificate in ${this.#file} is not valid until ${formatTime(fromMs)}`;
     return undefined;
   }
 }
@@ -67,7 +67,10 @@ async function readPem(file: string): Promise<Buffer> {
   try {
     return await readFile(file);
   } catch (error) {
-    throw invalid(`cannot read ${file}: ${problemOf(error)}`, 'give a PEM file that the node may read');
+    throw invalid(
+      `cannot read ${file}: ${problemOf(error)}`,
+      'specify a PEM file that the node has permission to read',
+    );
   }
 }
 

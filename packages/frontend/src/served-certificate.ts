@@ -43,7 +43,7 @@ export class ServedCertificate {
     const { certificateFile, keyFile } = files;
     if (certificateFile === undefined && keyFile === undefined) return undefined;
     if (certificateFile === undefined || keyFile === undefined) {
-      throw invalid('TLS needs both a certificate and its key', `give --${port}-cert FILE and --${port}-key FILE`);
+      throw invalid('TLS needs both a certificate and its key', `specify --${port}-cert FILE and --${port}-key FILE`);
     }
     const both = { certificateFile, keyFile };
     return new ServedCertificate(both, await Certificate.read(both), port, report);
@@ -96,8 +96,8 @@ export class ServedCertificate {
 
   #tell(problem: string | undefined): void {
     if (problem !== undefined && problem !== this.#told) {
-      const hint = 'renew the files, which are read again by themselves';
-      this.#report('warn', `TLS of the ${names[this.#port]} port: ${problem}; ${hint}`);
+      const hint = 'replace the certificate files; they are reloaded automatically';
+      this.#report('warn', `TLS on the ${names[this.#port]} port: ${problem}; ${hint}`);
     }
     this.#told = problem;
   }

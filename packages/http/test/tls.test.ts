@@ -89,7 +89,7 @@ describe('the HTTP port with a certificate', () => {
     const { cert } = ownCertificate(name);
     await replace(certificateFile(), cert);
     while (warnings.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
-    assert.match(warnings[0] ?? '', /does not belong to the certificate/);
+    assert.match(warnings[0] ?? '', /does not match the certificate/);
     assert.equal(await ask(old), 200);
     const renewed = await write(ownCertificate(name));
     for (;;) {
@@ -113,11 +113,11 @@ describe('the HTTP port with a certificate', () => {
   it('says what is wrong with a certificate', async () => {
     const [one, other] = [ownCertificate(name), ownCertificate(name)];
     await write({ cert: one.cert, key: other.key });
-    await assert.rejects(open(), { code: 'VALIDATION', message: /key.*does not belong to the certificate/ });
+    await assert.rejects(open(), { code: 'VALIDATION', message: /key.*does not match the certificate/ });
     await write({ cert: 'nothing', key: other.key });
-    await assert.rejects(open(), { code: 'VALIDATION', message: /holds no certificate/ });
+    await assert.rejects(open(), { code: 'VALIDATION', message: /does not contain a certificate/ });
     await write(ownCertificate(name, Date.now() - 86_400_000));
     await open();
-    assert.match(warnings[0] ?? '', /has expired at 20/);
+    assert.match(warnings[0] ?? '', /expired at 20/);
   });
 });

@@ -5,89 +5,101 @@ import { type BackupStatus, RequestError } from '@holdfast/protocol';
 import type { RedisSettings } from '@holdfast/redis';
 import type { Codec } from '@holdfast/storage';
 
-/** Without `listen`: on loopback, 1,000 above the port of the node. */
+/** `listen` defaults to loopback, at the node's port plus 1,000. */
 type NodeHttpSettings = Omit<HttpSettings, 'listen'> & { readonly listen?: string };
 
-/** What a node is started with. What is absent comes from the data directory or the defaults. */
+/** Options for `startNode`. Omitted options are read from the data directory or take their defaults. */
 export interface NodeConfig {
-  /** Everything the node must not forget. A new one begins a new cluster, or joins one with `join`. */
+  /**
+   * Directory for the node's persistent state. If it is empty, the node bootstraps a cluster or joins one via `join`.
+   */
   readonly dataDirectory: string;
-  /** `host:port`; port 0 picks a free one. Default: the stored address, else 127.0.0.1:7400. */
+  /** Listen address as `host:port`; port 0 picks a free port. Default: the stored address, or 127.0.0.1:7400. */
   readonly listen?: string;
-  /** `host:port` under which others reach this node. Default: the address it listens on. */
+  /** `host:port` advertised to other nodes and clients. Default: the listen address. */
   readonly advertise?: string;
-  /** Addresses of members of the cluster to join. Ignored by a node that is a member already. */
+  /** Addresses of members of the cluster to join. */
   readonly join: readonly string[];
   /**
-   * How many nodes without data must have met before they found a cluster together; `join` names them all then, this one
-   * included. Ignored by a node that is a member already. Default: without `join`, it founds one alone.
+   * Number of empty nodes to wait for before bootstrapping a cluster. `join` must list all of them, including this
+   * one. Ignored if the node is already a member. Without `expect` and `join`, the node bootstraps a single-node
+   * cluster.
    */
   readonly expect?: number;
-  /** The cluster's root secret. Needed to listen beyond loopback, at every start: it is not kept. */
+  /**
+   * The cluster's root secret. Required to listen on a non-loopback address. It is not stored: pass it at every start.
+   */
   readonly token?: Uint8Array;
   /** A second root secret, accepted during a rotation. */
   readonly nextToken?: Uint8Array;
-  /** Who must authenticate. `always`: callers on loopback too. Default `remote`. */
+  /** Which clients must authenticate: `remote` (default) exempts loopback connections, `always` does not. */
   readonly auth?: 'remote' | 'always';
-  /** Where to answer HTTP: probes, metrics, sessions, dashboard. Default: nowhere. */
+  /** HTTP listener for probes, metrics, the session API and the dashboard. Default: disabled. */
   readonly http?: NodeHttpSettings;
-  /** Where to answer the Redis protocol. Beyond loopback it needs the token. Default: nowhere. */
+  /** Redis protocol listener. A non-loopback address requires `token`. Default: disabled. */
   readonly redis?: RedisSettings;
-  /** Default: `node-` and eight characters of the peer id. */
+  /** Node name. Default: `node-` followed by eight characters of the peer id. */
   readonly name?: string;
-  /** `memory`, `disk`, or an engine module: its path or the name of its package. Default: as stored, else `disk`. */
+  /**
+   * Storage engine: `memory`, `disk`, or the path or package name of an engine module. Default: as stored, or `disk`.
+   */
   readonly backend?: string;
   /**
-   * Keys that seal all that is stored, from the making of the data directory on; needed at every start then. See
-   * `readKeyFile`. Default: nothing is sealed.
+   * Key file for encryption at rest. Must be set when the data directory is created and at every later start. Default:
+   * no encryption.
    */
   readonly encryptionKeyFile?: string;
-  /** Of stored sessions; may change at any start. Default: brotli. */
+  /** Compression codec for stored sessions; can be changed at any restart. Default: brotli. */
   readonly compression?: Codec;
-  /** Smaller payloads stay as they are. Default 1,024. */
+  /** Payloads smaller than this are not compressed. Default 1,024. */
   readonly compressionThresholdBytes?: number;
-  /** Only when founding a cluster. Default 64. */
+  /** Number of shards, fixed when the cluster is bootstrapped. Default 64. */
   readonly shards?: number;
   /**
-   * Memory for sessions; others are read from the engine, which takes tens of microseconds. Used only as far as there are
-   * sessions. Default 1 GiB, or a third of what the machine or its container has, if that is less.
+   * Maximum size of the in-memory session cache. A cache miss reads from the storage engine, which takes tens of
+   * microseconds. Default: 1 GiB or a third of the machine's or container's memory, whichever is less.
    */
   readonly sessionMemoryBytes?: number;
-  /** Bytes of log kept for peers that lag. Default 64 MiB. */
+  /** Bytes of log retained for lagging followers. Default 64 MiB. */
   readonly logKeepBytes?: number;
   /**
-   * Bytes of log kept for the next incremental backup, for at most a day; when it grows beyond, that backup must be a full
-   * one. 0: none is kept. Default 1 GiB.
+   * Bytes of log retained for the next incremental backup, for at most a day. Past this limit, the next backup must be
+   * a full backup. 0 disables retention. Default 1 GiB.
    */
   readonly backupLogBytesMax?: number;
-  /** Of the backups that the application takes with this node, for `status` on every node. Default: it takes none. */
+  /** Reports the status of backups that the application takes from this node, for display in `status`. */
   readonly backupStatus?: () => BackupStatus | null;
-  /** How often one is taken: operators are warned of a late one. Default: it is not known. */
+  /** Expected interval between backups, used to warn when one is overdue. */
   readonly backupEveryMs?: number;
-  /** Bytes a second of states handed out to members that lack theirs; 0: no limit. Default 32 MiB. */
+  /** Bandwidth limit for snapshots sent to other members; 0 means unlimited. Default 32 MiB per second. */
   readonly snapshotBytesPerSecond?: number;
   /**
-   * Room on the disk that is left free: below it stores are refused. 0: none. Default 64 MiB, or four files of the log if
-   * that is more.
+   * Free disk space to reserve. Below it, writes that add data are rejected. 0 disables the reserve. Default: 64 MiB
+   * or four log segments, whichever is more.
    */
   readonly diskReserveBytes?: number;
-  /** Time between sweeps of expired sessions; 0: only by command. Default 10,000. */
+  /** Interval between cleanups of expired sessions; 0 disables automatic cleanup. Default 10,000. */
   readonly cleanupIntervalMs?: number;
   /** Keeps the cluster at its current state machine version, so that nodes can be rolled back. Default false. */
   readonly holdUpgrade?: boolean;
   /**
-   * A heartbeat goes out every two ticks, and an election begins after 10 to 19 without one: longer where messages take
-   * tens of milliseconds. The same on all nodes. Default 50.
+   * Raft tick interval. Heartbeats are sent every 2 ticks, and the election timeout is 10 to 19 ticks. Increase it if
+   * network latency reaches tens of milliseconds. Must be the same on all nodes. Default 50.
    */
   readonly tickMs?: number;
-  /** Answers reads on the leader without asking the others, trusting clocks. All nodes or none. Default false. */
+  /**
+   * Lets the leader serve reads under a lease, without a quorum round trip. Relies on bounded clock drift. Must be the
+   * same on all nodes. Default false.
+   */
   readonly leaseReads?: boolean;
-  /** Bytes that a leader takes and has not yet applied; more is refused with OVERLOADED. Default 32 MiB. */
+  /**
+   * Limit on writes accepted by the leader but not yet applied; further writes fail with OVERLOADED. Default 32 MiB.
+   */
   readonly uncommittedBytesMax?: number;
-  /** Bytes committed and handed out to be applied. Default 16 MiB. */
+  /** Limit on committed entries queued for the state machine. Default 16 MiB. */
   readonly unappliedBytesMax?: number;
   readonly log: Logger;
-  /** Gives up starting. */
+  /** Aborts startup. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -120,44 +132,50 @@ export function checkConfig(config: NodeConfig): void {
   const { uncommittedBytesMax, unappliedBytesMax, snapshotBytesPerSecond = 0 } = config;
   const { compressionThresholdBytes, diskReserveBytes, backupLogBytesMax } = config;
   if (diskReserveBytes !== undefined && !isWhole(diskReserveBytes, 0, Number.MAX_SAFE_INTEGER)) {
-    refuse(`--disk-reserve is ${diskReserveBytes} bytes`, 'give a size such as 64M, or 0');
+    refuse(`invalid --disk-reserve: ${diskReserveBytes} bytes`, 'specify a size such as 64M, or 0');
   }
   if (shards !== undefined && !isWhole(shards, 1, SHARDS_MAX)) {
-    refuse(`--shards is ${shards}`, `give a whole number from 1 to ${SHARDS_MAX}`);
+    refuse(`invalid --shards: ${shards}`, `specify an integer from 1 to ${SHARDS_MAX}`);
   }
   if (
     sessionMemoryBytes !== undefined &&
     !isWhole(sessionMemoryBytes, SESSION_MEMORY_BYTES_MIN, Number.MAX_SAFE_INTEGER)
   ) {
-    refuse(`--session-memory is ${sessionMemoryBytes} bytes`, 'give at least 1M, such as 1G');
+    refuse(`invalid --session-memory: ${sessionMemoryBytes} bytes`, 'specify at least 1M, such as 1G');
   }
   if (logKeepBytes !== undefined && !isWhole(logKeepBytes, LOG_KEEP_BYTES_MIN, Number.MAX_SAFE_INTEGER)) {
-    refuse(`--log-keep-size is ${logKeepBytes} bytes`, 'give at least 1M');
+    refuse(`invalid --log-keep-size: ${logKeepBytes} bytes`, 'specify at least 1M');
   }
   if (backupLogBytesMax !== undefined && !isWhole(backupLogBytesMax, 0, Number.MAX_SAFE_INTEGER)) {
-    refuse(`--backup-log-limit is ${backupLogBytesMax} bytes`, 'give a size such as 1G, or 0');
+    refuse(`invalid --backup-log-limit: ${backupLogBytesMax} bytes`, 'specify a size such as 1G, or 0');
   }
   if (
     snapshotBytesPerSecond !== 0 &&
     !isWhole(snapshotBytesPerSecond, SNAPSHOT_BYTES_PER_SECOND_MIN, Number.MAX_SAFE_INTEGER)
   ) {
-    refuse(`--snapshot-rate is ${snapshotBytesPerSecond} bytes a second`, 'give at least 1M, or 0 for no limit');
+    refuse(
+      `invalid --snapshot-rate: ${snapshotBytesPerSecond} bytes per second`,
+      'specify at least 1M, or 0 for no limit',
+    );
   }
   if (cleanupIntervalMs !== undefined && !isWhole(cleanupIntervalMs, 0, CLEANUP_INTERVAL_MS_MAX)) {
-    refuse(`--cleanup-interval is ${cleanupIntervalMs} ms`, 'give 0 or a duration such as 10s, at most 24d');
+    refuse(`invalid --cleanup-interval: ${cleanupIntervalMs} ms`, 'specify 0 or a duration such as 10s, at most 24d');
   }
   if (
     compressionThresholdBytes !== undefined &&
     !isWhole(compressionThresholdBytes, 1, COMPRESSION_THRESHOLD_BYTES_MAX)
   ) {
-    refuse(`--compression-threshold is ${compressionThresholdBytes} bytes`, 'give 1 to 16M, such as 1k');
+    refuse(
+      `invalid --compression-threshold: ${compressionThresholdBytes} bytes`,
+      'specify a size from 1 to 16M, such as 1k',
+    );
   }
   for (const bytes of [uncommittedBytesMax, unappliedBytesMax]) {
     if (bytes === undefined || isWhole(bytes, WAITING_BYTES_MIN, Number.MAX_SAFE_INTEGER)) continue;
-    refuse(`${bytes} bytes of writes that wait are too few`, 'give at least 4M');
+    refuse(`invalid limit for uncommitted or unapplied writes: ${bytes} bytes`, 'specify at least 4M');
   }
   if (name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) {
-    refuse(`"${name}" is no node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');
+    refuse(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');
   }
   for (const address of [listen, config.redis?.listen]) {
     if (address !== undefined && !isNear(address) && token === undefined) refuseOpen(address);
@@ -167,7 +185,10 @@ export function checkConfig(config: NodeConfig): void {
       refuse(`database ${database} cannot be a cache`, 'choose 1 to 15: database 0 holds the sessions');
     }
     if (!(sizeBytesMax > 0 && unusedMsMax > 0)) {
-      refuse(`the limits of cache ${database} are not valid`, 'give sizeBytesMax and unusedMsMax as positive numbers');
+      refuse(
+        `the limits of cache ${database} are not valid`,
+        'specify sizeBytesMax and unusedMsMax as positive numbers',
+      );
     }
   }
   const redisAddresses = {
@@ -176,10 +197,13 @@ export function checkConfig(config: NodeConfig): void {
   };
   for (const [option, address] of Object.entries(redisAddresses)) {
     if (address === undefined || /^(?!0\.0\.0\.0:|\[::\]:)\S+:[1-9]\d*$/.test(address)) continue;
-    refuse(`${option} ${address} is no address to connect to`, 'give the HOST:PORT that clients reach');
+    refuse(
+      `${option} ${address} is not an address that clients can connect to`,
+      'specify the HOST:PORT at which clients reach this node',
+    );
   }
   if (advertise !== undefined && /:0$/.test(advertise)) {
-    refuse(`--advertise ${advertise} has port 0`, 'give the port that others can reach');
+    refuse(`--advertise ${advertise} has port 0`, 'specify the port at which other nodes reach this node');
   }
 }
 
@@ -193,7 +217,8 @@ export function checkConfig(config: NodeConfig): void {
 export function checkToken({ token, log }: NodeConfig, listen: string, hadToken: boolean): void {
   if (token !== undefined) return;
   if (!isNear(listen)) refuseOpen(listen);
-  if (hadToken) log('warn', 'started without the token of the cluster: only this machine is served; give --token-file');
+  if (hadToken)
+    log('warn', 'started without the root secret, so only local connections are accepted; specify --token-file');
 }
 
 /** Whether only processes of this machine can reach `host:port`. */
@@ -203,8 +228,8 @@ function isNear(address: string): boolean {
 
 function refuseOpen(listen: string): never {
   refuse(
-    `listening on ${listen} would open the cluster to everyone who reaches it`,
-    "give --token-file with the cluster's secret, or listen on 127.0.0.1",
+    `listening on ${listen} without a token would allow unauthenticated remote access`,
+    "specify --token-file with the cluster's root secret, or listen on 127.0.0.1",
   );
 }
 

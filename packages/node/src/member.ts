@@ -172,7 +172,7 @@ export class Member {
     this.#isLeaving = true;
     this.#parts.environment.report(
       'warn',
-      'this node was removed from the cluster; it stops when a majority of the others knows',
+      'this node was removed from the cluster; it will stop once a majority of the remaining voters has the change',
     );
   }
 

@@ -22,10 +22,9 @@ import { fetchLostState } from './states/lost-state.ts';
 import { systemClock } from './system-clock.ts';
 
 /**
- * Starts a node on its data directory: a new one begins a cluster of its own, or joins one; a known one goes on. One
- * whose data is lost gets a new id from a majority of the others and is filled again; the old data is moved aside.
- * Resolves when a write can be committed through it.
- *
+ * Starts a node. With an empty data directory it bootstraps or joins a cluster; otherwise it resumes from its data.
+ * If that data is unusable, it is moved aside and the node rejoins under a new id, which requires a quorum of the
+ * other members. Resolves once the node can commit a write.
  * @throws {RequestError} VALIDATION, UNREACHABLE, NOT_AUTHORISED, WRONG_CLUSTER, NO_QUORUM, NOT_READY, CORRUPT
  */
 export async function startNode(given: NodeConfig): Promise<EmbeddedNode> {
@@ -58,7 +57,7 @@ function withOwnFailures(config: NodeConfig): NodeConfig {
     try {
       return config.backupStatus?.() ?? null;
     } catch (error) {
-      log('warn', 'the status of the backups cannot be told', { problem: String(error) });
+      log('warn', 'failed to read the backup status', { problem: String(error) });
       return null;
     }
   };
@@ -137,14 +136,16 @@ async function start(
   const identified = await identify(config, current, host, address, directory, copyGuard);
   const beganMs = systemClock.monotonicMs();
   const { record, stored } = await openOrReplace(ports, identified, directory, replacement, config, host, address);
-  config.log('info', 'log and engine are open', { tookMs: Math.round(systemClock.monotonicMs() - beganMs) });
+  config.log('info', 'opened the log and the storage engine', {
+    tookMs: Math.round(systemClock.monotonicMs() - beganMs),
+  });
   opened.push(async () => {
     await stored.log.close();
     await stored.engine.close();
   });
 
   const knownMembers = new KnownMembers(directory, record, (error) =>
-    config.log('warn', 'the members could not be noted', { problem: String(error) }),
+    config.log('warn', 'failed to save the member list', { problem: String(error) }),
   );
   opened.push(() => knownMembers.settled());
   const member = createMember(config, record, host, door, address, ports, stored, knownMembers, gateways, copyGuard);
@@ -164,7 +165,7 @@ async function start(
   try {
     const startedAtMs = systemClock.monotonicMs();
     await Promise.race([member.start(config.signal), failedEarly]);
-    config.log('info', 'the node serves', { tookMs: Math.round(systemClock.monotonicMs() - startedAtMs) });
+    config.log('info', 'the node is serving requests', { tookMs: Math.round(systemClock.monotonicMs() - startedAtMs) });
   } catch (error) {
     isDamaged = error instanceof Error && isEngineDamage(error);
     if (member.dataLoss === undefined) throw error;

@@ -1,22 +1,22 @@
 import type { Client } from '@holdfast/client';
 import type { ClientEntrance, EmbeddedClientOptions } from './clients/embedded-client.ts';
 
-/** A node that serves. */
+/** A node that is serving requests. */
 export interface RunningNode {
   readonly name: string;
   readonly peerId: string;
-  /** `host:port` it listens on. */
+  /** Listen address, as `host:port`. */
   readonly address: string;
-  /** `host:port` at which others reach it. */
+  /** Advertised address, as `host:port`. */
   readonly advertised: string;
   readonly clusterId: string;
-  /** `host:port` at which others reach its HTTP; absent when it does not. */
+  /** Advertised `host:port` of the HTTP listener, if enabled. */
   readonly http?: string;
-  /** `host:port` at which it answers the Redis protocol; absent when it does not. */
+  /** `host:port` of the Redis listener, if enabled. */
   readonly redis?: string;
-  /** Resolves with what went wrong when the node cannot go on; `stop` must be called all the same. */
+  /** Resolves with the cause when the node fails fatally. You must still call `stop`. */
   readonly failed: Promise<Error>;
-  /** Hands over, leaves in order, and lets go of the data directory. */
+  /** Transfers leadership, shuts down gracefully and unlocks the data directory. */
   stop(): Promise<void>;
 }
 
@@ -30,13 +30,11 @@ export interface EmbeddedNode extends ServingNode {
 }
 
 export interface ServingNode extends RunningNode {
-  /**
-   * A client that reaches this node without the network, and the others through it. Closed with the node, if not before.
-   */
+  /** Creates a client that connects to this node in-process. It is closed automatically when the node stops. */
   client(options?: EmbeddedClientOptions): Client;
 }
 
-/** One life of a node, from a start to a stop; a node whose engine is damaged has another after it. */
+/** One incarnation of a node, from start to stop. A node restarts in-process to rebuild a damaged engine. */
 export interface NodeLife extends RunningNode {
   readonly entrance: ClientEntrance;
 }

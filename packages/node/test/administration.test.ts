@@ -70,7 +70,7 @@ describe('what operators change', () => {
     assert.deepEqual(await administration.drain({ type: 'drain', nodeId: 1, forMs: 600_000 }), { node: 'n1' });
     assert.deepEqual(await administration.drain({ type: 'drain', nodeId: 3, forMs: 0 }), { node: 'n3' });
     assert.deepEqual([drainedMs, asked], [[600_000], [3]]);
-    assert.deepEqual(happened, ['n1 is drained for 10m, to be stopped', 'n3 takes requests again']);
+    assert.deepEqual(happened, ['n1 is drained for 10m in preparation for shutdown', 'n3 is accepting requests again']);
     const old = administration.drain({ type: 'drain', nodeId: 2, forMs: 1 });
     await assert.rejects(old, { code: 'NOT_SUPPORTED' });
   });
@@ -93,7 +93,7 @@ describe('what operators change', () => {
     await assert.rejects(administration.run({ type: 'step-down', to: null }), { code: 'VALIDATION' });
     await assert.rejects(administration.run({ type: 'step-down', to: 4 }), {
       code: 'VALIDATION',
-      message: /n4 is no voter/,
+      message: /n4 is not a voter/,
     });
   });
 
@@ -101,7 +101,7 @@ describe('what operators change', () => {
     outcome = 'timeout';
     await assert.rejects(administration.run({ type: 'step-down', to: 3 }), {
       code: 'NO_QUORUM',
-      message: /n3 did not take over in time; n1 leads/,
+      message: /leadership transfer to n3 timed out; the leader is n1/,
     });
   });
 });

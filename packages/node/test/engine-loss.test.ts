@@ -54,7 +54,7 @@ describe('a node whose engine fails', function () {
     const node = await start('disk');
     const found = await Promise.all(ids.map((id) => node.client().get(id)));
     assert.equal(found.filter((session) => session?.data === 1).length, ids.length);
-    assert.match(told[0]?.problem ?? '', /table file \d+\.ldb: the checksum of the block at byte \d+ is wrong/);
+    assert.match(told[0]?.problem ?? '', /table file \d+\.ldb: checksum mismatch in the block at byte \d+/);
     await node.stop();
   });
 
@@ -73,7 +73,7 @@ describe('a node whose engine fails', function () {
     assert.equal(session?.data, value);
     assert.notEqual(databases.at(-1), damaged);
     assert.equal(told.length, 1);
-    assert.match(told[0]?.message ?? '', /the engine is damaged; the node starts again and builds it anew/);
+    assert.match(told[0]?.message ?? '', /the storage engine is damaged; restarting the node to rebuild it/);
     assert.match(told[0]?.problem ?? '', /the stored bytes of a session are damaged/);
     await node.stop();
   });
@@ -89,7 +89,10 @@ describe('a node whose engine fails', function () {
     // A backup needs all in the engine.
     const begun = client.execute({ type: 'backup-begin', since: null }).catch(() => {});
     await isTold;
-    assert.match(told[0]?.message ?? '', /no room; the node starts again by itself once there is some/);
+    assert.match(
+      told[0]?.message ?? '',
+      /out of disk space; the node will restart automatically when space is available/,
+    );
     assert.match(told[0]?.problem ?? '', /7\.log: No space left on device/);
     await new Promise((resolve) => setTimeout(resolve, 2_500));
     const page = await scrape(node.http);

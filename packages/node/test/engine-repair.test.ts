@@ -11,7 +11,7 @@ const damage = new RequestError(
   { cause: new StorageError({ code: 'ENGINE_DAMAGED', directory: '/engine', problem: 'a wrong checksum' }) },
 );
 
-const full = new RequestError({ code: 'NO_SPACE', problem: 'the engine has no room' });
+const full = new RequestError({ code: 'NO_SPACE', problem: 'the storage engine is out of disk space' });
 
 class Starts {
   readonly clock = new ManualClock();

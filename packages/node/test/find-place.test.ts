@@ -88,7 +88,7 @@ describe('a node that looks for its place', () => {
     assert.deepEqual([a.promised, b.promised, a.place], [[], [], undefined]);
     assert.match(
       a.told.join('\n'),
-      /^waiting for 3 nodes without data.*; met 2, this one included; not reached: c:1 \(.*\)$/,
+      /^waiting for 3 empty nodes.*; discovered 2, including this one; unreachable: c:1 \(.*\)$/,
     );
     const c = new Starter('c', names);
     await clock.pass(10_000);
@@ -115,7 +115,7 @@ describe('a node that looks for its place', () => {
     await clock.pass(20_000);
     assert.equal(a.place, undefined);
     assert.deepEqual(a.told, [
-      'waiting for 3 nodes without data, to found a cluster with them; met 2, this one included; b:1 and alias:1 lead to one node',
+      'waiting for 3 empty nodes to bootstrap a cluster; discovered 2, including this one; b:1 and alias:1 resolve to the same node',
     ]);
   });
 
@@ -151,7 +151,7 @@ describe('a node that looks for its place', () => {
     const [a, b] = [new Starter('a', names), new Starter('b', names, 'other')];
     await clock.pass(10_000);
     assert.deepEqual([a.place, b.place], [undefined, undefined]);
-    assert.match(a.told.join('\n'), /not reached: b:1 \(.*its token is another one.*\)$/);
+    assert.match(a.told.join('\n'), /unreachable: b:1 \(.*uses a different token.*\)$/);
   });
 
   it('ends with an error for what no waiting puts right', async () => {
@@ -162,12 +162,12 @@ describe('a node that looks for its place', () => {
     const c = new Starter('c', ['all:1', 'c:1']);
     await clock.pass(10_000);
     assert.match(String(b.failure), /the node at a:1 is named same, too/);
-    assert.match(String(c.failure), /all:1 stands for more than one node/);
+    assert.match(String(c.failure), /all:1 resolves to more than one node/);
   });
 
   it('is refused when so many can never meet, or two halves could found a cluster each', () => {
-    assert.throws(() => checkExpect(3, ['a:1', 'b:1', 'a:1']), /--expect is 3, but --join names 2/);
-    assert.throws(() => checkExpect(2, ['a:1', 'b:1', 'c:1', 'd:1']), /--expect 2 of 4 nodes: two halves/);
+    assert.throws(() => checkExpect(3, ['a:1', 'b:1', 'a:1']), /--expect is 3, but --join lists only 2/);
+    assert.throws(() => checkExpect(2, ['a:1', 'b:1', 'c:1', 'd:1']), /--expect 2 is not a majority of 4 nodes/);
     checkExpect(3, ['a:1', 'b:1', 'c:1', 'd:1']);
     checkExpect(1, ['a:1']);
   });

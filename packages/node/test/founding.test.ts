@@ -46,7 +46,7 @@ describe('a node that is to found a cluster with others', function () {
     const other = { nodeId: 2, peerId: 'p', name: 'n2', address: 'n2:7400', nonce: 'n', machineVersion: 1 };
     await data.writeAgreement({ clusterId: 'c', shards: 64, founders: [other], isWithdrawn: false });
     await data.close();
-    await assert.rejects(start('a', {}), /a has agreed to found a cluster together with n2 \(n2:7400\)/);
+    await assert.rejects(start('a', {}), /a belongs to an unfinished cluster bootstrap with n2 \(n2:7400\)/);
   });
 
   it('waits without end, until it is stopped', async () => {

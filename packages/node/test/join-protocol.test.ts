@@ -182,7 +182,7 @@ describe('joining', () => {
   });
 
   it('refuses to join itself', async () => {
-    await assert.rejects(world.join({ addresses: ['127.0.0.1:7402'] }), /this node itself/);
+    await assert.rejects(world.join({ addresses: ['127.0.0.1:7402'] }), /this node's own address/);
   });
 
   describe('faults met in use', () => {

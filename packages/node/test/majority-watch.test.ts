@@ -12,7 +12,7 @@ describe('a node without a majority', function () {
       await cluster.kill('n1', 'n2');
       await cluster.clock.pass(10_000);
       assert.equal(told().length, 1, third.log.join('\n'));
-      assert.match(told()[0] ?? '', /quorum lost.* refused.* not reached: n1 \(n1:7400\), n2 \(n2:7400\)/);
+      assert.match(told()[0] ?? '', /quorum lost.* refused.* unreachable: n1 \(n1:7400\), n2 \(n2:7400\)/);
       await cluster.start('n1', 'n1:7400');
       await cluster.serve('n1');
       await cluster.clock.pass(5_000);

@@ -54,7 +54,7 @@ describe('members that moved', function () {
       await other.start('x1', 'n1:7400');
       await other.start('x2', 'n2:7400', { join: ['n1:7400'] });
       await moveTo(['n2', 'b:2', 'a:2'], ['n3', 'c:2', 'n2:7400', 'b:2'], ['n1', 'a:2']);
-      assert.match(cluster.machine('n3').log.join(), /node at n2:7400 is of cluster facade, this one of c0ffee/);
+      assert.match(cluster.machine('n3').log.join(), /node at n2:7400: it belongs to cluster facade, not c0ffee/);
       await other.serve('x1', 'x2');
       await other.stop();
     });

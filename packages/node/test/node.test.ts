@@ -70,7 +70,7 @@ describe('a node', function () {
     await truncate(file, 20);
     await assert.rejects(
       start('one'),
-      refusal('VALIDATION', /one\/peer\.key: it is no private key \(20 bytes\)/, /restore it from a copy/),
+      refusal('VALIDATION', /one\/peer\.key: not a valid private key \(20 bytes\)/, /restore it from a copy/),
     );
   });
 

@@ -150,7 +150,7 @@ describe('the network half over real hosts', () => {
       token,
       signal,
     });
-    await assert.rejects(self, /this node itself/);
+    await assert.rejects(self, /this node's own address/);
     const nobody = requestJoin(pair[1], { ...joining, addresses: ['127.0.0.1:1'], token, signal, unreachableMs: 100 });
     await assert.rejects(nobody, { code: 'UNREACHABLE' });
 

@@ -146,7 +146,7 @@ describe('a node whose data is lost', function () {
     await stop('n2');
     await loseNewestLogFile('n2');
     await restart('n2');
-    assert.match(log.join('\n'), /ends at entry \d+, but entry \d+ was applied here/);
+    assert.match(log.join('\n'), /ends at entry \d+, but this node has applied entry \d+/);
     await assertReplaced('n2', before, ['log', 'engine', 'node.json']);
   });
 
@@ -159,7 +159,7 @@ describe('a node whose data is lost', function () {
     for (let attempt = 0; attempt < 2; attempt += 1) {
       await assert.rejects(restart('n1'), {
         code: 'CORRUPT',
-        message: /but entry \d+ was applied here.*no other member/,
+        message: /but this node has applied entry \d+.*no other member/,
       });
     }
     assert.ok((await readdir(join(directory, 'n1', 'engine'))).includes('CURRENT'));
@@ -193,7 +193,7 @@ describe('a node whose data is lost', function () {
     await rm(join(directory, 'n2'), { recursive: true });
     await cp(join(directory, 'copy'), join(directory, 'n2'), { recursive: true });
     await restart('n2');
-    assert.match(log.join('\n'), /it went back in time/);
+    assert.match(log.join('\n'), /data directory was rolled back/);
     await assertReplaced('n2', before, ['log', 'engine', 'node.json']);
   });
 
@@ -207,7 +207,7 @@ describe('a node whose data is lost', function () {
       assert.ok(error instanceof RequestError && error.failure.code === 'CORRUPT', `${error}`);
       for (const address of addresses) assert.ok(error.message.includes(address), error.message);
       assert.match(error.message, /there is no log in/);
-      assert.match(error.failure.hint, /left as it is.*majority of the voters must run/);
+      assert.match(error.failure.hint, /is unchanged.*Start a majority of the voters/);
       return true;
     });
     assert.deepEqual(
@@ -243,7 +243,7 @@ describe('a node whose data is lost', function () {
     await restart('n1');
     assert.equal((await kept('n1')).nodeId, 1);
     assert.equal(log.length, 1, log.join());
-    assert.match(log[0] ?? '', /error the engine is damaged; it is built anew/);
+    assert.match(log[0] ?? '', /error the storage engine is damaged; rebuilding it/);
   });
 
   it('refuses when it is alone: nobody else has the data', async () => {

@@ -324,7 +324,7 @@ describe('snapshots between members', () => {
     await assert.rejects(world.asker(2).fetch([1]), { code: 'NOT_A_MEMBER' });
     const other = new World();
     other.serve(1, { clusterId: 'other' });
-    await assert.rejects(other.asker(2).fetch([1]), { code: 'REFUSED', message: /this is cluster other/ });
+    await assert.rejects(other.asker(2).fetch([1]), { code: 'REFUSED', message: /source belongs to cluster other/ });
   });
 
   it('is refused in the name of another member, also to go on with its transfer', async () => {
@@ -354,7 +354,7 @@ describe('snapshots between members', () => {
       const all = async () => {
         for await (const _ of chunks);
       };
-      await assert.rejects(all(), { code: 'MALFORMED', message: /arrived damaged/ });
+      await assert.rejects(all(), { code: 'MALFORMED', message: /damaged in transit/ });
     });
   }
 

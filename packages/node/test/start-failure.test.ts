@@ -38,6 +38,6 @@ describe('what a node that cannot start says', () => {
   it('says where the log should be, and what to do about it', () => {
     const told = failureOf({ code: 'LOG_MISSING', directory });
     assert.match(describeFailure(told), /no log in \/data\/log/);
-    assert.match(hintFor(told), /put it back.*send it their data/);
+    assert.match(hintFor(told), /restore the log.*resynchronize/);
   });
 });

@@ -29,8 +29,8 @@ describe('a start that takes long', () => {
     }
     assert.deepEqual(told, [
       'waiting for a majority of 3 voters',
-      'applying the log: 30000 entries are left',
-      'applying the log: 10000 entries are left',
+      'replaying the log: 30000 entries remaining',
+      'replaying the log: 10000 entries remaining',
     ]);
   });
 });

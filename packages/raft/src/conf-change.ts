@@ -52,5 +52,5 @@ export function decodeConfChange(data: Uint8Array): ConfChange {
 }
 
 function unknown(): Error {
-  return new Error('a configuration change in the log is of a form that this version does not know');
+  return new Error('the log contains a configuration change in a format that this version does not support');
 }

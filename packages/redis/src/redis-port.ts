@@ -150,7 +150,7 @@ export class RedisPort {
         // As for more keys than memory holds. What was written of it must not reach the next connection.
         this.#writer.take();
         connection.destroy();
-        this.#subject.report('warn', `a client of Redis was sent away: ${problemOf(error)}`, {
+        this.#subject.report('warn', `disconnected a Redis client: ${problemOf(error)}`, {
           address: connection.address,
         });
       }

@@ -1,28 +1,28 @@
-/** Where a node answers the Redis protocol, and how. */
+/** Settings of the Redis protocol listener. */
 export interface RedisSettings {
   /** `host:port`; port 0 picks a free one. */
   readonly listen: string;
-  /** `host:port` at which all clients reach this very node. Only with it do nodes that stop move clients here. */
+  /** `host:port` announced to Redis clients. Required for stopping nodes to redirect their clients to this node. */
   readonly advertise?: string;
-  /** The operator's certificate with its chain, and its key, as PEM files. Without them nothing is encrypted. */
+  /** PEM file with the TLS certificate and its chain; requires `keyFile`. Default: no TLS. */
   readonly certificateFile?: string;
   readonly keyFile?: string;
-  /** How often these files are looked at: a renewed certificate is taken without a restart. Default 10,000. */
+  /** Interval between checks for a renewed certificate, which is loaded without a restart. Default 10,000. */
   readonly certificateCheckMs?: number;
-  /** `host:port` where the questions of clients to a Redis Sentinel are answered. Default: nowhere. */
+  /** `host:port` of the Redis Sentinel listener. Default: disabled. */
   readonly sentinel?: string;
   /** `host:port` at which clients reach the Sentinel port, if a port mapping changes it. */
   readonly sentinelAdvertise?: string;
-  /** Databases that are caches. Every node should have the same: the leader sees to it. Default: none, nothing is evicted. */
+  /** Databases with eviction. The leader enforces them, so use the same value on all nodes. Default: no eviction. */
   readonly caches?: readonly CacheSettings[];
 }
 
-/** A database whose keys may go. */
+/** A database whose keys may be evicted. */
 export interface CacheSettings {
-  /** 1 to 15. Database 0 has the sessions of native clients, too. */
+  /** Database number, 1 to 15. Database 0 is shared with native clients and cannot be a cache. */
   readonly database: number;
-  /** Of ids and data. Beyond it, keys that were used longest ago are deleted. */
+  /** Size limit for keys and values. Above it, the least recently used keys are evicted. */
   readonly sizeBytesMax: number;
-  /** Keys without an expiry are deleted when nobody has used them for so long. Default: never. */
+  /** Keys without an expiry are evicted after being idle this long. Default: never. */
   readonly unusedMsMax?: number;
 }

@@ -195,12 +195,12 @@ function writeSnapshot(view: DataView, start: number, snapshot: SnapshotMeta): n
 }
 
 function checkedNodeId(id: number): number {
-  if (!Number.isInteger(id) || id < 0 || id > nodeIdMax) throw new RangeError(`node id ${id} cannot travel`);
+  if (!Number.isInteger(id) || id < 0 || id > nodeIdMax) throw new RangeError(`node id ${id} cannot be encoded`);
   return id;
 }
 
 function checkedCount(value: number): number {
-  if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} cannot travel`);
+  if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} cannot be encoded`);
   return value;
 }
 
@@ -236,11 +236,11 @@ export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameH
     room: roomOf(view.getUint8(44)),
     notedIndex: count(view, 45),
   };
-  if (!Number.isFinite(header.logTimeMs) || !Number.isFinite(header.wallMs)) throw malformed('a time that is none');
+  if (!Number.isFinite(header.logTimeMs) || !Number.isFinite(header.wallMs)) throw malformed('invalid timestamp');
   const cursor: Cursor = { frame, view, headEnd, at: frameHeaderBytes, dataAt: headEnd };
   const messages: Message[] = [];
   for (let i = 0; i < messageCount; i++) messages.push(readMessage(cursor));
-  if (cursor.at !== headEnd || cursor.dataAt !== frame.length) throw malformed('bytes that belong to no message');
+  if (cursor.at !== headEnd || cursor.dataAt !== frame.length) throw malformed('unexpected trailing bytes');
   return { header, messages };
 }
 
@@ -251,7 +251,7 @@ function roomByte({ disk, refusesStores }: ToldRoom): number {
 function roomOf(byte: number): ToldRoom {
   const refusesStores = byte >= roomRefuses;
   const disk = diskRooms[refusesStores ? byte - roomRefuses : byte];
-  if (disk === undefined) throw malformed(`room ${byte}`);
+  if (disk === undefined) throw malformed(`disk space state ${byte}`);
   return { disk, refusesStores };
 }
 
@@ -264,7 +264,7 @@ function readMessage(cursor: Cursor): Message {
   if (flags > (flagReject | flagSnapshot)) throw malformed(`flags ${flags}`);
   const hasSnapshot = (flags & flagSnapshot) !== 0;
   const entryCount = view.getUint16(start + 2);
-  if (hasSnapshot !== (type === 'MsgSnap')) throw malformed(`${type} and snapshot do not fit`);
+  if (hasSnapshot !== (type === 'MsgSnap')) throw malformed(`the snapshot field does not match message type ${type}`);
   if (entryCount > 0 && type !== 'MsgApp' && type !== 'MsgProp') throw malformed(`${type} with entries`);
   // In the order of the core's own messages, so that all have one shape.
   return {
@@ -289,7 +289,7 @@ function readSnapshot(cursor: Cursor): SnapshotMeta {
   const { view } = cursor;
   const start = take(cursor, snapshotBytes);
   const autoLeave = view.getUint8(start + 24);
-  if (autoLeave > 1) throw malformed('a snapshot flag');
+  if (autoLeave > 1) throw malformed('invalid snapshot flag');
   const conf: ConfState = {
     voters: readIds(cursor, view.getUint16(start + 16)),
     votersOutgoing: readIds(cursor, view.getUint16(start + 18)),
@@ -315,7 +315,7 @@ function readEntries(cursor: Cursor, length: number): Entry[] {
   for (; at < cursor.at; at += entryBytes) {
     const type = entryTypes[view.getUint8(at + 16)];
     const dataEnd = cursor.dataAt + view.getUint32(at + 17);
-    if (type === undefined || dataEnd > frame.length) throw malformed('an entry beyond the frame or of no known type');
+    if (type === undefined || dataEnd > frame.length) throw malformed('truncated entry or unknown entry type');
     const data = frame.subarray(cursor.dataAt, dataEnd);
     cursor.dataAt = dataEnd;
     entries.push({ term: count(view, at), index: count(view, at + 8), type, data });
@@ -326,14 +326,14 @@ function readEntries(cursor: Cursor, length: number): Entry[] {
 /** Claims `size` bytes of the head and returns where they start. */
 function take(cursor: Cursor, size: number): number {
   const start = cursor.at;
-  if (start + size > cursor.headEnd) throw malformed('a message beyond its frame');
+  if (start + size > cursor.headEnd) throw malformed('truncated message');
   cursor.at = start + size;
   return start;
 }
 
 function count(view: DataView, at: number): number {
   const value = view.getFloat64(at);
-  if (!Number.isSafeInteger(value) || value < 0) throw malformed(`${value} where a count belongs`);
+  if (!Number.isSafeInteger(value) || value < 0) throw malformed(`invalid count ${value}`);
   return value;
 }
 

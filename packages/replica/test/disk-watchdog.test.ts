@@ -42,7 +42,7 @@ function startWatchdog(members: { readonly [id: NodeId]: { match: number; isHear
 
 describe('the watchdog of the disk', () => {
   const three = { 1: { match: 9 }, 2: { match: 7 }, 3: { match: 8 } };
-  const hung = 'warn: the disk of the log does not answer';
+  const hung = 'warn: the log disk is unresponsive';
 
   it('lets a leader hand over to the most advanced active voter when a write takes two seconds', async () => {
     const members = { ...three, 4: { match: 9, isHeard: false }, 5: { match: 9, isLearner: true } };
@@ -61,7 +61,7 @@ describe('the watchdog of the disk', () => {
     await pass(2_450);
     assert.deepEqual(events.slice(2), []);
     await pass(50);
-    assert.deepEqual(events.slice(2), ['warn: no other voter took over in time: stepping down', 'step down']);
+    assert.deepEqual(events.slice(2), ['warn: leadership transfer timed out; stepping down', 'step down']);
   });
 
   it('waits with a hand-over until somebody is heard', async () => {
@@ -93,7 +93,7 @@ describe('the watchdog of the disk', () => {
     assert.ok(watchdog.isHung);
     watchdog.onAppended();
     assert.ok(!watchdog.isHung);
-    assert.equal(events.at(-1), 'info: the disk of the log answers again');
+    assert.equal(events.at(-1), 'info: the log disk is responding again');
   });
 
   it('takes no time in which this process stood still for time the disk took', async () => {

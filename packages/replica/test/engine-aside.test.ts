@@ -119,13 +119,19 @@ describe('a damaged engine', () => {
     const whole = disk.copy();
     disk.restore(short);
     const files = await readdir(engine);
-    await assert.rejects(openStorage(ports, record), { code: 'LOG_SHORT', message: /ends at entry 1, but entry 3/ });
+    await assert.rejects(openStorage(ports, record), {
+      code: 'LOG_SHORT',
+      message: /ends at entry 1, but this node has applied entry 3/,
+    });
     const log = await Log.open(disk, { ...record, directory: '/n1/log', randomBytes: ports.randomBytes });
     for (const index of [2, 3, 4]) {
       await append({ log } as Stored, index, 3);
     }
     await log.close();
-    await assert.rejects(openStorage(ports, record), { code: 'LOG_SHORT', message: /entry 3 .*not the one of term 2/ });
+    await assert.rejects(openStorage(ports, record), {
+      code: 'LOG_SHORT',
+      message: /entry 3 .*does not match .* in term 2/,
+    });
     assert.deepEqual(await readdir(root), ['engine']);
     assert.ok((await readdir(engine)).some((name) => name.endsWith('.ldb') && files.includes(name)));
     disk.restore(whole);
@@ -138,8 +144,8 @@ describe('a damaged engine', () => {
     await damageTable();
     await withStorage(async () => {});
     assert.deepEqual(told, [
-      'error the engine is damaged; it is built anew',
-      'info another engine is built; the one that was set aside is removed',
+      'error the storage engine is damaged; rebuilding it',
+      'info rebuilt the storage engine and removed the old one',
     ]);
   });
 });

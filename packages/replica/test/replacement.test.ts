@@ -137,7 +137,7 @@ describe('a cluster that shrinks', () => {
     assert.ok(down !== undefined && up !== undefined);
     cluster.crash(down.nodeId);
     const { membership } = leader.replica;
-    await assert.rejects(cluster.complete(membership.remove(up.nodeId, 1_000), 'removing'), /no majority/);
+    await assert.rejects(cluster.complete(membership.remove(up.nodeId, 1_000), 'removing'), /would lose the quorum/);
     await cluster.complete(membership.remove(down.nodeId, 5_000), 'the one that is down goes');
   });
 });

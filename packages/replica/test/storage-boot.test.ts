@@ -29,7 +29,7 @@ async function begin() {
 describe('a node that has lost its state and not its log', () => {
   it('does not start by itself', async () => {
     const { cluster } = await begin();
-    await assert.rejects(cluster.boot(3), { code: 'CORRUPT', message: /is lost: the log begins at/ });
+    await assert.rejects(cluster.boot(3), { code: 'CORRUPT', message: /is lost: the log starts at/ });
     cluster.stop();
   });
 
@@ -79,7 +79,7 @@ describe('a node that has lost its state and not its log', () => {
       const { meta, chunks } = await cluster.needLeader().replica.serveState(indexMin);
       await take({ meta: { ...meta, index: indexMin - 1 }, chunks });
     };
-    await assert.rejects(cluster.boot(3), { code: 'CORRUPT', message: /was sent instead of/ });
+    await assert.rejects(cluster.boot(3), { code: 'CORRUPT', message: /snapshot at index \d+, expected at least/ });
     cluster.stop();
   });
 

@@ -103,7 +103,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
   const format = fields.integer('format');
   const version = fields.integer('machine version');
   if (format !== stateFormat) {
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state is of the unknown format ${format}` });
+    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state has unknown format ${format}` });
   }
   if (version < versions.min || version > versions.max) throw upgradeRequired('the state', version, versions);
   const state: MachineState = {

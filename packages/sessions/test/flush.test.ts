@@ -192,7 +192,7 @@ describe('flush', () => {
     node.done(1_001, store('new', { ttlMs: 5_000 }));
     node.done(1_001, { type: 'touch', id: 'moved', ttlMs: 60_000 });
     const { writes } = engine;
-    const noSpace = { code: 'NO_SPACE', message: /no room for what must be written/ };
+    const noSpace = { code: 'NO_SPACE', message: /enough disk space to flush its state/ };
     await assert.rejects(machine.flush(), noSpace);
     await assert.rejects(machine.snapshotChunks(), noSpace);
     assert.deepEqual(await machine.dueIds(5_999, 10), []);

@@ -44,7 +44,10 @@ describe('list', () => {
   for (const filter of [{ shard: 8 }, { shard: 8, prefix: 'a' }, { shard: 9, user: 'alice' }] as ListFilter[]) {
     it(`refuses ${JSON.stringify(filter)} on 8 shards, naming those there are`, async () => {
       const { machine } = await filled();
-      const refusal = { code: 'VALIDATION', message: `there is no shard ${filter.shard}: this cluster has 0-7` };
+      const refusal = {
+        code: 'VALIDATION',
+        message: `shard ${filter.shard} does not exist: this cluster has shards 0-7`,
+      };
       await assert.rejects(machine.list({ filter, limit: 10, cursor: null }), refusal);
       await assert.rejects(machine.count(filter), refusal);
     });

@@ -113,7 +113,7 @@ describe('snapshot', () => {
     const lost = node.engine.find((key) => Buffer.from(key).subarray(3).toString() === 'b');
     assert.ok(lost !== undefined);
     await node.engine.write([{ type: 'del', key: lost }]);
-    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /2 sessions are left of 3/ });
+    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /found 2 sessions, expected 3/ });
     await assert.rejects(takeSnapshot(node.machine), { code: 'ENGINE_DAMAGED' });
   });
 
@@ -130,9 +130,15 @@ describe('snapshot', () => {
     await node.machine.flush();
     await node.machine.verify();
     await node.engine.write([{ type: 'put', key, value: older }]);
-    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /kept apart is not what it was/ });
+    await assert.rejects(node.machine.verify(), {
+      code: 'ENGINE_DAMAGED',
+      message: /separately stored session data does not match/,
+    });
     await node.engine.write([{ type: 'del', key }]);
-    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /kept apart is not what it was/ });
+    await assert.rejects(node.machine.verify(), {
+      code: 'ENGINE_DAMAGED',
+      message: /separately stored session data does not match/,
+    });
     await assert.rejects(takeSnapshot(node.machine), { code: 'ENGINE_DAMAGED' });
   });
 
@@ -143,7 +149,7 @@ describe('snapshot', () => {
     const roster = node.engine.find((key) => Buffer.from(key).includes(18) && key.at(-1) === 'u'.charCodeAt(0));
     assert.ok(roster !== undefined);
     await node.engine.write([{ type: 'del', key: roster }]);
-    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /the rosters tell of 0/ });
+    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /the per-user indexes list 0/ });
   });
 
   it('of a newer machine asks for an upgrade', async () => {

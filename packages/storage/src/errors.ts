@@ -98,7 +98,7 @@ export function describeStorageFailure(failure: StorageFailure): string {
     case 'LOG_FAILED':
       return `log ${failure.operation} failed with ${failure.errno} in ${failure.file} at byte ${failure.offset}`;
     case 'LOG_OVERLOADED':
-      return `${failure.queuedBytes} bytes wait for the log's disk; the limit is ${failure.queuedBytesMax}`;
+      return `${failure.queuedBytes} bytes are waiting to be written to the log; the limit is ${failure.queuedBytesMax}`;
     case 'LOG_CLOSED':
       return `the log in ${failure.directory} is closed`;
     case 'LOG_MISSING':
@@ -106,7 +106,7 @@ export function describeStorageFailure(failure: StorageFailure): string {
     case 'LOG_SHORT':
       return describeShortLog(failure);
     case 'LOG_EXISTS':
-      return `there is a log in ${failure.directory} already`;
+      return `a log already exists in ${failure.directory}`;
     case 'NO_SPACE':
       return `no space for ${failure.file} (${failure.errno})`;
     case 'WRONG_CLUSTER':
@@ -114,21 +114,21 @@ export function describeStorageFailure(failure: StorageFailure): string {
     case 'WRONG_NODE':
       return `${failure.file} belongs to node ${failure.actual}, not ${failure.expected}`;
     case 'NEWER_VERSION':
-      return `${failure.file} has ${failure.what} ${failure.version}; this version knows up to ${failure.versionMax}`;
+      return `${failure.file} has ${failure.what} ${failure.version}; this version supports up to ${failure.versionMax}`;
     case 'ENGINE_DAMAGED':
-      return `the engine in ${failure.directory} is damaged: ${failure.problem}`;
+      return `the storage engine in ${failure.directory} is damaged: ${failure.problem}`;
     case 'ENGINE_FAILED':
-      return `the engine in ${failure.directory} failed: ${failure.problem}`;
+      return `the storage engine in ${failure.directory} failed: ${failure.problem}`;
     case 'ENGINE_FULL':
-      return `the engine in ${failure.directory} has no room (${failure.errno}): ${failure.problem}`;
+      return `the storage engine in ${failure.directory} is out of disk space (${failure.errno}): ${failure.problem}`;
     case 'ENGINE_LOCKED':
-      return `another process has the engine in ${failure.directory} open`;
+      return `the storage engine in ${failure.directory} is locked by another process`;
     case 'NOT_SUPPORTED':
       return failure.problem;
     case 'SNAPSHOT_DAMAGED':
       return `snapshot ${failure.file} is damaged at byte ${failure.offset}: ${failure.problem}`;
     case 'SNAPSHOT_MISSING':
-      return `there is no snapshot ${failure.file}`;
+      return `snapshot ${failure.file} is missing`;
     case 'DIRECTORY_LOCKED':
       return `directory ${failure.directory} is in use by ${describeHolder(failure.holder)}`;
     case 'DIRECTORY_UNUSABLE':
@@ -136,7 +136,7 @@ export function describeStorageFailure(failure: StorageFailure): string {
     case 'KEY_FILE_UNUSABLE':
       return `key file ${failure.file}: ${failure.problem}`;
     case 'KEY_MISSING':
-      return `${failure.file} is sealed with key ${failure.keyId}, and ${describeKeys(failure.givenKeyIds)}`;
+      return `${failure.file} is encrypted with key ${failure.keyId}, but ${describeKeys(failure.givenKeyIds)}`;
     case 'NOT_SEALED':
       return `${failure.file} is not encrypted, but a key was given`;
     case 'BACKUP_DAMAGED':
@@ -150,51 +150,51 @@ export function describeStorageFailure(failure: StorageFailure): string {
 export function hintForStorageFailure(failure: StorageFailure): string {
   switch (failure.code) {
     case 'LOG_DAMAGED':
-      return 'do not repair it by hand: start the node again, and the others send it their data';
+      return 'do not repair it manually: restart the node to resynchronize it from the other members';
     case 'LOG_FAILED':
-      return 'the node must stop; check the disk, then start it again';
+      return 'the node must stop; check the disk, then restart the node';
     case 'LOG_OVERLOADED':
-      return 'the node must stop; its disk is too slow or hangs';
+      return 'the node must stop; check for a slow or unresponsive disk';
     case 'LOG_CLOSED':
       return 'the node is stopping';
     case 'LOG_MISSING':
-      return 'put it back, or start the node while a majority of the others runs: they send it their data';
+      return 'restore the log, or start the node while a majority of the other members is running so that it can resynchronize';
     case 'LOG_SHORT':
-      return 'nothing was deleted. Put the whole log back, or start the node while a majority of the others runs: they send it their data';
+      return 'nothing was deleted. Restore the complete log, or start the node while a majority of the other members is running so that it can resynchronize';
     case 'LOG_EXISTS':
-      return 'nothing was removed; restore the node.json that belongs to it, or use another data directory';
+      return 'nothing was removed; restore the matching node.json, or use another data directory';
     case 'NO_SPACE':
-      return 'free some space';
+      return 'free some disk space';
     case 'WRONG_CLUSTER':
     case 'WRONG_NODE':
-      return 'check the data directory; files of two nodes must not be mixed';
+      return 'check the data directory; do not mix files from different nodes';
     case 'NEWER_VERSION':
-      return 'install the newer version of holdfast here';
+      return 'upgrade holdfast on this machine';
     case 'ENGINE_DAMAGED':
-      return 'start the node again: it rebuilds the engine from its snapshot and log, or from another member';
+      return 'restart the node: it rebuilds the engine from its snapshot and log, or from another member';
     case 'ENGINE_FAILED':
-      return 'check disk and free space, then open it again';
+      return 'check the disk and its free space, then restart the node';
     case 'ENGINE_FULL':
-      return 'free some space, then start the node again if it has ended; nothing is lost';
+      return 'free some disk space, then restart the node if it has exited; no data was lost';
     case 'ENGINE_LOCKED':
       return 'stop the other process first';
     case 'NOT_SUPPORTED':
-      return 'repair the module ("Engines of others" in the README of @holdfast/storage), or choose another --backend';
+      return 'fix the engine module (see the README of @holdfast/storage), or choose another --backend';
     case 'SNAPSHOT_DAMAGED':
-      return 'it is not used; another snapshot or another member is needed';
+      return 'this snapshot is ignored; the node needs another snapshot or another member to recover from';
     case 'SNAPSHOT_MISSING':
       return 'it may have been replaced by a newer one';
     case 'DIRECTORY_LOCKED':
-      return 'stop that process, or use another directory. Never remove lock/: it is never stale';
+      return 'stop that process, or use another directory. Never remove lock/: it is released automatically';
     case 'DIRECTORY_UNUSABLE':
     case 'KEY_FILE_UNUSABLE':
       return failure.hint;
     case 'KEY_MISSING':
-      return 'give the key file that holds this key with --encryption-key-file';
+      return 'set --encryption-key-file to a file that contains this key';
     case 'NOT_SEALED':
-      return 'leave --encryption-key-file out. To encrypt a node, start it with an empty data directory, the key file and --join';
+      return 'omit --encryption-key-file. To encrypt a node, start it with an empty data directory, the key file and --join';
     case 'BACKUP_DAMAGED':
-      return 'nothing was changed; use another copy, or another backup. The links before this one are still a backup: copy their files to another directory';
+      return 'nothing was changed; use another copy or another backup. Earlier backups in the chain remain usable: copy their files to another directory';
     case 'IO':
       return 'check the path, its permissions and the disk';
   }
@@ -203,9 +203,9 @@ export function hintForStorageFailure(failure: StorageFailure): string {
 function describeShortLog(failure: StorageFailure & { readonly code: 'LOG_SHORT' }): string {
   const { directory, lastIndex, appliedIndex, appliedTerm } = failure;
   if (lastIndex < appliedIndex) {
-    return `the log in ${directory} ends at entry ${lastIndex}, but entry ${appliedIndex} was applied here: its newest files are gone, or older ones were put back`;
+    return `the log in ${directory} ends at entry ${lastIndex}, but this node has applied entry ${appliedIndex}: the newest log files are missing or were replaced by older copies`;
   }
-  return `entry ${appliedIndex} of the log in ${directory} is not the one of term ${appliedTerm} that was applied here`;
+  return `entry ${appliedIndex} of the log in ${directory} does not match the entry that this node applied in term ${appliedTerm}`;
 }
 
 function describeHolder(holder: LockHolder | undefined): string {
@@ -215,7 +215,7 @@ function describeHolder(holder: LockHolder | undefined): string {
 
 function describeKeys(ids: readonly string[]): string {
   if (ids.length === 0) return 'no key was given';
-  return `the key file holds only ${ids.join(', ')}`;
+  return `the key file contains only ${ids.join(', ')}`;
 }
 
 /**

@@ -188,7 +188,7 @@ for (const [title, keyring] of [
       for (const name of ['0002.manifest', '0003.manifest', '0002.data']) await disk.remove(`${directory}/${name}`);
       await assert.rejects(open(disk, keyring), {
         code: 'BACKUP_DAMAGED',
-        message: /0002\.manifest: it is missing.*0003\.data/,
+        message: /0002\.manifest: the file is missing.*0003\.data/,
       });
     });
   });

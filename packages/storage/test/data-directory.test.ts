@@ -81,7 +81,10 @@ describe('data directory', () => {
 
   it('is refused when it, or something on the way to it, is a file', async () => {
     await writeFile(join(root, 'deep'), '');
-    await assert.rejects(DataDirectory.open(path), { code: 'DIRECTORY_UNUSABLE', message: /cannot be made/ });
+    await assert.rejects(DataDirectory.open(path), {
+      code: 'DIRECTORY_UNUSABLE',
+      message: /cannot create the directory/,
+    });
     await assert.rejects(DataDirectory.open(join(root, 'deep')), { code: 'DIRECTORY_UNUSABLE' });
   });
 
@@ -91,7 +94,7 @@ describe('data directory', () => {
       await writeFile(join(path, name), '');
       await assert.rejects(DataDirectory.open(path), {
         code: 'DIRECTORY_UNUSABLE',
-        message: new RegExp(`/${name}: it is no directory; move it elsewhere`),
+        message: new RegExp(`/${name}: not a directory; move it elsewhere`),
       });
       await rm(join(path, name));
     }
@@ -100,7 +103,10 @@ describe('data directory', () => {
 
   it('is refused where the system makes none, as in /proc', async function () {
     if (process.platform !== 'linux') this.skip();
-    const isRefused = { code: 'DIRECTORY_UNUSABLE', message: /\/proc\/holdfast: it cannot be made \(ENOENT\)/ };
+    const isRefused = {
+      code: 'DIRECTORY_UNUSABLE',
+      message: /\/proc\/holdfast: cannot create the directory \(ENOENT\)/,
+    };
     await assert.rejects(DataDirectory.open('/proc/holdfast'), isRefused);
   });
 
@@ -119,7 +125,7 @@ describe('data directory', () => {
       const [name = ''] = data.split('/');
       await assert.rejects(directory.readNode(), {
         code: 'DIRECTORY_UNUSABLE',
-        message: new RegExp(`node\\.json: it is gone, but .*: ${name};`),
+        message: new RegExp(`node\\.json: the file is missing, but .*: ${name};`),
       });
       await directory.close();
       assert.deepEqual((await readdir(path)).sort(), [name, 'lock'].sort());
@@ -137,12 +143,12 @@ describe('data directory', () => {
 
   for (const [why, change, message] of [
     ['is cut', (text: string) => text.slice(0, 50), /not valid JSON/],
-    ['is not an object', () => '[]', /checksum is wrong/],
-    ['lacks a field', (text: string) => text.replace('"nonce"', '"x"'), /checksum is wrong/],
+    ['is not an object', () => '[]', /checksum mismatch/],
+    ['lacks a field', (text: string) => text.replace('"nonce"', '"x"'), /checksum mismatch/],
     ['has lost its log, it says', (text: string) => text.replace('"hasLog": true', '"hasLog": false'), /checksum/],
-    ['has another id', (text: string) => text.replace('"nodeId": 3', '"nodeId": 2'), /checksum is wrong/],
-    ['has another version', (text: string) => text.replace('Version": 1', 'Version": 3'), /checksum is wrong/],
-    ['has another checksum', (text: string) => text.replace(/"checksum": \d/, '"checksum": 1'), /checksum is wrong/],
+    ['has another id', (text: string) => text.replace('"nodeId": 3', '"nodeId": 2'), /checksum mismatch/],
+    ['has another version', (text: string) => text.replace('Version": 1', 'Version": 3'), /checksum mismatch/],
+    ['has another checksum', (text: string) => text.replace(/"checksum": \d/, '"checksum": 1'), /checksum mismatch/],
   ] as const) {
     it(`is refused when node.json ${why}`, async () => {
       const directory = await DataDirectory.open(path);
@@ -155,7 +161,7 @@ describe('data directory', () => {
   }
 
   for (const [why, fields, code, message] of [
-    ['has a field of a wrong type', { ...record, shards: '64' }, 'DIRECTORY_UNUSABLE', /or wrong/],
+    ['has a field of a wrong type', { ...record, shards: '64' }, 'DIRECTORY_UNUSABLE', /or invalid fields/],
     ['is of a newer version', { ...record, formatVersion: 2 }, 'NEWER_VERSION', /up to 1/],
   ] as const) {
     it(`is refused when node.json ${why}`, async () => {

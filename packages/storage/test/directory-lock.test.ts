@@ -181,14 +181,17 @@ describe('directory lock', () => {
     await assert.rejects(acquireLock(directory), (error: StorageError) => {
       assert.ok(error instanceof StorageError);
       assert.equal(error.code, 'DIRECTORY_UNUSABLE');
-      assert.match(error.message, /of its lock cannot be made \(ENOTDIR.*\); check that the directory can be written/);
+      assert.match(
+        error.message,
+        /cannot create the lock directory \(ENOTDIR.*\); check that the directory is writable/,
+      );
       return true;
     });
     await rm(join(directory, 'lock'));
     await mkdir(join(directory, 'lock', 'in-process', 'LOCK'), { recursive: true });
     await assert.rejects(acquireLock(directory), {
       code: 'DIRECTORY_UNUSABLE',
-      message: /the lock cannot be taken \(/,
+      message: /cannot acquire the lock \(/,
     });
   });
 

@@ -165,7 +165,7 @@ describe('sealed engine', () => {
     const engine = await open();
     await engine.write([put('s:a', '1')]);
     await engine.close();
-    await assert.rejects(open(old), { code: 'ENGINE_DAMAGED', message: /not sealed/ });
+    await assert.rejects(open(old), { code: 'ENGINE_DAMAGED', message: /not encrypted/ });
   });
 
   it('has other names and other bytes after a clear, for the same records', async () => {

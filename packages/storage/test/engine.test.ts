@@ -161,7 +161,7 @@ describe('disk engine', () => {
   it('is reported as damaged when nothing at all is left in it', async () => {
     const directory = await filled();
     await withLevel(directory, (level) => level.clear());
-    await assert.rejects(open(directory), { code: 'ENGINE_DAMAGED', message: /should hold records, but is empty/ });
+    await assert.rejects(open(directory), { code: 'ENGINE_DAMAGED', message: /is unexpectedly empty/ });
   });
 
   it('is reported as damaged when its manifest is missing', async () => {
@@ -234,10 +234,14 @@ describe('external engine', () => {
   for (const [why, module, problem] of [
     ['does not exist', fileURLToPath(new URL('./no-such-engine.ts', import.meta.url)), /cannot be loaded/],
     ['is not installed', 'no-such-engine-package', /cannot be loaded/],
-    ['exports no function', fileURLToPath(new URL('./log-fixtures.ts', import.meta.url)), /exports no function/],
+    ['exports no function', fileURLToPath(new URL('./log-fixtures.ts', import.meta.url)), /must export createEngine/],
     ['exports a class', fileURLToPath(new URL('./external-engine-class.ts', import.meta.url)), /exports a class/],
     ['makes no database', fileURLToPath(new URL('./external-engine-broken.ts', import.meta.url)), /is not an abstract/],
-    ['fails', fileURLToPath(new URL('./external-engine-failing.ts', import.meta.url)), /no database in .*: no licence/],
+    [
+      'fails',
+      fileURLToPath(new URL('./external-engine-failing.ts', import.meta.url)),
+      /failed to create a database in .*: no licence/,
+    ],
     ['cannot read synchronously', fileURLToPath(new URL('./external-engine-old.ts', import.meta.url)), /getSync/],
   ] as const) {
     it(`is refused when its module ${why}`, async () => {

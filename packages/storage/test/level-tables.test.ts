@@ -56,7 +56,7 @@ describe('table files of LevelDB', () => {
     assert.equal(scanned.length, RECORDS);
     assert.ok(found.includes(undefined), 'nothing is hidden');
 
-    const message = /is damaged: table file \d+\.ldb: the checksum of the block at byte \d+ is wrong/;
+    const message = /is damaged: table file \d+\.ldb: checksum mismatch in the block at byte \d+/;
     await assert.rejects(open(), { code: 'ENGINE_DAMAGED', message });
   });
 

@@ -51,7 +51,7 @@ describe('sealed log', () => {
     });
     await assert.rejects(open(disk, sealed(other)), {
       code: 'KEY_MISSING',
-      message: new RegExp(`key ${old.id}, and the key file holds only ${other.id}`),
+      message: new RegExp(`key ${old.id}, but the key file contains only ${other.id}`),
     });
     const plain = new MemoryDisk();
     await (await create(plain)).close();

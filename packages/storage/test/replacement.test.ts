@@ -163,7 +163,10 @@ describe('replacing what a damaged node keeps', () => {
     it(`is refused when its note ${why}`, async () => {
       const disk = await used();
       await replaceJsonFile(disk, ROOT, 'replacement.json', note);
-      await assert.rejects(readReplacement(disk, ROOT), { code: 'DIRECTORY_UNUSABLE', message: /missing or wrong/ });
+      await assert.rejects(readReplacement(disk, ROOT), {
+        code: 'DIRECTORY_UNUSABLE',
+        message: /missing or invalid fields/,
+      });
     });
   }
 });

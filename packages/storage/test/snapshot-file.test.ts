@@ -257,7 +257,10 @@ describe('the envelope of snapshot files', () => {
       [first, first],
       [other, second],
     ]) {
-      await assert.rejects(readFrames(header, chunks), { code: 'SNAPSHOT_DAMAGED', message: /seal of a chunk/ });
+      await assert.rejects(readFrames(header, chunks), {
+        code: 'SNAPSHOT_DAMAGED',
+        message: /a chunk failed authentication/,
+      });
     }
   });
 

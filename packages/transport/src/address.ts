@@ -34,13 +34,13 @@ const peerIdText = /^[1-9A-HJ-NP-Za-km-z]+$/;
 function parseMultiaddr(text: string): Address {
   const [, kind = '', host = '', transport, port = '', next, peerId, ...rest] = text.split('/');
   if (hostKinds.get(kind)?.(host) !== true || transport !== 'tcp') {
-    throw invalidAddress(text, 'a multiaddr here is /ip4, /ip6 or /dns, then /tcp');
+    throw invalidAddress(text, 'a multiaddr must start with /ip4, /ip6 or /dns, followed by /tcp');
   }
   if ((next !== undefined && next !== 'p2p') || rest.length > 0) {
     throw invalidAddress(text, 'only /p2p may follow /tcp');
   }
   if (next !== undefined && !peerIdText.test(peerId ?? ''))
-    throw invalidAddress(text, 'what follows /p2p is no peer id');
+    throw invalidAddress(text, '/p2p must be followed by a valid peer id');
   return { ...parseHostPort(`${isIPv6(host) ? `[${host}]` : host}:${port}`), peerId };
 }
 

@@ -112,7 +112,7 @@ export class StreamChannel implements Channel {
     this.#state = 'closing';
     let queuedBytes = this.queuedBytes;
     const stalled = setInterval(() => {
-      if (this.queuedBytes >= queuedBytes) this.abort(this.#broken(new Error('it takes nothing any more')));
+      if (this.queuedBytes >= queuedBytes) this.abort(this.#broken(new Error('the connection is no longer writable')));
       queuedBytes = this.queuedBytes;
     }, stalledMs);
     try {
@@ -153,7 +153,10 @@ export class StreamChannel implements Channel {
 
   #broken(cause: unknown): TransportError {
     const detail = cause === undefined ? '' : `: ${problemOf(cause)}`;
-    return new TransportError({ code: 'ABORTED', problem: `the link to ${this.remote.address} broke${detail}` });
+    return new TransportError({
+      code: 'ABORTED',
+      problem: `the connection to ${this.remote.address} was lost${detail}`,
+    });
   }
 
   #finish(error: Error | undefined): void {

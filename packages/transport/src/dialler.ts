@@ -20,7 +20,7 @@ function remember(address: string, door: 'direct' | number): void {
 }
 
 function closed(): TransportError {
-  return new TransportError({ code: 'CLOSED', problem: 'this host is closed' });
+  return new TransportError({ code: 'CLOSED', problem: 'the transport is closed' });
 }
 
 /** Opens nothing before the first dial. Close it, or its sockets keep the process alive. */

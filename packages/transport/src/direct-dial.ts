@@ -71,25 +71,25 @@ function refusalOf(cause: unknown, address: string, protocol: string): Error {
   }
   // Nodes have no other answer than these.
   const problem = code.endsWith('_ALERT_INTERNAL_ERROR')
-    ? 'it takes no more connections at the moment'
-    : 'another program answers there';
+    ? 'the node is not accepting more connections'
+    : 'the server is not a Holdfast node';
   return new TransportError({ code: 'UNREACHABLE', address, problem }, { cause });
 }
 
 function peerOf(secured: TLSSocket, address: string): string {
   try {
     const certificate = secured.getPeerX509Certificate();
-    if (certificate === undefined) throw new Error('it has no certificate');
+    if (certificate === undefined) throw new Error('the peer sent no certificate');
     return provenPeerId(certificate);
   } catch (error) {
-    const problem = `it does not prove who it is: ${dialProblemOf(error)}`;
+    const problem = `peer authentication failed: ${dialProblemOf(error)}`;
     throw new TransportError({ code: 'UNREACHABLE', address, problem }, { cause: error });
   }
 }
 
 function opened(socket: Socket | TLSSocket, event: 'connect' | 'secureConnect'): Promise<void> {
   return new Promise((resolve, reject) => {
-    const onClose = (): void => reject(new Error('the far end closed the connection'));
+    const onClose = (): void => reject(new Error('the peer closed the connection'));
     socket.once(event, () => {
       socket.off('close', onClose);
       resolve();

@@ -61,7 +61,7 @@ export class DirectLinks {
 
   /** Sends what the channels have queued, as far as the far ends take it soon, and closes all. */
   async close(): Promise<void> {
-    const closed = new TransportError({ code: 'CLOSED', problem: 'the host closed before all was sent' });
+    const closed = new TransportError({ code: 'CLOSED', problem: 'the transport closed before all data was sent' });
     const timer = setTimeout(() => {
       for (const channel of this.#open.values()) channel.abort(closed);
     }, closeTimeoutMs);

@@ -37,17 +37,17 @@ function describe(failure: TransportFailure): string {
     case 'UNREACHABLE':
       return `cannot reach ${failure.address}: ${failure.problem}`;
     case 'PROTOCOL_NOT_SUPPORTED':
-      return `${failure.address} does not speak ${failure.protocol}`;
+      return `${failure.address} does not support ${failure.protocol}`;
     case 'WRONG_PEER':
       return failure.expected === null
-        ? `${failure.address} is this peer itself (${failure.actual})`
+        ? `${failure.address} is this peer's own address (${failure.actual})`
         : `${failure.address} is peer ${failure.actual}, not ${failure.expected}`;
     case 'ADDRESS_IN_USE':
       return `cannot listen on ${failure.address}: the port is in use`;
     case 'INVALID_ADDRESS':
-      return `bad address ${failure.address}: ${failure.problem}`;
+      return `invalid address ${failure.address}: ${failure.problem}`;
     case 'FRAME_TOO_LARGE':
-      return `a frame of ${failure.sizeBytes} bytes is over the limit of ${failure.sizeBytesMax}`;
+      return `a frame of ${failure.sizeBytes} bytes exceeds the limit of ${failure.sizeBytesMax}`;
     case 'ABORTED':
     case 'CLOSED':
       return failure.problem;
@@ -67,10 +67,10 @@ const dialProblems = [
   ['ECONNREFUSED', 'connection refused'],
   ['ECONNRESET', 'connection reset'],
   ['disconnected before secure TLS', 'connection closed'],
-  ['EHOSTUNREACH', 'no route to this host'],
-  ['ENETUNREACH', 'no route to this network'],
+  ['EHOSTUNREACH', 'no route to host'],
+  ['ENETUNREACH', 'network is unreachable'],
   ['ENOTFOUND', 'no such host'],
-  ['EAI_AGAIN', 'the name of the host cannot be looked up'],
+  ['EAI_AGAIN', 'DNS lookup failed'],
 ] as const;
 
 /** Why a dial failed. libp2p tells the system's reason only inside the text of its error, between its own words. */
@@ -82,6 +82,6 @@ export function dialProblemOf(error: unknown): string {
 /** Why a dial ended whose signal came. */
 export function givenUp(address: string, signal: AbortSignal, cause: unknown): TransportError {
   return Object(signal.reason).name === 'TimeoutError'
-    ? new TransportError({ code: 'UNREACHABLE', address, problem: 'no answer in time' }, { cause })
-    : new TransportError({ code: 'ABORTED', problem: `dialling ${address} was given up` }, { cause });
+    ? new TransportError({ code: 'UNREACHABLE', address, problem: 'timed out' }, { cause })
+    : new TransportError({ code: 'ABORTED', problem: `the connection attempt to ${address} was aborted` }, { cause });
 }

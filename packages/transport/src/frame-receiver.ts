@@ -105,7 +105,7 @@ export class FrameReceiver {
     }
     if (this.#held()) this.#pauseStream();
     if (!this.#farEnded || !this.#readEnded || this.#reader.hasUnread || this.#stopped) return;
-    if (this.#reader.isWithinFrame) this.#onError(new Error('the far end stopped within a frame'));
+    if (this.#reader.isWithinFrame) this.#onError(new Error('the peer stopped sending in the middle of a frame'));
     else this.#onEnd();
   }
 

@@ -49,7 +49,8 @@ export class GossipsubGossip implements Gossip {
   }
 
   publish(topic: string, message: Uint8Array): void {
-    if (message.length > messageBytesMax) throw new RangeError(`a gossip message has at most ${messageBytesMax} bytes`);
+    if (message.length > messageBytesMax)
+      throw new RangeError(`a gossip message must not exceed ${messageBytesMax} bytes`);
     if (monotonicMs() - this.#repairedAtMs >= this.#repairEveryMs) this.#repair();
     this.#service.publish(topic, message).catch(() => {
       // Nobody is there, or the same bytes went out a moment ago: gossip promises nothing.

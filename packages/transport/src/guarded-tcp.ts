@@ -22,6 +22,6 @@ export function guardedTcp(create: TcpFactory, door: DirectDoor): TcpFactory {
 /** Not in libp2p's types: what a TCP listener accepts connections with. */
 function serverOf(listener: Listener): Server {
   const { server } = listener as { server?: unknown };
-  if (!(server instanceof Server)) throw new Error('this listener is not one for TCP');
+  if (!(server instanceof Server)) throw new Error('not a TCP listener');
   return server;
 }

@@ -114,7 +114,7 @@ class Libp2pHost implements Host {
 
   async #connect(target: Address, expected: string | undefined, signal: AbortSignal): Promise<Connection> {
     const address = formatAddress(target);
-    if (this.#closed !== undefined) throw new TransportError({ code: 'CLOSED', problem: 'this host is closed' });
+    if (this.#closed !== undefined) throw new TransportError({ code: 'CLOSED', problem: 'the transport is closed' });
     let connection: Connection;
     try {
       // `force`: which connections to use again is decided above, by the peer they belong to.
@@ -145,7 +145,8 @@ class Libp2pHost implements Host {
       opening.then(
         (channel) => {
           signal.removeEventListener('abort', onAbort);
-          if (signal.aborted) channel.abort(new TransportError({ code: 'ABORTED', problem: 'no longer wanted' }));
+          if (signal.aborted)
+            channel.abort(new TransportError({ code: 'ABORTED', problem: 'the connection is no longer needed' }));
           else resolve(channel);
         },
         (error) => {
@@ -185,7 +186,7 @@ class Libp2pHost implements Host {
   }
 
   handle(protocol: string, onChannel: (channel: Channel) => void, options: { readonly anyone?: boolean } = {}): void {
-    if (this.#protocols.has(protocol)) throw new Error(`${protocol} has a handler already`);
+    if (this.#protocols.has(protocol)) throw new Error(`${protocol} already has a handler`);
     this.#protocols.add(protocol);
     if (options.anyone === true) this.#door?.handle(protocol, onChannel);
     const accept = (stream: Stream, connection: Connection): void => onChannel(this.#adopt(stream, connection));
@@ -226,7 +227,7 @@ class Libp2pHost implements Host {
   async #stop(): Promise<void> {
     const timer = setTimeout(() => {
       for (const channel of this.#channels) {
-        channel.abort(new TransportError({ code: 'CLOSED', problem: 'the host closed before all was sent' }));
+        channel.abort(new TransportError({ code: 'CLOSED', problem: 'the transport closed before all data was sent' }));
       }
     }, closeTimeoutMs);
     await Promise.all([this.#door?.close(), ...[...this.#channels].map((channel) => channel.close())]);
@@ -240,7 +241,9 @@ function closeUnused(connection: Connection): void {
   // A stream that closes is taken off its connection after it has said so.
   setImmediate(() => {
     if (connection.status !== 'open' || connection.streams.length > 0) return;
-    connection.close().catch((error: unknown) => connection.abort(new Error('it did not close', { cause: error })));
+    connection
+      .close()
+      .catch((error: unknown) => connection.abort(new Error('the connection did not close', { cause: error })));
   });
 }
 

@@ -123,7 +123,7 @@ function listenError(error: unknown, where: Pick<Address, 'host' | 'port'>): unk
   if (text.includes('EADDRINUSE')) return new TransportError({ code: 'ADDRESS_IN_USE', address }, { cause: error });
   const reason = [
     ['EADDRNOTAVAIL', 'it is not an address of this machine'],
-    ['EACCES', 'this user may not listen on that port'],
+    ['EACCES', 'permission denied for this port'],
   ].find(([code]) => code !== undefined && text.includes(code))?.[1];
   if (reason === undefined) return error;
   return new TransportError({ code: 'INVALID_ADDRESS', address, problem: reason }, { cause: error });

@@ -103,10 +103,10 @@ class NativeTls implements ConnectionEncrypter {
     try {
       await handshake(secured, options.signal);
       const certificate = secured.getPeerX509Certificate();
-      if (certificate === undefined) throw new Error('the far end has no certificate');
+      if (certificate === undefined) throw new Error('the peer sent no certificate');
       const remotePeer = await peerOf(certificate);
       if (options.remotePeer?.equals(remotePeer) === false) throw new UnexpectedPeerError();
-      secured.setTimeout(inactivityTimeoutMs, () => secured.destroy(new Error('the link is dead')));
+      secured.setTimeout(inactivityTimeoutMs, () => secured.destroy(new Error('the connection is unresponsive')));
       corkTurns(secured);
       const streamMuxer = muxer();
       return {
@@ -145,8 +145,8 @@ interface EarlyBytes {
 
 function handshake(secured: TLSSocket, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
-    const onAbort = (): void => fail(new Error('the handshake took too long'));
-    const onClose = (): void => fail(new Error('the far end closed during the handshake'));
+    const onAbort = (): void => fail(new Error('the handshake timed out'));
+    const onClose = (): void => fail(new Error('the peer closed the connection during the handshake'));
     const settle = (): void => {
       signal?.removeEventListener('abort', onAbort);
       secured.off('secure', onSecure);

@@ -24,7 +24,7 @@ export function readProof(certificate: X509Certificate): PeerProof {
     throw new Error('the certificate is not signed by its own key');
   }
   const [publicKey, signature] = decode(decode(identity)[0]?.content ?? identity);
-  if (publicKey === undefined || signature === undefined) throw new Error('the certificate names no peer');
+  if (publicKey === undefined || signature === undefined) throw new Error('the certificate contains no peer identity');
   return { publicKey: publicKey.content, signature: signature.content, signed: signedBytes(keyInfo) };
 }
 
@@ -47,7 +47,7 @@ export function provenPeerId(certificate: X509Certificate): string {
   const { publicKey, signature, signed } = readProof(certificate);
   const key = publicKey.subarray(ed25519Head.length);
   if (!ed25519Head.equals(publicKey.subarray(0, ed25519Head.length)) || key.length !== ed25519Bytes) {
-    throw new Error('the peer that the certificate names has no Ed25519 key');
+    throw new Error('the peer identity in the certificate is not an Ed25519 key');
   }
   const verifying = createPublicKey({ key: Buffer.concat([ed25519InfoHead, key]), format: 'der', type: 'spki' });
   if (!verify(null, signed, verifying, signature)) {
@@ -74,12 +74,12 @@ function partsOf(bytes: Uint8Array): { keyInfo: Uint8Array; identity: Uint8Array
   const [version, , , , , , keyInfo, ...further] = decode(content?.content ?? bytes);
   const extensions = further.find(({ tag }) => tag === tags.context + 3);
   if (version?.tag !== tags.context || keyInfo === undefined || extensions === undefined) {
-    throw new Error('the certificate is not one of a peer');
+    throw new Error('not a valid peer certificate');
   }
   const identity = decode(decode(extensions.content)[0]?.content ?? extensions.content)
     .map(({ content }): readonly Element[] => decode(content))
     .find(([id]) => id !== undefined && identityId.equals(id.content))
     ?.at(-1);
-  if (identity === undefined) throw new Error('the certificate names no peer');
+  if (identity === undefined) throw new Error('the certificate contains no peer identity');
   return { keyInfo: keyInfo.whole, identity: identity.content };
 }

@@ -24,7 +24,7 @@ export class SocketStream implements ByteStream {
     // One that has nothing to say for long is fine: the system looks whether it is there.
     socket.setTimeout(stalledMs);
     socket.on('timeout', () => {
-      if (socket.writableLength > 0) this.abort(new Error('it takes nothing any more'));
+      if (socket.writableLength > 0) this.abort(new Error('the connection is no longer writable'));
     });
   }
 

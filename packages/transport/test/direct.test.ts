@@ -127,7 +127,7 @@ describe('a direct link', () => {
       else await directly().dial(address, protocol, {});
       // Not told apart from a node without direct links, it would be tried through libp2p.
       const dial = dialDirectly(new DirectLinks(1), parseAddress(address), protocol, AbortSignal.timeout(2_000));
-      await assert.rejects(dial, /it takes no more connections at the moment/);
+      await assert.rejects(dial, /the node is not accepting more connections/);
       if ('connectionsMax' in limits) await (await dialling()).dial(address, protocol, {});
     }
   });
@@ -196,7 +196,7 @@ describe('a direct link', () => {
         socket.on('data', () => socket.write(answer));
       });
       const signal = AbortSignal.timeout(1_000);
-      await assert.rejects(directly().dial(address, protocol, { signal }), /: another program answers there$/);
+      await assert.rejects(directly().dial(address, protocol, { signal }), /: the server is not a Holdfast node$/);
     }
   });
 });

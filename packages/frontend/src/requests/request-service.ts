@@ -107,14 +107,17 @@ export class RequestService {
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
         if (sequence < 1 || lowestUnanswered < 1) {
-          throw invalid('the write has no sequence number', 'number writes from 1 up, so that each is applied once');
+          throw invalid(
+            'the write has no sequence number',
+            'number writes consecutively from 1 so that retries can be deduplicated',
+          );
         }
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
         this.#propose(submission, identity, command, body, timeoutMs, number);
       } else {
         submission.fail(number, {
           code: 'NOT_SUPPORTED',
-          problem: `clients cannot ask for operation ${operationCode}`,
+          problem: `operation ${operationCode} is not available to clients`,
         });
       }
     } catch (error) {

@@ -65,7 +65,7 @@ export class Requester extends Operations {
     const answer = new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (requestId !== undefined && !isWrite(request)) {
-        throw invalid(`${request.type} changes nothing, so it has no request id`, 'ask again without one');
+        throw invalid(`${request.type} is read-only and does not accept a request id`, 'omit the request id');
       }
       const repeated = requestId === undefined ? undefined : service.identities.resume(principal.name, requestId);
       new RetriedRequest(service, principal, request, {

@@ -20,7 +20,7 @@ const BACKOFF_MS_MIN = 10;
 const BACKOFF_MS_MAX = 200;
 /** New client ids for one write. */
 const RENEWALS_MAX = 3;
-const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes of this token are in progress' };
+const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes are in progress for this token' };
 /** A node returns these without checking whether an earlier attempt was applied. */
 const inconclusive: ReadonlySet<FailureCode> = new Set([
   'NO_SPACE',

@@ -94,7 +94,7 @@ function parseTags(value: string | undefined, header: string): Tags | undefined 
   if (value === undefined || value === '*') return value;
   const tags = [...value.matchAll(/[\s,]*(?:W\/)?(?:"([^"]*)"|(\d+))\s*(?:,[\s,]*|$)/gy)];
   if (tags.length === 0 || tags.map(([text]) => text).join('') !== value) {
-    throw invalid(`${header} is ${excerpt(value)}`, 'give *, or ETags in quotes, such as "12", "15"');
+    throw invalid(`invalid ${header} header: ${excerpt(value)}`, 'specify * or quoted ETags, such as "12", "15"');
   }
   const opaque = tags.map(([, quoted, bare]) => quoted ?? bare ?? '');
   return opaque
@@ -104,5 +104,5 @@ function parseTags(value: string | undefined, header: string): Tags | undefined 
 }
 
 function unsupported(header: string): Error {
-  return invalid(`${header} is not supported by this operation`, 'leave it out, or use a transaction: POST /v1/txn');
+  return invalid(`${header} is not supported by this operation`, 'omit the header, or use a transaction: POST /v1/txn');
 }

@@ -29,16 +29,16 @@ export const sessionData: Content<unknown> = {
     const type = typeOf(asked);
     if (type === bytesType) return asked.body(limits.valueBytesMax);
     if (!jsonTypes.test(type)) throw notTaken(type, `send JSON as ${jsonType}, or bytes as ${bytesType}`);
-    const hint = `text needs double quotes around it; ${asBytes}`;
+    const hint = `enclose a JSON string in double quotes; ${asBytes}`;
     return readJson(await asked.body(textBytesMax), 'the data', hint, limits.valueBytesMax);
   },
 };
-const asBytes = `bytes are stored as they are with the header Content-Type: ${bytesType}`;
+const asBytes = `to store raw bytes, send Content-Type: ${bytesType}`;
 
 /** A JSON object with these members, as T says too. */
 export function fields<T extends object>(shape: Shape, isOptional = false): Content<T> {
   const names = Object.keys(shape);
-  const hint = `write it as {${names.map((name) => `"${name.replace('?', '')}": …`).join(', ')}}`;
+  const hint = `send it as JSON: {${names.map((name) => `"${name.replace('?', '')}": …`).join(', ')}}`;
   return {
     schemas: { [jsonType]: schemaOf(shape) },
     isOptional,
@@ -57,7 +57,7 @@ export const transaction: Content<Transaction> = {
     [jsonType]: object({ 'guards?': oneOf(guardShapes), 'then?': oneOf(txnShapes), 'else?': oneOf(txnShapes) }),
   },
   isOptional: false,
-  read: async (asked) => readTransaction(readJson(await jsonBytes(asked), 'the transaction', 'write it as JSON')),
+  read: async (asked) => readTransaction(readJson(await jsonBytes(asked), 'the transaction', 'send valid JSON')),
 };
 
 /** A list of objects that are told apart by their type. */
@@ -78,10 +78,10 @@ async function jsonBytes(asked: Asked): Promise<Uint8Array> {
 /** Without its parameters. What is compressed would be stored so, or be taken for damaged text. */
 function typeOf({ headers }: Asked): string {
   const encoding = headers['content-encoding'] ?? 'identity';
-  if (encoding !== 'identity') throw notTaken(`the encoding ${encoding}`, 'send the body as it is');
+  if (encoding !== 'identity') throw notTaken(`Content-Encoding ${encoding}`, 'send the body uncompressed');
   return (headers['content-type'] ?? '').replace(/;.*/s, '').trim().toLowerCase();
 }
 
 function notTaken(what: string, hint: string): Error {
-  return refused(415, `a body of ${what} is not taken here`, hint);
+  return refused(415, `unsupported request body format: ${what}`, hint);
 }

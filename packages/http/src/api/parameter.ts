@@ -23,13 +23,13 @@ export const texts: Parameter<readonly string[]> = {
 export const integer = once({ type: 'integer', minimum: 0, format: 'int64' }, (given, name) => {
   const value = /^\d{1,16}$/.test(given) ? Number(given) : Number.NaN;
   if (Number.isSafeInteger(value)) return value;
-  throw invalid(`${name} is ${excerpt(given)}`, 'give a whole number that is not negative');
+  throw invalid(`invalid value for ${name}: ${excerpt(given)}`, 'specify a non-negative integer');
 });
 /** Also without a value, as `?stale`. */
 export const flag = once({ type: 'boolean' }, (given, name) => {
   if (given === 'true' || given === '') return true;
   if (given === 'false') return false;
-  throw invalid(`${name} is ${excerpt(given)}`, 'give true or false');
+  throw invalid(`invalid value for ${name}: ${excerpt(given)}`, 'specify true or false');
 });
 export const time = once({ type: 'string', format: 'date-time' }, (given, name) => parseTimeMs(given, name));
 
@@ -37,7 +37,7 @@ export function choice<T extends string>(...choices: readonly T[]): Parameter<T>
   return once({ type: 'string', enum: choices }, (given, name) => {
     const chosen = choices.find((one) => one === given);
     if (chosen !== undefined) return chosen;
-    throw invalid(`${name} is ${excerpt(given)}`, `give ${choices.join(' or ')}`);
+    throw invalid(`invalid value for ${name}: ${excerpt(given)}`, `specify ${choices.join(' or ')}`);
   });
 }
 
@@ -45,7 +45,8 @@ function once<T>(schema: Schema, read: (given: string, name: string) => T): Para
   return {
     schema,
     read([first = '', ...others], name) {
-      if (others.length > 0) throw invalid(`${name} is given ${others.length + 1} times`, 'give it once');
+      if (others.length > 0)
+        throw invalid(`query parameter ${name} appears ${others.length + 1} times`, 'specify it only once');
       return read(first, name);
     },
   };
@@ -58,8 +59,8 @@ export function readQuery<P extends Parameters>(query: URLSearchParams, paramete
     const parameter = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
     if (parameter === undefined) {
       throw invalid(
-        `${excerpt(name)} in the query means nothing here`,
-        `known are ${Object.keys(parameters).join(', ')}`,
+        `unknown query parameter ${excerpt(name)}`,
+        `supported parameters: ${Object.keys(parameters).join(', ')}`,
       );
     }
     values[name] = parameter.read(query.getAll(name), name);

@@ -14,7 +14,7 @@ const timeout: Parameter<number> = {
   read(given, name) {
     const value = integer.read(given, name);
     if (value >= 1 && value <= limits.timeoutMsMax) return value;
-    throw invalid(`${name} is ${value}`, `give 1 to ${limits.timeoutMsMax}`);
+    throw invalid(`${name} is out of range: ${value}`, `specify a value from 1 to ${limits.timeoutMsMax}`);
   },
 };
 
@@ -56,5 +56,8 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
 function idOf(inPath = '', inQuery: string | undefined): string {
   if (inQuery === undefined) return inPath;
   if (inPath === idInQuery) return inQuery;
-  throw invalid('the id is given in the path and in the query', `write ${idInQuery} in the path, or leave id out`);
+  throw invalid(
+    'the session id appears in both the path and the query',
+    `use ${idInQuery} in the path, or omit the id parameter`,
+  );
 }

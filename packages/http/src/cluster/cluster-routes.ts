@@ -14,7 +14,7 @@ export function clusterRoutes(backend: HttpBackend): readonly Route[] {
       access: 'members',
       description: described(
         'getCluster',
-        'Tells the whole cluster at one look, also without a majority',
+        'Returns the status and health of the cluster; works without a quorum',
         'application/json',
       ),
       answer({ requester }) {
@@ -26,7 +26,7 @@ export function clusterRoutes(backend: HttpBackend): readonly Route[] {
       method: 'GET',
       path: '/v1/cluster/stream',
       access: 'members',
-      description: described('followCluster', 'Tells the same every second', 'text/event-stream'),
+      description: described('followCluster', 'Streams the cluster overview once per second', 'text/event-stream'),
       answer({ requester, signal }) {
         requester.require('monitor', 'overview', 'all');
         return {

@@ -23,18 +23,24 @@ export function refuseForeignPages({ headers, method }: IncomingMessage, { isOwn
   const name = nameIn(host);
   if (host !== '' && isIP(name) === 0 && name !== 'localhost' && !isOwnName(name)) {
     throw forbidden(
-      `this port is not asked under the name ${name}`,
-      `use its address, or start the node with --http-name ${name}`,
+      `Host header ${name} is not allowed`,
+      `use the node's IP address, or start the node with --http-name ${name}`,
     );
   }
   if (origin !== undefined && !isOf(origin, host, isEncrypted)) {
-    throw forbidden(`pages of ${origin} may not ask this port`, 'ask it from a server, or from its own pages');
+    throw forbidden(
+      `cross-origin requests from ${origin} are not allowed`,
+      "send the request from a server or from the node's dashboard",
+    );
   }
   // A link to a page of ours may be anywhere. An image or a script that names one of ours comes without an origin.
   const site = headers['sec-fetch-site'];
   const isLink = method === 'GET' && headers['sec-fetch-mode'] === 'navigate';
   if (origin === undefined && (site === 'cross-site' || site === 'same-site') && !isLink) {
-    throw forbidden('pages of other sites may not ask this port', 'ask it from a server, or from its own pages');
+    throw forbidden(
+      'cross-site requests are not allowed',
+      "send the request from a server or from the node's dashboard",
+    );
   }
 }
 

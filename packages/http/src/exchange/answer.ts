@@ -50,11 +50,11 @@ export function failed(error: unknown): Answer {
 function hintOf(failure: Failure): string {
   switch (failure.code) {
     case 'OUTCOME_UNKNOWN':
-      return `repeat the request with requestId=${failure.requestId}: it is applied once`;
+      return `retry with requestId=${failure.requestId} so that the write is applied only once`;
     case 'UNREACHABLE':
-      return 'try again, or ask another node';
+      return 'retry, or send the request to another node';
     case 'USER_LIMIT':
-      return 'delete one of them, or store with whenFull=drop-oldest, which deletes the oldest';
+      return "delete one of the user's sessions, or set whenFull=drop-oldest to delete the oldest automatically";
     default:
       return hintFor(failure);
   }

@@ -32,7 +32,10 @@ export class Bodies {
         this.#heldBytes += chunk.length;
         if (sizeBytes > sizeBytesMax) throw tooLarge(sizeBytes, sizeBytesMax);
         if (this.#heldBytes > this.#heldBytesMax) {
-          throw new RequestError({ code: 'OVERLOADED', problem: 'the bodies of all requests take too much memory' });
+          throw new RequestError({
+            code: 'OVERLOADED',
+            problem: 'the memory limit for concurrent request bodies has been reached',
+          });
         }
         chunks.push(chunk);
       }

@@ -112,19 +112,24 @@ function notThere(path: string): Answer {
   return problem(
     404,
     'NOT_FOUND',
-    `there is nothing at ${path}`,
-    `${hintAt(path)}GET /v1/openapi.json tells what there is`,
+    `no endpoint matches ${path}`,
+    `${hintAt(path)}see GET /v1/openapi.json for the available endpoints`,
   );
 }
 
 /** Ids that a URL does not bring here as they are. */
 function hintAt(path: string): string {
-  if (/^\/v1\/(sessions\/)?$/.test(path)) return 'URLs lose the ids . and .., which /v1/sessions/-?id=.. keeps; ';
-  return /^\/v1\/sessions\/[^/]+\/.+/.test(path) ? 'write a slash within an id as %2F; ' : '';
+  if (/^\/v1\/(sessions\/)?$/.test(path)) return 'pass the ids "." and ".." in the query, as in /v1/sessions/-?id=..; ';
+  return /^\/v1\/sessions\/[^/]+\/.+/.test(path) ? 'encode a slash in an id as %2F; ' : '';
 }
 
 function notTaken(method: string, methods: readonly Method[]): Answer {
-  const answer = problem(405, 'VALIDATION', `${method} is not taken here`, `use ${methods.join(' or ')}`);
+  const answer = problem(
+    405,
+    'VALIDATION',
+    `method ${method} is not allowed for this endpoint`,
+    `use ${methods.join(' or ')}`,
+  );
   return { ...answer, headers: { ...answer.headers, allow: methods.join(', ') } };
 }
 

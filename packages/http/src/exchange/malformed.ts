@@ -2,9 +2,17 @@
 import type { Duplex } from 'node:stream';
 import { json } from './answer.ts';
 
-const late = ['408 Request Timeout', 'the request did not come in time', 'send it at once'] as const;
-const long = ['431 Request Header Fields Too Large', 'the head of the request is too long', 'send less in it'] as const;
-const other = ['400 Bad Request', 'this is no request of HTTP/1.1', 'this port speaks HTTP alone'] as const;
+const late = [
+  '408 Request Timeout',
+  'timed out reading the request',
+  'send the complete request without pausing',
+] as const;
+const long = [
+  '431 Request Header Fields Too Large',
+  'the request headers are too large',
+  'shorten the URL or the headers',
+] as const;
+const other = ['400 Bad Request', 'malformed HTTP/1.1 request', 'use an HTTP/1.1 client on this port'] as const;
 
 export function answerMalformed({ code = '' }: Error & { readonly code?: string }, socket: Duplex): void {
   const isHttp = code.startsWith('HPE_') || code === 'ERR_HTTP_REQUEST_TIMEOUT';

@@ -38,40 +38,44 @@ export function describe(operation: Operation, parameters: Parameters): Descript
           ),
         ),
       },
-      ...(isRead && { 304: { description: 'The session has the revision in If-None-Match' } }),
+      ...(isRead && { 304: { description: "Not modified: the session's revision matches If-None-Match" } }),
       default: { $ref: '#/components/responses/Failed' },
     },
   };
 }
 
-const idInQuery = 'The id, where the path has `-`: for `.`, `..` and others that URLs or proxies change';
+const idInQuery =
+  'Session id, used when the path has `-` in its place. For ids that clients or proxies normalize, such as `.` and `..`';
 const idInPath = {
   name: 'id',
   in: 'path',
   required: true,
-  description: 'Id of the session, percent-encoded; a slash as %2F',
+  description: 'Percent-encoded session id; encode a slash as %2F',
   schema: { type: 'string', minLength: 1 },
 };
 const ifMatch = {
   name: 'If-Match',
   in: 'header',
-  description: 'ETags, or `*` for any: only if the session exists at one of these revisions; else 412',
+  description: 'Requires the session to exist and match one of these ETags (`*` matches any). Otherwise returns 412',
   schema: { type: 'string' },
 };
 const ifNoneMatch = {
   name: 'If-None-Match',
   in: 'header',
-  description: '`*`: only if there is no such session. ETags: only if it is at none of these revisions. Else 412',
+  description: 'Requires the session to match none of these ETags or, with `*`, not to exist. Otherwise returns 412',
   schema: { type: 'string' },
 };
 
 const ifChanged = {
   name: 'If-None-Match',
   in: 'header',
-  description: 'The ETag of an earlier answer: nothing is told, with 304, while the session is at this revision',
+  description: 'ETag from an earlier response. Returns 304 without a body if the revision is unchanged',
   schema: { type: 'string' },
 };
-const etag = { description: 'The revision of the session, unless it is gone', schema: { type: 'string' } };
+const etag = {
+  description: 'Revision of the session; omitted if the session no longer exists',
+  schema: { type: 'string' },
+};
 
 function contentOf(schemas: Readonly<Record<string, Schema>>): object {
   return Object.fromEntries(Object.entries(schemas).map(([type, schema]) => [type, { schema }]));

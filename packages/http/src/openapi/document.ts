@@ -17,7 +17,7 @@ export function withDocument(routes: readonly Route[]): readonly Route[] {
     access: 'members',
     description: {
       operationId: 'getOpenApi',
-      summary: 'This document',
+      summary: 'Returns this OpenAPI document',
       responses: {
         200: { description: 'OpenAPI 3.1', content: { 'application/json': { schema: { type: 'object' } } } },
         default: { $ref: '#/components/responses/Failed' },
@@ -41,7 +41,8 @@ function documentOf(routes: readonly Route[]): object {
     info: {
       title: 'Holdfast',
       version: '1',
-      description: 'Sessions that survive. Every node of a cluster answers every request with the newest state.',
+      description:
+        'HTTP API of Holdfast, a fault-tolerant session store. Any node accepts any request, and reads are linearizable by default.',
       license: { name: 'MIT', identifier: 'MIT' },
     },
     // Wherever this was read from.
@@ -54,7 +55,7 @@ function documentOf(routes: readonly Route[]): object {
       securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'A token, or the root secret' } },
       responses: {
         Failed: {
-          description: 'It failed: `code` says how, `hint` what to do',
+          description: 'The request failed: `code` identifies the error and `hint` suggests the next step',
           content: { 'application/json': { schema: ref('Failure') } },
         },
       },

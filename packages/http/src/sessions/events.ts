@@ -21,7 +21,7 @@ export const events = operation({
   name: 'watchSessions',
   method: 'GET',
   path: '/v1/events',
-  summary: 'Tells what happens to sessions, from now on or from an earlier event on',
+  summary: 'Streams session events, starting now or from an earlier position',
   query: { id: text, prefix: text, user: text, touches: flag, from: text, fromRevision: integer },
   answers: { [streamType]: 'Event', [linesType]: 'Event' },
   async run({ requester, query: { from: fromQuery, fromRevision, ...filter }, options, asked }) {
@@ -44,7 +44,7 @@ export const events = operation({
 /** @throws {RequestError} VALIDATION */
 function placeOf(from: string | undefined, fromQuery: string | undefined, fromRevision: number | undefined) {
   if (fromQuery !== undefined && fromRevision !== undefined) {
-    throw invalid('events cannot begin at a revision and at a place', 'give from or fromRevision, not both');
+    throw invalid('from and fromRevision are mutually exclusive', 'specify only one of them');
   }
   if (from !== undefined) return parsePlace(from);
   return fromRevision === undefined ? undefined : { revision: fromRevision, order: 0 };
@@ -56,7 +56,7 @@ function takeSeat(service: RequestService, signal: AbortSignal): void {
   if (taken >= LISTENERS_MAX) {
     throw new RequestError({
       code: 'OVERLOADED',
-      problem: `this node tells ${LISTENERS_MAX} others of events already`,
+      problem: `this node has reached its limit of ${LISTENERS_MAX} event streams`,
     });
   }
   if (signal.aborted) return;

@@ -28,7 +28,7 @@ export const manySessions: readonly Operation[] = [
     name: 'listSessions',
     method: 'GET',
     path,
-    summary: 'Lists the sessions that meet all conditions, a page at a time',
+    summary: 'Lists the sessions that match all filters, one page at a time',
     query: { ...filter, limit: integer, cursor: text, withData: flag },
     answers: { 'application/json': 'Page' },
     async run({ requester, query: { limit, cursor = null, withData = false, ...filter }, options }) {
@@ -49,7 +49,7 @@ export const manySessions: readonly Operation[] = [
     name: 'countSessions',
     method: 'GET',
     path: '/v1/count',
-    summary: 'Counts the sessions that meet all conditions, or all sessions',
+    summary: 'Counts the sessions that match all filters, or all sessions if there is no filter',
     query: filter,
     answers: { 'application/json': 'Count' },
     run: async ({ requester, query, options }) => json({ count: await requester.count(query, options) }),
@@ -58,12 +58,15 @@ export const manySessions: readonly Operation[] = [
     name: 'deleteSessions',
     method: 'DELETE',
     path,
-    summary: 'Deletes the sessions that meet all conditions; with `user` alone, it logs the user out everywhere',
+    summary: 'Deletes the sessions that match all filters; use `user` alone to log a user out everywhere',
     query: filter,
     answers: { 'application/json': 'Deleted' },
     async run({ requester, query, options }) {
       if (Object.keys(query).length === 0 || query.prefix === '') {
-        throw invalid('that would mean every session', 'give a condition, such as user or prefix');
+        throw invalid(
+          'a delete without a filter would remove every session',
+          'specify a filter, such as user or prefix',
+        );
       }
       checkQuery({ type: 'count', filter: query });
       const { user, ...others } = query;
@@ -76,7 +79,7 @@ export const manySessions: readonly Operation[] = [
     name: 'deleteById',
     method: 'POST',
     path: '/v1/delete',
-    summary: 'Deletes up to 1,000 sessions; those that are not there are no error',
+    summary: 'Deletes up to 1,000 sessions by id; ids that do not exist are ignored',
     body: fields<{ readonly ids: readonly string[] }>(txnShapes.delete ?? {}),
     isRepeatable: true,
     answers: { 'application/json': 'Deleted' },
@@ -86,7 +89,7 @@ export const manySessions: readonly Operation[] = [
     name: 'runTransaction',
     method: 'POST',
     path: '/v1/txn',
-    summary: 'Changes several sessions at one moment, or none',
+    summary: 'Changes several sessions in one atomic transaction',
     body: transaction,
     isRepeatable: true,
     answers: { 'application/json': 'TxnAnswer' },
@@ -99,7 +102,7 @@ export const manySessions: readonly Operation[] = [
     name: 'getStats',
     method: 'GET',
     path: '/v1/stats',
-    summary: 'Tells exact totals, the sessions of every shard, and figures of the storage engine',
+    summary: 'Returns exact totals, session counts per shard and storage engine statistics',
     answers: { 'application/json': 'Stats' },
     run: async ({ requester, options }) => json(await requester.stats(options)),
   }),
@@ -107,7 +110,7 @@ export const manySessions: readonly Operation[] = [
     name: 'cleanUp',
     method: 'POST',
     path: '/v1/cleanup',
-    summary: 'Removes expired sessions at once, which the nodes do by themselves every 10 seconds',
+    summary: 'Removes expired sessions now; by default this also runs automatically every 10 seconds',
     answers: { 'application/json': 'Cleanup' },
     run: async ({ requester, options }) => json(await requester.cleanup(options)),
   }),

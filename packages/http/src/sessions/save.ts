@@ -21,7 +21,7 @@ export const save = operation({
   name: 'saveSession',
   method: 'POST',
   path: '/v1/sessions/{id}/save',
-  summary: 'Saves what changed since the session was read at a revision; nothing if it has ended since',
+  summary: 'Saves the changes made since the session was read; writes nothing if it has expired or been deleted',
   body: fields<Save>({
     baseRevision: 'number',
     'set?': 'object',
@@ -57,5 +57,5 @@ export const save = operation({
 function policyOf(given: string): ConflictPolicy {
   const policy = policies.find((one) => one === given);
   if (policy !== undefined) return policy;
-  throw invalid('conflict names no policy', `give ${policies.join(', ')}`);
+  throw invalid('unknown conflict policy', `specify one of: ${policies.join(', ')}`);
 }

@@ -7,5 +7,5 @@ export function userLimitOf(
 ): { readonly userLimit?: UserLimit } {
   if (sessions !== undefined) return { userLimit: { sessions, whenFull: whenFull ?? 'reject' } };
   if (whenFull === undefined) return {};
-  throw invalid('whenFull is given without userLimit', 'say how many sessions the user may have');
+  throw invalid('whenFull requires userLimit', 'set userLimit to the maximum number of sessions for the user');
 }

@@ -97,7 +97,7 @@ export class ClientConnection implements ReplyTarget {
   reply(number: number, operation: Operation, answer: object): void {
     if (!this.#settle(number)) return;
     if (this.#isOverfull(operation)) {
-      const failure = { code: 'OVERLOADED', problem: 'replies are not read fast enough' } as const;
+      const failure = { code: 'OVERLOADED', problem: 'the client is not reading replies fast enough' } as const;
       this.#push({ number, ok: false, failure });
       return;
     }
@@ -162,11 +162,11 @@ export class ClientConnection implements ReplyTarget {
     const requests = decodeRequestFrame(plainBytes(frame));
     for (const request of requests) {
       if (this.#open.has(request.number)) {
-        const problem = `request number ${request.number} is open already`;
+        const problem = `request number ${request.number} is already in use`;
         throw new RequestError({
           code: 'VALIDATION',
           problem,
-          hint: 'number the open requests of a channel differently',
+          hint: 'use a unique number for each pending request on a connection',
         });
       }
       const { number, body } = request;
@@ -189,7 +189,7 @@ export class ClientConnection implements ReplyTarget {
     if (restriction !== undefined && !this.#isServed(request)) {
       requests.reject(client.principal, request, restriction.refusal, this);
     } else if (this.#open.size > openRequestsMax || this.#openBytes > openBytesMax + excessOf(request)) {
-      const problem = `this client has ${this.#open.size} requests (${this.#openBytes} bytes) open`;
+      const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
     } else requests.submitEncoded(client, request, this);
   }

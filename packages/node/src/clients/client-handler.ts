@@ -21,7 +21,10 @@ const operatorOperations: readonly Operation[] = [
   'drain',
 ];
 const operatorCodes: ReadonlySet<number> = new Set(operatorOperations.map((operation) => operationCodes[operation]));
-const isFull: Failure = { code: 'OVERLOADED', problem: `this node has ${connectionsMax} clients already` };
+const isFull: Failure = {
+  code: 'OVERLOADED',
+  problem: `this node has reached its limit of ${connectionsMax} client connections`,
+};
 
 export interface ClientHandlerOptions extends Omit<ClientConnectionPorts, 'onClose' | 'selfPeerId' | 'restriction'> {
   readonly host: Pick<Host, 'peerId'>;

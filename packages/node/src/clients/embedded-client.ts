@@ -66,7 +66,7 @@ export class EmbeddedClients {
   #current(): ClientEntrance {
     const entrance = this.#entrance();
     if (entrance === undefined) {
-      throw new RequestError({ code: 'NOT_READY', problem: 'this node builds its engine again' });
+      throw new RequestError({ code: 'NOT_READY', problem: 'this node is rebuilding its storage engine' });
     }
     return entrance;
   }
@@ -78,7 +78,7 @@ export class EmbeddedClients {
       gossip: undefined,
       onPeerDisconnect: undefined,
       handle: () => {
-        throw new Error('an embedded client serves nobody');
+        throw new Error('an embedded client cannot accept connections');
       },
       dial: async (to, protocol, dialOptions) => {
         const { host, accept } = this.#current();

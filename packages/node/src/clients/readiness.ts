@@ -68,7 +68,7 @@ export class Readiness {
     const failure = notReady() ?? (probe === 'write' ? storeRefusal() : undefined);
     if (failure !== undefined) return describe(failure);
     // Where all are drained nobody would be left.
-    if (this.drainedUntilMs !== null && hasOthers()) return 'this node is drained: it is about to be stopped';
+    if (this.drainedUntilMs !== null && hasOthers()) return 'this node is drained in preparation for shutdown';
     // Seen as soon as links break. An election, though, is over within a second.
     const { title, findings } = verdict();
     if (findings[0]?.code === 'no-majority') return title;
@@ -87,7 +87,7 @@ export class Readiness {
       return undefined;
     } catch {
       const { level, title } = verdict();
-      return level === 'bad' ? title : `a ${probe} through this node takes longer than a second`;
+      return level === 'bad' ? title : `a ${probe} through this node took longer than one second`;
     }
   }
 }

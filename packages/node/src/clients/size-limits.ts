@@ -53,5 +53,5 @@ export function encodeAnswerWithin(frameBytesMax: number, operation: Operation, 
     const page = answer as Answers['watch'];
     return encodeAnswer(operation, { ...page, events: page.events.map((event) => ({ ...event, data: null })) });
   }
-  throw tooLarge('the answer', body.length, frameBytesMax);
+  throw tooLarge('the response', body.length, frameBytesMax);
 }

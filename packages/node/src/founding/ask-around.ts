@@ -47,7 +47,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
   const { host, clock, token, address } = ports;
   if (place === host.address || place === address) return 'self';
   const abort = new AbortController();
-  const timer = clock.after(answerTimeoutMs, () => abort.abort(new Error('no answer in time')));
+  const timer = clock.after(answerTimeoutMs, () => abort.abort(new Error('timed out')));
   let channel: Channel;
   try {
     channel = await dial(place, ports, abort.signal);
@@ -66,7 +66,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
     conversation.send(encodeQuestion(own));
     const answer = decodeStanding(await conversation.next(answerTimeoutMs));
     if (isProved(token, answer.proof, foundingProofParts('answerer', ...ends))) return { peerId, ...answer.standing };
-    return { problem: 'the node there does not know the token given here' };
+    return { problem: 'the remote node uses a different token' };
   } catch (error) {
     return { problem: error instanceof RequestError ? describe(error.failure) : problemOf(error) };
   } finally {
@@ -77,7 +77,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
 /** A member that was one when it started, of this version or an older one, speaks another protocol. */
 async function memberAt(place: string, { host, clock }: AskAroundPorts): Promise<Found['who']> {
   const member = await whoIsAt(place, { host, clock, clusterId: '' });
-  return member ?? { problem: 'the node there is starting' };
+  return member ?? { problem: 'the remote node is starting' };
 }
 
 async function dial(place: string, { host, lastAt }: AskAroundPorts, signal: AbortSignal): Promise<Channel> {

@@ -68,7 +68,7 @@ export async function findPlace(options: FindPlaceOptions): Promise<Agreement | 
 /** What is being written is waited for; questions and pauses are not. @throws {RequestError} NOT_READY */
 function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   return new Promise((resolve, reject) => {
-    const giveUp = () => reject(new RequestError({ code: 'NOT_READY', problem: 'starting was given up' }));
+    const giveUp = () => reject(new RequestError({ code: 'NOT_READY', problem: 'startup was aborted' }));
     if (signal?.aborted) giveUp();
     signal?.addEventListener('abort', giveUp, { once: true });
     work.then(resolve, reject).finally(() => signal?.removeEventListener('abort', giveUp));

@@ -73,7 +73,7 @@ export async function foundTogether(
 
 function placeIn({ clusterId, shards, founders }: Agreement, self: Candidate): Place {
   const nodeId = founders.find((founder) => isSame(founder, self))?.nodeId;
-  if (nodeId === undefined) throw new Error('this node is none of the founders it has agreed with');
+  if (nodeId === undefined) throw new Error('this node is not a member of its own bootstrap agreement');
   const members = founders.map(({ nodeId, peerId, address, name }) => ({ nodeId, peerId, address, name }));
   return { clusterId, nodeId, shards, members, configurationIndex: 1, founders };
 }
@@ -89,7 +89,7 @@ export async function refuseToFoundAlone(directory: DataDirectory): Promise<void
   const whom = agreement.founders.map(({ name, address }) => `${name} (${address})`).join(', ');
   throw new RequestError({
     code: 'VALIDATION',
-    problem: `${directory.path} has agreed to found a cluster together with ${whom}`,
-    hint: 'give --join and --expect as before, or an empty data directory',
+    problem: `${directory.path} belongs to an unfinished cluster bootstrap with ${whom}`,
+    hint: 'restart with the same --join and --expect, or use an empty data directory',
   });
 }

@@ -47,13 +47,18 @@ export function openFoundingDoor({ host, clock, token, standing }: FoundingDoorP
   }
 
   host.handle(foundingProtocol, (channel) => {
-    if (served >= servedMax) channel.abort(new Error(`${servedMax} nodes ask at this moment`));
+    if (served >= servedMax)
+      channel.abort(new Error(`the limit of ${servedMax} concurrent bootstrap requests has been reached`));
     else void answer(channel);
   });
 }
 
 function otherToken(token: Uint8Array | undefined, given: Uint8Array | null): RequestError {
   const problem =
-    token === undefined ? 'it has no token' : given === null ? 'it asks for a token' : 'its token is another one';
-  return new RequestError({ code: 'NOT_AUTHORISED', problem, hint: 'give all nodes the same --token-file' });
+    token === undefined
+      ? 'the remote node has no token'
+      : given === null
+        ? 'the remote node requires a token'
+        : 'the remote node uses a different token';
+  return new RequestError({ code: 'NOT_AUTHORISED', problem, hint: 'start all nodes with the same --token-file' });
 }

@@ -35,7 +35,7 @@ export function decodeQuestion(frame: Uint8Array): Uint8Array | null {
   const fields = open(frame);
   fields.choice('kind', ['found']);
   if (fields.integer('version') !== version) {
-    const problem = `the other node speaks another version of the founding protocol than ${version}`;
+    const problem = `the remote node does not use bootstrap protocol version ${version}`;
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
   }
   const proof = fields.bytesOrNull('proof');
@@ -94,7 +94,7 @@ function readAgreement(fields: Fields | null): Agreement | null {
   const list = fields.list('founders');
   if (list.left > foundersMax) throw list.wrong('founders', `at most ${foundersMax}`);
   const founders: Founder[] = [];
-  while (list.left > 0) founders.push(readFounder(list.list('a founder')));
+  while (list.left > 0) founders.push(readFounder(list.list('an initial member')));
   fields.end();
   return { clusterId, shards, isWithdrawn, founders };
 }
@@ -119,7 +119,7 @@ function short(fields: Fields, name: string): string {
 }
 
 function open(frame: Uint8Array): Fields {
-  const what = 'what a node says that founds a cluster';
+  const what = 'the bootstrap message';
   if (frame.length > frameBytesMax) {
     throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes: frame.length, sizeBytesMax: frameBytesMax });
   }

@@ -10,13 +10,13 @@ import type { Candidate } from './rules.ts';
 export function checkExpect(expect: number, join: readonly string[]): void {
   const names = new Set(join).size;
   if (expect > names) {
-    refuse(`--expect is ${expect}, but --join names ${names}`, 'name all nodes with --join, this one included');
+    refuse(`--expect is ${expect}, but --join lists only ${names}`, 'list all nodes in --join, including this one');
   }
   if (2 * expect > names) return;
   const least = Math.floor(names / 2) + 1;
   refuse(
-    `--expect ${expect} of ${names} nodes: two halves of them could found a cluster each`,
-    `give at least --expect ${least}; best is ${names}`,
+    `--expect ${expect} is not a majority of ${names} nodes, so two separate clusters could form`,
+    `specify at least --expect ${least}; ${names} is recommended`,
   );
 }
 
@@ -28,7 +28,10 @@ export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
     if (who !== 'self' && 'problem' in who) continue;
     const peerId = who === 'self' ? self.peerId : who.peerId;
     if ((nodes.get(name) ?? peerId) !== peerId) {
-      refuse(`${name} stands for more than one node`, 'with --expect, give each node a name of its own in --join');
+      refuse(
+        `${name} resolves to more than one node`,
+        'with --expect, list a separate address for each node in --join',
+      );
     }
     nodes.set(name, peerId);
     if (who === 'self') continue;
@@ -38,16 +41,16 @@ export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
   }
   const [one, other] = [...clusters];
   if (one === undefined || other === undefined) return;
-  const problem = `the node at ${one[1]} belongs to cluster ${one[0]}, the one at ${other[1]} to ${other[0]}`;
-  refuse(problem, 'name only nodes of one cluster with --join');
+  const problem = `the node at ${one[1]} belongs to cluster ${one[0]}, but the node at ${other[1]} belongs to cluster ${other[0]}`;
+  refuse(problem, 'list only nodes of the same cluster in --join');
 }
 
 function refuseTwin(self: Candidate, { name, address }: Candidate, place: string): void {
   if (name === self.name) {
-    refuse(`the node at ${place} is named ${name}, too`, 'give each node another --name, or none');
+    refuse(`the node at ${place} is also named ${name}`, 'use a unique --name for each node, or omit it');
   }
   if (address === self.address) {
-    refuse(`the node at ${place} gives ${address} as its address, too`, 'give each node its own --advertise HOST:PORT');
+    refuse(`the node at ${place} also advertises ${address}`, 'give each node its own --advertise HOST:PORT');
   }
 }
 

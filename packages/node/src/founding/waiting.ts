@@ -47,7 +47,7 @@ export function whatIsMissing(
   const silent = found.flatMap(({ place, who }) =>
     who !== 'self' && 'problem' in who ? [`${place} (${who.problem})`] : [],
   );
-  const notReached = silent.length === 0 ? '' : `; not reached: ${silent.join(', ')}`;
+  const notReached = silent.length === 0 ? '' : `; unreachable: ${silent.join(', ')}`;
   const problems = `${notReached}${namesakes(found)}`;
   if (agreement !== null) {
     const partners = agreement.founders.filter((founder) => !isSame(founder, self));
@@ -55,11 +55,11 @@ export function whatIsMissing(
     const whom = (missing.length > 0 ? missing : partners)
       .map(({ name, address }) => `${name} (${address})`)
       .join(', ');
-    return `waiting for ${whom}, with which this node has agreed to found a cluster${problems}`;
+    return `waiting for ${whom} to complete the cluster bootstrap${problems}`;
   }
   const met = others.length + 1;
-  if (met >= expect) return `${met} nodes have met; waiting for them to agree on a cluster of ${expect}${problems}`;
-  return `waiting for ${expect} nodes without data, to found a cluster with them; met ${met}, this one included${problems}`;
+  if (met >= expect) return `discovered ${met} nodes; waiting for them to agree on a cluster of ${expect}${problems}`;
+  return `waiting for ${expect} empty nodes to bootstrap a cluster; discovered ${met}, including this one${problems}`;
 }
 
 /** Names that lead to one node: as long as they do, another one may be hidden. */
@@ -71,7 +71,7 @@ function namesakes(found: readonly Found[]): string {
     if (node === undefined) continue;
     const first = names.get(node) ?? name;
     names.set(node, first);
-    if (first !== name) told += `; ${first} and ${name} lead to one node`;
+    if (first !== name) told += `; ${first} and ${name} resolve to the same node`;
   }
   return told;
 }

@@ -43,18 +43,22 @@ export class Administration {
   async drain({ nodeId, forMs }: DrainQuery): Promise<Answers['drain']> {
     const { replica, queries, drainHere, happenings } = this.#ports;
     const member = replica.machine.member(nodeId);
-    if (member === undefined) throw refused(`node ${nodeId} is no member`, 'take the id from holdfast members');
+    if (member === undefined)
+      throw refused(`node ${nodeId} is not a member`, 'specify an id shown by holdfast members');
     if (nodeId === replica.raft.id) drainHere(forMs);
     else {
       try {
         await queries.ask(nodeId, { kind: 'drain', forMs }, TIMEOUT_MS);
       } catch (error) {
         if (!(error instanceof RequestError) || error.code !== 'VALIDATION') throw error;
-        const problem = `${member.name} is of a version that cannot be drained ahead of its stop`;
+        const problem = `${member.name} runs a version that does not support draining`;
         throw new RequestError({ code: 'NOT_SUPPORTED', problem }, { cause: error });
       }
     }
-    const how = forMs === 0 ? 'takes requests again' : `is drained for ${formatDuration(forMs)}, to be stopped`;
+    const how =
+      forMs === 0
+        ? 'is accepting requests again'
+        : `is drained for ${formatDuration(forMs)} in preparation for shutdown`;
     happenings.tell('info', 'admin', `${member.name} ${how}`, null);
     return { node: member.name };
   }
@@ -84,10 +88,11 @@ export class Administration {
     if (wanted !== null && raft.lead === wanted) return { leader: this.#nameOf(wanted) };
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'only the leader can step down' });
     if (wanted !== null && !machine.conf.voters.includes(wanted)) {
-      throw refused(`${this.#nameOf(wanted)} is no voter`, 'choose one that is: see holdfast status');
+      throw refused(`${this.#nameOf(wanted)} is not a voter`, 'choose a voter shown by holdfast status');
     }
     const to = wanted ?? bestHeir(raft.status(), isReachable);
-    if (to === undefined) throw refused('no other voter could lead now', 'start or add one: see holdfast status');
+    if (to === undefined)
+      throw refused('no other voter is available to become leader', 'start or add a voter; see holdfast status');
     const outcome = await replica.transferLeadership(to);
     if (outcome === 'done') return { leader: this.#nameOf(to) };
     throw new RequestError({ code: 'NO_QUORUM', problem: this.#problemOf(outcome, to) });
@@ -97,21 +102,23 @@ export class Administration {
   #described(query: MembersQuery): string {
     switch (query.type) {
       case 'step-down':
-        return `${this.#nameOf(this.#ports.replica.raft.lead)} was asked to let another node lead`;
+        return `${this.#nameOf(this.#ports.replica.raft.lead)} was asked to transfer leadership`;
       case 'remove-member':
-        return `${this.#nameOf(query.nodeId)} was removed by a command`;
+        return `${this.#nameOf(query.nodeId)} was removed by an operator`;
       case 'replace-member':
         return `${this.#nameOf(query.oldId)} was replaced by ${this.#nameOf(query.newId)}`;
       case 'promote-member':
-        return `${this.#nameOf(query.nodeId)} was promoted by a command`;
+        return `${this.#nameOf(query.nodeId)} was promoted by an operator`;
     }
   }
 
   #problemOf(outcome: TransferOutcome, to: NodeId): string {
     const { raft } = this.#ports.replica;
-    const now = raft.lead === NONE ? 'nobody leads' : `${this.#nameOf(raft.lead)} leads`;
+    const now = raft.lead === NONE ? 'there is no leader' : `the leader is ${this.#nameOf(raft.lead)}`;
     const name = this.#nameOf(to);
-    return outcome === 'timeout' ? `${name} did not take over in time; ${now}` : `${name} was not elected; ${now}`;
+    return outcome === 'timeout'
+      ? `leadership transfer to ${name} timed out; ${now}`
+      : `${name} was not elected; ${now}`;
   }
 
   #nameOf(nodeId: NodeId): string {

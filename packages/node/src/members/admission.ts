@@ -44,13 +44,14 @@ export class Admission {
     if (raft.isLeader) return this.#admitHere(request);
     // Here too: the leader may run an earlier release, or be cut off from that member.
     this.#refuseConflicts(request);
-    if (raft.lead === NONE) throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster has no leader now' });
+    if (raft.lead === NONE)
+      throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
     return queries.ask(raft.lead, { kind: 'allocate-member', ...request }, FORWARD_TIMEOUT_MS);
   }
 
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
-    if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader has changed meanwhile' });
+    if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
     this.#refuseConflicts(request);
     this.#refuseTakenName(request);
     const { nodeId } = await commands.run({ type: 'allocate-member', ...request }, { timeoutMs: TIMEOUT_MS });
@@ -88,7 +89,7 @@ export class Admission {
     const occupant = running.find((member) => member.address === address);
     if (occupant !== undefined) {
       const problem = `${occupant.name} is running at ${address}, which this node advertises`;
-      throw new RequestError({ code: 'VALIDATION', problem, hint: "give this node's own address with --advertise" });
+      throw new RequestError({ code: 'VALIDATION', problem, hint: "specify this node's own address with --advertise" });
     }
   }
 
@@ -126,7 +127,7 @@ export function othersOfName(
 export function takenName({ name, address }: Pick<Member, 'name' | 'address'>): RequestError {
   return new RequestError({
     code: 'VALIDATION',
-    problem: `the member at ${address} is named ${name} already`,
-    hint: 'give this node another name with --name; to replace that member, stop it first',
+    problem: `the member at ${address} is already named ${name}`,
+    hint: 'choose a different --name; to replace that member, stop it first',
   });
 }

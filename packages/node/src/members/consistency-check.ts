@@ -44,7 +44,8 @@ export class ConsistencyCheck {
     await waiters.wait(index, TIMEOUT_MS);
     const hashes = machine().markAt(index);
     // It came by snapshot, or long ago.
-    if (hashes === undefined) throw new RequestError({ code: 'NOT_READY', problem: `no hashes were kept at ${index}` });
+    if (hashes === undefined)
+      throw new RequestError({ code: 'NOT_READY', problem: `no state hashes are available for log index ${index}` });
     return hashes;
   }
 

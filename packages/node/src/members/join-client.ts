@@ -55,7 +55,8 @@ export interface JoinOptions {
  */
 export async function requestJoin(host: Host, options: JoinOptions): Promise<JoinReply> {
   const { addresses, placesOf = async (address) => [address], clock, signal, unreachableMs = 5_000 } = options;
-  if (addresses.length === 0) throw invalid('there is no address to join', 'give --join HOST:PORT of a running member');
+  if (addresses.length === 0)
+    throw invalid('there is no address to join', 'specify a running member with --join HOST:PORT');
   const startedAtMs = clock.monotonicMs();
   for (;;) {
     const failures: Failure[] = [];
@@ -98,7 +99,7 @@ async function askOne(host: Host, address: string, options: JoinOptions): Promis
 
 async function dial(host: Host, address: string, clock: Clock, signal: AbortSignal): Promise<Channel> {
   const abort = new AbortController();
-  const timer = clock.after(dialMs, () => abort.abort(new Error('no answer in time')));
+  const timer = clock.after(dialMs, () => abort.abort(new Error('timed out')));
   try {
     const channel = await host.dial(address, joinProtocol, { signal: AbortSignal.any([signal, abort.signal]) });
     if (channel.remote.peerId !== host.peerId) return channel;
@@ -133,7 +134,7 @@ async function converse(
     if (!verifyProof(token, theirs, ...joinProofParts('member', peers, answer.clusterId, challenges))) {
       throw new RequestError({
         code: 'NOT_AUTHORISED',
-        problem: `the node at ${address} does not know the token given here`,
+        problem: `the node at ${address} uses a different token`,
         hint: 'check --token-file and the address: all nodes of a cluster share one secret',
       });
     }
@@ -152,10 +153,13 @@ function dialFailure(error: unknown, address: string): RequestError {
   const problem = problemOf(error);
   if (code === 'PROTOCOL_NOT_SUPPORTED') {
     // A member that is still starting does not speak it yet, so this may pass.
-    return new RequestError({ code: 'NOT_READY', problem: `the node at ${address} does not accept members yet` });
+    return new RequestError({
+      code: 'NOT_READY',
+      problem: `the node at ${address} is not ready to accept new members`,
+    });
   }
   if (code === 'INVALID_ADDRESS') {
-    return new RequestError({ code: 'VALIDATION', problem, hint: 'give --join HOST:PORT of a running member' });
+    return new RequestError({ code: 'VALIDATION', problem, hint: 'specify a running member with --join HOST:PORT' });
   }
   if (code === 'WRONG_PEER') {
     const failure = 'failure' in Object(error) ? (Object(error).failure as { expected?: unknown }) : {};
@@ -168,8 +172,8 @@ function dialFailure(error: unknown, address: string): RequestError {
 class SelfError extends RequestError {}
 
 function isSelf(address: string): RequestError {
-  const hint = 'give --join the address of another node, that runs already';
-  return new SelfError({ code: 'VALIDATION', problem: `${address} is this node itself`, hint });
+  const hint = 'specify the address of another running node with --join';
+  return new SelfError({ code: 'VALIDATION', problem: `${address} is this node's own address`, hint });
 }
 
 function invalid(problem: string, hint: string): RequestError {

@@ -84,7 +84,7 @@ export function decodeJoinHello(frame: Uint8Array): JoinHello {
   fields.choice('kind', ['join']);
   const version = fields.integer('version');
   if (version !== joinVersion) {
-    const problem = `the joining node speaks version ${version} of the join protocol, this one ${joinVersion}`;
+    const problem = `the joining node uses join protocol version ${version}, but the member uses version ${joinVersion}`;
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
   }
   const hello = { challenge: challengeOf(fields), hasToken: fields.boolean('hasToken') };
@@ -192,7 +192,7 @@ function challengeOf(fields: Fields): Uint8Array {
 }
 
 function openAnswer(frame: Uint8Array): Fields {
-  const fields = open(frame, 'the answer to the join request');
+  const fields = open(frame, 'the join response');
   if (fields.choice('kind', ['ok', 'refused']) === 'ok') return fields;
   throw new RequestError(decodeFailure(fields.bytes('failure')));
 }

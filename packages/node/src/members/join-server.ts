@@ -70,7 +70,10 @@ export class JoinServer {
     const conversation = new Conversation(channel, clock);
     try {
       if (this.#conversations.size >= joinsMax) {
-        throw new RequestError({ code: 'OVERLOADED', problem: `${joinsMax} nodes are joining at this moment` });
+        throw new RequestError({
+          code: 'OVERLOADED',
+          problem: `the limit of ${joinsMax} concurrent joins has been reached`,
+        });
       }
       this.#conversations.add(conversation);
       const reply = await this.#admit(conversation, channel);
@@ -101,9 +104,10 @@ export class JoinServer {
     // Tokens admit no members. The member proves itself first, so only the current root secret can be used.
     const [token] = authenticator.rootSecrets;
     const hello = decodeJoinHello(await conversation.next(frameTimeoutMs));
-    if (token === undefined && !loopback) throw refused('this node takes in no nodes from other machines', noTokenHere);
+    if (token === undefined && !loopback)
+      throw refused('this member does not accept joins from other machines', noTokenHere);
     if (token === undefined && hello.hasToken)
-      throw refused('this cluster has no token to compare yours with', noTokenHere);
+      throw refused('a token was supplied, but this cluster does not use one', noTokenHere);
     const tokenRequired = token !== undefined && (hello.hasToken || authenticator.anonymous(caller) === undefined);
     // Refuses at once a joiner that needs a secret and has none.
     if (!hello.hasToken) await authenticator.authenticate(caller, []);

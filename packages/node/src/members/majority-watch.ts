@@ -53,7 +53,7 @@ export class MajorityWatch {
     const waiting =
       length > 0
         ? `waiting for a majority of ${length} voters; ${this.#reason()}`
-        : 'waiting for the state of the cluster, which another member sends';
+        : 'waiting for a snapshot from another member';
     if (waiting !== this.#told) this.#ports.log('warn', waiting);
     this.#told = waiting;
   }
@@ -86,7 +86,7 @@ export class MajorityWatch {
     const { clock, log } = this.#ports;
     if (clock.monotonicMs() - this.#progressToldAtMs < PROGRESS_EVERY_MS) return;
     this.#progressToldAtMs = clock.monotonicMs();
-    this.#told = `applying the log: ${entriesLeft} entries are left; let it run, it is ready afterwards`;
+    this.#told = `replaying the log: ${entriesLeft} entries remaining; the node will be ready when replay completes`;
     log('warn', this.#told);
   }
 
@@ -112,9 +112,9 @@ export class MajorityWatch {
       .map((id) => directory.get(id) ?? { name: `node ${id}`, address: 'unknown address' })
       .map(({ name, address }) => {
         const other = otherClusterAt(address);
-        return `${name} (${address}${other === undefined ? '' : `, where a node of cluster ${other} answers`})`;
+        return `${name} (${address}${other === undefined ? '' : `, now used by a node of cluster ${other}`})`;
       });
-    if (missing.length > 0) return `not reached: ${missing.join(', ')}; ${HELP}`;
-    return raft.lead === NONE ? 'no leader is elected yet' : 'the leader has not answered yet';
+    if (missing.length > 0) return `unreachable: ${missing.join(', ')}; ${HELP}`;
+    return raft.lead === NONE ? 'no leader has been elected yet' : 'the leader has not responded yet';
   }
 }

@@ -155,7 +155,7 @@ export class MemberFinder {
     if (member === undefined) return;
     onFound(address);
     if (member.address === address || isLinkUp(member.nodeId)) return;
-    log('info', `found ${member.name} at another address`, { address, before: member.address });
+    log('info', `found ${member.name} at a new address`, { address, before: member.address });
     directory.observeAddress(member.nodeId, address);
   }
 
@@ -164,9 +164,6 @@ export class MemberFinder {
     if (this.#strangers.get(address) === clusterId) return;
     this.#strangers.set(address, clusterId);
     const level = given.includes(address) ? 'warn' : 'info';
-    log(
-      level,
-      `the node at ${address} is of cluster ${clusterId}, this one of ${qualifiedClusterId(self)}; it is left alone`,
-    );
+    log(level, `ignoring the node at ${address}: it belongs to cluster ${clusterId}, not ${qualifiedClusterId(self)}`);
   }
 }

@@ -23,7 +23,7 @@ export async function whoIsAt(
   { host, clock, clusterId }: { readonly host: Host; readonly clock: Clock; readonly clusterId: string },
 ): Promise<Answerer | undefined> {
   const abort = new AbortController();
-  const timer = clock.after(timeoutMs, () => abort.abort(new Error('no answer in time')));
+  const timer = clock.after(timeoutMs, () => abort.abort(new Error('timed out')));
   let channel: Channel;
   try {
     channel = await host.dial(address, peerQueryProtocol, { signal: abort.signal });

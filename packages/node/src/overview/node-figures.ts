@@ -73,7 +73,7 @@ export function encodeFigures({ bootCounter, sequence, figures }: FiguresMessage
 
 /** @throws {RequestError} VALIDATION for anything but figures; what a later version adds is passed over */
 export function decodeFigures(message: Uint8Array): FiguresMessage {
-  const what = 'the figures of a node';
+  const what = 'the node metrics';
   const fields = new Fields(decodeArray(message.length > messageBytesMax ? new Uint8Array(0) : message, what), what);
   if (fields.integer('format') !== format) throw fields.wrong('format', `${format}`);
   const [bootCounter, sequence] = [fields.integer('bootCounter'), fields.integer('sequence')];

@@ -26,7 +26,7 @@ export class Conversation {
     this.#clock = clock;
     channel.onFrame = (frame) => this.#received(frame);
     channel.onDrain = () => this.#checkDrain?.();
-    channel.onClose = (error) => this.#finish(new PeerError('CLOSED', error?.message ?? 'closed by the far end'));
+    channel.onClose = (error) => this.#finish(new PeerError('CLOSED', error?.message ?? 'closed by the peer'));
   }
 
   send(...parts: Uint8Array[]): void {
@@ -53,7 +53,7 @@ export class Conversation {
     return new Promise((resolve, reject) => {
       const timer = this.#clock.after(timeoutMs, () => {
         this.#waiting = undefined;
-        reject(new PeerError('STALLED', `nothing arrived for ${timeoutMs} ms`));
+        reject(new PeerError('STALLED', `no data received for ${timeoutMs} ms`));
       });
       this.#waiting = { resolve, reject, timer };
     });
@@ -85,7 +85,7 @@ export class Conversation {
           last = now;
           lastAtMs = nowMs;
         } else if (nowMs - lastAtMs >= stallMs) {
-          finish(() => reject(new PeerError('STALLED', `nothing left for ${stallMs} ms`)));
+          finish(() => reject(new PeerError('STALLED', `sending stalled for ${stallMs} ms`)));
         }
       };
       const poll = (): void => {
@@ -102,7 +102,7 @@ export class Conversation {
   /** Sends what is queued, then closes. What waits is told CLOSED. */
   async close(): Promise<void> {
     await this.channel.close();
-    this.#finish(new PeerError('CLOSED', 'closed here'));
+    this.#finish(new PeerError('CLOSED', 'closed locally'));
   }
 
   abort(error: PeerError): void {

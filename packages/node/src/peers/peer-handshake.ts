@@ -134,8 +134,9 @@ function readClaim(fields: Fields): PeerClaim {
 }
 
 function open(frame: Uint8Array): Fields {
-  if (frame.length > frameBytesMax) throw new PeerError('MALFORMED', `an introduction of ${frame.length} bytes`);
-  return new Fields(decodeArray(frame, 'the introduction'), 'the introduction');
+  if (frame.length > frameBytesMax)
+    throw new PeerError('MALFORMED', `invalid peer handshake size: ${frame.length} bytes`);
+  return new Fields(decodeArray(frame, 'the peer handshake'), 'the peer handshake');
 }
 
 /**
@@ -173,11 +174,11 @@ export function awaitFirstFrame(channel: Channel, clock: Clock, done: (frame: Ui
     done(result);
   };
   const timer = clock.after(handshakeTimeoutMs, () => {
-    const error = new PeerError('STALLED', `no first frame within ${handshakeTimeoutMs} ms`);
+    const error = new PeerError('STALLED', `no handshake received within ${handshakeTimeoutMs} ms`);
     channel.onClose = undefined;
     channel.abort(error);
     finish(error);
   });
-  channel.onClose = () => finish(new PeerError('CLOSED', 'closed before the first frame'));
+  channel.onClose = () => finish(new PeerError('CLOSED', 'connection closed before the handshake'));
   channel.onFrame = finish;
 }

@@ -103,7 +103,7 @@ export class PeerLane {
   }
 
   /** Back to idle, with nothing of this lane alive. */
-  #release(reason = new PeerError('CLOSED', 'the link is closed')): void {
+  #release(reason = new PeerError('CLOSED', 'the connection is closed')): void {
     this.#attempt += 1;
     this.#state = 'idle';
     this.#timer?.cancel();
@@ -125,12 +125,15 @@ export class PeerLane {
     const { host, clock } = this.#ports;
     const abort = new AbortController();
     this.#abortDial = abort;
-    this.#timer = clock.after(dialTimeoutMs, () => this.#failed(new PeerError('STALLED', 'dialling took too long')));
+    this.#timer = clock.after(dialTimeoutMs, () =>
+      this.#failed(new PeerError('STALLED', 'connection attempt timed out')),
+    );
     host
       .dial(this.#member.address, laneProtocols[this.name], { peerId: this.#member.peerId, signal: abort.signal })
       .then(
         (channel) => {
-          if (attempt !== this.#attempt) return channel.abort(new PeerError('CLOSED', 'no longer wanted'));
+          if (attempt !== this.#attempt)
+            return channel.abort(new PeerError('CLOSED', 'the connection is no longer needed'));
           this.#timer?.cancel();
           this.#abortDial = undefined;
           this.#channel = channel;
@@ -153,10 +156,10 @@ export class PeerLane {
     if (!answer.ok) {
       this.#channel = undefined;
       this.#ports.onRefused(answer.refusal);
-      if (this.#state === 'dialing') this.#failed(new PeerError('REFUSED', `refused us: ${answer.refusal}`));
+      if (this.#state === 'dialing') this.#failed(new PeerError('REFUSED', `rejected by the peer: ${answer.refusal}`));
       return;
     }
-    channel.onFrame = () => this.reset(new PeerError('MALFORMED', 'a frame on a channel that only we send on'));
+    channel.onFrame = () => this.reset(new PeerError('MALFORMED', 'unexpected frame on a send-only channel'));
     channel.onClose = (error) => this.reset(new PeerError('CLOSED', error?.message ?? 'closed by the peer'));
     if (this.name === 'append') channel.frameBytesMax = limits.frameBytesMax;
     this.#state = 'open';
@@ -170,7 +173,7 @@ export class PeerLane {
     if (this.#openedAtMs > 0 && clock.monotonicMs() - this.#openedAtMs >= settledMs) this.#failures = 0;
     this.#openedAtMs = 0;
     this.#release();
-    log('debug', 'no channel to peer', {
+    log('debug', 'no connection to peer', {
       node: this.#member.nodeId,
       lane: this.name,
       address: this.#member.address,

@@ -87,7 +87,7 @@ export class PeerLink {
   /** Gives up channels whose other end has fallen silent, so that a healed network is found again soon. */
   checkSilence(nowMs: number): void {
     if (!this.#incoming.has('control') || nowMs - this.#heardAtMs < silenceMsMax) return;
-    this.dropAll(new PeerError('STALLED', `heard nothing for ${silenceMsMax} ms`));
+    this.dropAll(new PeerError('STALLED', `no data received for ${silenceMsMax} ms`));
   }
 
   /** The connection is gone: so are all its channels. */
@@ -102,7 +102,7 @@ export class PeerLink {
   close(): void {
     this.#closed = true;
     for (const lane of laneNames) this.#lanes[lane].close();
-    for (const channel of this.#incoming.values()) drop(channel, new PeerError('CLOSED', 'the link is closed'));
+    for (const channel of this.#incoming.values()) drop(channel, new PeerError('CLOSED', 'the connection is closed'));
     this.#incoming.clear();
   }
 
@@ -122,9 +122,10 @@ export class PeerLink {
   }
 
   #opened(lane: LaneName, welcome: PeerWelcome): PeerError | undefined {
-    if (welcome.bootCounter < this.#bootCounter) return new PeerError('REFUSED', 'answered by an earlier process');
+    if (welcome.bootCounter < this.#bootCounter)
+      return new PeerError('REFUSED', 'response from an earlier incarnation of the peer');
     const refusal = this.#ports.admit?.(this.#member.nodeId, welcome);
-    if (refusal !== undefined) return new PeerError('REFUSED', `not admitted here: ${refusal}`);
+    if (refusal !== undefined) return new PeerError('REFUSED', `peer rejected: ${refusal}`);
     this.#observeBoot(welcome.bootCounter, lane);
     this.#up();
     if (lane === 'control') this.#lanes.append.connect();
@@ -136,7 +137,7 @@ export class PeerLink {
     const restarted = this.#bootCounter > 0 && bootCounter > this.#bootCounter;
     this.#bootCounter = Math.max(this.#bootCounter, bootCounter);
     if (!restarted) return;
-    const reason = new PeerError('CLOSED', 'the peer started again');
+    const reason = new PeerError('CLOSED', 'the peer restarted');
     for (const lane of laneNames) if (lane !== except) this.#lanes[lane].reset(reason);
   }
 
@@ -148,7 +149,7 @@ export class PeerLink {
       this.#check(decoded.header, decoded.messages);
     } catch (error) {
       const reason = error instanceof PeerError ? error : new PeerError('MALFORMED', String(error));
-      this.#ports.log('warn', 'refused a frame of a peer', {
+      this.#ports.log('warn', 'rejected a frame from a peer', {
         node: this.#member.nodeId,
         lane,
         problem: reason.message,
@@ -163,12 +164,13 @@ export class PeerLink {
 
   /** A member speaks for itself only, and only to us. */
   #check(header: PeerFrameHeader, messages: readonly Message[]): void {
-    if (header.epoch !== this.#ports.epoch) throw new PeerError('REFUSED', `recovery epoch ${header.epoch}`);
+    if (header.epoch !== this.#ports.epoch) throw new PeerError('REFUSED', `unexpected recovery epoch ${header.epoch}`);
     for (const { type, from, to } of messages) {
-      if (to !== this.#ports.selfNodeId) throw new PeerError('MALFORMED', `${type} to node ${to}`);
+      if (to !== this.#ports.selfNodeId)
+        throw new PeerError('MALFORMED', `${type} has the wrong recipient: node ${to}`);
       // A forwarded transfer request names the node to transfer to as its sender.
       if (from !== this.#member.nodeId && type !== 'MsgTransferLeader') {
-        throw new PeerError('NOT_A_MEMBER', `${type} in the name of node ${from}`);
+        throw new PeerError('NOT_A_MEMBER', `${type} has the wrong sender: node ${from}`);
       }
     }
   }

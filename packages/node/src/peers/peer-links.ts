@@ -222,7 +222,7 @@ export class PeerLinks {
   /** A channel came in. Nothing of it counts before its opener has proved to be a member. */
   #welcome(lane: LaneName, channel: Channel): void {
     if (this.#closed || this.#strangers >= strangersMax) {
-      channel.abort(new PeerError('REFUSED', 'too many channels wait to be let in'));
+      channel.abort(new PeerError('REFUSED', 'too many pending peer handshakes'));
       return;
     }
     this.#strangers += 1;
@@ -294,7 +294,7 @@ export class PeerLinks {
   #disconnected(peerId: string): void {
     const member = this.#options.directory.byPeerId(peerId);
     if (member === undefined) return;
-    this.#links.get(member.nodeId)?.dropAll(new PeerError('CLOSED', 'the connection is gone'));
+    this.#links.get(member.nodeId)?.dropAll(new PeerError('CLOSED', 'the connection was lost'));
   }
 
   #keepAlive(): void {

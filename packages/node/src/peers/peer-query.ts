@@ -237,7 +237,7 @@ export class PeerQueries {
     const { clock, directory } = this.#options;
     const member = directory.get(nodeId);
     if (member === undefined) {
-      throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: `node ${nodeId} is no member` });
+      throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: `node ${nodeId} is not a member` });
     }
     const untilMs = clock.monotonicMs() + timeoutMs;
     const conversation = new Conversation(await this.#dial(member, timeoutMs), clock);
@@ -255,7 +255,7 @@ export class PeerQueries {
   async #dial(member: Member, timeoutMs: number): Promise<Channel> {
     const { host, clock } = this.#options;
     const abort = new AbortController();
-    const timer = clock.after(timeoutMs, () => abort.abort(new Error('no answer in time')));
+    const timer = clock.after(timeoutMs, () => abort.abort(new Error('timed out')));
     try {
       return await host.dial(member.address, peerQueryProtocol, { peerId: member.peerId, signal: abort.signal });
     } catch (error) {
@@ -272,7 +272,7 @@ export class PeerQueries {
     const { clock, log } = this.#options;
     const conversation = new Conversation(channel, clock);
     if (this.#conversations.size >= servedMax) {
-      conversation.abort(new PeerError('REFUSED', 'too many questions at a time'));
+      conversation.abort(new PeerError('REFUSED', 'too many concurrent peer queries'));
       return;
     }
     this.#conversations.add(conversation);
@@ -281,7 +281,7 @@ export class PeerQueries {
       channel.frameBytesMax = limits.frameBytesMax;
       conversation.send(encodeArray(['ok', answer]));
     } catch (error) {
-      log('debug', 'a question of a peer failed', { peerId: channel.remote.peerId, problem: problemOf(error) });
+      log('debug', 'a peer query failed', { peerId: channel.remote.peerId, problem: problemOf(error) });
       const failure: Failure =
         error instanceof RequestError ? error.failure : { code: 'INTERNAL', problem: problemOf(error) };
       conversation.send(encodeArray(['refused', encodeFailure(failure)]));
@@ -296,7 +296,7 @@ export class PeerQueries {
     const { clusterId, directory } = this.#options;
     const fields = open(frame, questionBytesMax);
     if (fields.integer('version') !== version) {
-      throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: 'the members speak different versions' });
+      throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: 'the members use incompatible protocol versions' });
     }
     const askedIn = fields.text('clusterId');
     if (askedIn !== clusterId) {
@@ -306,8 +306,8 @@ export class PeerQueries {
     if (from === undefined || directory.isRemoved(from.nodeId)) {
       throw new RequestError({
         code: 'NOT_AUTHORISED',
-        problem: `${peerId} is not known as a member here`,
-        hint: 'only members may ask this',
+        problem: `${peerId} is not a known member`,
+        hint: 'this query is restricted to cluster members',
       });
     }
     const kind = fields.choice('kind', Object.keys(codecs) as PeerQuestionKind[]);
@@ -320,7 +320,7 @@ export class PeerQueries {
     const codec: Codec<K> = codecs[kind];
     const handler = this.#handlers[kind] as Handler<K> | undefined;
     if (handler === undefined) {
-      throw new RequestError({ code: 'NOT_READY', problem: `this node does not answer ${kind} yet` });
+      throw new RequestError({ code: 'NOT_READY', problem: `this node is not ready for ${kind} queries` });
     }
     const question = codec.readQuestion(fields);
     fields.end();
@@ -388,8 +388,8 @@ function readEntries(fields: Fields): LogEntry[] {
 }
 
 function open(frame: Uint8Array, sizeBytesMax: number): Fields {
-  if (frame.length > sizeBytesMax) throw new PeerError('MALFORMED', `${frame.length} bytes to a peer`);
-  return new Fields(decodeArray(frame, 'the frame of a peer'), 'the frame of a peer');
+  if (frame.length > sizeBytesMax) throw new PeerError('MALFORMED', `peer message is too large: ${frame.length} bytes`);
+  return new Fields(decodeArray(frame, 'the peer frame'), 'the peer frame');
 }
 
 function asRequestError(error: unknown, timeoutMs: number): RequestError {

@@ -27,7 +27,7 @@ export async function refuseUnfenced(record: NodeRecord, members: readonly Known
   const running = answers.filter(({ relation }) => relation === 'same').map(({ address }) => address);
   if (running.length === 0) return;
   throw invalid(
-    `the cluster still answers at ${running.join(', ')}; nothing was changed`,
-    'if a majority of the voters has its data, start them: no recovery is needed. Otherwise stop every member first',
+    `the cluster is still running at ${running.join(', ')}; nothing was changed`,
+    'if a majority of the voters still have their data, start them: no recovery is needed. Otherwise stop every member first',
   );
 }

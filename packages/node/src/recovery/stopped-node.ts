@@ -69,7 +69,7 @@ async function withDirectory<T>(options: StoppedNodeOptions, use: (node: Stopped
     const ports = storagePorts(options, directory, keyring);
     if (await settleRecovery(ports.disk, path)) options.log('warn', 'completed an interrupted recovery');
     const record = await directory.readNode();
-    if (record?.hasLog !== true) throw invalid(`${path} holds no data`, 'use another node, or restore a backup');
+    if (record?.hasLog !== true) throw invalid(`${path} contains no data`, 'use another node, or restore a backup');
     return await use({ ports, record });
   } catch (error) {
     throw asRequestError(error);
@@ -87,7 +87,7 @@ async function withSurvivor<T>({ ports, record }: StoppedNode, use: (survivor: S
 async function refuseForeignDirectory(path: string): Promise<void> {
   const file = join(path, 'node.json');
   const { uid } = await stat(file).catch((error: unknown) => {
-    throw invalid(`cannot read ${file}: ${reasonOf(error)}`, 'give --data the data directory of a stopped node');
+    throw invalid(`cannot read ${file}: ${reasonOf(error)}`, 'set --data to the data directory of a stopped node');
   });
   if (process.getuid?.() !== 0 || uid === 0) return;
   throw invalid(`${path} belongs to user ${uid}`, `run this command as that user: sudo -u '#${uid}' holdfast …`);
@@ -100,7 +100,7 @@ async function refuseSeparateVolumes(directory: StorageBootPorts['directory']): 
     const found = await lstat(path).catch(() => undefined);
     if (found === undefined || (found.dev === dev && !found.isSymbolicLink())) continue;
     throw invalid(
-      `${path} is a mount point or a link`,
+      `${path} is a mount point or a symbolic link`,
       'copy the data directory to one volume (cp -aL), and recover the copy',
     );
   }

@@ -12,9 +12,9 @@ const DISTINCT_BYTES_MIN = 6;
 /** @throws {RequestError} VALIDATION */
 export function createAuthenticator(config: NodeConfig, { facts }: Meters, audit: AuditLog): Authenticator {
   const { token, nextToken, auth: mode = 'remote', redis, log } = config;
-  if (mode !== 'remote' && mode !== 'always') throw invalid(`--auth is ${mode}`, 'give remote or always');
+  if (mode !== 'remote' && mode !== 'always') throw invalid(`invalid --auth: ${mode}`, 'specify remote or always');
   if (token === undefined && mode === 'always') {
-    throw invalid('--auth always requires a root secret', 'give --token-file; to create one: openssl rand -hex 32');
+    throw invalid('--auth always requires a root secret', 'specify --token-file; to create one: openssl rand -hex 32');
   }
   const authenticator = new Authenticator({
     mode,
@@ -23,7 +23,7 @@ export function createAuthenticator(config: NodeConfig, { facts }: Meters, audit
   });
   if (token !== undefined) useRootSecrets(authenticator, log, token, nextToken);
   if (token !== undefined && mode !== 'always') {
-    log('warn', 'local programs, and callers behind a local proxy, have all rights without a token; use --auth always');
+    log('warn', 'local programs and clients behind a local proxy have full access without a token; use --auth always');
   }
   const redisPlaintext =
     redis !== undefined && redis.certificateFile === undefined && !isLoopback(splitHostPort(redis.listen).host);
@@ -55,7 +55,7 @@ function useRootSecrets(
   next: Uint8Array | undefined,
 ): void {
   const secrets = next === undefined ? [current] : [current, next];
-  if (secrets.some(({ length }) => length === 0)) throw invalid('the root secret is empty', 'give 32 random bytes');
+  if (secrets.some(({ length }) => length === 0)) throw invalid('the root secret is empty', 'use 32 random bytes');
   authenticator.rootSecrets = secrets;
   if (secrets.some(isWeak))
     log('warn', 'the root secret is weak and can be guessed; rotate to the output of: openssl rand -hex 32');

@@ -74,9 +74,13 @@ class EngineRepairs {
   /** Whether this failure is one that another start can get over, and may be tried. */
   begins(failure: Error): boolean {
     if (isFull(failure)) {
-      this.#log('error', 'the engine has no room; the node starts again by itself once there is some', {
-        problem: failure.message,
-      });
+      this.#log(
+        'error',
+        'the storage engine is out of disk space; the node will restart automatically when space is available',
+        {
+          problem: failure.message,
+        },
+      );
       return true;
     }
     if (!isEngineDamage(failure)) return false;
@@ -85,7 +89,7 @@ class EngineRepairs {
     if (this.#beganAtMs.length >= REPAIRS_MAX) return false;
     this.#beganAtMs.push(nowMs);
     const problem = failure.message;
-    this.#log('error', 'the engine is damaged; the node starts again and builds it anew', { problem });
+    this.#log('error', 'the storage engine is damaged; restarting the node to rebuild it', { problem });
     return true;
   }
 

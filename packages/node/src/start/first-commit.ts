@@ -30,7 +30,8 @@ async function introduce(
 ): Promise<void> {
   const known = machine.member(nodeId);
   if (known === undefined) {
-    if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the state has not arrived yet' });
+    if (!raft.isLeader)
+      throw new RequestError({ code: 'NOT_READY', problem: 'the initial snapshot has not arrived yet' });
     await commands.run({ type: 'allocate-member', peerId, nonce, name, address }, { timeoutMs });
   } else if (known.name !== name || known.address !== address) {
     const [namesake] = known.name === name ? [] : othersOfName(machine, name, peerId);

@@ -90,7 +90,7 @@ export class SelfReplacement {
     const addresses = this.#addresses(known, host, address);
     if (addresses.length === 0) throw alone(loss);
     const begun = await this.#begin(loss);
-    config.log('warn', 'the data of this node is lost; asking the others for a place', { problem: loss.problem });
+    config.log('warn', 'this node has lost its data; requesting to rejoin the cluster', { problem: loss.problem });
     const { clusterId, epoch, nodeId, shards, members, configurationIndex } = await requestJoin(host, {
       addresses,
       placesOf,
@@ -122,7 +122,7 @@ export class SelfReplacement {
   async #complete(replacement: Replacement & { readonly granted: NodeRecord }): Promise<NodeRecord> {
     const { disk, directory, config } = this.#ports;
     const record = await completeReplacement(disk, directory, replacement);
-    config.log('warn', 'the lost data was moved aside; the cluster fills this node again under a new id', {
+    config.log('warn', 'moved the unusable data aside; this node will resynchronize from the cluster under a new id', {
       problem: replacement.problem,
       movedTo: `${directory}/${replacement.aside}`,
       nodeId: record.nodeId,
@@ -143,18 +143,18 @@ export class SelfReplacement {
 function alone({ problem }: DataLoss): RequestError {
   return new RequestError({
     code: 'CORRUPT',
-    problem: `${problem}; this node knows no other member that could have the data`,
-    hint: 'nothing was changed. Put back a good copy of the directory, name a member of its cluster with --join, or restore a backup',
+    problem: `${problem}; this node knows of no other member to resynchronize from`,
+    hint: 'nothing was changed. Restore an intact copy of the directory, specify a cluster member with --join, or restore a backup',
   });
 }
 
 function notGranted({ problem }: DataLoss, addresses: readonly string[], failure: Failure): RequestError {
   const hint = isRetryable(failure)
-    ? 'its data was left as it is. Start the other members first: a majority of the voters must run; then start this one again'
-    : `its data was left as it is. ${hintFor(failure)}`;
+    ? 'the data directory is unchanged. Start a majority of the voters first, then restart this node'
+    : `the data directory is unchanged; ${hintFor(failure)}`;
   return new RequestError({
     code: 'CORRUPT',
-    problem: `${problem}; asked ${addresses.join(', ')} to take this node in anew: ${describeFailure(failure)}`,
+    problem: `${problem}; failed to rejoin through ${addresses.join(', ')}: ${describeFailure(failure)}`,
     hint,
   });
 }

@@ -60,7 +60,7 @@ async function attempts({ clock, commit, isVoter }: ServingPorts, signal: AbortS
 /** Rejects once the signal aborts. */
 function aborted(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
-    const giveUp = () => reject(new RequestError({ code: 'NOT_READY', problem: 'starting was given up' }));
+    const giveUp = () => reject(new RequestError({ code: 'NOT_READY', problem: 'startup was aborted' }));
     if (signal.aborted) giveUp();
     else signal.addEventListener('abort', giveUp, { once: true });
   });

@@ -10,15 +10,15 @@ export function refuseChanges({ backend, shards, dataDirectory }: NodeConfig, kn
   if (backend !== undefined && backendName(backend) !== known.backend) {
     throw new RequestError({
       code: 'VALIDATION',
-      problem: `${dataDirectory} keeps its state on backend ${known.backend}, not ${backend}`,
-      hint: 'leave --backend out, or start a new node with another data directory',
+      problem: `${dataDirectory} uses backend ${known.backend}, not ${backend}`,
+      hint: 'omit --backend, or start a new node with another data directory',
     });
   }
   if (shards !== undefined && shards !== known.shards) {
     throw new RequestError({
       code: 'VALIDATION',
-      problem: `the cluster was founded with ${known.shards} shards; this cannot be changed to ${shards}`,
-      hint: 'leave --shards out',
+      problem: `the cluster was created with ${known.shards} shards; the shard count cannot be changed to ${shards}`,
+      hint: 'omit --shards',
     });
   }
 }
@@ -34,8 +34,8 @@ export function addressOf({ advertise }: NodeConfig, known: NodeRecord | undefin
   if (/^(0\.0\.0\.0|\[::\]):/.test(address)) {
     throw new RequestError({
       code: 'VALIDATION',
-      problem: `the node listens on ${address}, which is no address that others can dial`,
-      hint: 'say with --advertise HOST:PORT how they reach it',
+      problem: `the node listens on ${address}, which is not an address that other nodes can connect to`,
+      hint: 'specify a reachable address with --advertise HOST:PORT',
     });
   }
   return address;
@@ -46,7 +46,7 @@ export function refuseNoKey(privateKey: Uint8Array, file: string): void {
   try {
     peerIdOf(privateKey);
   } catch (error) {
-    const problem = `it is no private key (${privateKey.length} bytes)`;
+    const problem = `not a valid private key (${privateKey.length} bytes)`;
     const hint = 'restore it from a copy, or move the directory aside and join again';
     throw new StorageError({ code: 'DIRECTORY_UNUSABLE', file, problem, hint }, { cause: error });
   }

@@ -6,7 +6,7 @@ import { TransportError } from '@holdfast/transport';
 /** Storage and transport have words of their own; any other error passes as it is. */
 export function asRequestError(error: unknown): Error {
   if (error instanceof TransportError) {
-    const hint = 'give another address with --listen HOST:PORT';
+    const hint = 'specify another address with --listen HOST:PORT';
     return new RequestError({ code: 'VALIDATION', problem: error.message, hint }, { cause: error });
   }
   if (!(error instanceof StorageError)) return error instanceof Error ? error : new Error(String(error));

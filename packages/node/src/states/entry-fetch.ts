@@ -25,6 +25,6 @@ export async function fetchEntries(
       if (!isGone) silent.push(name);
     }
   }
-  const others = silent.length === 0 ? '' : `; no answer from ${silent.join(', ')}`;
-  throw gap(`no member's log reaches back to entry ${question.index + 1}, from which the backup goes on${others}`);
+  const others = silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`;
+  throw gap(`no member still has log entry ${question.index + 1}, which the incremental backup needs${others}`);
 }

@@ -36,7 +36,7 @@ export async function fetchLostState(
   const options = { host, clock, self: { clusterId, nodeId, epoch }, log };
   let others = members.filter((member) => member.nodeId !== nodeId);
   const untilMs = clock.monotonicMs() + FETCH_TIMEOUT_MS;
-  log('warn', 'the state of this node is lost; asking the others for theirs', { members: others.length });
+  log('warn', 'this node has lost its state; requesting a snapshot from the other members', { members: others.length });
   for (;;) {
     try {
       return await take(await fetchSnapshot(options, others, { indexMin, signal }));

@@ -45,7 +45,7 @@ export async function fetchSnapshot(
   sources: readonly Member[],
   wanted: Pick<WantedState, 'indexMin' | 'signal'>,
 ): Promise<IncomingState & { readonly from: NodeId }> {
-  let refusal = new PeerError('CLOSED', 'there is no member to fetch the state from');
+  let refusal = new PeerError('CLOSED', 'no member is available to send a snapshot');
   for (const source of sources) {
     const download = new SnapshotDownload(options, source, wanted.indexMin, wanted.signal);
     try {
@@ -55,7 +55,10 @@ export async function fetchSnapshot(
       download.end();
       refusal = asPeerError(error);
       if (wanted.signal.aborted) throw refusal;
-      options.log('debug', 'a member does not serve its state', { node: source.nodeId, problem: refusal.message });
+      options.log('debug', 'failed to fetch a snapshot from a member', {
+        node: source.nodeId,
+        problem: refusal.message,
+      });
     }
   }
   throw refusal;
@@ -67,7 +70,8 @@ class SnapshotDownload {
   readonly #source: Member;
   readonly #indexMin: number;
   readonly #signal: AbortSignal;
-  readonly #giveUp = (): void => this.#conversation?.abort(new PeerError('CLOSED', 'the transfer was given up'));
+  readonly #giveUp = (): void =>
+    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot transfer was aborted'));
   #conversation: Conversation | undefined;
   #transferId = 0;
   #received = 0;
@@ -119,12 +123,12 @@ class SnapshotDownload {
 
   end(): void {
     this.#signal.removeEventListener('abort', this.#giveUp);
-    this.#conversation?.abort(new PeerError('CLOSED', 'the transfer is over'));
+    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot transfer has ended'));
     this.#conversation = undefined;
   }
 
   #current(): Conversation {
-    if (this.#conversation === undefined) throw new PeerError('CLOSED', 'the transfer is over');
+    if (this.#conversation === undefined) throw new PeerError('CLOSED', 'the snapshot transfer has ended');
     return this.#conversation;
   }
 
@@ -132,7 +136,10 @@ class SnapshotDownload {
     const footer = decodeFooter(frame);
     const { chunks, sizeBytes, checksum } = footer;
     if (chunks !== this.#received || sizeBytes !== this.#sizeBytes || checksum !== this.#checksum) {
-      throw new PeerError('MALFORMED', `the snapshot arrived damaged: ${this.#received} chunks of ${chunks}`);
+      throw new PeerError(
+        'MALFORMED',
+        `the snapshot was damaged in transit: received ${this.#received} of ${chunks} chunks`,
+      );
     }
     const conversation = this.#current();
     this.#conversation = undefined;
@@ -151,7 +158,7 @@ class SnapshotDownload {
       await new Promise<void>((resolve) => void clock.after(RESUME_AGAIN_MS, resolve));
       try {
         await this.#open();
-        log('debug', 'goes on with a snapshot', { node: this.#source.nodeId, chunks: this.#received });
+        log('debug', 'resuming a snapshot transfer', { node: this.#source.nodeId, chunks: this.#received });
         return;
       } catch (error) {
         problem = asPeerError(error);
@@ -176,7 +183,7 @@ class SnapshotDownload {
     const { host, clock } = this.#options;
     const { address, peerId } = this.#source;
     const abort = new AbortController();
-    const timer = clock.after(DIAL_MS, () => abort.abort(new PeerError('STALLED', 'dialling took too long')));
+    const timer = clock.after(DIAL_MS, () => abort.abort(new PeerError('STALLED', 'connection attempt timed out')));
     try {
       return await host.dial(address, snapshotProtocol, {
         peerId,

@@ -51,7 +51,7 @@ export function encodeAsk({ clusterId, from, to, epoch, indexMin, resumption }: 
 export function decodeAsk(bytes: Uint8Array): SnapshotAsk {
   if (bytes.length > headBytesMax) throw unexpected(bytes);
   const fields = open(bytes, snapshotFrames.ask);
-  if (fields.integer('version') !== version) throw new PeerError('REFUSED', 'a snapshot stream of another version');
+  if (fields.integer('version') !== version) throw new PeerError('REFUSED', 'unsupported snapshot stream version');
   const head = {
     clusterId: fields.text('clusterId'),
     from: fields.integer('from'),
@@ -80,7 +80,7 @@ export function decodeOffer(bytes: Uint8Array): SnapshotOffer {
   const autoLeave = fields.integer('autoLeave') === 1;
   const ids = (): NodeId[] => {
     const count = fields.integer('count');
-    if (count > confIdsMax) throw new PeerError('MALFORMED', `a configuration of ${count} nodes`);
+    if (count > confIdsMax) throw new PeerError('MALFORMED', `too many nodes in the snapshot configuration: ${count}`);
     return Array.from({ length: count }, () => fields.integer('nodeId'));
   };
   const conf = { voters: ids(), votersOutgoing: ids(), learners: ids(), learnersNext: ids(), autoLeave };
@@ -132,7 +132,7 @@ export function failureOf(bytes: Uint8Array): PeerError {
 }
 
 function unexpected(bytes: Uint8Array): PeerError {
-  return new PeerError('MALFORMED', `a snapshot frame of kind ${bytes[0]} where another belongs`);
+  return new PeerError('MALFORMED', `unexpected snapshot frame kind ${bytes[0]}`);
 }
 
 /** @throws {PeerError | RequestError} when it is of another kind, also what a failed frame says */

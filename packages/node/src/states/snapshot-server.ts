@@ -78,7 +78,7 @@ export class SnapshotServer {
     } catch (error) {
       // Whoever is refused for that asks another, or again: there is nothing to mend.
       const level = error instanceof PeerError && error.code === 'BUSY' ? 'info' : 'warn';
-      log(level, 'a state was not handed out', { node: ask?.from ?? null, problem: problemOf(error) });
+      log(level, 'failed to send a snapshot', { node: ask?.from ?? null, problem: problemOf(error) });
       conversation.send(encodeFailed(error instanceof PeerError ? error.code : 'REFUSED', problemOf(error)));
       await conversation.close().catch(() => {});
     }
@@ -88,11 +88,13 @@ export class SnapshotServer {
   #admit(ask: SnapshotAsk, peerId: string): void {
     const { self, directory } = this.#options;
     const member = directory.get(ask.from);
-    if (ask.clusterId !== self.clusterId) throw new PeerError('REFUSED', `this is cluster ${self.clusterId}`);
-    if (ask.epoch !== self.epoch) throw new PeerError('REFUSED', `the recovery epoch here is ${self.epoch}`);
-    if (ask.to !== self.nodeId) throw new PeerError('REFUSED', `this is node ${self.nodeId}`);
+    if (ask.clusterId !== self.clusterId)
+      throw new PeerError('REFUSED', `the snapshot source belongs to cluster ${self.clusterId}`);
+    if (ask.epoch !== self.epoch)
+      throw new PeerError('REFUSED', `the snapshot source is at recovery epoch ${self.epoch}`);
+    if (ask.to !== self.nodeId) throw new PeerError('REFUSED', `the snapshot source is node ${self.nodeId}`);
     if (member === undefined || member.peerId !== peerId || directory.isRemoved(ask.from)) {
-      throw new PeerError('NOT_A_MEMBER', `node ${ask.from} is not known as a member here`);
+      throw new PeerError('NOT_A_MEMBER', `node ${ask.from} is not a known member`);
     }
   }
 
@@ -118,7 +120,7 @@ export class SnapshotServer {
     // Whoever asks anew has given up what it was sent before.
     for (const upload of this.#uploads.values()) if (upload.to === to) await this.#end(upload);
     if (this.#uploads.size + this.#preparing >= UPLOADS_MAX) {
-      throw new PeerError('BUSY', `${UPLOADS_MAX} states are being handed out already`);
+      throw new PeerError('BUSY', `the limit of ${UPLOADS_MAX} concurrent snapshot transfers has been reached`);
     }
     this.#preparing += 1;
     try {
@@ -136,7 +138,7 @@ export class SnapshotServer {
   #resumed(by: NodeId, { transferId }: { readonly transferId: number }): SnapshotUpload {
     const upload = this.#uploads.get(transferId);
     if (upload?.to === by) return upload;
-    throw new PeerError('REFUSED', 'this transfer was given up');
+    throw new PeerError('REFUSED', 'the snapshot transfer was aborted');
   }
 
   #linger(upload: SnapshotUpload): void {

@@ -48,7 +48,7 @@ export class SnapshotUpload {
    * @throws {PeerError} REFUSED when `from` is no place to go on at, STALLED, CLOSED
    */
   stream(conversation: Conversation, from: number, pace: BytePace): Promise<void> {
-    this.#conversation?.abort(new PeerError('CLOSED', 'the state is asked for on another stream'));
+    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot transfer moved to another stream'));
     this.#conversation = conversation;
     const streaming = this.#streaming
       .then(() => this.#send(conversation, from, pace))
@@ -63,7 +63,7 @@ export class SnapshotUpload {
   async release(): Promise<void> {
     if (this.#isReleased) return;
     this.#isReleased = true;
-    this.#conversation?.abort(new PeerError('CLOSED', 'the state is no longer served'));
+    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot is no longer available'));
     await this.#streaming;
     await this.#chunks.return?.();
     await this.state.release();
@@ -71,7 +71,7 @@ export class SnapshotUpload {
 
   async #send(conversation: Conversation, from: number, pace: BytePace): Promise<void> {
     if (this.#isReleased || from < this.#received || from > this.#received + this.#window.length) {
-      throw new PeerError('REFUSED', `this transfer cannot go on at chunk ${from}`);
+      throw new PeerError('REFUSED', `cannot resume the snapshot transfer at chunk ${from}`);
     }
     this.#note(from);
     for (let next = from; ; next += 1) {
@@ -114,7 +114,8 @@ export class SnapshotUpload {
   }
 
   #note(received: number): void {
-    if (received > this.#received + this.#window.length) throw new PeerError('MALFORMED', `chunk ${received} received`);
+    if (received > this.#received + this.#window.length)
+      throw new PeerError('MALFORMED', `unexpected acknowledgement of chunk ${received}`);
     this.#window.splice(0, Math.max(0, received - this.#received));
     this.#received = Math.max(this.#received, received);
   }

@@ -48,7 +48,7 @@ export class CacheKeeper {
         if (this.#node.isLeader()) for (const cache of this.#caches) await this.#keep(cache);
       } catch (error) {
         // The next time will do. Without a majority nothing new comes into the cache either.
-        if (!this.#isStopped) this.#node.report('warn', `a cache was not looked through: ${problemOf(error)}`);
+        if (!this.#isStopped) this.#node.report('warn', `cache eviction scan failed: ${problemOf(error)}`);
       }
       this.#plan(Math.max(periodMsMin, restFactor * (performance.now() - beganMs)));
     }, afterMs);
@@ -68,7 +68,7 @@ export class CacheKeeper {
       }
       unused += await this.#delete(items.filter(isUnused));
     });
-    if (unused > 0) this.#node.report('debug', 'keys of a cache had their time', { database, keys: unused });
+    if (unused > 0) this.#node.report('debug', 'evicted idle cache keys', { database, keys: unused });
     if (ages.totalBytes <= sizeBytesMax) return;
     const accessedBefore = Math.floor(nowMs() - ages.ageWithin(sizeBytesMax * keptPart));
     let evicted = 0;
@@ -82,7 +82,10 @@ export class CacheKeeper {
       });
       evicted += await this.#delete(going);
     });
-    this.#node.report('info', 'a cache was full: keys used longest ago were deleted', { database, keys: evicted });
+    this.#node.report('info', 'cache size limit exceeded; evicted least recently used keys', {
+      database,
+      keys: evicted,
+    });
   }
 
   async #eachPage(

@@ -52,7 +52,9 @@ function config({ port: { keyEvents }, requester }: ClientSession, args: readonl
     const [name, value] = [String(args[at]).toLowerCase(), String(args[at + 1])];
     if (name === eventsSetting) flags = eventFlagsIn(value);
     else if (!layout.test(name) && settings[name] !== value) {
-      throw new ReplyError('ERR CONFIG SET failed - the options of holdfast start are set when a node starts');
+      throw new ReplyError(
+        'ERR CONFIG SET failed - this setting cannot be changed at runtime; see holdfast start --help',
+      );
     }
   }
   audit(requester, 'config|set', `${eventsSetting}=${flags}`);

@@ -277,7 +277,7 @@ export class Connection implements ClientSession {
     try {
       authorize(command, args, this);
       if (command.kind === 'database') {
-        throw new ReplyError(`ERR '${command.name}' is not possible within a transaction here`);
+        throw new ReplyError(`ERR '${command.name}' is not supported inside a transaction`);
       }
       const { requestBytes } = this.#reader;
       if (command.kind === 'keys') {

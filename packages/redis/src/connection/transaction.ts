@@ -41,7 +41,7 @@ export class Transaction implements Task {
   add(step: Step, sizeBytes: number): void {
     this.#sizeBytes += sizeBytes;
     if (this.#steps.length >= stepsMax || this.#sizeBytes > requestBytesMax) {
-      throw new ReplyError(`ERR the transaction is longer than ${stepsMax} commands or ${requestBytesMax} bytes`);
+      throw new ReplyError(`ERR the transaction exceeds the limit of ${stepsMax} commands or ${requestBytesMax} bytes`);
     }
     this.#steps.push(step);
   }

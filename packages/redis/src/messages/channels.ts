@@ -44,7 +44,7 @@ class Subscriptions {
   checkRoom(subscriber: Subscriber, names: readonly string[]): void {
     const own = this.of(subscriber);
     if (own.size + names.filter((name) => !own.has(name)).length <= subscriptionsMax) return;
-    throw new ReplyError(`ERR a connection has at most ${subscriptionsMax} subscriptions: open another one`);
+    throw new ReplyError(`ERR the limit is ${subscriptionsMax} subscriptions per connection; open another connection`);
   }
 
   add(subscriber: Subscriber, name: string): void {

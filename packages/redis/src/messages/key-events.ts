@@ -83,7 +83,7 @@ export class KeyEvents {
       if (this.#watch !== watch) return;
       this.#watch = undefined;
       if (!this.#channels.areKeysWanted) return;
-      this.#report('warn', `subscribers of Redis missed events, and were disconnected: ${problemOf(error)}`);
+      this.#report('warn', `disconnected Redis subscribers that missed keyspace notifications: ${problemOf(error)}`);
       this.#channels.dropListenersOfKeys();
     }
   }

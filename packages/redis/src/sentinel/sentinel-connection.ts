@@ -182,7 +182,9 @@ export class SentinelConnection {
       return;
     }
     if (isOn && (count() + given.length > subscriptionsMax || given.some(({ length }) => length > channelBytesMax))) {
-      this.#write(new ReplyError(`ERR at most ${subscriptionsMax} channels of ${channelBytesMax} bytes are possible`));
+      this.#write(
+        new ReplyError(`ERR the limit is ${subscriptionsMax} channels, with names of up to ${channelBytesMax} bytes`),
+      );
       return;
     }
     const names = given.length > 0 ? given : [...own];

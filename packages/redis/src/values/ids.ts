@@ -38,7 +38,7 @@ export function checkLegacyId(id: string): void {
 }
 
 function keyTooLong(bytesMax: number): ReplyError {
-  return new ReplyError(`ERR key is too long: at most ${bytesMax} bytes are possible`);
+  return new ReplyError(`ERR key is too long: the limit is ${bytesMax} bytes`);
 }
 
 function nameOf(key: Buffer): string {

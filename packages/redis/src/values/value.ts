@@ -41,14 +41,17 @@ function decodeHash(data: Uint8Array): Hash {
   try {
     for (const [name, { valueStart, end }] of readFields(data)) hash.set(name, data.subarray(valueStart, end));
   } catch {
-    throw new ReplyError('WRONGTYPE The session of this key holds a map that is no hash: its keys are not text');
+    throw new ReplyError(
+      'WRONGTYPE The session at this key is a map with non-string keys and cannot be used as a hash',
+    );
   }
   return hash;
 }
 
 function decodeSet(data: Uint8Array): Members {
   const items = decodeStored(data);
-  if (!Array.isArray(items)) throw new ReplyError('WRONGTYPE The session of this key holds a list that cannot be read');
+  if (!Array.isArray(items))
+    throw new ReplyError('WRONGTYPE The session at this key contains a list that cannot be decoded');
   return new Set(items.map((item: unknown) => memberOf(item).toString('latin1')));
 }
 

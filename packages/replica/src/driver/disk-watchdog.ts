@@ -76,11 +76,11 @@ export class DiskWatchdog {
       const fields = { waitingMs: Math.round(this.#runMs - (oldest ?? 0)), isLeader: raft.isLeader };
       report(
         'warn',
-        'the disk of the log does not answer; this node neither leads nor campaigns until it does',
+        'the log disk is unresponsive; this node will not act as leader or start elections until it recovers',
         fields,
       );
     } else {
-      report('info', 'the disk of the log answers again');
+      report('info', 'the log disk is responding again');
     }
   }
 
@@ -91,7 +91,7 @@ export class DiskWatchdog {
     if (!hasOthers) return;
     this.#handOverUntilMs ??= this.#runMs + HAND_OVER_MS;
     if (this.#runMs >= this.#handOverUntilMs) {
-      report('warn', 'no other voter took over in time: stepping down');
+      report('warn', 'leadership transfer timed out; stepping down');
       stepDown();
       return;
     }

@@ -119,13 +119,13 @@ export class Membership {
       if (oldId === raft.id && conf().voters.length === 1) return changeOf(add);
       return changeOf(add, { type: 'ConfChangeRemoveNode', nodeId: oldId });
     };
-    await this.#agree({ what: `replacing node ${oldId} by ${newId}`, isDone, check, change }, timeoutMs);
+    await this.#agree({ what: `replacing node ${oldId} with node ${newId}`, isDone, check, change }, timeoutMs);
   }
 
   /** @throws {RequestError} VALIDATION unless that node may vote */
   #checkCandidate(nodeId: NodeId): void {
     if (this.#ports.conf().voters.includes(nodeId) || this.#hasCaughtUp(nodeId)) return;
-    throw refused(`node ${nodeId} has not caught up yet`, 'try again when it follows: see holdfast status');
+    throw refused(`node ${nodeId} has not caught up yet`, 'retry when it has caught up; see holdfast status');
   }
 
   /** Proposes a change until it has taken effect: a proposal may be lost, or come while another change is open. */
@@ -135,11 +135,14 @@ export class Membership {
     let proposedAtMs: number | undefined;
     for (;;) {
       // What is done is for the leader to say, too: others may lag.
-      if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'only the leader changes the members' });
+      if (!raft.isLeader)
+        throw new RequestError({ code: 'NOT_READY', problem: 'only the leader can change the membership' });
       if (isDone() && areMembersKnown()) return;
       const nowMs = clock.monotonicMs();
       if (nowMs >= untilMs) {
-        const problem = isDone() ? 'is agreed on, but not yet known to a majority' : 'was not agreed on in time';
+        const problem = isDone()
+          ? 'is committed, but a majority has not yet confirmed it'
+          : 'was not committed before the timeout';
         throw new RequestError({ code: 'NO_QUORUM', problem: `${what} ${problem}` });
       }
       const isDue = proposedAtMs === undefined || nowMs - proposedAtMs >= PROPOSE_AGAIN_MS;
@@ -246,19 +249,24 @@ export class Membership {
     const { raft, conf, member, isRemoved } = this.#ports;
     if (isRemoved(nodeId)) return;
     const name = member(nodeId)?.name ?? `node ${nodeId}`;
-    if (!isMember(conf(), nodeId)) throw refused(`${name} is no member`, 'choose one that is: see holdfast members');
+    if (!isMember(conf(), nodeId))
+      throw refused(`${name} is not a member`, 'choose a member shown by holdfast members');
     const { voters } = conf();
     if (!voters.includes(nodeId)) return;
     const rest = new Set(voters.filter((id) => id !== nodeId));
     if (newId !== undefined) rest.add(newId);
-    if (rest.size === 0) throw refused(`${name} is the last voter`, 'a cluster needs one; stop it to end the cluster');
+    if (rest.size === 0)
+      throw refused(
+        `${name} is the last voter`,
+        'a cluster needs at least one voter; to shut the cluster down, stop the node',
+      );
     const reachable = [...rest].filter((id) => this.#isReachable(id));
     if (reachable.length <= rest.size / 2) {
-      const problem = `without ${name} ${reachable.length} of ${rest.size} voters would be reachable: no majority`;
-      throw refused(problem, 'start the others first, or add members');
+      const problem = `removing ${name} would lose the quorum: only ${reachable.length} of ${rest.size} voters would be reachable`;
+      throw refused(problem, 'start the unreachable voters first, or add members');
     }
     if (nodeId === raft.id && voters.length > 1 && this.#heir() === undefined) {
-      throw refused('no other voter could lead now', 'start or add one: see holdfast status');
+      throw refused('no other voter is available to become leader', 'start or add a voter; see holdfast status');
     }
   }
 }

@@ -64,7 +64,7 @@ export class PeerMemoryFile {
       () => {
         this.#savedChanges = changes;
       },
-      (error) => report('warn', 'what peers promised could not be noted', { problem: String(error) }),
+      (error) => report('warn', 'failed to save the acknowledged state of peers', { problem: String(error) }),
     );
     await this.#saving;
   }

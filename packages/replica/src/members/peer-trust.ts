@@ -72,7 +72,7 @@ export class PeerTrust {
     if (refusal !== undefined) {
       const { bootCounter, term, lastIndex } = claim;
       const fields = { nodeId, refusal, bootCounter, term, lastIndex };
-      this.#ports.report('error', 'a peer holds less than it promised; it must be replaced', fields);
+      this.#ports.report('error', 'a peer has lost data that it acknowledged; it must be replaced', fields);
     }
     return refusal;
   }
@@ -109,8 +109,8 @@ export class PeerTrust {
 function rolledBack(by: NodeId, refusal: ClaimRefusal): RequestError {
   return new RequestError({
     code: 'CORRUPT',
-    problem: `node ${by} remembers more of this node than its data directory holds: it went back in time (${refusal})`,
-    hint: 'start it again: its data is moved aside, and the others fill it anew under a new id',
+    problem: `this node's data directory was rolled back: node ${by} has seen a newer state of it (${refusal})`,
+    hint: 'restart the node: it will move its data aside and resynchronize under a new id',
   });
 }
 
@@ -118,6 +118,6 @@ function removed(): RequestError {
   return new RequestError({
     code: 'NOT_AUTHORISED',
     problem: 'this node was removed from the cluster',
-    hint: 'to bring it back, start it with an empty data directory and --join',
+    hint: 'to rejoin, start it with an empty data directory and --join',
   });
 }

@@ -115,7 +115,7 @@ export class Queries {
     if (this.#awaitingTime.length >= AWAITING_TIME_MAX) {
       read.target.fail(read.number, {
         code: 'OVERLOADED',
-        problem: 'too many reads of expiring sessions wait already',
+        problem: 'too many pending reads of expiring sessions',
       });
       return;
     }
@@ -260,7 +260,7 @@ function notFound(read: WaitingRead, id: string): void {
 }
 
 /** Nothing wrong was told, and another node can answer: this one ends, and begins anew if it can. */
-const withoutEngine: Failure = { code: 'NOT_READY', problem: 'the engine of this node has failed' };
+const withoutEngine: Failure = { code: 'NOT_READY', problem: "this node's storage engine has failed" };
 
 function isEngineFailure(error: unknown): boolean {
   return error instanceof StorageError && error.code.startsWith('ENGINE_');

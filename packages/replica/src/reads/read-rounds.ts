@@ -65,7 +65,7 @@ export class ReadRounds {
     if (this.#count >= READS_MAX) {
       read.target.fail(read.number, {
         code: 'OVERLOADED',
-        problem: `this node has ${this.#count} reads waiting already`,
+        problem: `this node has too many pending reads (${this.#count})`,
       });
       return;
     }
@@ -177,4 +177,7 @@ const unconfirmed: Failure = {
   code: 'NO_QUORUM',
   problem: 'no leader confirmed the read in time: a majority of the voters must be reachable',
 };
-const behind: Failure = { code: 'NOT_READY', problem: 'this node is too far behind to answer the read in time' };
+const behind: Failure = {
+  code: 'NOT_READY',
+  problem: 'the read timed out because this node lags too far behind the leader',
+};

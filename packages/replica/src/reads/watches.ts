@@ -61,7 +61,10 @@ export class Watches {
       return;
     }
     if (this.#waiting.size >= WATCHES_MAX) {
-      target.fail(number, { code: 'OVERLOADED', problem: `this node has ${this.#waiting.size} watchers waiting` });
+      target.fail(number, {
+        code: 'OVERLOADED',
+        problem: `this node has too many waiting watchers (${this.#waiting.size})`,
+      });
       return;
     }
     if (this.#waiting.size === 0) this.#revision = revision;

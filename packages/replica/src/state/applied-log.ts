@@ -52,10 +52,10 @@ export class AppliedLog {
   serve(after: LogPlace, indexMax: LogIndex): readonly LogEntry[] {
     const appliedMax = Math.min(indexMax, this.#ports.machine().appliedIndex);
     if (after.index >= appliedMax) {
-      throw new RequestError({ code: 'NOT_READY', problem: `entry ${after.index + 1} is not applied here yet` });
+      throw new RequestError({ code: 'NOT_READY', problem: `this node has not applied entry ${after.index + 1} yet` });
     }
     const entries = this.#own(after, appliedMax);
-    if (entries === undefined) throw gap(`the log here does not reach back to entry ${after.index + 1}`);
+    if (entries === undefined) throw gap(`this node no longer has log entry ${after.index + 1}`);
     return entries;
   }
 
@@ -65,7 +65,7 @@ export class AppliedLog {
     const { index } = after;
     if (index < log.firstIndex() - 1) return undefined;
     if (log.term(index) !== after.term)
-      throw gap(`entry ${index} of this cluster is not the one that the backup ends at`);
+      throw gap(`log entry ${index} of this cluster does not match the last entry of the backup`);
     const high = Math.min(indexMax, index + SLICE_ENTRIES_MAX) + 1;
     return log.entries(index + 1, high, SLICE_BYTES)?.map((entry) => ({
       index: entry.index,

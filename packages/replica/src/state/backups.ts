@@ -58,7 +58,7 @@ export class Backups {
     if (this.#open.size >= OPEN_MAX) {
       throw new RequestError({
         code: 'OVERLOADED',
-        problem: `${OPEN_MAX} backups are being read from this node already`,
+        problem: `this node has reached its limit of ${OPEN_MAX} concurrent backups`,
       });
     }
     const { randomBytes, clusterId, isSealed } = this.#ports;
@@ -86,10 +86,10 @@ export class Backups {
     machine().restores.refuseWhileMoving();
     const { facts, appliedIndex: index, appliedTerm: term } = machine();
     if (since.index > index)
-      throw gap(`the log of this cluster ends at entry ${index}, and the backup at ${since.index}`);
+      throw gap(`the cluster's log ends at entry ${index}, but the backup ends at entry ${since.index}`);
     if (since.machineVersion !== facts.version) {
       throw gap(
-        `the cluster works as version ${facts.version} of the state machine, the backup as ${since.machineVersion}`,
+        `the cluster uses state machine version ${facts.version}, but the backup uses version ${since.machineVersion}`,
       );
     }
     const slices = this.appliedLog.read(since, index);
@@ -107,11 +107,11 @@ export class Backups {
   /** @throws {RequestError} VALIDATION for a backup that is not open here, or a chunk that is not next */
   async read(backupId: string, number: number): Promise<Answers['backup-read']> {
     const backup = this.#open.get(backupId);
-    if (backup === undefined) throw refused('this backup is not open on the node that was asked');
+    if (backup === undefined) throw refused('this backup is not in progress on this node');
     backup.timer.cancel();
     backup.timer = this.#closeLater(backupId);
     if (number === backup.count - 1) return { chunk: backup.last };
-    if (number !== backup.count || backup.isReading) throw refused(`chunk ${number} of the backup is not the next`);
+    if (number !== backup.count || backup.isReading) throw refused(`backup chunk ${number} was requested out of order`);
     backup.isReading = true;
     try {
       const next = await backup.chunks.next();
@@ -146,5 +146,5 @@ export class Backups {
 }
 
 function refused(problem: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint: 'begin the backup again' });
+  return new RequestError({ code: 'VALIDATION', problem, hint: 'restart the backup' });
 }

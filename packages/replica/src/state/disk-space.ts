@@ -95,7 +95,7 @@ export class DiskSpace {
       this.#note(isFull ? 'full' : freeBytes < wanted ? 'low' : 'ok', { directory, freeBytes, reserveBytes });
       if (this.#room === 'ok' && !ballast.isHeld) await ballast.hold();
     } catch (error) {
-      report('debug', 'the room on the disk could not be told', { problem: String(error) });
+      report('debug', 'failed to determine free disk space', { problem: String(error) });
     }
     if (this.#isStopped) return;
     if (this.#room === 'low') onLow();
@@ -107,8 +107,8 @@ export class DiskSpace {
     if (room === this.#room) return;
     this.#room = room;
     const fields = { event: 'disk', disk: room, ...facts };
-    if (room === 'ok') report('warn', 'the disk has room again', fields);
-    else if (room === 'low') report('warn', 'the disk is nearly full: this node wants no more data', fields);
-    else report('error', 'the disk is full: the log has no room for its next file', fields);
+    if (room === 'ok') report('warn', 'the disk has free space again', fields);
+    else if (room === 'low') report('warn', 'the disk is nearly full; free some disk space', fields);
+    else report('error', 'the disk is full: cannot allocate the next log file', fields);
   }
 }

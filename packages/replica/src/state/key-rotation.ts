@@ -69,8 +69,8 @@ export class KeyRotation {
     if (keyring === undefined || readKeys === undefined) {
       throw new RequestError({
         code: 'VALIDATION',
-        problem: `node ${name} does not encrypt`,
-        hint: 'start it with an empty directory, --encryption-key-file and --join: the others send it their data',
+        problem: `encryption at rest is not enabled on node ${name}`,
+        hint: 'start it with an empty directory, --encryption-key-file and --join to resynchronize from the other members',
       });
     }
     if (this.#running !== undefined || this.#isStopped) return;
@@ -81,8 +81,8 @@ export class KeyRotation {
     if (missing !== undefined) {
       throw new RequestError({
         code: 'VALIDATION',
-        problem: `files of node ${name} are sealed with key ${missing}, which its key file no longer holds`,
-        hint: 'put the key back until no node uses it: see holdfast key status',
+        problem: `files on node ${name} are encrypted with key ${missing}, which is no longer in its key file`,
+        hint: 'restore the key and keep it until no node uses it; see holdfast key status',
       });
     }
     keyring.replace(keys);
@@ -94,7 +94,7 @@ export class KeyRotation {
         if (this.#isStopped) return;
         const problem = problemOf(error);
         this.#state = { phase: 'failed', records: this.#state?.records ?? 0, problem };
-        report('error', 'the rotation of keys failed; begin it again', { problem });
+        report('error', 'key rotation failed; run it again', { problem });
       })
       .finally(() => {
         this.#running = undefined;
@@ -109,7 +109,7 @@ export class KeyRotation {
     await engine.renewKey((count) => {
       if (this.#isStopped) throw new Error('the node is stopping');
       // An engine that runs out of room must be opened again: what is not sealed anew yet is so by the next rotation.
-      if (!keeper.hasRoom) throw new Error('the disk is nearly full; make room, then begin it again');
+      if (!keeper.hasRoom) throw new Error('the disk is nearly full; free some disk space, then retry the rotation');
       records = count;
       this.#state = { phase: 'state', records, problem: null };
     });

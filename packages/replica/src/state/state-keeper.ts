@@ -288,7 +288,7 @@ export class StateKeeper {
     }
     if (isShort || held.length === 0 || log.sizeBytes() > backupLogBytesMax) await log.compact(checkpointIndex);
     for (const index of held.filter((one) => log.firstIndex() - 1 > one)) {
-      report('warn', 'the log for the next incremental backup is no longer kept here', { fromIndex: index + 1 });
+      report('warn', 'this node no longer retains the log for the next incremental backup', { fromIndex: index + 1 });
     }
   }
 
@@ -318,7 +318,7 @@ export class StateKeeper {
       // A snapshot that does not fit leaves everything as it was; it is tried again when it is due the next time.
       if (isNoRoom(error)) {
         this.#leftBytes = this.#ports.log.sizeBytes();
-        this.#ports.report('warn', 'the state could not be written', { problem: problemOf(error) });
+        this.#ports.report('warn', 'failed to write the state to disk', { problem: problemOf(error) });
       } else this.#ports.onFatal(error);
     });
   }

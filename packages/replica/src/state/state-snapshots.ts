@@ -29,7 +29,7 @@ export interface ServedState extends IncomingState {
   readonly release: () => Promise<void>;
 }
 
-const installing: Failure = { code: 'NOT_READY', problem: 'this node is taking over the state of another' };
+const installing: Failure = { code: 'NOT_READY', problem: 'this node is installing a snapshot' };
 /** The leader tells a peer again that it needs a state: it may not have heard, or found nobody to fetch it from. */
 const ANNOUNCE_AGAIN_MS = 3_000;
 /** A member that is asked for a state newer than its own waits this long to get there. */
@@ -111,7 +111,7 @@ export class StateSnapshots {
   async serve(indexMin: LogIndex): Promise<ServedState> {
     const { machine, waiters } = this.#ports;
     await waiters.wait(indexMin, SERVE_WAIT_MS);
-    if (this.replacing !== undefined) throw new PeerError('BUSY', 'the state here is being replaced');
+    if (this.replacing !== undefined) throw new PeerError('BUSY', 'this node is installing a snapshot');
     return machine().snapshotChunks();
   }
 
@@ -145,7 +145,7 @@ export class StateSnapshots {
       if (!signal.aborted) this.#step(meta);
     } catch (error) {
       // The leader announces it again.
-      if (!signal.aborted) report('warn', 'a state was not fetched', { problem: problemOf(error) });
+      if (!signal.aborted) report('warn', 'failed to fetch a snapshot', { problem: problemOf(error) });
     } finally {
       this.#isFetching = false;
     }

@@ -59,10 +59,10 @@ export class StateVerification {
       onFatal(error);
       return;
     }
-    report('info', 'the state is whole', { tookMs: Math.round(clock.monotonicMs() - beganMs) });
+    report('info', 'the stored state passed verification', { tookMs: Math.round(clock.monotonicMs() - beganMs) });
     this.#isWhole = true;
     this.#tellDone();
   }
 }
 
-const verifying: Failure = { code: 'NOT_READY', problem: 'this node is checking the state that it kept' };
+const verifying: Failure = { code: 'NOT_READY', problem: 'this node is verifying its stored state' };

@@ -146,7 +146,7 @@ async function rebuild(
     const machine = await fill(engine, ports, log, snapshotFiles, options);
     if (isOnDisk && isEngineAside(directory)) {
       await dropEngineAside(directory);
-      ports.report?.('info', 'another engine is built; the one that was set aside is removed');
+      ports.report?.('info', 'rebuilt the storage engine and removed the old one');
     }
     return { engine, machine };
   } catch (error) {
@@ -178,7 +178,7 @@ async function fill(
   const empty = await SessionMachine.open(engine, options);
   if (isCovered(empty, log)) return empty;
   try {
-    if (fetchState === undefined) throw damage ?? new Error('there is nobody to ask for it');
+    if (fetchState === undefined) throw damage ?? new Error('no member is available to send a snapshot');
     const fetched = await fetchedState(fetchState, log, snapshotFiles);
     return await SessionMachine.install(engine, snapshotFiles.read(fetched), options);
   } catch (error) {
@@ -200,11 +200,12 @@ async function fetchedState(
   const indexMin = log.firstIndex() - 1;
   let kept: SnapshotMeta | undefined;
   await fetchState(indexMin, async ({ meta, chunks }) => {
-    if (meta.index < indexMin) throw new Error(`a state as of ${meta.index} was sent instead of ${indexMin}`);
+    if (meta.index < indexMin)
+      throw new Error(`received a snapshot at index ${meta.index}, expected at least ${indexMin}`);
     await snapshotFiles.keep(meta, chunks);
     kept = meta;
   });
-  if (kept === undefined) throw new Error('no state was taken over');
+  if (kept === undefined) throw new Error('no snapshot was installed');
   if (log.term(kept.index) !== kept.term) await beginBehind(log, kept);
   return kept;
 }
@@ -220,9 +221,9 @@ function beginBehind(log: Log, snapshot: SnapshotMeta): Promise<void> {
 }
 
 function lostState(directory: string, log: Log, cause: unknown): RequestError {
-  const problem = `the state in ${directory} is lost: the log begins at ${log.firstIndex()}, no snapshot reaches it, and no member gave it`;
+  const problem = `the state in ${directory} is lost: the log starts at entry ${log.firstIndex()}, and no snapshot of the earlier entries is available locally or from another member`;
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  const hint = 'nothing was deleted. Start it again once others run: they fill it again';
+  const hint = 'nothing was deleted. Restart this node when the other members are running so that it can resynchronize';
   return new RequestError({ code: 'CORRUPT', problem: `${problem}${why}`, hint }, { cause });
 }
 
@@ -246,7 +247,7 @@ async function openKept(
 ): Promise<{ engine: Engine; machine: SessionMachine } | undefined> {
   // Found to be damaged while it was read: it may look sound now.
   if (isStored(engineOptions) && isEngineAside(directory.engineDirectory)) {
-    report('warn', 'the engine was set aside, as it could not be used; it is built anew');
+    report('warn', 'moved the unusable storage engine aside; rebuilding it');
     return undefined;
   }
   let engine: Engine | undefined;
@@ -258,17 +259,21 @@ async function openKept(
     if (isStored(engineOptions)) {
       const { appliedIndex } = machine;
       // One that was empty is no loss: so begins who founds a cluster with others.
-      report(appliedIndex === 0 ? 'info' : 'warn', 'the log does not reach back to the engine; it is built anew', {
-        appliedIndex,
-        logFrom: log.firstIndex(),
-      });
+      report(
+        appliedIndex === 0 ? 'info' : 'warn',
+        'the storage engine is older than the start of the log; rebuilding it',
+        {
+          appliedIndex,
+          logFrom: log.firstIndex(),
+        },
+      );
     }
   } catch (error) {
     if (!isDamage(error)) {
       await engine?.close();
       throw error;
     }
-    report('error', 'the engine is damaged; it is built anew', { problem: error.message });
+    report('error', 'the storage engine is damaged; rebuilding it', { problem: error.message });
   }
   await engine?.close();
   return undefined;

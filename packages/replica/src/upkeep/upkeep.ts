@@ -22,7 +22,7 @@ export class Upkeep {
       clock,
       commands,
       newIdentity: () => ({ clientId: randomBytes(16), bornMs: nowMs() }),
-      onError: (error) => report('warn', 'reads were not counted', { problem: problemOf(error) }),
+      onError: (error) => report('warn', 'failed to record access counts', { problem: problemOf(error) }),
     });
     this.sweeper = new Sweeper({
       clock,
@@ -31,7 +31,7 @@ export class Upkeep {
       isLeader,
       nowMs,
       intervalMs: settings.cleanupIntervalMs,
-      onError: (error) => report('warn', 'a sweep of expired sessions failed', { problem: problemOf(error) }),
+      onError: (error) => report('warn', 'cleanup of expired sessions failed', { problem: problemOf(error) }),
       meters,
     });
     this.versions = new VersionSwitch({

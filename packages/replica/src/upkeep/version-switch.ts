@@ -60,6 +60,6 @@ export class VersionSwitch {
     const { version, commonVersion } = machine();
     if (!isLeader() || commonVersion <= version) return;
     const switched = await commands.run({ type: 'set-version', version: commonVersion }, { timeoutMs });
-    report('info', 'every member has been upgraded: the state machine works at a new version', { ...switched });
+    report('info', 'every member has been upgraded; switched to a new state machine version', { ...switched });
   }
 }

@@ -112,7 +112,7 @@ export class Proposals {
     if (this.#commandCount >= COMMANDS_MAX || this.#sizeBytes[budget] + body.length > bytesMax) {
       target.fail(number, {
         code: 'OVERLOADED',
-        problem: `this node has ${this.#commandCount} writes (${this.sizeBytes} bytes) waiting already`,
+        problem: `this node has too many pending writes: ${this.#commandCount} (${this.sizeBytes} bytes)`,
       });
       return;
     }
@@ -182,7 +182,8 @@ export class Proposals {
       const command = batch.commands[position];
       const reply = replies[position];
       if (command === undefined) waiter.target.reply(waiter.number, 'store', {});
-      else if (reply === undefined) waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'no reply' });
+      else if (reply === undefined)
+        waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
       // The node's own commands do not look at the operation.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
       else waiter.target.fail(waiter.number, reply.failure);
@@ -317,7 +318,7 @@ export class Proposals {
 
   #lateFailure(batch: Batch, position: number): Failure {
     if (batch.proposedAtMs === undefined) {
-      return { code: 'NO_QUORUM', problem: 'no leader with a majority was found in time; nothing was written' };
+      return { code: 'NO_QUORUM', problem: 'timed out waiting for a leader with a quorum; nothing was written' };
     }
     const identity = batch.commands[position]?.identity;
     return {

@@ -92,5 +92,5 @@ export class StoreGate {
 
 const noSpace: Failure = {
   code: 'NO_SPACE',
-  problem: 'too few nodes have room on their disks: only reads and what makes no more data are served',
+  problem: 'too few nodes have free disk space: only reads and writes that add no data are accepted',
 };

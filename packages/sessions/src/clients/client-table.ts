@@ -39,8 +39,8 @@ const clientHeadBytes = 32;
 
 const contradiction: Failure = {
   code: 'VALIDATION',
-  problem: 'a request claims that it was answered before it was sent',
-  hint: 'send the lowest sequence that is still unanswered, this one included',
+  problem: "the request's sequence number is below its lowest pending sequence number",
+  hint: 'send the lowest sequence number still awaiting a reply, including this request',
 };
 
 /** The dedupe table. All decisions depend on log time only, so every node keeps and forgets the same clients. */
@@ -128,16 +128,17 @@ export class ClientTable {
     const { clientKeptBytesMax } = limits;
     const { largeBytes } = replies;
     if (sequence >= lowestUnanswered + limits.clientWindow) {
-      return `a client may have ${limits.clientWindow} unanswered writes; this one has more`;
+      return `this client has exceeded the limit of ${limits.clientWindow} pending writes`;
     }
-    if (this.#replyCount >= repliesMax) return `the cluster keeps ${repliesMax} unanswered writes already`;
+    if (this.#replyCount >= repliesMax)
+      return `the cluster has reached its limit of ${repliesMax} unacknowledged write replies`;
     // The lowest is taken: those behind it, which fill the room, can be forgotten only after it. So there are at most two
     // large replies beyond the limit, and small ones in all other places of the window: one item of a snapshot.
     if (largeBytes >= clientKeptBytesMax && sequence !== lowestUnanswered) {
-      return `the client has ${largeBytes} bytes of takes and transactions unanswered; the limit is ${clientKeptBytesMax}`;
+      return `this client has ${largeBytes} bytes of unacknowledged take and transaction replies; the limit is ${clientKeptBytesMax}`;
     }
     if (this.#largeBytes >= largeBytesMax) {
-      return `the cluster keeps ${this.#largeBytes} bytes of unanswered takes and transactions already`;
+      return `the cluster retains too many unacknowledged take and transaction replies (${this.#largeBytes} bytes)`;
     }
     return undefined;
   }
@@ -150,7 +151,7 @@ export class ClientTable {
     if (this.#clients.size >= limits.clientsMax) {
       return {
         code: 'OVERLOADED',
-        problem: `${limits.clientsMax} clients wrote within the last minutes; the cluster remembers no more`,
+        problem: `the cluster has reached its limit of ${limits.clientsMax} clients with recent writes`,
       };
     }
     return undefined;

@@ -40,7 +40,7 @@ export function writeReply(to: PackWriter, reply: Reply): void {
 export function decodeReply(code: number, body: Uint8Array): Reply {
   if (code === failureCode) return { ok: false, failure: decodeFailure(body) };
   if (!isClientCommandCode(code) && !isSystemCommandCode(code)) {
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `a kept reply is to operation ${code}` });
+    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `a cached reply has unknown operation code ${code}` });
   }
   const operation = operationOf(code) as CommandType;
   return { ok: true, operation, answer: decodeAnswer(operation, body) };

@@ -130,11 +130,11 @@ function progressOf(restore: RestoreState | null): string {
 
 /** What is asked of a machine whose engine another one has taken over. */
 export function closed(): RequestError {
-  return new RequestError({ code: 'NOT_READY', problem: 'the state of this node is being replaced' });
+  return new RequestError({ code: 'NOT_READY', problem: 'this node is installing a snapshot' });
 }
 
 function noRoom(): RequestError {
-  const problem = 'the disk of this node has no room for what must be written before the state is copied';
+  const problem = 'this node does not have enough disk space to flush its state for a snapshot';
   return new RequestError({ code: 'NO_SPACE', problem });
 }
 

@@ -51,7 +51,7 @@ export function readEvent(from: PackReader): SessionEvent {
   const order = from.integer();
   const type = from.text();
   const known = eventTypes.find((name) => name === type);
-  if (known === undefined) throw new RequestError({ code: 'INTERNAL', problem: `an event of type ${type}` });
+  if (known === undefined) throw new RequestError({ code: 'INTERNAL', problem: `unknown event type ${type}` });
   const [id, timeMs] = [from.text(), from.integer()];
   return { revision, order, type: known, id, timeMs, metadata: readMetadata(from), data: from.binaryOrNull() };
 }

@@ -93,7 +93,7 @@ export class RestoreMover {
     const { records, rosters, tombstones } = this.#ports;
     for (const part of [records, rosters, tombstones]) part.tidy();
     const chunk = staging.get(restore.moved);
-    if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is not there`);
+    if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is missing`);
     for (const record of readRestoreChunk(chunk, state.counters.shards, hashBytes)) {
       const became = this.#restoreOne(restore, record);
       if (became === 'restored') restore.restored += 1;

@@ -21,8 +21,8 @@ export function decodeCursor(cursor: string, filter: ListFilter, secret: string)
   if (id !== undefined && cursor.slice(0, 16) === checkOf(id, filter, secret)) return id;
   throw new RequestError({
     code: 'VALIDATION',
-    problem: 'the cursor does not belong to this list',
-    hint: 'give the cursor of the last page together with the same filters, or none to start again',
+    problem: 'the cursor is not valid for this query',
+    hint: "use the previous page's cursor with the same filters, or omit the cursor to start again",
   });
 }
 

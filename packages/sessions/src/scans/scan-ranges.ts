@@ -70,7 +70,7 @@ function prefixRange(prefix: Uint8Array): KeyRange {
 function noShard(shard: number, shards: number): RequestError {
   return new RequestError({
     code: 'VALIDATION',
-    problem: `there is no shard ${shard}: this cluster has 0-${shards - 1}`,
-    hint: 'holdfast stats tells how many sessions each shard has',
+    problem: `shard ${shard} does not exist: this cluster has shards 0-${shards - 1}`,
+    hint: 'run holdfast stats to list the shards',
   });
 }

@@ -55,9 +55,9 @@ export async function* readLogRange(
 ): AsyncGenerator<LogEntry> {
   let index = after;
   for await (const { kind, payload } of sealedItems(preambles.log, chunks, hashBytes)) {
-    if (kind !== itemKinds.entry) throw damagedSnapshot(`a part of the log holds items of kind ${kind}`);
+    if (kind !== itemKinds.entry) throw damagedSnapshot(`a log range contains unexpected items of kind ${kind}`);
     const entry = readEntry(payload);
-    if (entry.index !== index + 1) throw damagedSnapshot(`entry ${entry.index} stands behind entry ${index}`);
+    if (entry.index !== index + 1) throw damagedSnapshot(`entry ${entry.index} is out of order after entry ${index}`);
     index = entry.index;
     yield entry;
   }

@@ -46,7 +46,7 @@ export function recoveredSnapshot(
         yield [item(kind, payload)];
       }
     }
-    if (state === undefined) throw damagedSnapshot('it holds no state');
+    if (state === undefined) throw damagedSnapshot('the state record is missing');
     yield [item(itemKinds.seal, encodeArray([hash, ...state.counters.export()]))];
   }
   return toChunks(items());

@@ -19,19 +19,21 @@ export async function* sealedItems(
   let isSealed = false;
   for await (const item of fromChunks(chunks)) {
     const { kind, payload } = item;
-    if (isSealed) throw damagedSnapshot('there are items after its seal');
+    if (isSealed) throw damagedSnapshot('unexpected items after the checksum trailer');
     if (!isOpened) {
-      if (kind !== itemKinds.preamble) throw damagedSnapshot('it does not begin as one');
+      if (kind !== itemKinds.preamble) throw damagedSnapshot('invalid header');
       decoded(() => checkPreamble(magic, payload, builtInVersions));
       isOpened = true;
     } else if (kind === itemKinds.seal) {
-      const sealed = decoded(() => new Fields(decodeArray(payload, 'the seal'), 'the seal').integer('hash'));
-      if (sealed !== hash) throw damagedSnapshot('its bytes are not what they were');
+      const sealed = decoded(() =>
+        new Fields(decodeArray(payload, 'the checksum trailer'), 'the checksum trailer').integer('hash'),
+      );
+      if (sealed !== hash) throw damagedSnapshot('checksum mismatch');
       isSealed = true;
     } else yield item;
     hash = hashBytes(payload, hash) >>> 0;
   }
-  if (!isSealed) throw damagedSnapshot('it ends too early');
+  if (!isSealed) throw damagedSnapshot('it is truncated');
 }
 
 /** What cannot be decoded was written by nobody. */

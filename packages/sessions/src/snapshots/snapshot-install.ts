@@ -56,17 +56,17 @@ async function load(
   let isOpened = false;
   let isSealed = false;
   for await (const { kind, payload } of fromChunks(chunks)) {
-    if (isSealed) throw damagedSnapshot('there are items after its seal');
+    if (isSealed) throw damagedSnapshot('unexpected items after the checksum trailer');
     if (!isOpened) {
-      if (kind !== itemKinds.preamble) throw damagedSnapshot('it does not begin as one');
+      if (kind !== itemKinds.preamble) throw damagedSnapshot('invalid header');
       checkPreamble(preambles.state, payload, versions);
       isOpened = true;
     } else if (kind === itemKinds.state) {
-      if (state !== undefined) throw damagedSnapshot('it holds two states');
+      if (state !== undefined) throw damagedSnapshot('duplicate state record');
       state = decodeState(payload, versions);
       loaded = new ShardCounters(state.counters.shards);
     } else if (state === undefined) {
-      throw damagedSnapshot('its state does not come first');
+      throw damagedSnapshot('the state record is not the first item');
     } else if (kind === itemKinds.client) {
       const value = payload.slice(clientIdBytes);
       writes.push({ type: 'put', key: clientKey(payload.subarray(0, clientIdBytes)), value });
@@ -82,14 +82,17 @@ async function load(
       loadTombstone(payload, writes);
     } else if (kind === itemKinds.seal) {
       if (labelled !== rostered) {
-        throw damagedSnapshot(`${labelled} of its sessions have users, and the rosters of users hold ${rostered}`);
+        throw damagedSnapshot(`${labelled} sessions have a user, but the per-user indexes list ${rostered}`);
       }
       const chunks = isStaged(state.restore) ? state.restore.chunks : 0;
-      if (staged !== chunks) throw damagedSnapshot(`it holds ${staged} staged chunks of ${chunks}`);
+      if (staged !== chunks) throw damagedSnapshot(`it contains ${staged} of ${chunks} staged chunks`);
       checkSeal(payload, hash, state.counters, loaded);
       isSealed = true;
     } else {
-      throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state snapshot holds items of kind ${kind}` });
+      throw new RequestError({
+        code: 'UPGRADE_REQUIRED',
+        problem: `the state snapshot contains items of unknown kind ${kind}`,
+      });
     }
     hash = hashBytes(payload, hash) >>> 0;
     writesBytes += payload.length;
@@ -98,7 +101,7 @@ async function load(
     writes = [];
     writesBytes = 0;
   }
-  if (!isSealed || state === undefined) throw damagedSnapshot('it ends too early');
+  if (!isSealed || state === undefined) throw damagedSnapshot('it is truncated');
   await engine.write(writes);
   return state;
 }
@@ -117,12 +120,16 @@ function loadSession(
 
 /** @returns how many sessions it tells of */
 function loadRoster(payload: Uint8Array, writes: EngineWrite[]): number {
-  if (payload.length < 2) throw damagedSnapshot('a roster is too short');
+  if (payload.length < 2) throw damagedSnapshot('a per-user index is too short');
   const userEnd = 2 + viewOf(payload).getUint16(0);
-  if (userEnd > payload.length) throw damagedSnapshot('a roster is too short');
+  if (userEnd > payload.length) throw damagedSnapshot('a per-user index is too short');
   const value = payload.slice(userEnd);
   const { ids, untracked } = decodeRoster(value);
-  writes.push({ type: 'put', key: rosterKey(textIn(payload.subarray(2, userEnd), 'the user of a roster')), value });
+  writes.push({
+    type: 'put',
+    key: rosterKey(textIn(payload.subarray(2, userEnd), 'the user name in a per-user index')),
+    value,
+  });
   return ids.length + untracked;
 }
 
@@ -145,14 +152,14 @@ function loadTombstone(payload: Uint8Array, writes: EngineWrite[]): void {
 
 /** What was loaded, what the state says, and what the sender sealed must be the same. */
 function checkSeal(payload: Uint8Array, hash: number, stated: ShardCounters, loaded: ShardCounters): void {
-  const fields = new Fields(decodeArray(payload, 'the seal'), 'the seal');
-  if (fields.integer('hash') !== hash) throw damagedSnapshot('its bytes are not what they were');
+  const fields = new Fields(decodeArray(payload, 'the checksum trailer'), 'the checksum trailer');
+  if (fields.integer('hash') !== hash) throw damagedSnapshot('checksum mismatch');
   const numbers: number[] = [];
   while (fields.left > 0) numbers.push(fields.integer('counter'));
   const sealed = ShardCounters.import(numbers);
   if (!loaded.equals(stated) || !sealed.equals(stated)) {
     throw damagedSnapshot(
-      `it holds ${loaded.totalSessions()} sessions of ${loaded.totalBytes()} bytes, and should hold ${stated.totalSessions()} of ${stated.totalBytes()}, with other hashes`,
+      `state hash mismatch: found ${loaded.totalSessions()} sessions (${loaded.totalBytes()} bytes), expected ${stated.totalSessions()} (${stated.totalBytes()} bytes)`,
     );
   }
 }

@@ -89,7 +89,7 @@ export async function* fromChunks(chunks: AsyncIterable<Uint8Array>): AsyncGener
     neededBytes = 0;
     while (rest.length - at >= itemHeadBytes) {
       const length = viewOf(rest).getUint32(at + 1);
-      if (length > itemBytesMax) throw damagedSnapshot(`an item of ${length} bytes`);
+      if (length > itemBytesMax) throw damagedSnapshot(`invalid item size: ${length} bytes`);
       const end = at + itemHeadBytes + length;
       if (end > rest.length) {
         neededBytes = end - at;
@@ -101,7 +101,7 @@ export async function* fromChunks(chunks: AsyncIterable<Uint8Array>): AsyncGener
     pending = [rest.slice(at)];
     pendingBytes -= at;
   }
-  if (pendingBytes > 0) throw damagedSnapshot('it ends within an item');
+  if (pendingBytes > 0) throw damagedSnapshot('it is truncated in the middle of an item');
 }
 
 function concat(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
@@ -131,7 +131,8 @@ export function decodeSessionItem(item: Uint8Array, shards: number, hashBytes: H
     throw damagedSnapshot('the id of a session is not text');
   }
   const { head, data } = decodeSession(id, shards, item.subarray(idEnd, valueEnd));
-  if (data !== undefined && valueEnd < item.length) throw damagedSnapshot(`session ${id} is longer than it says`);
+  if (data !== undefined && valueEnd < item.length)
+    throw damagedSnapshot(`session ${id} is longer than its declared size`);
   return joinSession(head, data ?? item.slice(valueEnd), hashBytes);
 }
 
@@ -139,6 +140,6 @@ export function damagedSnapshot(problem: string): RequestError {
   return new RequestError({
     code: 'CORRUPT',
     problem: `the state snapshot is damaged: ${problem}`,
-    hint: 'it was not taken over; another one will be asked for',
+    hint: 'the snapshot was not installed; another one will be requested',
   });
 }

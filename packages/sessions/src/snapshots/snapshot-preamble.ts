@@ -14,13 +14,13 @@ export function encodePreamble(magic: string, version: number): Uint8Array {
 /** @throws {RequestError} CORRUPT, UPGRADE_REQUIRED, VALIDATION for bytes that cannot be decoded */
 export function checkPreamble(magic: string, payload: Uint8Array, versions: MachineVersions): void {
   const fields = new Fields(decodeArray(payload, 'the preamble'), 'the preamble');
-  if (fields.text('magic') !== magic) throw damagedSnapshot('it does not begin as one');
+  if (fields.text('magic') !== magic) throw damagedSnapshot('invalid header');
   const format = fields.integer('format');
   const version = fields.integer('machine version');
   if (format !== snapshotFormat) {
     throw new RequestError({
       code: 'UPGRADE_REQUIRED',
-      problem: `the state snapshot is of the unknown format ${format}`,
+      problem: `the state snapshot has unknown format ${format}`,
     });
   }
   if (version < versions.min || version > versions.max) throw upgradeRequired('the state snapshot', version, versions);

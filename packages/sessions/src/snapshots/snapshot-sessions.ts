@@ -14,7 +14,7 @@ export async function* sessionItems(
 ): AsyncGenerator<Uint8Array> {
   for await (const { kind, payload } of sealedItems(preambles.state, chunks, hashBytes)) {
     if (kind > itemKinds.tombstone) {
-      throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state holds items of kind ${kind}` });
+      throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state contains items of unknown kind ${kind}` });
     }
     if (kind === itemKinds.session) yield payload;
   }

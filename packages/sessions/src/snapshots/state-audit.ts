@@ -52,16 +52,18 @@ export class StateAudit {
     if (!this.#found.equals(counters)) {
       const [found, should] = [this.#found.totalSessions(), counters.totalSessions()];
       throw damagedState(
-        found === should
-          ? `some of ${found} sessions are not what they were`
-          : `${found} sessions are left of ${should}`,
+        found === should ? `hash mismatch among ${found} sessions` : `found ${found} sessions, expected ${should}`,
       );
     }
     if (this.#dataCount !== 0 || this.#dataSum !== 0) {
-      throw damagedState(`data of sessions that is kept apart is not what it was (${this.#dataCount})`);
+      throw damagedState(
+        `separately stored session data does not match its metadata (count difference: ${this.#dataCount})`,
+      );
     }
     if (this.#rostered !== this.#sessionsOfUsers) {
-      throw damagedState(`${this.#sessionsOfUsers} sessions have users, and the rosters tell of ${this.#rostered}`);
+      throw damagedState(
+        `${this.#sessionsOfUsers} sessions have a user, but the per-user indexes list ${this.#rostered}`,
+      );
     }
   }
 }
@@ -69,7 +71,7 @@ export class StateAudit {
 function damagedState(problem: string): RequestError {
   return new RequestError({
     code: 'CORRUPT',
-    problem: `the engine has lost records: ${problem}`,
-    hint: 'the state of this node must be rebuilt from a snapshot and the log',
+    problem: `the storage engine has lost records: ${problem}`,
+    hint: "this node's state must be rebuilt from a snapshot and the log",
   });
 }

@@ -60,17 +60,17 @@ export class BackupDirectory {
       const bytes = await readWholeFile(disk, file).catch((error: unknown) => {
         throw unreadable(file, 'read', error);
       });
-      if (bytes === undefined || bytes.length > MANIFEST_BYTES_MAX) throw damaged(file, 'it is no manifest');
+      if (bytes === undefined || bytes.length > MANIFEST_BYTES_MAX) throw damaged(file, 'not a backup manifest');
       const { link, checksum } = decodeManifest(bytes, keyring, file);
       const before = links.at(-1);
       if (link.number !== links.length + 1 || manifestName(link.number) !== name) {
-        throw damaged(file, `link ${links.length + 1} is missing, or has another name`);
+        throw damaged(file, `backup ${links.length + 1} of the chain is missing or was renamed`);
       }
-      if (link.previous !== last) throw damaged(file, 'it does not follow the link before it');
+      if (link.previous !== last) throw damaged(file, 'it does not continue the previous backup in the chain');
       if ((link.kind === 'full') !== (before === undefined))
-        throw damaged(file, 'a backup has one full link, the first');
+        throw damaged(file, 'a backup chain must start with a full backup and contain only one');
       if (before !== undefined && !follows(link, before)) {
-        throw damaged(file, 'it is not of the same history as the link before it');
+        throw damaged(file, 'it comes from a different cluster history than the previous backup in the chain');
       }
       links.push(link);
       last = checksum;
@@ -147,7 +147,7 @@ export class BackupDirectory {
     const file = this.#dataPath(number);
     const found = await hashFile(this.#ports.disk, file, onRead);
     refuseOtherSize(file, found.bytes, bytes);
-    if (found.sha256 !== sha256) throw damaged(file, 'its bytes are not what they were');
+    if (found.sha256 !== sha256) throw damaged(file, 'checksum mismatch');
   }
 
   async #finish(link: NewLink & Pick<BackupLink, 'number' | 'kind'>): Promise<BackupLink> {
@@ -246,9 +246,9 @@ async function withFile<T>(disk: Disk, path: string, use: (file: DiskFile) => Pr
 /** A medium that does not give bytes back has lost them. */
 function unreadable(file: string, operation: string, error: unknown): StorageError {
   const errno = errnoOf(error);
-  if (errno === 'ENOENT') return damaged(file, 'it is missing');
+  if (errno === 'ENOENT') return damaged(file, 'the file is missing');
   if (errno === 'EISDIR') return damaged(file, 'it is a directory');
-  if (errno === 'EIO') return damaged(file, 'the disk cannot read it (EIO)');
+  if (errno === 'EIO') return damaged(file, 'disk read error (EIO)');
   return new StorageError({ code: 'IO', file, operation, errno }, { cause: error });
 }
 

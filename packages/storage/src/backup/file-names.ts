@@ -37,10 +37,7 @@ export function remainingFiles(directory: string, names: readonly string[], link
   const rest = names.filter((name) => !named.has(name) && !LOCK_NAME.test(name)).sort();
   const later = rest.find((name) => numberOf(name) > links + 1);
   if (later !== undefined) {
-    throw damaged(
-      `${directory}/${manifestName(links + 1)}`,
-      `it is missing, though there is ${later}, which comes later`,
-    );
+    throw damaged(`${directory}/${manifestName(links + 1)}`, `the file is missing, but the later file ${later} exists`);
   }
   const isNext = (name: string) => numberOf(name) === links + 1;
   return { unfinished: rest.filter(isNext), others: rest.filter((name) => !isNext(name)) };

@@ -68,15 +68,15 @@ export function decodeManifest(bytes: Uint8Array, keyring: Keyring | undefined, 
   const end = text.indexOf('\n');
   const head = HEAD.exec(text.slice(0, Math.max(end, 0)));
   const json = Buffer.from(text.slice(end + 1), 'latin1').toString('utf8');
-  if (head === null) throw damaged(file, 'it does not begin as the manifest of a backup');
+  if (head === null) throw damaged(file, 'invalid manifest header');
   const version = Number(head[1]);
-  if (checksumOf(version, json) !== head[2]) throw damaged(file, 'its checksum is wrong');
+  if (checksumOf(version, json) !== head[2]) throw damaged(file, 'checksum mismatch');
   if (version > FORMAT_VERSION) {
     throw new StorageError({ code: 'NEWER_VERSION', file, what: 'backup format', version, versionMax: FORMAT_VERSION });
   }
   const link = version === FORMAT_VERSION ? parse(json) : undefined;
-  if (link === undefined) throw damaged(file, 'its content is none');
-  if (sealOf(link, json, keyring, file) !== head[3]) throw damaged(file, 'its seal is broken');
+  if (link === undefined) throw damaged(file, 'invalid manifest contents');
+  if (sealOf(link, json, keyring, file) !== head[3]) throw damaged(file, 'the manifest failed authentication');
   return { link, checksum: head[2] ?? '' };
 }
 

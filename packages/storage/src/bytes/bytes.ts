@@ -108,7 +108,7 @@ export class ByteReader {
   /** A view, not a copy. */
   block(): Uint8Array {
     const length = this.uint32();
-    if (this.#at + length > this.#bytes.length) throw new RangeError('a block is longer than what holds it');
+    if (this.#at + length > this.#bytes.length) throw new RangeError('a block extends past the end of its buffer');
     const block = this.#bytes.subarray(this.#at, this.#at + length);
     this.#at += length;
     return block;

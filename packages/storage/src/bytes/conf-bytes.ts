@@ -14,7 +14,7 @@ export function writeConf(writer: ByteWriter, conf: ConfState): void {
 export function readConf(reader: ByteReader): ConfState {
   const list = (): number[] => {
     const count = reader.uint32();
-    if (count * 8 > reader.restBytes) throw new RangeError('a list of ids is longer than what holds it');
+    if (count * 8 > reader.restBytes) throw new RangeError('an id list extends past the end of its buffer');
     return Array.from({ length: count }, () => reader.counter());
   };
   return {

@@ -4,7 +4,7 @@ import { readJsonFile, replaceJsonFile, unusable } from './json-file.ts';
 import type { Founder } from './node-record.ts';
 
 const FILE = 'founding.json';
-const BEGIN_ANEW = 'empty the data directory; the node then meets the others anew';
+const BEGIN_ANEW = 'empty the data directory and restart the node to bootstrap again';
 
 /** To found this cluster with exactly these nodes. */
 export interface Agreement {
@@ -24,7 +24,7 @@ export async function readAgreement(disk: Disk, directory: string): Promise<Agre
   if (typeof clusterId === 'string' && Number.isSafeInteger(shards) && Array.isArray(founders)) {
     return { clusterId, shards: Number(shards), founders, isWithdrawn: isWithdrawn === true };
   }
-  throw unusable(`${directory}/${FILE}`, 'fields are missing or wrong', BEGIN_ANEW);
+  throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', BEGIN_ANEW);
 }
 
 /** Durable when it resolves; null removes it. @throws {StorageError} `NO_SPACE`, `IO` */

@@ -37,8 +37,8 @@ export class DataDirectory {
     } catch (error) {
       throw unusable(
         path,
-        errnoOf(error) === 'EEXIST' ? 'it is no directory' : `it cannot be made (${errnoOf(error)})`,
-        'give --data a directory that can be written',
+        errnoOf(error) === 'EEXIST' ? 'not a directory' : `cannot create the directory (${errnoOf(error)})`,
+        'set --data to a writable directory',
         error,
       );
     }
@@ -66,7 +66,7 @@ export class DataDirectory {
     for (const part of [this.logDirectory, this.engineDirectory, this.snapshotDirectory]) {
       const found = await stat(part).catch(() => undefined);
       if (found === undefined || found.isDirectory()) continue;
-      throw unusable(part, 'it is no directory', 'move it elsewhere, then start again');
+      throw unusable(part, 'not a directory', 'move it elsewhere, then start again');
     }
   }
 
@@ -95,7 +95,7 @@ export class DataDirectory {
     if (data.length === 0) return undefined;
     throw unusable(
       join(this.path, NODE_FILE),
-      `it is gone, but the data of a node lies beside it: ${data.join(', ')}`,
+      `the file is missing, but the directory contains node data: ${data.join(', ')}`,
       RESTORE_RECORD,
     );
   }
@@ -140,7 +140,11 @@ export class DataDirectory {
       return kept;
     }
     if (mustExist) {
-      throw unusable(file, 'the key of this node is gone', 'restore it, or move the directory aside and join again');
+      throw unusable(
+        file,
+        "this node's private key is missing",
+        'restore it, or move the directory aside and join again',
+      );
     }
     const key = await generate();
     await replaceWholeFile(this.#disk, this.path, KEY_FILE, [key]);
@@ -174,6 +178,6 @@ async function readIfThere(file: string): Promise<Buffer | undefined> {
     return await readFile(file);
   } catch (error) {
     if (errnoOf(error) === 'ENOENT') return undefined;
-    throw unusable(file, `it cannot be read (${errnoOf(error)})`, 'check its owner and permissions', error);
+    throw unusable(file, `cannot read the file (${errnoOf(error)})`, 'check its owner and permissions', error);
   }
 }

@@ -11,7 +11,7 @@ const IN_PROCESS = 'in-process';
 /** Keeps processes apart, and is never asked for by a process that has it: see `lockBySystem`. */
 const BETWEEN_PROCESSES = 'between-processes';
 const HOLDER_FILE = 'holder';
-const NOTE = 'no lock is ever stale: do not remove this directory';
+const NOTE = 'do not remove this directory: the lock is released automatically';
 
 /** A directory that is the caller's alone. */
 export interface DirectoryLock {
@@ -80,9 +80,9 @@ class HeldDirectory implements DirectoryLock {
       return this.#files;
     });
     if (found === this.#files) return;
-    const problem = `it was ${found === undefined ? 'removed' : 'replaced'} while the directory was in use`;
+    const problem = `the lock was ${found === undefined ? 'removed' : 'replaced'} while the directory was in use`;
     const hint =
-      'another process may use the directory now: stop that one, too, then start one alone. No lock is ever stale: never remove it';
+      'another process may now be using the directory: stop it, then start only one. Never remove the lock; it is released automatically';
     throw new StorageError({ code: 'DIRECTORY_UNUSABLE', file: this.#path, problem, hint });
   }
 

@@ -19,20 +19,20 @@ export async function readJsonFile(
 ): Promise<Record<string, unknown> | undefined> {
   const file = `${directory}/${name}`;
   const bytes = await readWholeFile(disk, file).catch((error: unknown) => {
-    throw unusable(file, `it cannot be read (${errnoOf(error)})`, 'check its owner and permissions', error);
+    throw unusable(file, `cannot read the file (${errnoOf(error)})`, 'check its owner and permissions', error);
   });
   if (bytes === undefined) return undefined;
   let value: unknown;
   try {
     value = JSON.parse(new TextDecoder().decode(bytes));
   } catch (error) {
-    throw unusable(file, 'it is damaged: not valid JSON', hint, error);
+    throw unusable(file, 'the file is damaged: not valid JSON', hint, error);
   }
   const { checksum: noted, ...body } = (typeof value === 'object' && value !== null ? value : {}) as Record<
     string,
     unknown
   >;
-  if (noted !== checksumOf(body)) throw unusable(file, 'it is damaged: its checksum is wrong', hint);
+  if (noted !== checksumOf(body)) throw unusable(file, 'the file is damaged: checksum mismatch', hint);
   const { formatVersion, ...fields } = body;
   const version = Number(formatVersion);
   if (version !== FORMAT_VERSION) {

@@ -56,7 +56,7 @@ export interface NodeRecord {
 export async function readNodeRecord(disk: Disk, directory: string): Promise<NodeRecord | undefined> {
   const record = (await readJsonFile(disk, directory, NODE_FILE, RESTORE_RECORD)) as Partial<NodeRecord> | undefined;
   if (record === undefined || isNodeRecord(record)) return record;
-  throw unusable(`${directory}/${NODE_FILE}`, 'fields are missing or wrong', RESTORE_RECORD);
+  throw unusable(`${directory}/${NODE_FILE}`, 'missing or invalid fields', RESTORE_RECORD);
 }
 
 /** Replaces `node.json`: after a crash the old one is there or the new one, whole. @throws {StorageError} `NO_SPACE`, `IO` */

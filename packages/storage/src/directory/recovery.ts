@@ -54,7 +54,7 @@ export async function settleRecovery(disk: Disk, directory: string): Promise<boo
   const journal = await readJsonFile(disk, directory, JOURNAL, DAMAGED_HINT);
   if (journal !== undefined) {
     const record: Partial<NodeRecord> = journal.record ?? {};
-    if (!isNodeRecord(record)) throw unusable(`${directory}/${JOURNAL}`, 'fields are missing or wrong', DAMAGED_HINT);
+    if (!isNodeRecord(record)) throw unusable(`${directory}/${JOURNAL}`, 'missing or invalid fields', DAMAGED_HINT);
     // A process that was killed may have left the journal visible but not durable.
     await disk.syncDirectory(directory);
     if (journal.isArchived !== true) {

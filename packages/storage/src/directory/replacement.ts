@@ -15,7 +15,7 @@ import { isNodeRecord, NODE_FILE, type NodeRecord, readNodeRecord, writeNodeReco
 import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 
 const FILE = 'replacement.json';
-const BEGIN_ANEW = 'move the data directory aside and join again: --join with an empty one';
+const BEGIN_ANEW = 'move the data directory aside, then start with an empty one and --join';
 /** What is moved aside. `node.json` is copied: until the new one is there, the directory stays a known node's. */
 const DATA = ['log', 'engine', 'engine.damaged', 'engine.discarded', 'snapshots', NONCE_FILE] as const;
 
@@ -36,7 +36,7 @@ export interface Replacement {
 export async function readReplacement(disk: Disk, directory: string): Promise<Replacement | undefined> {
   const value = (await readJsonFile(disk, directory, FILE, BEGIN_ANEW)) as Partial<Replacement> | undefined;
   if (value === undefined || isReplacement(value)) return value;
-  throw unusable(`${directory}/${FILE}`, 'fields are missing or wrong', BEGIN_ANEW);
+  throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', BEGIN_ANEW);
 }
 
 /** Writes down that the data is lost. What was begun for the same cause before goes on under its nonce. */

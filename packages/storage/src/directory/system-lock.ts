@@ -22,7 +22,7 @@ const ATTEMPTS = 3;
  */
 export async function lockBySystem(directory: string): Promise<ClassicLevel | undefined> {
   await makeDirectories(directory).catch((error: unknown) => {
-    throw unusable(directory, 'the directory of its lock cannot be made', error);
+    throw unusable(directory, 'cannot create the lock directory', error);
   });
   for (let attempt = 1; ; attempt += 1) {
     const database = new ClassicLevel(directory, { cacheSize: 0, writeBufferSize: 65_536 });
@@ -33,7 +33,7 @@ export async function lockBySystem(directory: string): Promise<ClassicLevel | un
       // abstract-level says that it is not open; the cause says why.
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
       if (isHeldElsewhere(cause)) return undefined;
-      if (attempt === ATTEMPTS || !isDamage(cause)) throw unusable(directory, 'the lock cannot be taken', cause);
+      if (attempt === ATTEMPTS || !isDamage(cause)) throw unusable(directory, 'cannot acquire the lock', cause);
       await emptyDatabase(directory);
     }
   }
@@ -50,6 +50,6 @@ function unusable(directory: string, what: string, cause: unknown): StorageError
   const errno = errnoOfNoRoom(cause);
   if (errno !== undefined) return new StorageError({ code: 'NO_SPACE', file: directory, errno }, { cause });
   const problem = `${what} (${messageOf(cause)})`;
-  const hint = 'check that the directory can be written, and lies on a file system that keeps locks';
+  const hint = 'check that the directory is writable and that its file system supports locks';
   return new StorageError({ code: 'DIRECTORY_UNUSABLE', file: directory, problem, hint }, { cause });
 }

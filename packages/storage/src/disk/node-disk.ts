@@ -163,7 +163,7 @@ class NodeFile implements DiskFile {
 
   /** A write that takes nothing would loop for ever. */
   #progress(written: number): number {
-    if (written === 0) throw Object.assign(new Error('the write took no bytes'), { code: 'EIO' });
+    if (written === 0) throw Object.assign(new Error('no bytes were written'), { code: 'EIO' });
     return written;
   }
 

@@ -15,11 +15,11 @@ const FLIPS = 60;
  */
 export function damageChecks(under: EngineUnderTest): readonly EngineCheck[] {
   return [
-    { name: 'gives no wrong contents after a flipped bit anywhere', run: () => flippedBits(under) },
-    { name: 'gives no wrong contents when a file is cut short or emptied', run: () => cutFiles(under) },
-    { name: 'gives no wrong contents when a file is gone', run: () => lostFiles(under) },
-    { name: 'is damaged when it was emptied, not new', run: () => emptied(under) },
-    { name: 'can be discarded and used anew after damage', run: () => discarded(under) },
+    { name: 'never returns wrong data after a bit flip', run: () => flippedBits(under) },
+    { name: 'never returns wrong data when a file is truncated', run: () => cutFiles(under) },
+    { name: 'never returns wrong data when a file is missing', run: () => lostFiles(under) },
+    { name: 'reports an emptied store as damaged', run: () => emptied(under) },
+    { name: 'can be discarded and recreated after damage', run: () => discarded(under) },
   ];
 }
 
@@ -63,7 +63,7 @@ async function cutFiles(under: EngineUnderTest): Promise<void> {
     for (const length of [0, random(sizeBytes + 1), Math.max(0, sizeBytes - 20)]) {
       const left = await copyOf(store, under.newLocation());
       await truncate(join(left, path), length);
-      await assertPrefixOrDamaged(under, left, 0, `${path} cut from ${sizeBytes} to ${length} bytes`);
+      await assertPrefixOrDamaged(under, left, 0, `${path} truncated from ${sizeBytes} to ${length} bytes`);
       await rm(left, { recursive: true });
     }
   }
@@ -86,7 +86,7 @@ async function emptied(under: EngineUnderTest): Promise<void> {
   if (store === undefined) return;
   for (const { path } of await filesOf(store)) await truncate(join(store, path), 0);
   const outcome = await withEngine(under, store, contentsNow).catch((error) => error);
-  assert.equal(outcome.code, 'ENGINE_DAMAGED', 'an emptied store was taken for a new one');
+  assert.equal(outcome.code, 'ENGINE_DAMAGED', 'an emptied store was mistaken for a new one');
 }
 
 async function discarded(under: EngineUnderTest): Promise<void> {

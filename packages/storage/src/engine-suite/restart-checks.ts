@@ -19,17 +19,17 @@ const CHECKPOINTS = 40;
 export function restartChecks(under: EngineUnderTest): readonly EngineCheck[] {
   return [
     {
-      name: 'keeps over an orderly restart everything, or nothing if it makes no checkpoints',
+      name: 'keeps all data across a clean restart, or none if it has no checkpoints',
       run: () => restart(under),
     },
-    { name: 'goes on after a restart', run: () => goesOn(under) },
+    { name: 'accepts writes after a restart', run: () => goesOn(under) },
     {
-      name: 'keeps what is written while it makes a checkpoint, for which it is given batches at the same time',
+      name: 'keeps batches written during a checkpoint',
       run: () => writtenMeanwhile(under),
     },
     { name: 'keeps a prefix of the batches when its process is killed', run: () => killed(under) },
     {
-      name: 'keeps what is behind a checkpoint over power cuts, and else a prefix or damage',
+      name: 'keeps checkpointed data after power loss, and a prefix of later batches unless it reports damage',
       run: () => powerCuts(under),
     },
   ];
@@ -135,6 +135,6 @@ export async function assertPrefixOrDamaged(
     if (JSON.stringify(contentsAfter(batch)) === JSON.stringify(found)) return 'whole';
   }
   assert.fail(
-    `${what}: it opened with what no batch from ${oldest} on had left: ${JSON.stringify(found).slice(0, 300)}`,
+    `${what}: the reopened contents match no state since batch ${oldest}: ${JSON.stringify(found).slice(0, 300)}`,
   );
 }

@@ -67,7 +67,8 @@ export async function contentsNow(engine: Engine): Promise<Contents> {
     const found = await contentsOf(snapshot);
     for (const [key, value] of found) {
       const alone = engine.get(bytes(key));
-      if (alone === undefined || text(alone) !== value) throw new Error(`a scan finds ${key}, a look-up does not`);
+      if (alone === undefined || text(alone) !== value)
+        throw new Error(`key ${key} is found by a scan but not by a lookup`);
     }
     return found;
   } finally {

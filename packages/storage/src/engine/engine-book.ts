@@ -75,7 +75,8 @@ export class EngineBook {
     const stored = database.getSync(BOOK_KEY, VIEWS);
     if (stored === undefined) {
       if (keyring === undefined) return undefined;
-      if (!isNew) throw new StorageError({ code: 'ENGINE_DAMAGED', directory, problem: 'its records are not sealed' });
+      if (!isNew)
+        throw new StorageError({ code: 'ENGINE_DAMAGED', directory, problem: 'its records are not encrypted' });
       const contents = { nameKey: new Uint8Array(randomBytes(NAME_KEY_BYTES)), epochs: [] };
       return EngineBook.#opened(database, directory, keyring, contents);
     }
@@ -169,13 +170,18 @@ function decodeBook(
   keyring: Keyring | undefined,
 ): Contents & { readonly keyring: Keyring } {
   const damaged = (problem: string) => new StorageError({ code: 'ENGINE_DAMAGED', directory, problem });
-  if (bytes === undefined) throw damaged('the checksum of its book of keys is wrong');
+  if (bytes === undefined) throw damaged('checksum mismatch in the encryption key table');
   try {
     const reader = new ByteReader(bytes);
     const version = reader.uint32();
     if (version > FORMAT_VERSION) {
       const versions = { version, versionMax: FORMAT_VERSION };
-      throw new StorageError({ code: 'NEWER_VERSION', file: directory, what: 'book of keys', ...versions });
+      throw new StorageError({
+        code: 'NEWER_VERSION',
+        file: directory,
+        what: 'encryption key table format',
+        ...versions,
+      });
     }
     const keyId = keyIdOf(reader.block()) ?? '';
     const [salt, wrapped] = [reader.block(), reader.block()];
@@ -183,13 +189,13 @@ function decodeBook(
       throw new StorageError({ code: 'KEY_MISSING', file: directory, keyId, givenKeyIds: [] });
     }
     const nameKey = keyring.key(keyId, directory).sealer(salt, NAME_KEY_PURPOSE).open(0, NOTHING, wrapped);
-    if (nameKey === undefined) throw damaged('the seal of its book of keys is broken');
+    if (nameKey === undefined) throw damaged('the encryption key table failed authentication');
     const epochs = Array.from({ length: reader.uint32() }, () => {
       return { number: reader.uint32(), keyId: keyIdOf(reader.block()) ?? '', salt: reader.block().slice() };
     });
     return { nameKey, epochs, keyring };
   } catch (error) {
-    if (error instanceof RangeError) throw damaged('its book of keys is malformed');
+    if (error instanceof RangeError) throw damaged('the encryption key table is malformed');
     throw error;
   }
 }

@@ -66,17 +66,17 @@ export async function readMarkers(database: LevelDatabase): Promise<MarkerState 
   const sequences: number[] = [];
   for await (const [key, stored] of pairs(database, RESERVED_FROM)) {
     const value = unwrapValue(key, stored);
-    if (value === undefined) return 'a marker has a wrong checksum';
+    if (value === undefined) return 'checksum mismatch in a marker';
     if (key[MARKER_PREFIX_BYTES - 1] === BOOK_KEY[MARKER_PREFIX_BYTES - 1]) continue;
     if (key.length > MARKER_PREFIX_BYTES) sequences.push(sequenceOf(key));
     else {
       checkpoint = getCounter(viewOf(value), 0);
       const version = viewOf(value).getUint32(8, true);
-      if (version > FORMAT_VERSION) return `it has format ${version}; this version knows up to ${FORMAT_VERSION}`;
+      if (version > FORMAT_VERSION) return `it has format ${version}; this version supports up to ${FORMAT_VERSION}`;
     }
   }
   if (checkpoint === undefined) {
-    for await (const _ of pairs(database, new Uint8Array(0))) return 'it holds records, but no checkpoint';
+    for await (const _ of pairs(database, new Uint8Array(0))) return 'it contains records but no checkpoint';
     return undefined;
   }
   if (checkpoint > 0 && !sequences.includes(checkpoint)) return `batch ${checkpoint}, the last checkpoint, was lost`;

@@ -53,10 +53,10 @@ export async function loadEngineModule(backend: string): Promise<(location: stri
   }
   const create = module.createEngine ?? module.default;
   if (typeof create !== 'function') {
-    throw refused(backend, 'exports no function createEngine(location, options), nor one as its default');
+    throw refused(backend, 'must export createEngine(location, options) by name or as its default export');
   }
   if (/^class\b/.test(Function.prototype.toString.call(create))) {
-    throw refused(backend, 'exports a class; it must export a function createEngine(location, options) that makes one');
+    throw refused(backend, 'exports a class; it must export a factory function createEngine(location, options)');
   }
   return async (location) => checkedDatabase(backend, await create(location, OPTIONS));
 }
@@ -74,7 +74,7 @@ function specifierOf(name: string): string {
 
 /** Refuses at the start what would fail in the middle. */
 function checkedDatabase(backend: string, candidate: unknown): LevelDatabase {
-  const refuse = (problem: string) => refused(backend, `made a database that ${problem}`);
+  const refuse = (problem: string) => refused(backend, `returned a database that ${problem}`);
   if (typeof candidate !== 'object' || candidate === null || !('supports' in candidate)) {
     throw refuse('is not an abstract-level database');
   }

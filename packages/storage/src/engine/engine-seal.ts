@@ -82,11 +82,11 @@ export class SealedRecords implements RecordFormat {
     try {
       const epoch = this.book.epoch(view.getUint32(0, true));
       const opened = epoch?.sealer.open(getCounter(view, 4), storedKey, stored.subarray(HEAD_BYTES));
-      if (opened === undefined || opened.length < KEY_LENGTH_BYTES) return 'the seal';
+      if (opened === undefined || opened.length < KEY_LENGTH_BYTES) return 'the authentication tag';
       const keyEnd = KEY_LENGTH_BYTES + viewOf(opened).getUint16(0, true);
       return { key: opened.subarray(KEY_LENGTH_BYTES, keyEnd), value: unpack(opened.subarray(keyEnd)) };
     } catch (error) {
-      if (error instanceof RangeError) return 'the number or the compression';
+      if (error instanceof RangeError) return 'the key epoch or the compression';
       throw error;
     }
   }

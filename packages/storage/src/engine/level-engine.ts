@@ -127,7 +127,8 @@ export class LevelEngine implements Engine {
         }
         this.#ended = new Ended();
         if (!this.#hasMarkers) return;
-        if ((await readMarkers(this.#database)) !== undefined) throw this.#failed('it keeps records elsewhere');
+        if ((await readMarkers(this.#database)) !== undefined)
+          throw this.#failed('it stores records outside its directory');
         await writeCheckpoint(this.#database, 0, 0);
         this.#sequence = 0;
         this.#checkpoint = 0;
@@ -317,7 +318,7 @@ export class LevelEngine implements Engine {
     const decoded = this.#records.decode(storedKey, stored);
     if (typeof decoded !== 'string') return decoded;
     const shown = Buffer.from(storedKey).toString('hex', 0, 64);
-    throw this.#told(damaged(this.#options, `${decoded} of the value of key ${shown} is wrong`));
+    throw this.#told(damaged(this.#options, `${decoded} is invalid in the record with key ${shown}`));
   }
 
   #inOrder<T>(work: () => Promise<T>): Promise<T> {

@@ -40,7 +40,7 @@ export async function openDatabase({ kind, directory, existed, open }: LevelEngi
     if (isRefused) throw failed({ directory }, problem, error);
     if (kind !== 'external' || existed) throw damaged({ directory }, problem, error);
     // Where nothing was, nothing can be damaged.
-    const refusal = `the engine module makes no database in ${directory}: ${problem}`;
+    const refusal = `the engine module failed to create a database in ${directory}: ${problem}`;
     throw new StorageError({ code: 'NOT_SUPPORTED', problem: refusal }, { cause: error });
   }
 }
@@ -55,7 +55,7 @@ export async function checkedMarkers(
   if (typeof found === 'string') throw damaged(options, found);
   if (found !== undefined) return found;
   // A database that was made before, but has nothing at all, has lost it: so says a truncated MANIFEST.
-  if (options.existed) throw damaged(options, 'it should hold records, but is empty');
+  if (options.existed) throw damaged(options, 'it is unexpectedly empty');
   await writeCheckpoint(database, 0, 0);
   return undefined;
 }

@@ -46,7 +46,7 @@ export function pack(payload: Uint8Array, { codec, thresholdBytes }: Compression
 export function unpack(packed: Uint8Array): Uint8Array {
   const codec = codecs[(packed[0] ?? 0) - FORMAT];
   if (codec === 'none') return packed.subarray(HEAD_BYTES);
-  if (codec === undefined || packed.length < COMPRESSED_HEAD_BYTES) throw new RangeError('its compression is unknown');
+  if (codec === undefined || packed.length < COMPRESSED_HEAD_BYTES) throw new RangeError('unknown compression codec');
   const sizeBytes = viewOf(packed).getUint32(HEAD_BYTES, true);
   if (sizeBytes > PAYLOAD_BYTES_MAX) throw new RangeError('a compressed payload is too large');
   const payload = expand(codec, packed.subarray(COMPRESSED_HEAD_BYTES), sizeBytes);

@@ -14,7 +14,7 @@ export { checkSecretFile } from './secret-file.ts';
  */
 
 const KEY_LINE = new RegExp(`^[0-9a-fA-F]{${2 * MASTER_KEY_BYTES}}$`);
-const COMMENT = '# Keys of holdfast, 64 hexadecimal digits a line; the last one seals, all open.\n';
+const COMMENT = '# Holdfast keys, 64 hexadecimal digits per line. The last key encrypts; all keys decrypt.\n';
 /** A file of thousands of keys is not one. */
 const FILE_BYTES_MAX = 65_536;
 
@@ -27,7 +27,8 @@ export type Warn = (warning: string) => void;
  */
 export async function readKeyFile(file: string, warn: Warn = () => {}): Promise<MasterKey[]> {
   const keys = parseKeys(file, await readPrivate(file, warn));
-  if (keys.length === 0) throw unusable(file, 'it holds no key', `make one with holdfast key create ${file}`);
+  if (keys.length === 0)
+    throw unusable(file, 'the file contains no keys', `create one with holdfast key create ${file}`);
   return keys;
 }
 
@@ -65,9 +66,14 @@ async function append(file: string, flags: 'wx' | 'a', before: string): Promise<
   } catch (error) {
     const errno = errnoOf(error);
     if (errno === 'EEXIST') {
-      throw unusable(file, 'it is there already', 'add a key to it with holdfast key add, or give another name', error);
+      throw unusable(
+        file,
+        'the file already exists',
+        'add a key to it with holdfast key add, or choose another file name',
+        error,
+      );
     }
-    throw unusable(file, `it cannot be written (${errno})`, 'check its directory, owner and permissions', error);
+    throw unusable(file, `cannot write the file (${errno})`, 'check its directory, owner and permissions', error);
   }
   return new MasterKey(secret).id;
 }
@@ -78,7 +84,12 @@ async function readPrivate(file: string, warn: Warn): Promise<string> {
     const { refusal, warning } = checkSecretFile(file, stats);
     if (refusal !== undefined) throw unusable(file, refusal.problem, refusal.hint);
     const { size } = stats;
-    if (size > FILE_BYTES_MAX) throw unusable(file, `it has ${size} bytes`, `a key file has at most ${FILE_BYTES_MAX}`);
+    if (size > FILE_BYTES_MAX)
+      throw unusable(
+        file,
+        `the file is too large (${size} bytes)`,
+        `a key file must not exceed ${FILE_BYTES_MAX} bytes`,
+      );
     const bytes = await readFile(file);
     if (isUtf16(bytes)) throw unusable(file, 'it is UTF-16 text', 'save it as UTF-8');
     if (warning !== undefined) warn(warning);
@@ -87,8 +98,8 @@ async function readPrivate(file: string, warn: Warn): Promise<string> {
     if (error instanceof StorageError) throw error;
     const errno = errnoOf(error);
     const hint =
-      errno === 'ENOENT' ? `make it with holdfast key create ${file}` : 'check its path, owner and permissions';
-    throw unusable(file, errno === 'ENOENT' ? 'there is no such file' : `it cannot be read (${errno})`, hint, error);
+      errno === 'ENOENT' ? `create it with holdfast key create ${file}` : 'check its path, owner and permissions';
+    throw unusable(file, errno === 'ENOENT' ? 'no such file' : `cannot read the file (${errno})`, hint, error);
   }
 }
 
@@ -104,8 +115,8 @@ function parseKeys(file: string, text: string): MasterKey[] {
     const content = line.trim();
     if (content === '' || content.startsWith('#')) continue;
     if (!KEY_LINE.test(content)) {
-      const hint = 'a key is 64 hexadecimal digits, alone on its line';
-      throw unusable(file, `line ${number + 1} is no key`, hint);
+      const hint = 'each key must be 64 hexadecimal digits on its own line';
+      throw unusable(file, `line ${number + 1} is not a valid key`, hint);
     }
     const key = new MasterKey(Buffer.from(content, 'hex'));
     if (keys.some(({ id }) => id === key.id)) {

@@ -24,7 +24,7 @@ export class MasterKey {
 
   /** @param secret 32 bytes */
   constructor(secret: Uint8Array) {
-    if (secret.length !== MASTER_KEY_BYTES) throw new RangeError(`a key has ${MASTER_KEY_BYTES} bytes`);
+    if (secret.length !== MASTER_KEY_BYTES) throw new RangeError(`a key must be ${MASTER_KEY_BYTES} bytes long`);
     this.#secret = createSecretKey(secret);
     this.id = createHmac('sha256', this.#secret)
       .update('holdfast key id')

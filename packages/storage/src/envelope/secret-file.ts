@@ -22,10 +22,10 @@ export function checkSecretFile(file: string, { mode, uid }: Pick<Stats, 'mode' 
   if (process.platform === 'win32') return {};
   const shown = `(mode ${(mode & 0o777).toString(8).padStart(4, '0')})`;
   if ((mode & writtenByOthers) !== 0) {
-    const hint = `run chmod 600 ${file}, or where that has no effect give a copy: install -m 600 ${file} COPY`;
-    return { refusal: { problem: `others than its owner may change it ${shown}`, hint } };
+    const hint = `run chmod 600 ${file}; if that has no effect, use a copy: install -m 600 ${file} COPY`;
+    return { refusal: { problem: `the file is writable by other users ${shown}`, hint } };
   }
   // What belongs to somebody else is read here as by its group, and was given to that on purpose.
   const unwanted = uid === process.getuid?.() ? readByOthers : readByAll;
-  return (mode & unwanted) === 0 ? {} : { warning: `others than its owner may read ${file} ${shown}` };
+  return (mode & unwanted) === 0 ? {} : { warning: `${file} is readable by other users ${shown}` };
 }

@@ -50,6 +50,6 @@ export function logSegmentSizeBytes(keepSizeBytes: number = logDefaults.keepSize
 /** @throws {RangeError} when it is set out of bounds. */
 export function segmentSizeBytesOf(options: LogOptions): number {
   const size = options.segmentSizeBytes ?? logSegmentSizeBytes(options.keepSizeBytes);
-  if (size < 4_096 || size > 1024 * MEBIBYTE) throw new RangeError('a segment has between 4 KiB and 1 GiB');
+  if (size < 4_096 || size > 1024 * MEBIBYTE) throw new RangeError('the segment size must be between 4 KiB and 1 GiB');
   return size;
 }

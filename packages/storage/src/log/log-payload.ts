@@ -93,7 +93,7 @@ export function decodeAppend(meta: Uint8Array): AppendRecord {
   const flags = view.getUint32(0, true);
   const count = view.getUint32(4, true);
   const tableEnd = APPEND_FIXED_BYTES + count * ENTRY_HEAD_BYTES;
-  if (tableEnd > meta.length) throw new RangeError('the table of entries is longer than its record');
+  if (tableEnd > meta.length) throw new RangeError('the entry table extends past the end of its record');
   const entries: EntryHead[] = [];
   for (let at = APPEND_FIXED_BYTES; at < tableEnd; at += ENTRY_HEAD_BYTES) {
     entries.push({

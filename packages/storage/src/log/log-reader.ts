@@ -81,7 +81,7 @@ export class LogReader {
         bytes?.subarray(place.offset - start, place.offset - start + place.sizeBytes) ??
         this.#unsealed(segment, seal, place);
       if (checksum(data) !== place.checksum) {
-        throw damaged(segment, place.offset, `the checksum of entry ${index} is wrong`);
+        throw damaged(segment, place.offset, `checksum mismatch in entry ${index}`);
       }
       into.push({ term: this.#index.term(index) ?? 0, index, type: entryTypeOf(place.typeCode), data });
     }
@@ -92,9 +92,9 @@ export class LogReader {
     const start = seal?.recordStart(place.offset) ?? 0;
     if (this.#opened?.segment !== segment || this.#opened.start !== start) {
       const header = readRecordHeader(this.#read(segment, start, RECORD_HEADER_BYTES));
-      if (header === undefined) throw damaged(segment, start, 'there is no record');
+      if (header === undefined) throw damaged(segment, start, 'no valid record found');
       const payload = seal?.open(this.#read(segment, start, sealedSizeBytes(header)), header, start);
-      if (payload === undefined) throw damaged(segment, start, 'the seal of the record is broken');
+      if (payload === undefined) throw damaged(segment, start, 'the record failed authentication');
       this.#opened = { segment, start, payload };
     }
     const at = place.offset - start - RECORD_HEADER_BYTES;
@@ -110,7 +110,7 @@ export class LogReader {
       const failure = { code: 'IO', file: segment.path, operation: 'read', errno: errnoOf(error) } as const;
       throw new StorageError(failure, { cause: error });
     }
-    if (count < length) throw damaged(segment, offset, 'the file is shorter than what was written');
+    if (count < length) throw damaged(segment, offset, 'the file is truncated');
     return bytes;
   }
 }

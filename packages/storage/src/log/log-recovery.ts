@@ -105,7 +105,7 @@ async function openSegment(file: DiskFile, path: string, keyring: Keyring | unde
 
 /** Why a record that is not there is missed. The file that begins later may be of another log. */
 function gapBefore(sequence: number, floor: number, nextSequence: number | undefined): string {
-  if (nextSequence === undefined || sequence <= floor) return `but record ${sequence} was durable once`;
+  if (nextSequence === undefined || sequence <= floor) return `but record ${sequence} had been synced to disk`;
   return `and records ${sequence} to ${nextSequence - 1} are missing before ${segmentName(nextSequence)}`;
 }
 
@@ -178,9 +178,10 @@ function checkHeader(
     throw new StorageError({ code: 'WRONG_NODE', file, expected: identity.nodeId, actual: header.nodeId });
   }
   const damaged = (problem: string) => new StorageError({ code: 'LOG_DAMAGED', file, offset: 0, problem });
-  if (header.firstSequence !== firstSequence) throw damaged(`it begins with record ${header.firstSequence}`);
+  if (header.firstSequence !== firstSequence)
+    throw damaged(`the file unexpectedly starts at record ${header.firstSequence}`);
   if (lastSequence !== undefined && firstSequence !== lastSequence + 1) {
-    throw damaged(`records ${lastSequence + 1} to ${firstSequence - 1}, before this file, are missing`);
+    throw damaged(`records ${lastSequence + 1} to ${firstSequence - 1} are missing before this file`);
   }
 }
 
@@ -228,7 +229,8 @@ class Replay {
   /** @throws {RangeError} when the record contradicts what came before. */
   apply(segment: Segment, { header, meta, dataOffset }: ScannedRecord): void {
     const isFirst = header.sequence === segment.firstSequence;
-    if (isFirst !== (header.kind === recordKinds.state)) throw new RangeError('a segment begins with its state');
+    if (isFirst !== (header.kind === recordKinds.state))
+      throw new RangeError('a segment must begin with a state record');
     if (header.kind === recordKinds.state) this.#state(meta);
     else if (header.kind === recordKinds.append) this.#append(segment, decodeAppend(meta), dataOffset);
     else if (header.kind === recordKinds.checkpoint) this.#checkpoint = decodeCheckpoint(meta);
@@ -262,7 +264,7 @@ class Replay {
       // Segments were trimmed of which these entries supersede the last ones.
       this.index.reset(previous);
     } else if (this.index.term(previous.index) !== previous.term) {
-      throw new RangeError(`entries after ${previous.index} do not follow what is there`);
+      throw new RangeError(`entries after ${previous.index} are not contiguous with the log`);
     } else {
       this.index.truncateFrom(previous.index + 1);
       supersede(this.segments, previous.index + 1);
@@ -287,7 +289,7 @@ class Replay {
     }
     const checkpoint = this.#checkpoint;
     if (checkpoint === undefined || this.index.base.index > checkpoint.index) {
-      const problem = `files before this one are missing: entries up to ${this.index.base.index} are in no checkpoint`;
+      const problem = `earlier log files are missing: no checkpoint covers the entries up to ${this.index.base.index}`;
       throw new StorageError({ code: 'LOG_DAMAGED', file: first.path, offset: 0, problem });
     }
     await makeDurable(last, this.provenBytes);

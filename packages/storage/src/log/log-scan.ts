@@ -68,25 +68,25 @@ export async function scanRecord(
 ): Promise<ScannedRecord | string> {
   const head = await window.view(offset, RECORD_HEADER_BYTES);
   const header = head === undefined ? undefined : readRecordHeader(head);
-  if (header === undefined) return 'there is no record';
-  if (!sameBytes(header.segmentId, expected.segmentId)) return 'the record is of another segment';
+  if (header === undefined) return 'no valid record found';
+  if (!sameBytes(header.segmentId, expected.segmentId)) return 'the record belongs to another segment';
   const sealBytes = expected.seal === undefined ? 0 : TAG_BYTES;
   const size = recordSizeBytes(header.metaBytes, header.dataBytes, sealBytes);
   const record = await window.view(offset, size);
-  if (record === undefined) return 'the record is longer than the file';
+  if (record === undefined) return 'the record extends past the end of the file';
   const dataStart = RECORD_HEADER_BYTES + header.metaBytes;
   const checked = record.subarray(0, dataStart);
-  if (recordChecksum(checked) !== header.checksum) return 'the checksum of the record is wrong';
+  if (recordChecksum(checked) !== header.checksum) return 'record checksum mismatch';
   if (header.sequence !== expected.sequence) {
     return `the record has sequence ${header.sequence} instead of ${expected.sequence}`;
   }
-  if (header.previous !== expected.previous) return 'the record does not follow the one before it';
+  if (header.previous !== expected.previous) return 'the record does not chain to the previous record';
   const found = { header, dataOffset: offset + dataStart, endOffset: offset + size };
   if (expected.seal !== undefined) {
     // The seal proves every bit, of the entries too.
     const opened = expected.seal.open(record.subarray(0, dataStart + header.dataBytes + sealBytes), header, offset);
     return opened === undefined
-      ? 'the seal of the record is broken'
+      ? 'the record failed authentication'
       : { ...found, meta: opened.subarray(0, header.metaBytes) };
   }
   const meta = checked.subarray(RECORD_HEADER_BYTES);
@@ -97,8 +97,8 @@ export async function scanRecord(
 function entriesProblem(meta: Uint8Array, data: Uint8Array): string | undefined {
   let at = 0;
   for (const { sizeBytes, checksum: sum } of entryHeads(meta)) {
-    if (at + sizeBytes > data.length) return 'the entries are longer than their record';
-    if (checksum(data.subarray(at, at + sizeBytes)) !== sum) return 'the checksum of an entry is wrong';
+    if (at + sizeBytes > data.length) return 'the entries extend past the end of their record';
+    if (checksum(data.subarray(at, at + sizeBytes)) !== sum) return 'entry checksum mismatch';
     at += sizeBytes;
   }
   return undefined;

@@ -90,9 +90,9 @@ export function decodeSegmentHeader(file: string, bytes: Uint8Array): SegmentHea
   const view = viewOf(bytes);
   const damaged = (problem: string) => new StorageError({ code: 'LOG_DAMAGED', file, offset: 0, problem });
   if (bytes.length < SEGMENT_HEADER_BYTES) throw damaged('the file is shorter than its header');
-  if (view.getUint32(0, true) !== SEGMENT_MAGIC) throw damaged('it does not begin like a log file');
+  if (view.getUint32(0, true) !== SEGMENT_MAGIC) throw damaged('invalid log file header');
   if (view.getUint32(CHECKSUM_OFFSET, true) !== checksum(bytes.subarray(0, CHECKSUM_OFFSET))) {
-    throw damaged('the checksum of its header is wrong');
+    throw damaged('header checksum mismatch');
   }
   // Every version keeps its checksum at this place, so that a flipped bit is not taken for a newer version.
   const version = view.getUint32(4, true);

@@ -223,7 +223,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     const before = this.#hardState;
     const hardState = work.hardState ?? before;
     if (hardState.term < before.term)
-      throw new RangeError(`the term went back from ${before.term} to ${hardState.term}`);
+      throw new RangeError(`the term decreased from ${before.term} to ${hardState.term}`);
     const needsSync =
       entries.length > 0 ||
       snapshot !== undefined ||
@@ -330,7 +330,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     const index = first.index - 1;
     const term = this.#index.term(index);
     if (term === undefined) {
-      throw new RangeError(`entry ${first.index} does not join ${this.firstIndex()}..${this.lastIndex()}`);
+      throw new RangeError(`entry ${first.index} is not contiguous with ${this.firstIndex()}..${this.lastIndex()}`);
     }
     if (first.index <= this.#index.lastIndex) {
       this.#index.truncateFrom(first.index);
@@ -379,7 +379,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
 function checkRow(entries: readonly Entry[], firstIndex: LogIndex): void {
   let index = firstIndex;
   for (const entry of entries) {
-    if (entry.index !== index) throw new RangeError(`entry ${entry.index} stands where ${index} belongs`);
+    if (entry.index !== index) throw new RangeError(`found entry ${entry.index}, expected entry ${index}`);
     index += 1;
   }
 }

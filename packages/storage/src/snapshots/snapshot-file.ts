@@ -73,7 +73,7 @@ export class SnapshotWriter {
    */
   write(chunk: Uint8Array): Promise<void> {
     return this.#guard('write', async () => {
-      if (chunk.length > CHUNK_BYTES_MAX) throw new RangeError(`a chunk has at most ${CHUNK_BYTES_MAX} bytes`);
+      if (chunk.length > CHUNK_BYTES_MAX) throw new RangeError(`a chunk must not exceed ${CHUNK_BYTES_MAX} bytes`);
       this.#put(this.#frames.chunk(this.#chunks.encode(chunk, this.#frames.number)));
       if (this.#position - this.#syncedPosition < SYNC_EVERY_BYTES) return;
       this.#syncedPosition = this.#position;
@@ -156,7 +156,7 @@ export async function* readSnapshot(
     for (;;) {
       const { kind, payload, number } = await reader.next(CHUNK_BYTES_MAX + CHUNK_ENVELOPE_BYTES_MAX);
       if (kind === frameKinds.footer) break;
-      if (kind !== frameKinds.chunk) throw reader.damaged(`a frame is of unknown kind ${kind}`);
+      if (kind !== frameKinds.chunk) throw reader.damaged(`unknown frame kind ${kind}`);
       const chunk = chunks.decode(payload, number);
       if (typeof chunk === 'string') throw reader.damaged(chunk);
       yield chunk;
@@ -180,7 +180,7 @@ class FrameReader {
 
   async header(clusterId: string): Promise<{ header: SnapshotHeader; headerBytes: Uint8Array }> {
     const { kind, payload } = await this.next(SNAPSHOT_HEADER_BYTES_MAX);
-    if (kind !== frameKinds.header) throw this.damaged('it does not begin with a header');
+    if (kind !== frameKinds.header) throw this.damaged('the header is missing');
     const file = this.#path;
     let header: ReturnType<typeof decodeSnapshotHeader>;
     try {
@@ -205,7 +205,7 @@ class FrameReader {
     const announced = this.#checker.announce(head, payloadBytesMax);
     if (typeof announced === 'string') throw this.damaged(announced);
     const payload = await this.#take(announced.payloadBytes, FRAME_HEADER_BYTES);
-    if (payload.length < announced.payloadBytes) throw this.damaged('it ends before its footer');
+    if (payload.length < announced.payloadBytes) throw this.damaged('the file is truncated before its footer');
     const problem = this.#checker.accept(head, payload);
     if (problem !== undefined) throw this.damaged(problem);
     this.#position += FRAME_HEADER_BYTES + payload.length;
@@ -213,7 +213,7 @@ class FrameReader {
   }
 
   async end(): Promise<void> {
-    if ((await this.#take(1)).length > 0) throw this.damaged('something follows its footer');
+    if ((await this.#take(1)).length > 0) throw this.damaged('unexpected data after the footer');
   }
 
   damaged(problem: string): StorageError {

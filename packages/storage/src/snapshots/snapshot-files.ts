@@ -181,5 +181,10 @@ function isSame(one: SnapshotMeta, other: SnapshotMeta): boolean {
 }
 
 function damagedName(file: string): StorageError {
-  return new StorageError({ code: 'SNAPSHOT_DAMAGED', file, offset: 0, problem: 'its name is not that of its header' });
+  return new StorageError({
+    code: 'SNAPSHOT_DAMAGED',
+    file,
+    offset: 0,
+    problem: 'the file name does not match the header',
+  });
 }

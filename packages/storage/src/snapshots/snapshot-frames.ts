@@ -40,7 +40,7 @@ export class FrameWriter {
   /** The chunk is not copied. */
   chunk(payload: Uint8Array): Uint8Array[] {
     if (payload.length > CHUNK_BYTES_MAX + CHUNK_ENVELOPE_BYTES_MAX)
-      throw new RangeError(`a chunk has at most ${CHUNK_BYTES_MAX} bytes`);
+      throw new RangeError(`a chunk must not exceed ${CHUNK_BYTES_MAX} bytes`);
     this.#chunks += 1;
     this.#sizeBytes += payload.length;
     return this.#frame(frameKinds.chunk, payload);
@@ -86,8 +86,8 @@ export class FrameChecker {
   /** Kind and payload size that a frame header speaks of, before its payload is there. */
   announce(head: Uint8Array, payloadBytesMax: number): { kind: number; payloadBytes: number } | string {
     const view = viewOf(head);
-    if (head.length < FRAME_HEADER_BYTES) return 'it ends before its footer';
-    if (view.getUint32(0, true) !== FRAME_MAGIC) return 'there is no frame';
+    if (head.length < FRAME_HEADER_BYTES) return 'the file is truncated before its footer';
+    if (view.getUint32(0, true) !== FRAME_MAGIC) return 'no valid frame found';
     const payloadBytes = view.getUint32(12, true);
     if (payloadBytes > payloadBytesMax) return 'a frame is too long';
     if (view.getUint32(8, true) !== this.#number) return `frame ${this.#number} is missing`;
@@ -97,7 +97,7 @@ export class FrameChecker {
   accept(head: Uint8Array, payload: Uint8Array): string | undefined {
     const view = viewOf(head);
     this.#previous = checksum(payload, checksum(head.subarray(0, CHECKED_BYTES), this.#previous));
-    if (view.getUint32(CHECKED_BYTES, true) !== this.#previous) return 'the checksum of a frame is wrong';
+    if (view.getUint32(CHECKED_BYTES, true) !== this.#previous) return 'frame checksum mismatch';
     this.#number += 1;
     const kind = view.getUint32(4, true);
     if (kind === frameKinds.chunk) {
@@ -110,7 +110,7 @@ export class FrameChecker {
         getCounter(totals, 0) !== this.#chunks ||
         getCounter(totals, 8) !== this.#sizeBytes
       ) {
-        return 'its footer speaks of other totals';
+        return 'the totals in the footer do not match the contents';
       }
     }
     return undefined;

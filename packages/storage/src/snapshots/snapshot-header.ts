@@ -33,7 +33,7 @@ export function encodeSnapshotHeader({ clusterId, meta, metaBytes, sealedWith }:
 /** A version above ours instead of the header when only a newer release can read it. @throws {RangeError} */
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | { readonly newerVersion: number } {
   const reader = new ByteReader(bytes);
-  if (reader.uint32() !== SNAPSHOT_MAGIC) throw new RangeError('it does not begin like a snapshot');
+  if (reader.uint32() !== SNAPSHOT_MAGIC) throw new RangeError('invalid snapshot header');
   const version = reader.uint32();
   if (version > SNAPSHOT_FORMAT_VERSION) return { newerVersion: version };
   const clusterId = new TextDecoder().decode(reader.block());

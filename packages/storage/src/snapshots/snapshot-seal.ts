@@ -62,7 +62,7 @@ export class ChunkCodec {
   /** The chunk, or what is wrong with it. */
   decode(stored: Uint8Array, number: number): Uint8Array | string {
     const packed = this.#sealer === undefined ? stored : this.#sealer.open(number, this.#header, stored);
-    if (packed === undefined) return 'the seal of a chunk is broken';
+    if (packed === undefined) return 'a chunk failed authentication';
     try {
       return unpack(packed);
     } catch (error) {

@@ -129,8 +129,8 @@ describe('keyring', () => {
     assert.throws(() => new Keyring([young]).key(old.id, 'log/1.log'), {
       code: 'KEY_MISSING',
       message:
-        `log/1.log is sealed with key ${old.id}, and the key file holds only ${young.id}; ` +
-        'give the key file that holds this key with --encryption-key-file',
+        `log/1.log is encrypted with key ${old.id}, but the key file contains only ${young.id}; ` +
+        'set --encryption-key-file to a file that contains this key',
     });
   });
 

@@ -63,8 +63,8 @@ describe('key file', () => {
     assert.match(await refusal(readKeyFile(file)), /no key/);
     const secret = randomBytes(32).toString('hex');
     for (const [text, problem] of [
-      [`${secret}\n${secret.slice(1)}\n`, /line 2 is no key/],
-      [`${secret} ${secret}\n`, /line 1 is no key/],
+      [`${secret}\n${secret.slice(1)}\n`, /line 2 is not a valid key/],
+      [`${secret} ${secret}\n`, /line 1 is not a valid key/],
       [`${secret}\n\n${secret}\n`, /line 3 repeats key/],
     ] as const) {
       await writeFile(file, text);
@@ -77,7 +77,7 @@ describe('key file', () => {
   it('is never made over another', async () => {
     await createKeyFile(file);
     const before = await readFile(file, 'utf8');
-    assert.match(await refusal(createKeyFile(file)), /there already.*holdfast key add/);
+    assert.match(await refusal(createKeyFile(file)), /already exists.*holdfast key add/);
     assert.equal(await readFile(file, 'utf8'), before);
   });
 
@@ -92,7 +92,7 @@ describe('key file', () => {
           keys.map((key) => key.id),
           [id],
         );
-        assert.deepEqual(warnings, [`others than its owner may read ${file} (mode 0${mode.toString(8)})`]);
+        assert.deepEqual(warnings, [`${file} is readable by other users (mode 0${mode.toString(8)})`]);
       });
     }
 

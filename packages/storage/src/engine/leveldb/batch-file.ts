@@ -72,7 +72,7 @@ export class BatchFileWriter {
 
 /** Each part is good until the next is asked for. @throws {StorageError} `ENGINE_DAMAGED` */
 export async function* readBatchFile(directory: string, summary: Uint8Array): AsyncGenerator<Uint8Array> {
-  const wrong = (at: number) => damaged({ directory }, `its file ${FILE_NAME} is wrong at byte ${at}`);
+  const wrong = (at: number) => damaged({ directory }, `file ${FILE_NAME} is invalid at byte ${at}`);
   const sizeBytes = getCounter(viewOf(summary), 0);
   const file = await open(join(directory, FILE_NAME), 'r');
   let buffer = new Uint8Array(0);

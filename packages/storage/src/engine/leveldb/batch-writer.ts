@@ -52,7 +52,7 @@ export class BatchWriter {
     const note = this.#leveldb.getSync(NOTE_KEY);
     if (note === undefined) return removeBatchFile(directory);
     const noted = unwrapValue(NOTE_KEY, note);
-    if (noted === undefined) throw damaged({ directory }, 'the note of a batch has a wrong checksum');
+    if (noted === undefined) throw damaged({ directory }, 'checksum mismatch in the pending batch record');
     await this.#writeFromFile(noted.subarray(4), viewOf(noted).getUint32(0, true));
   }
 
@@ -100,7 +100,7 @@ export class BatchWriter {
 
   async #writeLarge(): Promise<void> {
     const summary = await this.#file?.finish();
-    if (summary === undefined) throw new Error('the batch was given up');
+    if (summary === undefined) throw new Error('the batch was aborted');
     this.#file = undefined;
     await this.#writeFromFile(summary, 0);
   }

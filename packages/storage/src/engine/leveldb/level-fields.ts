@@ -25,7 +25,7 @@ export class FieldReader {
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
     }
-    throw new RangeError(`there is no number at byte ${this.#at}`);
+    throw new RangeError(`invalid number at byte ${this.#at}`);
   }
 
   skip(sizeBytes: number): void {

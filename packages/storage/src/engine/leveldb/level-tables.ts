@@ -69,10 +69,10 @@ function placeAt(reader: FieldReader): BlockPlace {
 /** @throws {RangeError} when it is not what was written */
 function checkBlock(table: Uint8Array, { offset, sizeBytes }: BlockPlace): void {
   const end = offset + sizeBytes;
-  if (end + TRAILER_BYTES > table.length) throw new RangeError(`there is no block at byte ${offset}`);
+  if (end + TRAILER_BYTES > table.length) throw new RangeError(`invalid block at byte ${offset}`);
   // With how it is compressed.
   if (maskedChecksum(table.subarray(offset, end + 1)) !== viewOf(table).getUint32(end + 1, true)) {
-    throw new RangeError(`the checksum of the block at byte ${offset} is wrong`);
+    throw new RangeError(`checksum mismatch in the block at byte ${offset}`);
   }
 }
 
