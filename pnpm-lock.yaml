@@ -546,6 +546,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      lua-redis-wasm:
+        specifier: 1.5.0
+        version: 1.5.0
     devDependencies:
       '@types/express-session':
         specifier: 1.19.0
@@ -3521,6 +3524,10 @@ packages:
   lru-cache@6.0.0:
     resolution: {integrity: sha512-Jo6dJ04CmSjuznwJSS3pUeWmd/H0ffTlkXXgwZi+eq1UCmqQwCh+eLsYOYCwY991i2Fah4h1BEMCx4qThGbsiA==}
     engines: {node: '>=10'}
+
+  lua-redis-wasm@1.5.0:
+    resolution: {integrity: sha512-iDrhx7hi+IFjfGzGnie78Una66XEFJ0ToBpchahT2xtAZbG9TfazewfEGURQWlflnIim05h834uY8SEOp484Aw==}
+    engines: {node: '>=22'}
 
   magic-string@0.30.21:
     resolution: {integrity: sha512-vd2F4YUyEXKGcLHoq+TEyCjxueSeHnFxyyjNp80yg0XV4vUhnDer/lvvlqM/arB5bXQN5K2/3oinyCRyx8T2CQ==}
@@ -7454,6 +7461,8 @@ snapshots:
     dependencies:
       yallist: 4.0.0
     optional: true
+
+  lua-redis-wasm@1.5.0: {}
 
   magic-string@0.30.21:
     dependencies:

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, transform } from 'esbuild';
+import { embeddedLua } from './lua.mjs';
 
 const source = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'packages', 'cli', 'src');
 
@@ -24,7 +25,7 @@ export async function bundleCommand(outdir, { external = [], plugins = [] }) {
     target: 'node20.19',
     conditions: ['@holdfast/source'],
     external: [...external, 'msgpackr-extract'],
-    plugins,
+    plugins: [embeddedLua, ...plugins],
     // CommonJS packages inside the bundle call require().
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);",

@@ -2,6 +2,7 @@
 // that name what it exports. So an application that uses both has one copy, and `instanceof` holds.
 import { join, relative, resolve, sep } from 'node:path';
 import { build, transform } from 'esbuild';
+import { embeddedLua } from './lua.mjs';
 import { levelBuilds } from './native.mjs';
 
 const settings = {
@@ -34,7 +35,7 @@ export async function bundleLibrary(entries, external, directory) {
     chunkNames: 'shared/[name]-[hash]',
     conditions: ['@holdfast/source'],
     external: [...external, 'msgpackr-extract'],
-    plugins: [levelBuilds],
+    plugins: [embeddedLua, levelBuilds],
     metafile: true,
   });
   const files = new Map();

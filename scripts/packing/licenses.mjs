@@ -2,6 +2,9 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
+/** That package has this only in its README. */
+const luaNotice = 'Lua 5.1: Copyright (C) 1994-2012 Lua.org, PUC-Rio, under the MIT license as above.';
+
 /** @param {readonly string[]} files what went into the bundle */
 export function licensesOf(files) {
   const directories = new Set(files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
@@ -11,9 +14,10 @@ export function licensesOf(files) {
     const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
     // Those of native code lie deeper.
     const notices = readdirSync(directory, { recursive: true })
-      .filter((file) => /(^|[\\/])(licen[cs]e|notice|copying)(-\w+|\.\w+)*$/i.test(file))
+      .filter((file) => /(^|[\\/])(licen[cs]e|notice|third_party_notices|copying)(-\w+|\.\w+)*$/i.test(file))
       .filter((file) => statSync(join(directory, file)).isFile())
       .map((file) => readFileSync(join(directory, file), 'utf8').trim());
+    if (name === 'lua-redis-wasm') notices.push(luaNotice);
     texts.set(`${name} ${version}`, [`${name} ${version} (${license})`, ...notices].join('\n\n'));
   }
   const sorted = [...texts].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, text]) => text);

@@ -4,7 +4,8 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Keyspace } from '../work/keyspace.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { writesKey } from './call.ts';
-import { floatIn, floatText, integerIn, integerMax, integerMin, notFloat, notInteger } from './numbers-in-text.ts';
+import { parseLongDouble, sumText } from './long-double.ts';
+import { integerIn, integerMax, integerMin, notFloat, notInteger } from './numbers-in-text.ts';
 
 const zero = Buffer.from('0');
 
@@ -24,11 +25,10 @@ function decrby(keyspace: Keyspace, call: Call): Reply {
 }
 
 function incrbyfloat(keyspace: Keyspace, call: Call): Reply {
-  const before = floatIn(keyspace.string(call.key) ?? zero);
-  const by = floatIn(call.bytes(2));
+  const before = parseLongDouble(keyspace.string(call.key) ?? zero);
+  const by = parseLongDouble(call.bytes(2));
   if (before === undefined || by === undefined) throw new ReplyError(notFloat);
-  if (!Number.isFinite(before + by)) throw new ReplyError('ERR increment would produce NaN or Infinity');
-  const after = Buffer.from(floatText(before + by));
+  const after = Buffer.from(sumText(before, by));
   keyspace.set(call.key, after);
   return after;
 }

@@ -9,8 +9,9 @@ import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
 import { matches } from './glob.ts';
+import { parseLongDouble, sumText } from './long-double.ts';
 import { oneOf, someOf } from './lots.ts';
-import { floatIn, floatText, integerIn, integerMax, integerMin, notFloat } from './numbers-in-text.ts';
+import { integerIn, integerMax, integerMin, notFloat } from './numbers-in-text.ts';
 
 const zero = Buffer.from('0');
 
@@ -94,13 +95,12 @@ function hincrby(keyspace: Keyspace, call: Call): Reply {
 }
 
 function hincrbyfloat(keyspace: Keyspace, call: Call): Reply {
-  const by = floatIn(call.bytes(3));
+  const by = parseLongDouble(call.bytes(3));
   if (by === undefined) throw new ReplyError(notFloat);
-  if (!Number.isFinite(by)) throw new ReplyError('ERR value is NaN or Infinity');
-  const before = floatIn(field(keyspace, call, 2) ?? zero);
+  if (by === 'infinite') throw new ReplyError('ERR value is NaN or Infinity');
+  const before = parseLongDouble(field(keyspace, call, 2) ?? zero);
   if (before === undefined) throw new ReplyError('ERR hash value is not a float');
-  if (!Number.isFinite(before + by)) throw new ReplyError('ERR increment would produce NaN or Infinity');
-  return setField(keyspace, call, floatText(before + by));
+  return setField(keyspace, call, sumText(before, by));
 }
 
 function setField(keyspace: Keyspace, call: Call, text: string): string {

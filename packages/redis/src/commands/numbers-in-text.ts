@@ -14,22 +14,3 @@ export function integerIn(bytes: Buffer): bigint | undefined {
   const value = BigInt(text);
   return value > integerMax || value < integerMin ? undefined : value;
 }
-
-const floatPattern = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
-
-/** Infinity is a number too: what comes out of it is refused. */
-export function floatIn(bytes: Buffer): number | undefined {
-  const text = bytes.toString('latin1');
-  if (/^[+-]?inf(?:inity)?$/i.test(text))
-    return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
-  if (bytes.length > 400 || !floatPattern.test(text)) return undefined;
-  const value = Number(text);
-  return Number.isFinite(value) ? value : undefined;
-}
-
-/** With 17 digits behind the point at most, never with an exponent. */
-export function floatText(value: number): string {
-  if (Number.isInteger(value)) return BigInt(value).toString();
-  const short = String(value);
-  return short.includes('e') ? value.toFixed(17).replace(/0+$/, '') : short;
-}

@@ -1,5 +1,15 @@
 import { setText } from '@holdfast/protocol';
-import { MapReply, PairsReply, Push, type Reply, ReplyError, SetReply, Status, VerbatimText } from './reply.ts';
+import {
+  MapReply,
+  PairsReply,
+  Push,
+  type Reply,
+  ReplyError,
+  Resp3Reply,
+  SetReply,
+  Status,
+  VerbatimText,
+} from './reply.ts';
 
 export type ProtocolVersion = 2 | 3;
 
@@ -50,6 +60,9 @@ export class ReplyWriter {
     } else if (reply instanceof VerbatimText) {
       if (version === 3) this.#text('=', `txt:${reply.text}`);
       else this.#text('$', reply.text);
+    } else if (reply instanceof Resp3Reply) {
+      if (version === 3) this.#raw(reply.encoded);
+      else this.write(reply.inResp2, version);
     } else this.#line(version === 3 ? '_' : '*-1');
   }
 
@@ -68,6 +81,10 @@ export class ReplyWriter {
 
   #bytes(bytes: Uint8Array): void {
     this.#head('$', bytes.length);
+    this.#raw(bytes);
+  }
+
+  #raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length + 2);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;

@@ -15,6 +15,7 @@ export type Reply =
   | PairsReply
   | Push
   | VerbatimText
+  | Resp3Reply
   | NullList;
 
 /** A word such as `OK`. */
@@ -66,6 +67,17 @@ export class VerbatimText {
   readonly text: string;
   constructor(text: string) {
     this.text = text;
+  }
+}
+
+/** A script's boolean, double, big number or verbatim string. */
+export class Resp3Reply {
+  /** Without the final line end. */
+  readonly encoded: Uint8Array;
+  readonly inResp2: Reply;
+  constructor(encoded: Uint8Array, inResp2: Reply) {
+    this.encoded = encoded;
+    this.inResp2 = inResp2;
   }
 }
 

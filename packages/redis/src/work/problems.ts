@@ -1,5 +1,6 @@
 /** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
 import { describe, type Failure, isRequestError, problemOf } from '@holdfast/protocol';
+import { LimitExceeded } from '../lua/machine.ts';
 import { ReplyError } from '../protocol/reply.ts';
 
 export const tooLong = 'ERR string exceeds maximum allowed size (proto-max-bulk-len)';
@@ -7,6 +8,7 @@ export const tooLong = 'ERR string exceeds maximum allowed size (proto-max-bulk-
 /** @param isRead whoever asked has written nothing that it could not know the outcome of */
 export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
   if (error instanceof ReplyError) return error;
+  if (error instanceof LimitExceeded) return new ReplyError(error.message);
   if (!isRequestError(error)) return new ReplyError(`ERR internal error: ${problemOf(error)}`);
   return new ReplyError(messageOf(error.failure, isRead));
 }

@@ -1,0 +1,136 @@
+/**
+ * Compiles and runs scripts. Every run starts from a memory image taken right after compilation, so it sees nothing
+ * of earlier runs, and an aborted run needs no cleanup.
+ */
+import { createHash } from 'node:crypto';
+import { BoundedCache } from '../bounded-cache.ts';
+import { type Reply, ReplyError } from '../protocol/reply.ts';
+import { exceed, type Host, type Image, Machine } from './machine.ts';
+import { prelude } from './prelude.ts';
+import { errorOf, replyOf } from './results.ts';
+import { formatInteger, parseUnsigned } from './wide-integers.ts';
+
+/** Well below the default election timeout. */
+const timeLimitMs = 250;
+const imageBytesMax = 32 * 1_048_576;
+/** WebAssembly memory never shrinks: an instance that used more is replaced. */
+const keptHeapBytesMax = 8 * 1_048_576;
+
+export interface ScriptEnvironment {
+  /** `redis.call`. The script can catch a `ReplyError`; any other exception ends it and is rethrown. */
+  readonly call: (args: Buffer[]) => Reply;
+  /** `redis.acl_check_cmd`; undefined for an unknown command. */
+  readonly permits: (args: Buffer[]) => boolean | undefined;
+  /** In [0, 1). Seeds `math.random`. */
+  readonly random: () => number;
+}
+
+export function shaOf(source: Uint8Array): string {
+  return createHash('sha1').update(source).digest('hex');
+}
+
+export class LuaEngine {
+  readonly #redisVersion: string;
+  readonly #nowMs: () => number;
+  readonly #images = new BoundedCache<string, Image>(imageBytesMax, ({ data, heap }) => data.length + heap.length);
+  #instance: Machine | undefined;
+  #initial: Image | undefined;
+
+  constructor(redisVersion: string, nowMs: () => number) {
+    this.#redisVersion = redisVersion;
+    this.#nowMs = nowMs;
+  }
+
+  /** @throws {ReplyError | LimitExceeded} */
+  compile(source: Buffer, sha: string): Image {
+    const cached = this.#images.get(sha);
+    if (cached !== undefined) return cached;
+    this.#initial ??= this.#bootstrap();
+    this.#machine.restore(this.#initial);
+    const code = source.toString('latin1', 0, 2) === '#!' ? source.subarray(source.indexOf('\n')) : source;
+    const [problem] = this.#machine.evaluate('return _G()', [code], 0, this.#host());
+    if (problem !== undefined) throw new ReplyError(`ERR Error compiling script (new function): ${problem}`);
+    const image = this.#machine.save();
+    this.#images.set(sha, image);
+    return image;
+  }
+
+  /**
+   * @param args the keys, then the other arguments
+   * @throws {ReplyError | LimitExceeded}
+   */
+  run(source: Buffer, args: readonly Buffer[], keyCount: number, environment: ScriptEnvironment): Reply {
+    const sha = shaOf(source);
+    const machine = this.#machine;
+    try {
+      machine.restore(this.compile(source, sha));
+      const host = this.#host(environment);
+      const items = machine.evaluate('return _G()', args, keyCount, host);
+      const [first, line] = items;
+      const reply = Buffer.isBuffer(first) ? errorOf(first, String(line), source, sha) : replyOf(items, host.interrupt);
+      if (reply instanceof ReplyError) throw reply;
+      return reply;
+    } finally {
+      if (machine.heapBytes > keptHeapBytesMax) this.#instance = undefined;
+    }
+  }
+
+  get #machine(): Machine {
+    this.#instance ??= new Machine();
+    return this.#instance;
+  }
+
+  #bootstrap(): Image {
+    const args = [Buffer.from(this.#redisVersion), Buffer.from(prelude)];
+    const host = { ...this.#host(), interrupt: () => {} };
+    this.#machine.evaluate("return assert(loadstring(ARGV[2], '@prelude'))()", args, 0, host);
+    return this.#machine.save();
+  }
+
+  #host(environment?: ScriptEnvironment): Host {
+    const startMs = this.#nowMs();
+    let [lastMs, longestGapMs] = [startMs, 0];
+    return {
+      elapsedMs: () => this.#nowMs() - startMs,
+      // The longest gap does not count: one pause of the process must not fail a short script.
+      interrupt: () => {
+        const nowMs = this.#nowMs();
+        longestGapMs = Math.max(longestGapMs, nowMs - lastMs);
+        lastMs = nowMs;
+        if (nowMs - startMs - longestGapMs > timeLimitMs) exceed(`exceeded the time limit of ${timeLimitMs} ms`);
+      },
+      helper: ([name, ...args]) => this.#help(String(name), args, environment),
+      command: (args) => {
+        try {
+          return environment?.call(args) ?? null;
+        } catch (error) {
+          if (error instanceof ReplyError) return error;
+          throw error;
+        }
+      },
+    };
+  }
+
+  #help(name: string, args: Buffer[], environment: ScriptEnvironment | undefined): Reply {
+    const [first = Buffer.alloc(0), second] = args;
+    switch (name) {
+      case 'format':
+        return formatInteger(args.map(String));
+      case 'parse':
+        return String(parseUnsigned(String(first), Number(second)));
+      case 'shortest':
+        return Number.isNaN(Number(first)) ? first : String(Number(first));
+      case 'seed':
+        return Math.floor((environment?.random() ?? 0) * 2 ** 32);
+      case 'permits': {
+        const isPermitted = environment?.permits(args);
+        return isPermitted === undefined ? 'Invalid command passed to redis.acl_check_cmd()' : Number(isPermitted);
+      }
+      case 'readonly':
+        this.#machine.setReadonly(Number(first), Number(second) === 1);
+        return null;
+      default:
+        return exceed(String(first));
+    }
+  }
+}

@@ -1,0 +1,46 @@
+/** Converts what a script returned or raised, as the prelude lists it, to a reply. */
+import { MapReply, type Reply, ReplyError, Resp3Reply, SetReply, Status } from '../protocol/reply.ts';
+
+export function replyOf(items: readonly (Buffer | bigint)[], interrupt: () => void): Reply {
+  let at = 0;
+  const next = (): Reply => {
+    if (at % 1_024 === 1_022) interrupt();
+    const kind = String.fromCharCode(Number(items[at++]));
+    const value = items[at++] ?? 0n;
+    if (kind === '$' || kind === ':') return value;
+    if (kind === '_') return null;
+    if (typeof value !== 'bigint') return textReply(kind, value);
+    if (kind === '#') return new Resp3Reply(Buffer.from(value === 1n ? '#t' : '#f'), value);
+    const list = Array.from({ length: Number(value) }, next);
+    if (kind === '*') return list;
+    return kind === '%' ? new MapReply(list) : new SetReply(list);
+  };
+  return next();
+}
+
+function textReply(kind: string, value: Buffer): Reply {
+  if (kind === '=')
+    return new Resp3Reply(Buffer.concat([Buffer.from(`=${value.length}\r\n`), value]), value.subarray(4));
+  const line = lineOf(value);
+  if (kind === '+') return new Status(line);
+  return kind === '-' ? new ReplyError(line) : new Resp3Reply(Buffer.from(kind + line), line);
+}
+
+function lineOf(bytes: Buffer): string {
+  for (let at = 0; at < bytes.length; at += 1) if (bytes[at] === 0x0d || bytes[at] === 0x0a) bytes[at] = 0x20;
+  return bytes.toString();
+}
+
+/** @param line empty after a tail call into the prelude, which leaves no stack frame of the script */
+export function errorOf(message: Buffer, line: string, source: Buffer, sha: string): ReplyError {
+  const position = `user_script:${line || tailCallLine(source)}`;
+  return new ReplyError(
+    `${lineOf(message).replace(/^ERR prelude:\d+/, `ERR ${position}`)} script: ${sha}, on @${position}.`,
+  );
+}
+
+function tailCallLine(source: Buffer): string {
+  const lines = source.toString('latin1').split('\n');
+  const candidates = lines.flatMap((text, index) => (/\breturn\s+[\w.:]+\s*\(/.test(text) ? [index + 1] : []));
+  return candidates.length === 1 ? String(candidates[0]) : '?';
+}

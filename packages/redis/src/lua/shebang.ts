@@ -1,0 +1,19 @@
+import { ReplyError } from '../protocol/reply.ts';
+
+const knownFlags = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys'];
+
+/** The flags of a first line `#!lua flags=a,b`; undefined without such a line. @throws {ReplyError} */
+export function flagsOf(source: Buffer): readonly string[] | undefined {
+  if (source.toString('latin1', 0, 2) !== '#!') return undefined;
+  const end = source.indexOf('\n');
+  if (end < 0) throw new ReplyError('ERR Invalid script shebang');
+  const [engine, ...options] = source.toString('utf8', 0, end).trim().split(/\s+/);
+  if (engine !== '#!lua') throw new ReplyError(`ERR Unexpected engine in script shebang: ${engine}`);
+  return options.flatMap((option) => {
+    if (!option.startsWith('flags=')) throw new ReplyError(`ERR Unknown lua shebang option: ${option}`);
+    const flags = option.slice('flags='.length).split(',').filter(Boolean);
+    const unknown = flags.find((flag) => !knownFlags.includes(flag));
+    if (unknown !== undefined) throw new ReplyError(`ERR Unexpected flag in script shebang: ${unknown}`);
+    return flags;
+  });
+}
