@@ -29,7 +29,9 @@ export function findJsonProblem(text: string): JsonProblem | undefined {
   const fail = (expected: string): JsonProblem => ({
     offset: at,
     problem:
-      at >= text.length ? `it ends where ${expected} should be` : `${shown(text, at)} where ${expected} should be`,
+      at >= text.length
+        ? `expected ${expected}, but the input ended`
+        : `expected ${expected}, found ${shown(text, at)}`,
   });
   const takeString = (): boolean => {
     skip(stringStart);
@@ -38,7 +40,7 @@ export function findJsonProblem(text: string): JsonProblem | undefined {
     return true;
   };
   const key = (): JsonProblem | undefined => {
-    if (text[at] !== '"') return fail('a name in double quotes');
+    if (text[at] !== '"') return fail('a key in double quotes');
     if (!takeString()) return fail('the rest of the string');
     skip(whitespace);
     if (text[at] !== ':') return fail('a colon');
@@ -70,7 +72,7 @@ export function findJsonProblem(text: string): JsonProblem | undefined {
     for (;;) {
       skip(whitespace);
       const close = open.at(-1);
-      if (close === undefined) return at < text.length ? fail('the end') : undefined;
+      if (close === undefined) return at < text.length ? fail('the end of the input') : undefined;
       if (text[at] === close) {
         at += 1;
         open.pop();

@@ -29,7 +29,7 @@ export function readJson(
   const lost = findLostNumber(text);
   if (lost === undefined) return value;
   throw invalid(
-    `${source} holds the number ${start(lost.literal)} at ${start(lost.path)}, which would be stored as ${lost.stored}`,
+    `${source} contains the number ${start(lost.literal)} at ${start(lost.path)}, which would be stored as ${lost.stored}`,
     `store it as a string: "${start(lost.literal)}"`,
   );
 }
@@ -61,7 +61,7 @@ function parse(text: string, source: string, otherwise: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    const found = findJsonProblem(text) ?? { offset: text.length, problem: 'it is no JSON' };
+    const found = findJsonProblem(text) ?? { offset: text.length, problem: 'syntax error' };
     // Nothing in JSON is a NUL: every other byte is one.
     if (text.includes('\0')) throw utf16Error(source);
     const before = text.slice(0, found.offset).split('\n');
@@ -74,10 +74,14 @@ function parse(text: string, source: string, otherwise: string): unknown {
 function checkStorable(value: unknown, source: string, depth: number): void {
   if (typeof value === 'string') {
     if (value.isWellFormed()) return;
-    throw invalid(`${source} holds half of a surrogate pair (\\ud800 to \\udfff)`, 'write the whole character');
+    throw invalid(
+      `${source} contains an unpaired surrogate (\\ud800 to \\udfff)`,
+      'complete the surrogate pair or remove it',
+    );
   }
   if (typeof value !== 'object' || value === null) return;
-  if (depth >= jsonDepthMax) throw invalid(`${source} is nested deeper than ${jsonDepthMax}`, 'store a flatter value');
+  if (depth >= jsonDepthMax)
+    throw invalid(`${source} is nested deeper than ${jsonDepthMax} levels`, 'store a flatter value');
   if (Array.isArray(value)) {
     for (const part of value) checkStorable(part, source, depth + 1);
     return;

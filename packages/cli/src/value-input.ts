@@ -57,7 +57,7 @@ async function readBytes(
 }
 
 function noValue(): RequestError {
-  return usageError('there is no value', 'pass it as JSON after the id, as @FILE, or through a pipe');
+  return usageError('a value is required', 'pass it as JSON after the id, as @FILE, or through a pipe');
 }
 
 async function readInputFile(path: string): Promise<Uint8Array> {

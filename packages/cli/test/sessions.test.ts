@@ -90,7 +90,7 @@ describe('store', () => {
     assert.equal(exitCode, 2);
     assert.equal(
       stderr,
-      'error: the value holds the number 1e400 at $.cart[0].price, which would be stored as Infinity\n' +
+      'error: the value contains the number 1e400 at $.cart[0].price, which would be stored as Infinity\n' +
         '  hint: store it as a string: "1e400"\n',
     );
   });
@@ -156,13 +156,13 @@ describe('store', () => {
     io.stdinText = '';
     const { exitCode, stderr } = await io.run('store s1');
     assert.equal(exitCode, 2);
-    assert.match(stderr, /there is no value/);
+    assert.match(stderr, /a value is required/);
   });
 
   it('names the position of malformed JSON', async () => {
     const { exitCode, stderr } = await new FakeIo().run(['store', 's1', '{"a": 1,}']);
     assert.equal(exitCode, 2);
-    assert.match(stderr, /line 1, column 9 \(position 8\): "}" where a name in double quotes should be/);
+    assert.match(stderr, /line 1, column 9 \(position 8\): expected a key in double quotes, found "}"/);
   });
 });
 

@@ -124,7 +124,7 @@ export class Dispatcher implements LinkEvents {
     if (signal?.aborted === true) return signal.reason;
     const { size } = this.#open;
     if (size < inFlightMax + waitingMax && this.#openBytes + request.body.length <= openBytesMax) return undefined;
-    const problem = `${size} requests of ${this.#openBytes} bytes are open in this client already`;
+    const problem = `this client already has ${size} pending requests (${this.#openBytes} bytes)`;
     return new RequestError({ code: 'OVERLOADED', problem });
   }
 

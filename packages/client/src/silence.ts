@@ -13,7 +13,7 @@ export function leaveIfSilent(connection: Connection, nowMs: number): void {
   for (const { operation, sentAtMs, body } of connection.requests) {
     if (nowMs - sentAtMs < silenceMs) return;
     if (nowMs - sentAtMs < answerWithinMs(operation) + transferMs(body.length)) continue;
-    connection.abandon(`${connection.address} owes an answer and is silent`);
+    connection.abandon(`${connection.address} stopped responding with a request pending`);
     return;
   }
 }
@@ -24,7 +24,7 @@ export function leaveIfSilent(connection: Connection, nowMs: number): void {
  */
 export function leaveIfDead(connection: Connection, nowMs: number): void {
   if (nowMs - connection.silentSinceMs >= deadMs + transferMs(connection.underWayBytes))
-    connection.abandon(`${connection.address} has said nothing for long`);
+    connection.abandon(`${connection.address} has not responded for too long`);
 }
 
 /** A node that says nothing for so long after it was asked is given up; Infinity where the work may take any time. */

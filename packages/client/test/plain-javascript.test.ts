@@ -18,7 +18,7 @@ describe('arguments of the wrong type', () => {
     ['store', ['a', 1, { user: 5 }], /the user is a number/],
     ['store', ['a', 1, { tags: 'abc' }], /the list of tags is a string/],
     ['store', ['a', 1, { tags: [5] }], /a tag is a number/],
-    ['store', ['a', 1, { user: 'u', userLimit: 5 }], /the limit of the user is a number/],
+    ['store', ['a', 1, { user: 'u', userLimit: 5 }], /the per-user limit is a number/],
     ['storeRaw', ['a'], /the session data is undefined/],
     ['storeRaw', ['a', 'text'], /the session data is a string/],
     ['delete', [], /the list of ids is undefined/],

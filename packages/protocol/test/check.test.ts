@@ -90,7 +90,12 @@ describe('limits of commands', () => {
     ['17 tags', { tags: Array.from({ length: 17 }, (_, i) => `${i}`) }, 'VALIDATION', /17 tags; the limit is 16/],
     ['a tag of 65 bytes', { tags: ['x'.repeat(65)] }, 'TOO_LARGE', /a tag is 65 bytes/],
     ['a tag given twice', { tags: ['a', 'b', 'a'] }, 'VALIDATION', /"a" is given twice/],
-    ['if-absent with if-revision', { ifAbsent: true, ifRevision: 1 }, 'VALIDATION', /absent and have a revision/],
+    [
+      'if-absent with if-revision',
+      { ifAbsent: true, ifRevision: 1 },
+      'VALIDATION',
+      /if-absent and if-revision are mutually exclusive/,
+    ],
     ['a negative revision', { ifRevision: -1 }, 'VALIDATION', /revision/],
   ];
   for (const [what, change, code, message] of refused) {
@@ -120,27 +125,27 @@ describe('limits of commands', () => {
   const limit = (sessions: number) => ({ ...sound, user: 'u', userLimit: { sessions, whenFull: 'reject' } }) as const;
   const refusedWrites: readonly (readonly [string, Command, RegExp])[] = [
     ['a lifetime of zero', { ...sound, lifetimeMs: 0 }, /lifetime is 0 ms/],
-    ['a limit of sessions without a user', { ...limit(1), user: null }, /no user/],
+    ['a limit of sessions without a user', { ...limit(1), user: null }, /requires a user/],
     ['a limit of no sessions', limit(0), /0 sessions/],
     ['a limit of more sessions than are counted', limit(1_001), /1001 sessions/],
     ['a patch of nothing', patchCommand('a', {}), /empty/],
-    ['a field set and unset', patchCommand('a', { set: { n: 1 }, unset: ['n'] }), /named twice/],
-    ['a field set twice', { ...save, set: [...fields(1), ...fields(1)] }, /named twice/],
+    ['a field set and unset', patchCommand('a', { set: { n: 1 }, unset: ['n'] }), /specified twice/],
+    ['a field set twice', { ...save, set: [...fields(1), ...fields(1)] }, /specified twice/],
     ['the field of a prototype', { ...save, unset: ['__proto__'] }, /__proto__/],
     ['1,001 fields', { ...save, set: fields(1_001) }, /1001 fields/],
     ['a field with no value', { ...save, set: [{ field: 'n', value: new Uint8Array(0) }] }, /not a msgpack value/],
     ['a field with two values', { ...save, set: [{ field: 'n', value: Uint8Array.of(1, 1) }] }, /bytes after its end/],
-    ['a save that replaces all and unsets', { ...save, policy: 'last-write', unset: ['m'] }, /unsets nothing/],
+    ['a save that replaces all and unsets', { ...save, policy: 'last-write', unset: ['m'] }, /does not accept unset/],
     [
       '1,001 own changes',
       { ...save, ownChanges: fields(1_001).map(({ field }) => ({ field, revision: 1 })) },
       /1001 own/,
     ],
-    ['an own change before all', { ...save, ownChanges: [{ field: 'n', revision: -1 }] }, /own change is -1/],
+    ['an own change before all', { ...save, ownChanges: [{ field: 'n', revision: -1 }] }, /earlier change is -1/],
     ['a save with a lifetime of zero', { ...save, lifetimeMs: 0 }, /lifetime is 0 ms/],
     ['a negative base', { ...save, baseRevision: -1 }, /base revision is -1/],
     ['an increment that is no number', incrementCommand('a', 'n', { by: Number.NaN }), /NaN/],
-    ['a new id that is the old one', { type: 'regenerate', id: 'a', newId: 'a' }, /the old one/],
+    ['a new id that is the old one', { type: 'regenerate', id: 'a', newId: 'a' }, /same as the old id/],
     ['a transaction of 129 deletions', { ...txnCommand({}), elseDo: [deletes(129)] }, /129 operations/],
     [
       'a transaction with an operation over a limit',

@@ -29,62 +29,64 @@ type NeededMethod =
   | 'listAll'
   | 'loadAll'
   | 'decodeValue';
-/** Older clients cannot tell the cluster's time. */
+/** The client methods that a store needs. `clusterNowMs` is optional because older clients lack it. */
 export type StoreClient = Pick<ClientApi, NeededMethod> & Partial<Pick<ClientApi, 'clusterNowMs'>>;
 
 /** A session as the application sees it: fields by name. */
 export type SessionFields = Record<string, unknown>;
 
-/** How one top-level field is stored: as text, instead of what JSON keeps of it. */
+/** Converts each top-level field to and from a string, replacing the default JSON conversion. */
 export interface Serializer {
   parse(text: string): unknown;
   stringify(value: unknown): string;
 }
 
 export interface SessionStoreOptions {
-  /** The application owns it, and closes it after the store. */
+  /** The client to use. The application closes it after closing the store. */
   readonly client: StoreClient;
-  /** Before every session id. Default `sess:`. */
+  /** Prefix added to every session id. Default `sess:`. */
   readonly prefix?: string;
   /**
-   * The cluster gets the SHA-256 of session ids, so that nobody who reads lists, events or backups can use a session. `ids`
-   * and `all` tell those then. Default false.
+   * Store SHA-256 hashes of session ids, so that lists, events and backups do not reveal usable ids. `ids` and `all`
+   * then return the hashes. Default false.
    */
   readonly hashIds?: boolean;
-  /** Default: fields are stored as JSON keeps them: dates become text, functions and undefined go. */
+  /** By default fields follow JSON semantics: dates become strings, and functions and undefined are omitted. */
   readonly serializer?: Serializer;
   /**
-   * How sessions are kept. `json`: as one text, as connect-redis keeps them, so that an application moves from it and back
-   * without logging anybody out. Both forms are read then. Default `fields`.
+   * Storage format. `json` writes one string, as connect-redis does, and reads both formats, so that an application
+   * can migrate in either direction without logging users out. Default `fields`.
    */
   readonly format?: 'fields' | 'json';
-  /** What becomes of a field that two requests changed at once. Default `merge`: the later save has it. */
+  /** How to resolve concurrent changes to the same field. Default `merge`: the later save wins. */
   readonly conflict?: ConflictPolicy;
-  /** Whose session it is, asked at every save: for `destroyByUser` and `userLimit`. Default: not known. */
+  /** Returns the session's user; called on every save. Required for `destroyByUser` and `userLimit`. */
   readonly user?: (session: SessionFields) => UserName | null | undefined;
-  /** Live sessions that a user may have under this prefix. Default: any number. */
+  /** Maximum number of live sessions per user under this prefix. Default: unlimited. */
   readonly userLimit?: UserLimit;
-  /** Sessions end so long after they were made, however much they are used; whole milliseconds. Default: never so. */
+  /** Maximum lifetime from creation, regardless of activity, in whole milliseconds. Default: unlimited. */
   readonly lifetimeMs?: Duration;
-  /** A touch that moves the expiry by less is not sent. Default: 1 % of the time to live; half of it at most. */
+  /**
+   * Skip touches that would move the expiry by less than this. Default: 1% of the time to live; capped at half of it.
+   */
   readonly touchAfterMs?: Duration;
-  /** How long a call may take. Default 3,000. */
+  /** Timeout of each call. Default 3,000 ms. */
   readonly timeoutMs?: Duration;
   /**
-   * While no majority of the cluster answers: calls fail with `error`, the default; with `stale-read`, reads answer
-   * what one node has, and touches are left out.
+   * Behavior while the cluster has no reachable quorum. `error` (default) fails calls. `stale-read` reads one node's
+   * local copy and skips touches.
    */
   readonly onUnavailable?: 'error' | 'stale-read';
-  /** Told when calls begin to fail because the cluster does not answer, and when it answers again. */
+  /** Called when the cluster becomes unavailable and when it recovers. */
   readonly onAvailability?: (isAvailable: boolean, failure?: Failure) => void;
-  /** Told of saves in which another request had changed the same fields, or whose session was gone. */
+  /** Called after a save that conflicted with another request, or was dropped because the session had ended. */
   readonly onSaved?: (saved: SavedEvent) => void;
 }
 export interface SavedEvent {
   readonly id: string;
-  /** Fields that others had changed too. */
+  /** Number of fields that another writer had concurrently set to a different value. */
   readonly conflicts: number;
-  /** The session had ended meanwhile: nothing was written. */
+  /** True if nothing was written because the session had ended. */
   readonly isDropped: boolean;
 }
 
@@ -120,18 +122,18 @@ export function settingsOf(options: SessionStoreOptions): Settings {
   checkChoice('format', format, ['fields', 'json']);
   if (format === 'json' && options.serializer) {
     throw invalid(
-      'format is json, and there is a serializer',
-      'leave one of them out: a serializer makes text of fields',
+      'format json cannot be combined with a serializer',
+      'remove either the format or the serializer option',
     );
   }
   checkChoice('conflict', conflict, ['merge', 'last-write', 'reject']);
   checkChoice('onUnavailable', onUnavailable, ['error', 'stale-read']);
   const user = options.user ?? undefined;
   const userLimit = options.userLimit ?? undefined;
-  checkFunction('user', user, 'give a function that tells whose session it is: (session) => session.userId');
+  checkFunction('user', user, "pass a function that returns the session's user: (session) => session.userId");
   if (userLimit !== undefined) checkUserLimit(userLimit, user !== undefined);
   for (const name of ['onAvailability', 'onSaved'] as const) {
-    checkFunction(name, options[name], 'give a function, or leave it out');
+    checkFunction(name, options[name], 'pass a function, or omit the option');
   }
   return {
     prefix,
@@ -149,19 +151,22 @@ export function settingsOf(options: SessionStoreOptions): Settings {
 }
 
 function checkPrefix(prefix: unknown): void {
-  if (typeof prefix !== 'string') throw invalid(`prefix is ${told(prefix)}`, "give text, such as 'sess:'");
+  if (typeof prefix !== 'string') throw invalid(`prefix is ${told(prefix)}`, "use a string, such as 'sess:'");
   if (utf8Bytes(prefix) < legacyLimits.idBytesMax) return;
-  throw invalid(`the prefix has ${utf8Bytes(prefix)} bytes`, `leave room for ids: ${legacyLimits.idBytesMax} in all`);
+  throw invalid(
+    `the prefix has ${utf8Bytes(prefix)} bytes`,
+    `use a shorter prefix: prefix and id together are limited to ${legacyLimits.idBytesMax} bytes`,
+  );
 }
 
 function checkUserLimit(userLimit: unknown, hasUser: boolean): void {
   const { sessions, whenFull } = Object(userLimit) as Partial<UserLimit>;
   const { sessionsPerUserMax } = limits;
   if (!(Number.isInteger(sessions) && Number(sessions) > 0 && Number(sessions) <= sessionsPerUserMax)) {
-    throw invalid(`userLimit.sessions is ${told(sessions)}`, `give a whole number, 1 to ${sessionsPerUserMax}`);
+    throw invalid(`userLimit.sessions is ${told(sessions)}`, `use an integer from 1 to ${sessionsPerUserMax}`);
   }
   checkChoice('userLimit.whenFull', whenFull, ['reject', 'drop-oldest']);
-  if (!hasUser) throw invalid('there is a userLimit, and no user', 'give user too: (session) => session.userId');
+  if (!hasUser) throw invalid('userLimit requires the user option', 'add user: (session) => session.userId');
 }
 
 function serializerOf(serializer: unknown): Serializer | undefined {
@@ -170,7 +175,7 @@ function serializerOf(serializer: unknown): Serializer | undefined {
   if (typeof parse === 'function' && typeof stringify === 'function') return serializer as Serializer;
   throw invalid(
     `serializer is ${told(serializer)} without the functions parse and stringify`,
-    'give both, as JSON has them, or leave it out',
+    'pass an object with both functions, such as JSON, or omit the option',
   );
 }
 
@@ -180,7 +185,7 @@ function lifetimeOf(value: unknown): number | undefined {
   if (Number.isInteger(lifetimeMs) && lifetimeMs > 0 && lifetimeMs <= limits.ttlMsMax) return lifetimeMs;
   throw invalid(
     `lifetimeMs is ${told(value)}`,
-    `give a whole number of milliseconds, 1 to ${limits.ttlMsMax}, or text such as 12h`,
+    `use an integer from 1 to ${limits.ttlMsMax} (milliseconds), or a duration such as 12h`,
   );
 }
 
@@ -188,5 +193,5 @@ function touchAfterOf(value: unknown): number | undefined {
   if (value === undefined) return undefined;
   const touchAfterMs = amountOf(value, 'ms');
   if (touchAfterMs >= 0) return touchAfterMs;
-  throw invalid(`touchAfterMs is ${told(value)}`, 'give a number of milliseconds, or 0 to send every touch');
+  throw invalid(`touchAfterMs is ${told(value)}`, 'use a number of milliseconds, or 0 to send every touch');
 }

@@ -22,7 +22,7 @@ describe('faults met in use', () => {
       [{ serializer: JSON.stringify }, /serializer is a function/],
       [{ serializer: { parse: JSON.parse } }, /serializer is an object/],
       [{ user: 'userId' }, /user is "userId"/],
-      [{ userLimit: { sessions: 1, whenFull: 'reject' } }, /no user/],
+      [{ userLimit: { sessions: 1, whenFull: 'reject' } }, /requires the user option/],
       [{ user, userLimit: 3 }, /sessions is undefined/],
       [{ user, userLimit: { sessions: 0, whenFull: 'reject' } }, /sessions is 0/],
       [{ user, userLimit: { sessions: 1 } }, /whenFull is undefined/],

@@ -24,40 +24,39 @@ interface StoreOptions extends WriteOptions {
 export function storeCommand(io: Io): Command {
   return writeCommand(io, 'store')
     .description(
-      `Creates or replaces a session. This also replaces its user, tags and time to live, or removes those that are not \
-given; --keep-ttl keeps them. Limits: id ${limits.idBytesMax} bytes, value 8 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
+      `Creates or replaces a session. Its user, tags and time to live are also replaced, or cleared if omitted; use --keep-ttl to keep them. Limits: id ${limits.idBytesMax} bytes, value 8 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
     )
     .argument('<id>', 'session id')
-    .addArgument(new Argument('[value]', 'JSON, @FILE, or - for standard input (also without it, when piped)'))
+    .addArgument(new Argument('[value]', 'JSON, @FILE, or - for standard input (the default when piped)'))
     .option('--ttl <duration>', 'expire this long after the last store or touch', durationOption('--ttl', 1))
     .option(
       '--lifetime <duration>',
-      'expire this long after its creation at the latest',
+      "maximum lifetime, measured from the session's creation",
       durationOption('--lifetime', 1),
     )
-    .option('--user <user>', 'the user it belongs to')
+    .option('--user <user>', 'user who owns the session')
     .option(
       '--user-limit <n>',
-      'sessions the user may have at most, this one included',
+      'maximum number of sessions for the user, including this one',
       integerOption('--user-limit', 1, limits.sessionsPerUserMax),
     )
     .option('--drop-oldest', 'at the limit, delete the oldest session of the user instead of refusing this one')
-    .option('--tag <tag>', 'a tag; may be given again', collect)
-    .option('--if-absent', 'only if there is no such session')
+    .option('--tag <tag>', 'add a tag (repeatable)', collect)
+    .option('--if-absent', 'only if the session does not exist')
     .addOption(
       new Option('--if-revision <n>', 'only if the session is at this revision')
         .argParser(integerOption('--if-revision', 0, Number.MAX_SAFE_INTEGER))
         .conflicts('ifAbsent'),
     )
     .addOption(
-      new Option('--keep-ttl', 'keep expiry, user and tags of the session that is there').conflicts([
+      new Option('--keep-ttl', 'keep the expiry, user and tags of the existing session').conflicts([
         'ttl',
         'lifetime',
         'user',
         'tag',
       ]),
     )
-    .option('--raw', 'store the bytes as they are, not as JSON')
+    .option('--raw', 'store raw bytes instead of parsing JSON')
     .action(async (id: string, value: string | undefined, options: StoreOptions) => {
       const command: RequestOf<'store'> = {
         type: 'store',
@@ -86,6 +85,7 @@ given; --keep-ttl keeps them. Limits: id ${limits.idBytesMax} bytes, value 8 MiB
 
 function userLimitOf({ userLimit, dropOldest }: StoreOptions): UserLimit | null {
   if (userLimit !== undefined) return { sessions: userLimit, whenFull: dropOldest ? 'drop-oldest' : 'reject' };
-  if (dropOldest) throw usageError('--drop-oldest is given without --user-limit', 'say how many may stay');
+  if (dropOldest)
+    throw usageError('--drop-oldest requires --user-limit', 'set the maximum number of sessions with --user-limit N');
   return null;
 }

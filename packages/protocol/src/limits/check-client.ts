@@ -42,9 +42,9 @@ export function checkLabels(id: string, { user, tags, userLimit }: Labels): void
   }
   checkTags(tags);
   if (userLimit === null) return;
-  checkObject(userLimit, 'the limit of the user');
-  if (user === null) throw invalid('there is a limit of sessions, but no user', 'give the user whose sessions count');
-  checkHowMany(userLimit.sessions, 'the limit of the user', 'session', limits.sessionsPerUserMax);
+  checkObject(userLimit, 'the per-user limit');
+  if (user === null) throw invalid('a per-user session limit requires a user', 'specify the user, or remove the limit');
+  checkHowMany(userLimit.sessions, 'the per-user limit', 'session', limits.sessionsPerUserMax);
 }
 
 export function checkChanges({
@@ -67,14 +67,13 @@ export function checkChanges({
     checkField(field);
     seen.add(field);
   }
-  if (seen.size < count) throw invalid('a field is named twice', 'name every field once, in set or in unset');
+  if (seen.size < count) throw invalid('a field is specified twice', 'specify each field once, in either set or unset');
 }
 
 export function checkField(field: string): void {
   // A field without a name is a field: JSON has it.
   if (field !== '') checkText(field, 'the field', limits.fieldBytesMax);
-  if (field === '__proto__')
-    throw invalid(`the field ${field} would come back under another name`, 'name it otherwise');
+  if (field === '__proto__') throw invalid(`the field name ${field} is not supported`, 'rename the field');
 }
 
 export function checkValue(field: string, value: Uint8Array): void {

@@ -25,7 +25,7 @@ export const regenerate = part({
     checkId(id);
     // The session may have a user.
     checkText(newId, 'the session id', limits.userSessionIdBytesMax);
-    if (id === newId) throw invalid('the new id is the old one', 'give another one');
+    if (id === newId) throw invalid('the new id is the same as the old id', 'use a different id');
   },
   // Of the session under its new id.
   answer: metadataAnswer,

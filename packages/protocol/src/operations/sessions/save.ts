@@ -21,13 +21,13 @@ import { type Labels, labels, type UserLimit } from '../shared/labels.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 
 /**
- * What becomes of fields that others changed after the base, to something else than this save wants. `merge`: each gets
- * this save's value. `reject`: the save fails with CONFLICT. `last-write`: `set` is the whole data, and replaces all.
+ * How a save resolves fields that another writer has set to a different value since the base revision. `merge`: this
+ * save's value wins. `reject`: the save fails with CONFLICT. `last-write`: `set` replaces all data.
  */
 export type ConflictPolicy = 'merge' | 'last-write' | 'reject';
 /**
- * Saves what changed since the session was read. Fields that only others changed keep their changes. Dropped when the
- * session is gone, or is a later one of the same id: who logged out stays logged out. Restarts the sliding expiry.
+ * Saves the changes since the session was read and resets its sliding expiry, preserving concurrent changes to other
+ * fields. Dropped if the session was deleted or recreated, so that a logout is never undone.
  */
 export interface SaveCommand {
   readonly type: 'save';
@@ -52,15 +52,17 @@ interface OwnChange {
 }
 
 export interface SaveSettings {
-  /** Revisions of the writer's own changes since the base, by field: those are no conflicts. Default: none. */
+  /**
+   * Revisions of the caller's own changes since the base revision, by field. These are not conflicts. Default: none.
+   */
   readonly ownChanges?: ReadonlyMap<string, number>;
-  /** What becomes of fields that others changed too. Default `merge`. */
+  /** How to resolve concurrent changes to the same field. Default `merge`. */
   readonly conflict?: ConflictPolicy;
-  /** A new time to live. Default: as before. */
+  /** A new time to live. Default: unchanged. */
   readonly ttlMs?: number;
-  /** A new absolute limit, counted from the creation of the session. Default: as before. */
+  /** A new maximum lifetime, measured from the session's creation. Default: unchanged. */
   readonly lifetimeMs?: number;
-  /** New user and tags. Default: as before. */
+  /** New user and tags. Default: unchanged. */
   readonly labels?: { readonly user?: string; readonly tags?: readonly string[]; readonly userLimit?: UserLimit };
 }
 
@@ -84,11 +86,11 @@ export function saveCommand(
   };
 }
 
-/** What a save came to. */
+/** The result of a save. */
 export interface SaveAnswer {
-  /** Null: dropped, since the session is gone or a later one of the same id. */
+  /** Null if the save was dropped because the session was deleted, expired or recreated. */
   readonly metadata: SessionMetadata | null;
-  /** Fields that others had changed to something else since the base. */
+  /** Number of fields that another writer had concurrently set to a different value. */
   readonly conflicts: number;
 }
 
@@ -120,7 +122,10 @@ export const save = write({
     checkLifetime(command.lifetimeMs);
     if (command.labels !== null) checkLabels(command.id, command.labels);
     if (command.policy === 'last-write' && command.unset.length > 0) {
-      throw invalid('a last-write save replaces the whole data, and unsets nothing', 'leave the fields out of set');
+      throw invalid(
+        'a last-write save replaces all data and does not accept unset',
+        'to remove fields, omit them from set',
+      );
     }
   },
   answer: answer<SaveAnswer>({ conflicts: integer, metadata: nestedOrNull(metadata) }),
@@ -131,6 +136,6 @@ function checkOwnChanges(changes: readonly OwnChange[]): void {
   checkHowMany(changes.length, 'the save', 'own change', limits.fieldsPerCommandMax);
   for (const { field, revision } of changes) {
     checkField(field);
-    checkCount(revision, 'the revision of an own change');
+    checkCount(revision, "the revision of the caller's earlier change");
   }
 }

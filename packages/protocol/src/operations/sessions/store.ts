@@ -9,17 +9,17 @@ import { part } from '../txn-part.ts';
 export interface StoreSettings {
   /** Sliding time to live, restarted by `store`, `save` and `touch`. Default: no expiry. */
   readonly ttlMs?: number;
-  /** Absolute limit, counted from the creation of the session. Default: none. */
+  /** Maximum lifetime, measured from the session's creation. Default: unlimited. */
   readonly lifetimeMs?: number;
   readonly user?: string;
   readonly tags?: readonly string[];
-  /** How many live sessions the user may have, this one included. Default: any number. */
+  /** Maximum number of live sessions for the user, including this one. Default: unlimited. */
   readonly userLimit?: UserLimit;
-  /** Only if there is no such session; else CONFLICT. */
+  /** Fail with CONFLICT if the session already exists. */
   readonly ifAbsent?: boolean;
-  /** Only if the session is at this revision; else CONFLICT. */
+  /** Fail with CONFLICT unless the session is at this revision. */
   readonly ifRevision?: number;
-  /** Keep ttl, lifetime, expiry, user and tags of the session that is there. */
+  /** Keep the time to live, lifetime, expiry, user and tags of the existing session. */
   readonly keepTtl?: boolean;
 }
 export type StoreWrite = { readonly type: 'store'; readonly id: string; readonly data: unknown } & StoreSettings;
@@ -47,7 +47,7 @@ export const store = part({
     checkLabels(command.id, command);
     if (command.ifRevision !== null) checkCount(command.ifRevision, 'the revision to compare with');
     if (command.ifAbsent && command.ifRevision !== null) {
-      throw invalid('a session cannot be absent and have a revision', 'give if-absent or if-revision, not both');
+      throw invalid('if-absent and if-revision are mutually exclusive', 'specify only one of them');
     }
   },
   answer: metadataAnswer,
