@@ -15,7 +15,8 @@ async function overviewOf(client: SessionClient): Promise<Overview | undefined> 
   try {
     return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {
-    if (!isRequestError(error) || error.code !== 'NOT_SUPPORTED') throw error;
+    // An old node has no overview, and a scoped token may not read it.
+    if (!isRequestError(error) || (error.code !== 'NOT_SUPPORTED' && error.code !== 'FORBIDDEN')) throw error;
     return undefined;
   }
 }

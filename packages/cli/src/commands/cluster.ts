@@ -38,7 +38,11 @@ export function statusCommand(io: Io): Command {
 /** What keeps the cluster from its work. To answer this read the leader must have heard from a majority. */
 async function problemOfService(client: SessionClient): Promise<unknown> {
   try {
-    await client.execute<'meta'>({ type: 'meta', id: 'status --check', stale: false });
+    // Any linearizable read will do: the second suits a monitor token, the third a scoped one.
+    await client
+      .execute<'meta'>({ type: 'meta', id: 'status --check', stale: false })
+      .catch(ifForbidden(() => client.execute<'stats'>({ type: 'stats' })))
+      .catch(ifForbidden(() => client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 })));
     return undefined;
   } catch (error) {
     if (!isRequestError(error) || error.code === 'UNREACHABLE') throw error;
@@ -180,4 +184,8 @@ function printCheck(output: Output, { appliedIndex, equal, nodes }: CheckReport)
     }),
   );
   if (output.isTTY) output.line(`${equal ? 'equal' : 'NOT EQUAL'} at index ${appliedIndex}`);
+}
+
+function ifForbidden(fallback: () => Promise<unknown>): (error: unknown) => Promise<unknown> {
+  return (error) => (isRequestError(error) && error.code === 'FORBIDDEN' ? fallback() : Promise.reject(error));
 }
