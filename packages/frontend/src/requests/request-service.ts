@@ -70,7 +70,7 @@ export class RequestService {
     this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#birthTimeMs() });
   }
 
-  /** Aborts when the node has stopped for good. */
+  /** Aborts when the node stops for good. */
   get closing(): AbortSignal {
     return this.#closing.signal;
   }
@@ -89,9 +89,9 @@ export class RequestService {
     this.attach(detached, () => 0);
   }
 
+  /** Ends watches and retries. Requests in progress still get their outcome. */
   close(): void {
     this.#closing.abort(new RequestError({ code: 'NOT_READY', problem: 'this node is stopping' }));
-    this.audit.flush();
   }
 
   /** Submits a request of the native protocol. A write's bytes go into the log as they are. */

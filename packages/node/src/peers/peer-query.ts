@@ -62,9 +62,8 @@ export interface PeerQuestions {
   'redis-port': { question: Record<never, never>; answer: OtherPort | null };
   /** Exchanges Redis and Sentinel addresses. Since 0.2.0. */
   'redis-endpoints': { question: Endpoints; answer: Endpoints };
-  /** For the subscribers of its Redis port. */
+  /** For the subscribers of its Redis port. The second form adds the publisher's database, for scoped subscribers. */
   publish: { question: { readonly messages: readonly Published[] }; answer: Record<never, never> };
-  /** The same, with the publisher's database, which decides whether scoped subscribers receive a message. */
   'publish-in-database': PeerQuestions['publish'];
 }
 export type PeerQuestionKind = keyof PeerQuestions;
