@@ -79,7 +79,7 @@ function printPlan(output: Output, report: Report): void {
   output.fields([
     ['cluster', text(report.clusterId)],
     ['survivor', text(describe(report.survivor))],
-    ['retires', text(report.retired.map(describe).join(', ') || 'none: this node can start without a recovery')],
+    ['retires', text(report.retired.map(describe).join(', ') || 'none: this node is already the only member')],
     ['last entry', text(`term ${report.lastTerm}, index ${report.lastIndex}, at ${report.lastTime}`)],
     ['uncommitted', text(`${report.uncommittedEntries} log entries, applied as they may have been acknowledged`)],
     ['sessions', text(`${report.sessions}, ${report.dropSessions ? 'ALL TO BE DELETED' : 'kept'}`)],

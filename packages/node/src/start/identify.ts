@@ -12,6 +12,7 @@ import { foundTogether, refuseToFoundAlone } from '../founding/found-together.ts
 import { requestJoin } from '../members/join-client.ts';
 import { whoIsAt } from '../members/who-is-there.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from '../recovery/epoch.ts';
+import { refuseRivalRecovery } from '../recovery/rivals.ts';
 import { systemClock } from '../system-clock.ts';
 import { backendName } from './start-checks.ts';
 
@@ -31,6 +32,7 @@ export async function identify(
   // The port that was given, so that a node started on port 0 keeps it.
   const listen = host.address ?? defaults.listen;
   if (known !== undefined) {
+    await refuseRivalRecovery(known, config.join, host, directory);
     // With `expect`, all nodes are named at every start: that one of them is a stranger must not keep the others down.
     if (config.expect === undefined) await refuseOtherCluster(config, known, host);
     const record = {

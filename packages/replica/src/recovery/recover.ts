@@ -3,6 +3,7 @@ import { invalid } from '@holdfast/protocol';
 import { type MemberRecord, recoveredSnapshot } from '@holdfast/sessions';
 import {
   commitRecovery,
+  type KnownMember,
   Log,
   type NodeRecord,
   noCompression,
@@ -47,11 +48,11 @@ export function planRecovery(
  * @throws {StorageError | RequestError}
  */
 export async function recover(ports: StorageBootPorts, survivor: Survivor, plan: RecoveryPlan): Promise<void> {
-  const { nodeId, peerId, address, name } = plan.survivor;
   const record: NodeRecord = {
     ...survivor.record,
     epoch: plan.epoch,
-    members: [{ nodeId, peerId, address, name }],
+    recovery: recoveryOf(survivor.record, plan),
+    members: [knownMember(plan.survivor)],
     addresses: [],
     configurationIndex: survivor.machine.appliedIndex + 1,
   };
@@ -70,6 +71,16 @@ export async function recover(ports: StorageBootPorts, survivor: Survivor, plan:
     throw error;
   }
   await commitRecovery(ports.disk, ports.directory.path, record);
+}
+
+/** A repeated recovery retires nobody: it remembers the members that the first one retired. */
+function recoveryOf({ epoch = 0, recovery }: NodeRecord, { retired }: RecoveryPlan): Required<NodeRecord>['recovery'] {
+  if (recovery === undefined || retired.length > 0) return { fromEpoch: epoch, retired: retired.map(knownMember) };
+  return { fromEpoch: recovery.fromEpoch, retired: recovery.retired };
+}
+
+function knownMember({ nodeId, peerId, address, name }: MemberRecord): KnownMember {
+  return { nodeId, peerId, address, name };
 }
 
 /** A snapshot, and an empty log after it. */

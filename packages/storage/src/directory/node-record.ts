@@ -28,6 +28,13 @@ export interface NodeRecord {
   readonly clusterId: string;
   /** Raised by every recovery from a lost quorum. Default 0. */
   readonly epoch?: number;
+  /** Set on the survivor of a recovery. */
+  readonly recovery?: {
+    readonly fromEpoch: number;
+    readonly retired: readonly KnownMember[];
+    /** The address of a retired member that was recovered too. While it is set, this node does not start. */
+    readonly rival?: string;
+  };
   readonly nodeId: number;
   readonly name: string;
   /** Random, made with the directory: a wiped directory is another node. */
@@ -76,6 +83,7 @@ export function isNodeRecord(value: Partial<NodeRecord>): value is NodeRecord {
     typeof hasLog === 'boolean' &&
     typeof hasToken === 'boolean' &&
     Array.isArray(members) &&
+    (value.recovery === undefined || Array.isArray(value.recovery?.retired)) &&
     Array.isArray(addresses) &&
     Array.isArray(founders)
   );

@@ -1,0 +1,52 @@
+import { invalid, type RequestError } from '@holdfast/protocol';
+import type { DataDirectory, NodeRecord } from '@holdfast/storage';
+import type { Host } from '@holdfast/transport';
+import { withTimeout } from '@holdfast/transport/timers';
+import { qualifiedClusterId } from './epoch.ts';
+
+const TIMEOUT_MS = 2_000;
+
+/**
+ * Keeps two survivors that were both recovered from serving as two clusters. Each announces itself before it looks for
+ * the other, so of two simultaneous starts at least one is refused. The refusal is durable: otherwise a supervisor would
+ * restart this node until the other's next restart let it in.
+ * @param join more addresses at which to look
+ * @throws {RequestError} VALIDATION
+ */
+export async function refuseRivalRecovery(
+  record: NodeRecord,
+  join: readonly string[],
+  host: Host,
+  directory: DataDirectory,
+): Promise<void> {
+  const { clusterId, recovery, members } = record;
+  if (recovery === undefined) return;
+  const { fromEpoch, retired } = recovery;
+  if (recovery.rival !== undefined) throw refusal(recovery.rival);
+  const protocol = `/holdfast/recovered/${qualifiedClusterId({ clusterId, epoch: fromEpoch })}`;
+  host.handle(protocol, (channel) => void channel.close());
+  // The operator has chosen this survivor by adding members.
+  if (members.length > 1) return;
+
+  async function isRival(address: string): Promise<boolean> {
+    const signal = withTimeout(undefined, TIMEOUT_MS);
+    const channel = await host.dial(address, protocol, { signal }).catch(() => undefined);
+    void channel?.close();
+    return retired.some(({ peerId }) => peerId === channel?.remote.peerId);
+  }
+
+  const addresses = [...new Set([...retired.map(({ address }) => address), ...join])];
+  const results = await Promise.all(addresses.map(isRival));
+  const rival = addresses.find((_, i) => results[i]);
+  if (rival === undefined) return;
+  await directory.writeNode({ ...record, recovery: { ...recovery, rival } });
+  throw refusal(rival);
+}
+
+function refusal(rival: string): RequestError {
+  return invalid(
+    `the node at ${rival} was also recovered; starting both would split the cluster`,
+    `start this node with an empty data directory and --join ${rival}. ` +
+      "To keep this node's data instead, stop the other permanently and run holdfast recover here again",
+  );
+}
