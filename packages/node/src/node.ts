@@ -169,7 +169,7 @@ async function start(
   } catch (error) {
     isDamaged = error instanceof Error && isEngineDamage(error);
     if (member.dataLoss === undefined) throw error;
-    await replacement.note(member.dataLoss);
+    await replacement.note(record, member.dataLoss);
     return undefined;
   }
   failedEarly.catch(() => {});
@@ -177,7 +177,7 @@ async function start(
   let failure: Error | undefined;
   const failed = ended.then(async (error) => {
     failure = error;
-    if (member.dataLoss !== undefined) await replacement.note(member.dataLoss).catch(() => {});
+    if (member.dataLoss !== undefined) await replacement.note(record, member.dataLoss).catch(() => {});
     return asRequestError(error);
   });
   return {

@@ -116,6 +116,15 @@ describe('a copied data directory', function () {
     const swapped = client.execute({ type: 'replace-member', oldId: idOf('successor'), newId: idOf('n3') });
     await assert.rejects(swapped, /is down and cannot replace/);
   });
+
+  it('keeps a removed member out when its log is lost', async () => {
+    const nodeId = (await members()).find(({ name }) => name === 'n3')?.nodeId ?? 0;
+    await using client = new Client({ nodes: [addressOf('n1')], timeoutMs: 20_000 });
+    await client.execute({ type: 'remove-member', nodeId });
+    await rm(join(root, 'n3', 'log'), { recursive: true });
+    await assert.rejects(start('n3'), /was removed from the cluster/);
+    assert.ok((await members()).every(({ name }) => name !== 'n3'));
+  });
 });
 
 describe('the key probe', () => {

@@ -6,7 +6,7 @@ export { bestHeir } from './members/heirs.ts';
 export type { TransferOutcome } from './members/leadership-transfers.ts';
 export type { Membership } from './members/membership.ts';
 export type { PeerClaim, Promised } from './members/peer-memory.ts';
-export type { PeerObjection } from './members/peer-trust.ts';
+export { type PeerObjection, removedFromCluster } from './members/peer-trust.ts';
 export {
   decodeMessages,
   encodedMessageBytes,

@@ -1,12 +1,13 @@
 import { RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
-import type { Clock, Membership, SystemCommands } from '@holdfast/replica';
+import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { PeerQueries } from '../peers/peer-query.ts';
 import { isLearner, isVoter } from './cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
 import { keyInUse } from './key-in-use.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
+import { formerIdIn } from './rejoin-nonce.ts';
 
 const TIMEOUT_MS = 5_000;
 const FORWARD_TIMEOUT_MS = 12_000;
@@ -53,6 +54,7 @@ export class Admission {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
     this.#refuseConflicts(request);
+    this.#refuseRemoved(request);
     this.#refuseTakenName(request);
     const { nodeId } = await commands.run({ type: 'allocate-member', ...request }, { timeoutMs: TIMEOUT_MS });
     await membership.addLearner(nodeId, TIMEOUT_MS);
@@ -70,6 +72,14 @@ export class Admission {
       configurationIndex: directory.configurationIndex,
       members,
     };
+  }
+
+  /** A damaged log must not undo a removal. An old image of a node that is a member under a newer id may rejoin. */
+  #refuseRemoved({ peerId, nonce }: JoinRequest): void {
+    const { directory } = this.#ports;
+    const formerId = formerIdIn(nonce);
+    if (formerId === undefined || !directory.isRemoved(formerId) || directory.byPeerId(peerId) !== undefined) return;
+    throw removedFromCluster();
   }
 
   /**

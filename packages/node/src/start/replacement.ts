@@ -19,6 +19,7 @@ import { placesOf } from '../clients/places.ts';
 import type { NodeConfig } from '../config.ts';
 import { requestJoin } from '../members/join-client.ts';
 import { addressesIn } from '../members/known-members.ts';
+import { rejoinNonce } from '../members/rejoin-nonce.ts';
 
 /** How long to wait for a leader: others may be starting too. */
 const JOIN_TIMEOUT_MS = 30_000;
@@ -55,8 +56,8 @@ export class SelfReplacement {
   }
 
   /** Peers refuse this node: from now on no start uses the data again, though it looks sound. */
-  async note(loss: DataLoss): Promise<void> {
-    await this.#begin(loss);
+  async note(known: NodeRecord, loss: DataLoss): Promise<void> {
+    await this.#begin(known, loss);
   }
 
   /** What an earlier start has left to do. @returns who the node is now; undefined when nothing was left */
@@ -89,7 +90,7 @@ export class SelfReplacement {
     const { disk, directory, config, clock, randomBytes } = this.#ports;
     const addresses = this.#addresses(known, host, address);
     if (addresses.length === 0) throw alone(loss);
-    const begun = await this.#begin(loss);
+    const begun = await this.#begin(known, loss);
     config.log('warn', 'this node has lost its data; requesting to rejoin the cluster', { problem: loss.problem });
     const { clusterId, epoch, nodeId, shards, members, configurationIndex } = await requestJoin(host, {
       addresses,
@@ -113,9 +114,9 @@ export class SelfReplacement {
     return this.#complete({ ...(await grantReplacement(disk, directory, begun, granted)), granted });
   }
 
-  async #begin(loss: DataLoss): Promise<Replacement> {
+  async #begin({ nodeId }: NodeRecord, loss: DataLoss): Promise<Replacement> {
     const { disk, directory, clock, randomBytes } = this.#ports;
-    const nonce = Buffer.from(randomBytes(16)).toString('hex');
+    const nonce = rejoinNonce(randomBytes(16), nodeId);
     return beginReplacement(disk, directory, { ...loss, nonce, wallMs: clock.wallMs() });
   }
 

@@ -87,7 +87,7 @@ export class PeerTrust {
     if (objection === 'LEAVING') return;
     if (objection === 'DUPLICATE') return;
     if (objection === 'REMOVED') {
-      this.#ports.onFatal(removed());
+      this.#ports.onFatal(removedFromCluster());
       return;
     }
     const error = rolledBack(by, objection);
@@ -114,7 +114,7 @@ function rolledBack(by: NodeId, refusal: ClaimRefusal): RequestError {
   });
 }
 
-function removed(): RequestError {
+export function removedFromCluster(): RequestError {
   return new RequestError({
     code: 'NOT_AUTHORISED',
     problem: 'this node was removed from the cluster',
