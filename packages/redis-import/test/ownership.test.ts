@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { mock } from 'node:test';
 import { RequestError } from '@holdfast/protocol';
 import { startRedisServer } from '../../redis/test/redis-server.ts';
+import type { ImportClient } from '../src/index.ts';
 import { KeyReader } from '../src/source/key-reader.ts';
 import { readCheckpoints, writeCheckpoint } from '../src/target/checkpoints.ts';
 import { Fixture, fill, from, saying, startReplicaOf, until } from './fixture.ts';
@@ -196,5 +197,19 @@ describe('import: ownership of keys', () => {
     assert.match((await t.run(compacted)).warnings.join(), /history is incomplete/);
     await t.target.hset('k', 'b', '2');
     await assert.rejects(t.run(compacted), /k was changed/);
+  });
+
+  it('copies keys again that a recovery lost while it was following', async () => {
+    await t.source.set('k', '1');
+    let recovery: Promise<unknown> | undefined;
+    const execute: ImportClient['execute'] = async (request, options) => {
+      const answer = await t.client.execute(request, options);
+      if (request.type !== 'watch' || recovery === undefined) return answer;
+      await recovery;
+      return { ...answer, events: [], next: { revision: 2 ** 41, order: 0 } };
+    };
+    const client = { execute, clusterNowMs: () => t.client.clusterNowMs() };
+    await t.follow(() => (recovery = t.target.del('k')), { client });
+    assert.equal(await t.target.get('k'), '1');
   });
 });

@@ -3,7 +3,14 @@
  * happened: the source is out of date, and importing from it could undo logouts.
  */
 import { formatTime } from '@holdfast/base';
-import { type EventPlace, invalid, isBefore, type SessionEvent } from '@holdfast/protocol';
+import {
+  type EventPlace,
+  invalid,
+  isBefore,
+  RequestError,
+  recoveryRevisionGap,
+  type SessionEvent,
+} from '@holdfast/protocol';
 import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
 import { type ImportClient, ignoring, listSessions, requestOptions } from './client.ts';
@@ -44,6 +51,7 @@ export class ApplicationWrites {
     return this.#written.has(id);
   }
 
+  /** @throws {RequestError} NOT_READY once after a recovery, so that the import starts over with a full sync */
   async poll(): Promise<void> {
     const { end, lost } = await this.#replay(this.position, (event) => {
       this.change ??= describe(event);
@@ -51,7 +59,14 @@ export class ApplicationWrites {
       if (this.#written.size > writtenMax) throw alreadyInUse(this.change);
     });
     if (lost === 'changes') this.#warn(historyLost);
+    const isRecovered = end.revision - this.position.revision > recoveryRevisionGap / 2;
     this.position = end;
+    if (isRecovered) {
+      throw new RequestError({
+        code: 'NOT_READY',
+        problem: 'the cluster was recovered and may have lost imported keys',
+      });
+    }
   }
 
   /** @throws {RequestError} VALIDATION if an application has written since an earlier import of these keys */

@@ -3,16 +3,15 @@
  * see: what the lost members did without it, and an earlier recovery from another survivor. Fixed gaps cover the
  * first; the wall clock orders the second.
  */
-import { invalid } from '@holdfast/protocol';
+import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
 
 const CLOCK_ORIGIN_MS = Date.UTC(2025, 0, 1);
 /** An epoch is a time in seconds whose low bits are those of the node id, so that simultaneous recoveries differ. */
 const EPOCH_STEP = 16;
-const REVISION_GAP = 2 ** 40;
 /** More than a cluster sustains. */
 const REVISIONS_PER_SECOND = 2 ** 17;
 /** Event keys hold 48 bits. */
-const REVISION_MAX = 2 ** 48 - 16 * REVISION_GAP;
+const REVISION_MAX = 2 ** 48 - 16 * recoveryRevisionGap;
 /** Incremental backups recognize their history by index and term. */
 const TERM_GAP = 2 ** 16;
 
@@ -26,7 +25,7 @@ export interface HistoryPosition {
 export function successorOf(last: HistoryPosition, nodeId: number, wallMs: number): HistoryPosition {
   const seconds = Math.max((wallMs - CLOCK_ORIGIN_MS) / 1_000, last.epoch + EPOCH_STEP);
   const epoch = Math.floor(seconds / EPOCH_STEP) * EPOCH_STEP + (nodeId % EPOCH_STEP);
-  const revision = last.revision + REVISION_GAP + (epoch - last.epoch) * REVISIONS_PER_SECOND;
+  const revision = last.revision + recoveryRevisionGap + (epoch - last.epoch) * REVISIONS_PER_SECOND;
   if (revision > REVISION_MAX) {
     throw invalid(
       'a recovery would exhaust the revisions of this cluster',

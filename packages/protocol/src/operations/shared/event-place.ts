@@ -8,6 +8,9 @@ export interface EventPlace {
   readonly order: number;
 }
 
+/** A recovery from a lost quorum raises the revision by at least this much. */
+export const recoveryRevisionGap = 2 ** 40;
+
 export function isBefore(left: EventPlace, right: EventPlace): boolean {
   return left.revision < right.revision || (left.revision === right.revision && left.order < right.order);
 }
