@@ -23,11 +23,5 @@ export function cacheOption(value: string, before: readonly CacheSettings[] | un
   const unusedMsMax = ttl === undefined ? undefined : parseDurationMs(ttl, flag);
   if (sizeBytesMax < 1 || unusedMsMax === 0)
     throw usageError(`${flag} ${value}: the value must be greater than 0`, 'use a value such as 1:256M:7d');
-  if (/^\d{1,4}$/.test(size)) {
-    throw usageError(
-      `${flag} ${value}: a limit of ${size} bytes would empty the cache`,
-      `add a unit, such as ${size}M`,
-    );
-  }
   return [...(before ?? []), { database, sizeBytesMax, ...(unusedMsMax === undefined ? {} : { unusedMsMax }) }];
 }

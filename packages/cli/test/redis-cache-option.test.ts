@@ -13,10 +13,14 @@ describe('the option --redis-cache', () => {
     ]);
   });
 
+  it('accepts a size without a unit, as bytes', () => {
+    assert.deepEqual(cacheOption('1:4096', undefined), [{ database: 1, sizeBytesMax: 4_096 }]);
+  });
+
   it('refuses database 0, where sessions are, and what makes no sense', () => {
     assert.throws(() => cacheOption('0:1M', undefined), refused(/database 0 cannot be a cache/));
     assert.throws(() => cacheOption('1:1M', [{ database: 1, sizeBytesMax: 1 }]), refused(/twice/));
-    for (const value of ['1', '1:', 'x:1M', '1:1M:1d:1', '1:0', '1:256', '1:1M:0s']) {
+    for (const value of ['1', '1:', 'x:1M', '1:1M:1d:1', '1:0', '1:1M:0s']) {
       assert.throws(() => cacheOption(value, undefined), refused(/--redis-cache/), value);
     }
   });

@@ -15,6 +15,10 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
   const log = nodeLogger(io, options.logLevel, options.json === true);
   const [token, nextToken] =
     tokenFile === undefined ? [] : await readRootSecrets(tokenFile, (warning) => log('warn', warning));
+  for (const { database, sizeBytesMax } of options.redisCache ?? []) {
+    if (sizeBytesMax >= 10_000) continue;
+    log('warn', `--redis-cache limits database ${database} to ${sizeBytesMax} bytes; is a unit such as M missing?`);
+  }
   return {
     dataDirectory: resolve(data),
     join: options.join ?? [],

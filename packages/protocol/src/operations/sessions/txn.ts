@@ -100,14 +100,19 @@ export const txn = write({
 export function txnCommand(transaction: Transaction): TxnCommand {
   checkObject(transaction, 'the transaction');
   const { guards = [], thenDo = [], elseDo = [], ...others } = transaction;
-  // Misspelled guards would make the transaction unconditional. A whole command, with its type, is accepted.
-  const unknown = Object.keys(others).find((name) => name !== 'type');
+  // Misspelled guards would make the transaction unconditional.
+  const unknown = Object.entries(others).find(([, value]) => resemblesPart(value))?.[0];
   if (unknown !== undefined)
     throw invalid(`the transaction has an unknown field ${excerpt(unknown)}`, 'use guards, thenDo and elseDo');
   checkList(guards, 'guards');
   checkList(thenDo, 'thenDo');
   checkList(elseDo, 'elseDo');
   return { type: 'txn', guards: guards.map(guardOf), thenDo: thenDo.map(commandOf), elseDo: elseDo.map(commandOf) };
+}
+
+/** Whether a value could be a guard or an operation, or a list of them. */
+function resemblesPart(value: unknown): boolean {
+  return [value].flat().every((item) => 'type' in Object(item));
 }
 
 function guardOf(guard: TxnGuard): Guard {
