@@ -16,6 +16,11 @@ export interface DeleteManyOptions extends Omit<RequestOptions, 'requestId'> {
   readonly onProgress?: (deleted: number) => void;
 }
 
+export interface DeleteMatchingOptions extends DeleteManyOptions {
+  /** Keeps the matching sessions for which this returns true. */
+  readonly except?: ((id: string) => boolean) | undefined;
+}
+
 /** The part of a client that is needed here. */
 interface Executor {
   execute<O extends Operation>(request: Extract<Request, { type: O }>, options?: RequestOptions): Promise<Answers[O]>;
@@ -77,11 +82,11 @@ function checkDeletionFilter(filter: ListFilter): void {
 export async function deleteMatching(
   client: Executor,
   filter: ListFilter,
-  options: DeleteManyOptions,
+  options: DeleteMatchingOptions,
   deletedBefore = 0,
 ): Promise<number> {
   checkDeletionFilter(filter);
-  const { onProgress, ...each } = options;
+  const { onProgress, except, ...each } = options;
   let total = deletedBefore;
   for (let pass = 0; pass < passesMax; pass += 1) {
     let changed: string | undefined;
@@ -90,9 +95,10 @@ export async function deleteMatching(
       const query = { type: 'list', filter, limit: limits.idsPerCommandMax, cursor } as const;
       const page: Answers['list'] = await client.execute<'list'>(query, each);
       cursor = page.cursor;
-      const [first] = page.items;
+      const items = page.items.filter(({ id }) => !except?.(id));
+      const [first] = items;
       if (first === undefined) continue;
-      const sessions = page.items.map(({ id, metadata }) => ({ id, revision: metadata.revision }));
+      const sessions = items.map(({ id, metadata }) => ({ id, revision: metadata.revision }));
       for (let left = sessions.length; left > 0; ) {
         const command = { type: 'delete-unchanged', sessions: sessions.slice(-left) } as const;
         const answer = await client.execute<'delete-unchanged'>(command, each);

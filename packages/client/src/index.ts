@@ -25,7 +25,7 @@ export type {
 } from './call-options.ts';
 export { Client } from './client.ts';
 export type { ClientApi } from './client-api.ts';
-export type { DeleteManyOptions } from './delete-many.ts';
+export type { DeleteManyOptions, DeleteMatchingOptions } from './delete-many.ts';
 export type { ListAllOptions } from './list-all.ts';
 export type { ClientOptions, RequestOptions } from './options.ts';
 export { Watch, type WatchApi, type WatchEvent, type WatchOptions } from './watch.ts';

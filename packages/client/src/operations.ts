@@ -33,7 +33,13 @@ import type {
   StoreOptions,
   TouchOptions,
 } from './call-options.ts';
-import { type DeleteManyOptions, deleteByUser, deleteIds, deleteMatching } from './delete-many.ts';
+import {
+  type DeleteManyOptions,
+  type DeleteMatchingOptions,
+  deleteByUser,
+  deleteIds,
+  deleteMatching,
+} from './delete-many.ts';
 import { type ListAllOptions, listPages } from './list-all.ts';
 import type { ReadAnswer } from './open-request.ts';
 import type { RequestOptions } from './options.ts';
@@ -191,7 +197,7 @@ export abstract class Operations {
    * Deletes all matching sessions in batches of up to 1,000. A session that changes concurrently is checked against
    * the filter again. `timeoutMs` applies to each batch.
    */
-  deleteMatching(filter: ListFilter, options: DeleteManyOptions = {}): Promise<number> {
+  deleteMatching(filter: ListFilter, options: DeleteMatchingOptions = {}): Promise<number> {
     return deleteMatching(this, filter, options);
   }
 

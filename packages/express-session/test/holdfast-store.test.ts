@@ -80,6 +80,14 @@ describe('HoldfastStore', function () {
     await assert.rejects(store.set('s', data({ big: 1n })), code('VALIDATION'));
   });
 
+  it('does not clear other Redis databases when its prefix is empty', async () => {
+    const store = new HoldfastStore({ client: nodes.client, prefix: '' });
+    await Promise.all([store.set('s', data()), nodes.client.store('\u00101:key', 1)]);
+    await store.clear();
+    assert.equal(await store.get('s'), null);
+    assert.equal((await nodes.client.take('\u00101:key'))?.data, 1);
+  });
+
   describe('faults met in use', () => {
     it('destroys a session without a callback while the cluster is away, as MemoryStore does, and the process goes on', async () => {
       const store = new HoldfastStore({ client: absentClient });

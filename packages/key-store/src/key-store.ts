@@ -1,5 +1,5 @@
 import type { LoadedSession, SessionMetadata } from '@holdfast/client';
-import { type CallOptions, withDeadline } from '@holdfast/protocol';
+import { type CallOptions, isInOtherDatabase, withDeadline } from '@holdfast/protocol';
 import { headOf, idOf, isHashed } from './long-keys.ts';
 import { type AnyClient, type KeyStoreOptions, settingsOf } from './options.ts';
 
@@ -117,6 +117,7 @@ export class KeyStore {
   async #clear(start: string): Promise<void> {
     const name = this.#prefix + start;
     await this.#inTime(async (each) => {
+      if (name === '') return this.client.deleteMatching({}, { ...each, except: isInOtherDatabase });
       if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), each);
       // Ids tell only how such long keys begin.
       const keys = await this.#keys(start, each);

@@ -18,6 +18,13 @@ describe('Keyv over three nodes', function () {
     await assert.rejects(store.clear(), (error) => error instanceof RequestError && error.code === 'TIMEOUT');
   });
 
+  it('does not clear other Redis databases when its prefix is empty', async () => {
+    await Promise.all(['key', '\u00101:key'].map((id) => nodes.client.store(id, 1)));
+    await new Keyv5Holdfast({ client: nodes.client, prefix: '' }).clear();
+    assert.equal(await nodes.client.get('key'), undefined);
+    assert.equal((await nodes.client.take('\u00101:key'))?.data, 1);
+  });
+
   describe('faults met in use', () => {
     const long = 'ä'.repeat(300);
 

@@ -1,4 +1,4 @@
-import { type CallOptions, type Session, withDeadline } from '@holdfast/protocol';
+import { type CallOptions, isInOtherDatabase, type Session, withDeadline } from '@holdfast/protocol';
 import { Availability } from './availability.ts';
 import { Baseline } from './baseline.ts';
 import { ignorable } from './callback.ts';
@@ -142,7 +142,8 @@ export class SessionStore {
   /** Destroys all sessions under this prefix. */
   clear(): Promise<void> {
     return this.#inTime(async (options) => {
-      await this.#client.deleteMatching(this.#ids.filter, options);
+      const except = this.#ids.prefix === '' ? isInOtherDatabase : undefined;
+      await this.#client.deleteMatching(this.#ids.filter, { ...options, except });
     });
   }
 

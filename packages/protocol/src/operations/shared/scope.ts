@@ -17,9 +17,14 @@ export type Narrowed<Filter> = Filter & {
   readonly excludedPrefix?: string;
 };
 
+/** Whether an id is outside database 0, which native clients use. */
+export function isInOtherDatabase(id: string): boolean {
+  return id.startsWith(DATABASE_MARK);
+}
+
 /** Whether an id is in the scope. Logged commands depend on it: a change needs a new state machine version. */
 export function isInScope({ prefix, db }: Scope, id: string): boolean {
-  if (db === 0 && id.startsWith(DATABASE_MARK)) return false;
+  if (db === 0 && isInOtherDatabase(id)) return false;
   const database = databasePrefix(db);
   return (
     id.startsWith(database + prefix) || id.startsWith(database + BINARY_MARK + Buffer.from(prefix).toString('latin1'))
