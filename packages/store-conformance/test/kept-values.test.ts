@@ -91,12 +91,8 @@ describe('values in sessions', function () {
       }
       rows.push([name, expected, ...(await Promise.all(others.map(comesBack)))]);
     }
-    const webSessions = await tableRows('web-sessions');
-    const stores = await tableRows('stores');
-    for (const [name, expected, ...kept] of rows) {
-      assert.deepEqual(webSessions.get(name), [expected], `in web sessions: ${name}`);
-      assert.deepEqual(stores.get(name), kept, `in other stores: ${name}`);
-    }
+    const documented = await tableRows('stores');
+    for (const [name, ...outcomes] of rows) assert.deepEqual(documented.get(name), outcomes, name);
   });
 });
 
@@ -113,12 +109,12 @@ async function outcome(roundTrip: RoundTrip, id: string, value: unknown): Promis
   try {
     found = await roundTrip(id, { value });
   } catch {
-    return 'refused';
+    return 'rejected';
   }
-  if (!Object.hasOwn(found as object, 'value')) return 'left out';
+  if (!Object.hasOwn(found as object, 'value')) return 'omitted';
   const back = (found as { readonly value: unknown }).value;
   return isDeepStrictEqual(back, value)
-    ? 'the same'
+    ? 'unchanged'
     : `\`${inspect(back, { breakLength: Number.POSITIVE_INFINITY })}\``;
 }
 
