@@ -1,7 +1,4 @@
-/**
- * The code of the manual and of the READMEs of the stores, as it stands there, over three nodes: what follows it uses what
- * it made. And the command lines that work with sessions.
- */
+/** Runs the examples of package READMEs and the CLI reference on three nodes. examples.test.ts covers the tutorials. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -31,9 +28,8 @@ const testRunner = `
 `;
 
 interface Page {
-  /** Folder of the package whose README it is, or whose dependencies these pages use. */
+  /** Directory of the package. */
   readonly name: string;
-  readonly pages?: readonly string[];
   readonly before?: string;
   readonly after: string;
   readonly says: RegExp;
@@ -74,55 +70,10 @@ const pages: readonly Page[] = [
     after: 'for (const run of cases) await run(); console.log(cases.length > 15);',
     says: /true/,
   },
-  {
-    name: 'express-session',
-    pages: ['README.md'],
-    before: `
-      import express from 'express';
-      import session from 'express-session';
-      const [app, secret] = [express(), 'a secret'];
-    `,
-    after: `
-      app.get('/', (req, res) => res.send('visit ' + (req.session.visits = (req.session.visits ?? 0) + 1)));
-      const server = app.listen(0);
-      process.once('SIGTERM', () => server.close(() => client.close()));
-      ${twoVisits}
-    `,
-    says: /\{ cart: \[ 'book' \] \}\nvisit 1 then visit 2/,
-  },
-  {
-    name: 'express-session',
-    pages: ['docs/start.md'],
-    after: twoVisits,
-    says: /\{ cart: \[ 'book' \] \}\nvisit 1 then visit 2/,
-  },
-  {
-    name: 'client',
-    pages: [
-      'packages/client/README.md',
-      ...['client', 'transactions', 'events'].map((name) => `docs/using/${name}.md`),
-    ],
-    after: '',
-    says: new RegExp(
-      [
-        /\{ user: 'ada', cart: \[ 1, 2 \] \}\n/,
-        /\{ cart: \[ 'book' \] \} \d+\ns1 \{.*theme: 'dark'.*\}\n/,
-        /true \{ coins: 1 \}\n/,
-        /create s1 undefined\ndelete s1 \{ cart: \[ 'book' \] \}\n/,
-      ]
-        .map(({ source }) => source)
-        .join(''),
-    ),
-  },
+  { name: 'client', after: '', says: /\{ user: 'ada', cart: \[ 1, 2 \] \}\n/ },
 ];
 
-const shellPages = [
-  'README.md',
-  'docs/start.md',
-  'docs/using/client.md',
-  'docs/using/transactions.md',
-  'docs/reference/command-line.md',
-];
+const shellPages = ['docs/using/transactions.md', 'docs/reference/command-line.md'];
 
 /** Commands of a page that work with sessions, and the exit code that the comment behind them tells. Others make nodes. */
 function sessionCommands(page: string): { readonly line: string; readonly exitCode: number }[] {
@@ -170,23 +121,18 @@ describe('the manual and the READMEs of the stores', function () {
   });
   after(() => cluster[Symbol.asyncDispose]());
 
-  for (const { name, pages: named, before = '', after, says } of pages) {
-    it(`${named?.join(', ') ?? name} has code that runs, in a process that ends by itself`, async () => {
+  for (const { name, before = '', after, says } of pages) {
+    it(`${name} has code that runs, in a process that ends by itself`, async () => {
       const directory = fileURLToPath(new URL(`../../packages/${name}`, import.meta.url));
       const adapt = (program: string) => {
         const here = program
           .replace('3000', '0')
-          .replace("readFileSync('web.token', 'utf8')", 'undefined')
           .replaceAll(/nodes: \[.*?\]/g, `nodes: ${JSON.stringify(cluster.addresses)}, timeoutMs: 30_000`)
           // A busy machine takes its time.
           .replaceAll('{ client', '{ client, timeoutMs: 30_000');
         return `${before}${here}${after}`;
       };
-      const { code, stdout, stderr } = await runReadme(
-        directory,
-        adapt,
-        named?.map((page) => `../../${page}`),
-      );
+      const { code, stdout, stderr } = await runReadme(directory, adapt);
       assert.equal(code, 0, stderr);
       assert.match(stdout, says, stdout + stderr);
     });

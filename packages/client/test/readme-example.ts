@@ -13,15 +13,9 @@ export interface ExampleResult {
 
 /**
  * @param adapt puts what the machine decides (addresses, folders) into the program
- * @param pages from the package, whose dependencies the program may import: they run one after the other
  */
-export async function runReadme(
-  packageDirectory: string,
-  adapt: (program: string) => string,
-  pages: readonly string[] = ['README.md'],
-): Promise<ExampleResult> {
-  const texts = await Promise.all(pages.map((page) => readFile(join(packageDirectory, page), 'utf8')));
-  const program = pages.length === 1 ? codeOf(texts.join()) : inBlocks(texts.map(codeOf));
+export async function runReadme(packageDirectory: string, adapt: (program: string) => string): Promise<ExampleResult> {
+  const program = codeOf(await readFile(join(packageDirectory, 'README.md'), 'utf8'));
   const { code } = await transform(adapt(program), { loader: 'ts', format: 'esm', target: 'es2022' });
   const flags = ['--import', 'tsx', '--conditions=@holdfast/source', '--input-type=module', '-e', code];
   const child = spawn(process.execPath, flags, { cwd: packageDirectory, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -35,11 +29,4 @@ export async function runReadme(
 
 function codeOf(page: string): string {
   return [...page.matchAll(/```(?:ts|js)\n(.*?)```/gs)].map(([, block]) => block).join('\n');
-}
-
-/** Each program in a scope of its own, behind what all of them import. */
-function inBlocks(programs: readonly string[]): string {
-  const imports = new Set(programs.flatMap((program) => program.match(/^import .*$/gm) ?? []));
-  const blocks = programs.map((program) => `{\n${program.replaceAll(/^import .*$/gm, '')}\n}`);
-  return [...imports, ...blocks].join('\n');
 }

@@ -1,0 +1,79 @@
+/** A temporary project in which the manual's examples run through a real shell and plain Node.js, with no loader. */
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { endProcess } from '../src/end-process.ts';
+
+const root = fileURLToPath(new URL('../../', import.meta.url));
+const execute = promisify(execFile);
+
+export class ExampleProject implements AsyncDisposable {
+  readonly #directory: string;
+  readonly #replacements: ReadonlyMap<string, string>;
+  readonly #children: ChildProcess[] = [];
+
+  private constructor(directory: string, replacements: ReadonlyMap<string, string>) {
+    this.#directory = directory;
+    this.#replacements = replacements;
+  }
+
+  /** @param replacements maps the addresses in the manual to free ones; it must include the CLI's default address */
+  static async create(replacements: ReadonlyMap<string, string>): Promise<ExampleProject> {
+    const directory = await mkdtemp(join(tmpdir(), 'holdfast-examples-'));
+    const modules = join(directory, 'node_modules');
+    // Linking the compiled packages avoids the slow packing step, which package.test.ts covers.
+    const manifest = { name: 'holdfast', exports: { './*': './packages/*/dist/index.js' } };
+    await mkdir(join(modules, 'holdfast'), { recursive: true });
+    await writeFile(join(modules, 'holdfast', 'package.json'), JSON.stringify(manifest));
+    await symlink(join(root, 'packages'), join(modules, 'holdfast', 'packages'));
+    for (const name of ['express', 'express-session']) {
+      await symlink(join(root, 'e2e', 'node_modules', name), join(modules, name));
+    }
+    return new ExampleProject(directory, replacements);
+  }
+
+  write(name: string, text: string): Promise<void> {
+    return writeFile(join(this.#directory, name), this.#withAddresses(text));
+  }
+
+  /** Returns the script's output, and rejects if any of its commands fails. */
+  async run(script: string): Promise<string> {
+    return (await execute(...this.#shell(script))).stdout;
+  }
+
+  /** Starts a script that ends with `exec`, and waits until its output matches `ready`. */
+  start(script: string, ready: RegExp): Promise<ChildProcess> {
+    const child = spawn(...this.#shell(script));
+    this.#children.push(child);
+    return new Promise((resolve, reject) => {
+      let output = '';
+      for (const stream of [child.stdout, child.stderr]) {
+        stream.on('data', (chunk: Buffer) => {
+          output += chunk;
+          if (ready.test(output)) resolve(child);
+        });
+      }
+      child.once('close', (code) => reject(new Error(`${script} exited with code ${code}:\n${output}`)));
+    });
+  }
+
+  #shell(script: string): [string, string[], { cwd: string; env: NodeJS.ProcessEnv; timeout: number }] {
+    const { PATH, TMPDIR } = process.env;
+    const CLI = join(root, 'packages', 'cli', 'bin', 'holdfast.js');
+    const env = { PATH, TMPDIR, CLI, HOLDFAST_NODE: this.#withAddresses('127.0.0.1:7400') };
+    const adapted = this.#withAddresses(script).replaceAll('npx holdfast', 'node "$CLI"');
+    return ['sh', ['-ec', adapted], { cwd: this.#directory, env, timeout: 300_000 }];
+  }
+
+  #withAddresses(text: string): string {
+    return [...this.#replacements].reduce((result, [from, to]) => result.replaceAll(from, to), text);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#children.map((child) => endProcess(child)));
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,102 @@
+/** Runs the manual's main examples against real node processes. Only addresses and data directories are changed. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { freePort, freePorts } from '../../bench/src/free-port.ts';
+import { endProcess } from '../src/end-process.ts';
+import { ExampleProject } from './example-project.ts';
+
+/** The page's first code block in this language that contains `marker`. */
+function example(page: string, language: 'sh' | 'js', marker = ''): string {
+  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
+  const blocks = [...text.matchAll(/^```(\w*)\n(.*?)^```/gms)];
+  const block = blocks.find(([, name, code]) => name === language && code?.includes(marker));
+  return block?.[2] ?? assert.fail(`${page} has no ${language} example containing "${marker}"`);
+}
+
+function isInstalled(program: string): boolean {
+  return spawnSync(program, ['--version']).error === undefined;
+}
+
+/** The first of three consecutive free ports. */
+async function freeRange(): Promise<number> {
+  const [first = 0, ...rest] = await freePorts(3);
+  return rest.every((port, index) => port === first + index + 1) ? first : freeRange();
+}
+
+describe('the examples for a local cluster', function () {
+  this.timeout(120_000);
+  let project: ExampleProject;
+  before(async () => {
+    const [port, redisPort] = [await freeRange(), await freeRange()];
+    const replacements = new Map([['127.0.0.1:8400', `127.0.0.1:${port + 1_000}`]]);
+    for (const offset of [0, 1, 2]) {
+      replacements.set(`127.0.0.1:${7400 + offset}`, `127.0.0.1:${port + offset}`);
+      replacements.set(`-p ${6379 + offset}`, `-p ${redisPort + offset}`);
+    }
+    project = await ExampleProject.create(replacements);
+    const dev = example('docs/start.md', 'sh', 'holdfast dev').trim();
+    await project.start(`exec ${dev} --port ${port} --redis-port ${redisPort}`, /cluster ready/);
+  });
+  after(() => project?.[Symbol.asyncDispose]());
+
+  it('README.md: redis-cli, curl and the CLI read writes made through another node', async function () {
+    if (!['redis-cli', 'curl'].every(isInstalled)) this.skip();
+    const output = await project.run(example('README.md', 'sh', 'redis-cli'));
+    assert.match(output, /^OK\nhello\n.*"revision":\d+.*\n\{"cart":\["book"\]\}\n$/);
+  });
+
+  it('docs/start.md: the CLI stores and reads a session', async () => {
+    assert.match(await project.run(example('docs/start.md', 'sh', 'holdfast store')), /\{"cart":\["book"\]\}\n$/);
+  });
+
+  const programs = {
+    'README.md': /^\{ cart: \[ 'book' \] \}\n$/,
+    'docs/using/client.md': /^\{ cart: \[ 'book' \] \}\ns1 \{ cart: \[ 'book' \], theme: 'dark', visits: 1 \}\n$/,
+    'docs/using/transactions.md': /^true \{ coins: 1 \}\n$/,
+    'docs/using/events.md': /^create s1 undefined\ndelete s1 \{ cart: \[ 'book' \] \}\n$/,
+  };
+  for (const [page, expected] of Object.entries(programs)) {
+    it(`${page}: the program prints the documented output and exits`, async () => {
+      await project.write('example.mjs', example(page, 'js'));
+      assert.match(await project.run('exec node example.mjs'), expected);
+    });
+  }
+});
+
+describe('the three-host walkthrough in docs/start.md', function () {
+  this.timeout(120_000);
+  const page = 'docs/start.md';
+
+  it('bootstraps a cluster whose application keeps its session when a node stops', async function () {
+    if (!isInstalled('openssl')) this.skip();
+    const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const appPort = await freePort();
+    const replacements = new Map(addresses.map((address, index) => [`10.0.0.${index + 1}:7400`, address]));
+    replacements.set('127.0.0.1:7400', addresses.join());
+    replacements.set('listen(3000)', `listen(${appPort}, '127.0.0.1', () => console.log('listening'))`);
+    await using project = await ExampleProject.create(replacements);
+
+    await project.run(example(page, 'sh', 'openssl rand'));
+    const start = example(page, 'sh', 'holdfast start').replace('npx', 'exec npx');
+    const [firstNode] = await Promise.all(
+      addresses.map((address, index) => {
+        const script = start.replaceAll(/(0\.0\.0\.0|\$HOST):7400/g, address).replace('./data', `./data${index}`);
+        return project.start(script, /^ready /m);
+      }),
+    );
+    assert.match(await project.run(example(page, 'sh', 'token create')), /leader/);
+
+    await project.write('app.mjs', example(page, 'js'));
+    const app = await project.start('exec node app.mjs', /listening/);
+    const url = `http://127.0.0.1:${appPort}`;
+    const first = await fetch(url);
+    assert.equal(await first.text(), 'visit 1');
+    assert.ok(firstNode);
+    await endProcess(firstNode);
+    const cookie = first.headers.getSetCookie()[0]?.split(';')[0] ?? '';
+    assert.equal(await (await fetch(url, { headers: { cookie } })).text(), 'visit 2');
+    await endProcess(app);
+    assert.equal(app.exitCode, 0);
+  });
+});
