@@ -42,7 +42,7 @@ describe('encryption at rest, in processes', function () {
       await cluster.add([]);
       const [sealed = '', plain = ''] = cluster.nodes.map((node) => node.dataDirectory);
       await Promise.all(cluster.nodes.map((node) => node.stop()));
-      assert.match(await refusal(sealed), new RegExp(`key ${keyId}, and no key was given`));
+      assert.match(await refusal(sealed), new RegExp(`key ${keyId}, but no key was given`));
       assert.match(
         await refusal(sealed, flag, other),
         new RegExp(`key ${keyId}, but the key file contains only ${otherId}`),

@@ -161,7 +161,7 @@ describe('a node that looks for its place', () => {
     places = { 'all:1': ['a:1', 'b:1'] };
     const c = new Starter('c', ['all:1', 'c:1']);
     await clock.pass(10_000);
-    assert.match(String(b.failure), /the node at a:1 is named same, too/);
+    assert.match(String(b.failure), /the node at a:1 is also named same/);
     assert.match(String(c.failure), /all:1 resolves to more than one node/);
   });
 

@@ -22,7 +22,7 @@ describe('a node whose lock is removed', function () {
       await client.store('s', 1);
       await rm(join(dataDirectory, 'lock'), { recursive: true });
       const error = await node.failed;
-      assert.match(error.message, /\/lock: it was removed while the directory was in use/);
+      assert.match(error.message, /\/lock: the lock was removed while the directory was in use/);
       await assert.rejects(client.store('late', 1, { timeoutMs: 200 }));
       await node.stop();
       const next = await start(backend);

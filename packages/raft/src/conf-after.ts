@@ -2,7 +2,7 @@ import { ConfChangeProblem, ConfChanger } from './conf-changer.ts';
 import { Tracker } from './tracker.ts';
 import type { ConfChange, ConfState } from './types.ts';
 
-/** What `RawNode.applyConfChange` makes of a configuration, for replaying a log without a running node. */
+/** Computes the configuration that `RawNode.applyConfChange` would return, to replay a log without a running node. */
 export function confAfter(conf: ConfState, change: ConfChange): ConfState {
   const tracker = new Tracker({ messagesMax: 1, bytesMax: 1 });
   const changer = new ConfChanger(tracker, 0);

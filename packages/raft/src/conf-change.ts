@@ -33,7 +33,7 @@ export function encodeConfChange({ transition, changes, context }: ConfChange): 
   return bytes;
 }
 
-/** @throws {Error} when the bytes are no configuration change: the log holds something this version does not know */
+/** @throws {Error} if the bytes are not a configuration change in a supported format */
 export function decodeConfChange(data: Uint8Array): ConfChange {
   if (data.length === 0) return { transition: 'auto', changes: [], context: data };
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength);

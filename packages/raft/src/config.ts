@@ -1,50 +1,50 @@
 import type { LogIndex, LogView, NodeId } from './types.ts';
 
-/** How a core is set up. Times are in ticks, whose length is the driver's choice. */
+/** Configuration of a Raft node. Times are in ticks; the driver chooses the tick interval. */
 export interface RaftConfig {
   readonly id: NodeId;
-  /** Silence of the leader after which a follower campaigns: a random value from this up to twice this. */
+  /** Election timeout. The actual timeout is randomized between this value and twice this value. */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   readonly log: LogView;
-  /** 0 <= x < 1; decides nothing but election timeouts. */
+  /** Returns a number in [0, 1). Used only to randomize election timeouts. */
   readonly random: () => number;
-  /** What the state machine has applied already. Default: the snapshot base of the log. */
+  /** Last index applied by the state machine. Default: the index of the log's base snapshot. */
   readonly applied?: LogIndex;
-  /** Ask whether an election could be won before raising the term (thesis §9.6). Default true. */
+  /** Runs a pre-vote before incrementing the term (thesis §9.6). Default true. */
   readonly preVote?: boolean;
   /**
-   * A leader that has not heard from a majority for an election timeout steps down, and nobody votes while it hears a
-   * leader (thesis §6.2, §4.2.3). Default true.
+   * A leader steps down after an election timeout without contact with a quorum, and followers of an active leader
+   * ignore vote requests (thesis §6.2, §4.2.3). Default true.
    */
   readonly checkQuorum?: boolean;
   /** A leader that is no longer a voter steps down. Default true. */
   readonly stepDownOnRemoval?: boolean;
   /**
-   * `lease` answers reads without a round while a majority is bound to this leader, and trusts that ticks come evenly
-   * on all nodes to do so: a leader that was paused may answer with old state. All members must have the same policy and
-   * `electionTicks`. Default `readIndex`.
+   * `lease` serves reads without a ReadIndex round while the leader holds a lease. It assumes that all nodes tick at
+   * the same rate: a paused leader may return stale data. All members must use the same policy and `electionTicks`.
+   * Default `readIndex`.
    */
   readonly readPolicy?: 'readIndex' | 'lease';
   /**
-   * A voter that makes a majority together with the leader, as one of three does, gets its read index without a round
-   * of heartbeats. As safe as a round, and no clock is trusted. Default false.
+   * Skips the ReadIndex heartbeat round when the requesting voter and the leader form a quorum, as in a three-node
+   * cluster. Reads remain linearizable and do not depend on clocks. Default false.
    */
   readonly askerConfirmsRead?: boolean;
-  /** Entries of one append, bytes. Default 1 MiB. */
+  /** Maximum total size of the entries in one append message. Default 1 MiB. */
   readonly messageBytesMax?: number;
-  /** Appends on their way to one peer. Default 256, and 4 MiB. */
+  /** Limits on in-flight append messages per peer. Defaults: 256 messages and 4 MiB. */
   readonly inflightMessagesMax?: number;
   readonly inflightBytesMax?: number;
-  /** Proposed and not yet applied by the leader; more is refused. Default 32 MiB. */
+  /** Limit on entries proposed but not yet applied by the leader; further proposals are rejected. Default 32 MiB. */
   readonly uncommittedBytesMax?: number;
-  /** Handed out to be applied and not yet applied. Default 16 MiB. */
+  /** Limit on entries passed to the state machine but not yet applied. Default 16 MiB. */
   readonly applyingBytesMax?: number;
-  /** A follower refuses proposals instead of passing them on. Default false. */
+  /** Followers reject proposals instead of forwarding them to the leader. Default false. */
   readonly disableProposalForwarding?: boolean;
-  /** Appends configuration changes that cannot be made now. For tests; default false. */
+  /** Appends configuration changes without validating them. For tests; default false. */
   readonly disableConfChangeValidation?: boolean;
-  /** The driver writes entries of a `Ready` before it applies those of the same. Default false. */
+  /** Set if the driver writes each `Ready`'s new entries before applying its committed entries. Default false. */
   readonly applyUnstableEntries?: boolean;
 }
 

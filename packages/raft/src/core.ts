@@ -20,7 +20,7 @@ import {
   type Term,
 } from './types.ts';
 
-/** Why a message or proposal was not taken. */
+/** The reason a message or proposal was rejected. */
 export type StepProblem =
   | 'no-leader'
   | 'overloaded'

@@ -1,6 +1,6 @@
 import { type Message, type MessageType, NONE, type NodeId, type Term } from './types.ts';
 
-/** A message with every field, so that all messages have the same shape. */
+/** Creates a message, filling omitted fields with defaults so that all messages have the same shape. */
 export function createMessage(
   type: MessageType,
   to: NodeId,

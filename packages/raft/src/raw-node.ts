@@ -24,12 +24,12 @@ import {
   type Term,
 } from './types.ts';
 
-/** Taken: into the log here, or on its way to the leader, which does not promise that it will ever be committed. */
+/** An accepted proposal was appended locally or forwarded to the leader. It is not guaranteed to commit. */
 export type ProposeResult =
   | { readonly ok: true }
   | { readonly ok: false; readonly reason: StepProblem; readonly lead: NodeId };
 
-/** A node at one moment: see {@link RawNode.save}. Never changed; equal as JSON when the nodes are equal. */
+/** Immutable node state returned by {@link RawNode.save}. Equal states have equal JSON. */
 export interface SavedRawNode {
   readonly core: SavedCore;
   readonly hardState: HardState;
@@ -46,17 +46,15 @@ export interface RaftStatus {
   readonly applied: LogIndex;
   readonly leadTransferee: NodeId;
   readonly config: TrackerConfig;
-  /** What the leader knows of each member; empty on the others. */
+  /** Replication progress of each member; empty unless this node is the leader. */
   readonly progress: ReadonlyMap<NodeId, Readonly<Progress>>;
 }
 
 /**
- * One Raft node as a deterministic state machine. The driver gives it time (`tick`), messages (`step`) and proposals;
- * `ready` tells what to write, apply and send. It does no I/O and knows no clock: the same inputs give the same outputs.
- *
- * Rules for the driver: carry out storage messages in order; deliver their `responses` only when the write is durable
- * (append) or the entries are applied (apply); everything else in `messages` may be sent at once, delayed, repeated or
- * lost.
+ * A Raft node as a deterministic state machine, without I/O or clocks. The driver supplies time (`tick`), messages
+ * (`step`) and proposals; `ready` returns what to write, apply and send. The driver must process storage messages in
+ * order, and deliver their `responses` only after the write is durable (append) or the entries are applied (apply).
+ * All other messages may be sent immediately, delayed, duplicated or dropped.
  */
 export class RawNode {
   readonly #core: Core;
@@ -64,8 +62,8 @@ export class RawNode {
   #previousSoftState: SoftState;
 
   /**
-   * @param saved go on as that node: of the same configuration, its log holding the same. Default: begin after a start
-   * @throws {RangeError} for a configuration or stored state that cannot be
+   * @param saved state from `save` to resume from; requires the same configuration and log contents
+   * @throws {RangeError} if the configuration or stored state is invalid
    */
   constructor(config: RaftConfig, saved?: SavedRawNode) {
     this.#core = new Core(checkConfig(config));
@@ -102,7 +100,7 @@ export class RawNode {
     tick(this.#core);
   }
 
-  /** Takes in a message from a peer, or the answer of a storage thread. */
+  /** Processes a message from a peer or a response from a storage thread. */
   step(message: Message): StepProblem | undefined {
     const isFromThread = message.from < 0;
     if (isLocal(message.type) && !isFromThread) return 'local-message';
@@ -112,38 +110,38 @@ export class RawNode {
     return step(this.#core, message);
   }
 
-  /** Proposes one entry. Followers pass it on to the leader. */
+  /** Proposes one entry. Followers forward it to the leader. */
   propose(data: Uint8Array): ProposeResult {
     return this.#propose('EntryNormal', data);
   }
 
   /**
-   * Proposes a change of membership. While an earlier one is not applied it is replaced by an empty entry: whether it
-   * took effect shows only when it is applied.
+   * Proposes a membership change. If an earlier change is still pending, an empty entry is appended instead, so the
+   * outcome is known only when the entry is applied.
    */
   proposeConfChange(change: ConfChange, { v1 = false }: { v1?: boolean } = {}): ProposeResult {
     return this.#propose(v1 ? 'EntryConfChange' : 'EntryConfChangeV2', encodeConfChange(change));
   }
 
-  /** Takes an applied change into force; call it for every such entry, in log order. */
+  /** Applies a committed configuration change. Call it for every such entry, in log order. */
   applyConfChange(change: ConfChange): ConfState {
     return applyConfChange(this.#core, change);
   }
 
   /**
-   * Asks for a read index; the answer comes as a `ReadState` with the same `context`. An attempt is dropped without a
-   * word when there is no leader or it changes: ask again, with a `context` never used before.
+   * Requests a read index, which is returned as a `ReadState` with the same `context`. The request is silently dropped
+   * if there is no leader or the leader changes; retry with a new, unique `context`.
    */
   readIndex(context: number): void {
     this.#local('MsgReadIndex', { context });
   }
 
-  /** Hands leadership to `target` (thesis §3.10); given up after an election timeout. */
+  /** Transfers leadership to `target` (thesis §3.10). The transfer is aborted after an election timeout. */
   transferLeader(target: NodeId): void {
     step(this.#core, createMessage('MsgTransferLeader', this.id, { from: target }));
   }
 
-  /** Forgets who leads, in the same term: this node may vote again, and asks for pre-votes when it campaigns. */
+  /** Forgets the leader without changing the term, so that this node can grant votes again. It still uses pre-vote. */
   forgetLeader(): void {
     this.#local('MsgForgetLeader');
   }
@@ -152,17 +150,17 @@ export class RawNode {
     this.#local('MsgHup');
   }
 
-  /** Stops leading, in the same term: nobody hears from this node any more, and the others elect a leader. */
+  /** Steps down without changing the term. Heartbeats stop, and the other voters elect a new leader. */
   stepDown(): void {
     if (this.isLeader) becomeFollower(this.#core, this.term, NONE);
   }
 
-  /** A message to this peer could not be sent. */
+  /** Reports that a message to this peer could not be sent. */
   reportUnreachable(id: NodeId): void {
     step(this.#core, createMessage('MsgUnreachable', this.id, { from: id }));
   }
 
-  /** The snapshot this peer was sent arrived, or did not. Until it is told, the leader sends that peer nothing else. */
+  /** Reports the outcome of a snapshot transfer. Replication to the peer is paused until this is called. */
   reportSnapshot(id: NodeId, delivered: boolean): void {
     step(this.#core, createMessage('MsgSnapStatus', this.id, { from: id, reject: !delivered }));
   }
@@ -182,7 +180,7 @@ export class RawNode {
     );
   }
 
-  /** Everything to do now. Taking it means doing it. */
+  /** Returns the pending work. The caller must process all of it: it is not returned again. */
   ready(): Ready {
     const core = this.#core;
     const allowUnstable = core.config.applyUnstableEntries;
@@ -239,8 +237,8 @@ export class RawNode {
   }
 
   /**
-   * All that decides what this node will do, as plain data; but for its configuration and what its log holds. Two nodes
-   * of which all three are equal behave alike for ever. For exploration and tests.
+   * Returns the node's state as plain data, excluding its configuration and log contents. Nodes with equal state,
+   * configuration and log behave identically. For model checking and tests.
    */
   save(): SavedRawNode {
     return { core: this.#core.save(), hardState: this.#previousHardState, softState: this.#previousSoftState };

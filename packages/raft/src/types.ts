@@ -3,11 +3,11 @@
  * Message names and semantics follow etcd's raft, so that its published transcripts can judge this core.
  */
 
-/** A member's number. Given out by the replicated log, never used twice. 0 is nobody. */
+/** Member id, assigned through the replicated log and never reused. 0 means none. */
 export type NodeId = number;
 /** Position in the log; the first entry after a bootstrap snapshot at index 1 is 2. Safe integers. */
 export type LogIndex = number;
-/** Election number. Grows by one with every campaign. */
+/** Raft term. Incremented for each election. */
 export type Term = number;
 
 /** No node: no leader known, no vote cast. */
@@ -17,7 +17,7 @@ export const APPEND_THREAD: NodeId = -1;
 /** Receiver of {@link Message}s of type `MsgStorageApply`: the part of the driver that applies committed entries. */
 export const APPLY_THREAD: NodeId = -2;
 
-/** What an entry's bytes are: a batch of commands, or a configuration change in one of its two encodings. */
+/** Payload type of an entry: a batch of commands, or a configuration change in one of two encodings. */
 export type EntryType = 'EntryNormal' | 'EntryConfChange' | 'EntryConfChangeV2';
 
 /** One slot of the replicated log. `data` is opaque to Raft; a new leader's first entry has none. */
@@ -28,14 +28,14 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What must be on disk before any message that depends on it leaves the node (Raft thesis §3.8). */
+/** State that must be durable before any message that depends on it is sent (Raft thesis §3.8). */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId;
   readonly commit: LogIndex;
 }
 
-/** A configuration at rest. While `votersOutgoing` is not empty the cluster is in joint consensus (thesis §4.3). */
+/** Cluster membership. The cluster is in joint consensus while `votersOutgoing` is not empty (thesis §4.3). */
 export interface ConfState {
   readonly voters: readonly NodeId[];
   readonly votersOutgoing: readonly NodeId[];
@@ -45,7 +45,7 @@ export interface ConfState {
   readonly autoLeave: boolean;
 }
 
-/** Names a state snapshot. Its bytes travel on a stream of their own and never pass through the core. */
+/** Identifies a snapshot. The driver transfers the snapshot data separately. */
 export interface SnapshotMeta {
   readonly index: LogIndex;
   readonly term: Term;
@@ -93,14 +93,17 @@ export interface Message {
   readonly logTerm: Term;
   readonly index: LogIndex;
   readonly entries: readonly Entry[];
-  /** Votes: not 0 when it tells of a committed entry, whose term is `logTerm`: in a refusal, or in a request for none. */
+  /**
+   * In vote messages, a nonzero value announces a committed entry whose term is `logTerm`. Such a message neither
+   * grants nor solicits a vote.
+   */
   readonly commit: LogIndex;
   /** Only in MsgStorageAppend: the vote to make durable. */
   readonly vote: NodeId;
   readonly snapshot: SnapshotMeta | undefined;
   readonly reject: boolean;
   readonly rejectHint: LogIndex;
-  /** Read rounds: the id of the attempt. Votes: 1 marks a campaign by leadership transfer. Otherwise 0. */
+  /** ReadIndex: the request id. Votes: 1 marks an election started by a leadership transfer. Otherwise 0. */
   readonly context: number;
   /** Only in storage messages: to be delivered once the work is durable (append) or applied (apply). */
   readonly responses: readonly Message[];
@@ -115,16 +118,16 @@ export interface ReadState {
 
 export type StateType = 'StateFollower' | 'StatePreCandidate' | 'StateCandidate' | 'StateLeader';
 
-/** What changes without needing to be durable. */
+/** Volatile state that need not be persisted. */
 export interface SoftState {
   readonly lead: NodeId;
   readonly state: StateType;
 }
 
 /**
- * What the driver must do now. The work itself is in `messages`: those to {@link APPEND_THREAD} and
- * {@link APPLY_THREAD} are storage work whose `responses` may leave only when it is done; all others may be sent at
- * once. The remaining fields repeat the same facts for observers and transcripts.
+ * Pending work for the driver, all of which is in `messages`. Messages to {@link APPEND_THREAD} and {@link
+ * APPLY_THREAD} are storage operations whose `responses` must wait for completion; all others may be sent
+ * immediately. The remaining fields repeat this information for observers and tests.
  */
 export interface Ready {
   readonly softState: SoftState | undefined;
@@ -134,14 +137,11 @@ export interface Ready {
   readonly snapshot: SnapshotMeta | undefined;
   readonly committedEntries: readonly Entry[];
   readonly messages: readonly Message[];
-  /** New entries, term or vote: the append needs an fsync before its responses leave. */
+  /** Whether the append must be fsynced before its responses are sent: it has new entries, a new term or a vote. */
   readonly mustSync: boolean;
 }
 
-/**
- * The stable part of the log, read synchronously. The driver keeps it filled: the tail in memory, older entries from
- * the segment files.
- */
+/** Synchronous read access to the stable part of the log, provided by the driver. */
 export interface LogView {
   initialState(): { readonly hardState: HardState; readonly conf: ConfState };
   /** The index after the snapshot base: the oldest entry that can be read. */
@@ -154,7 +154,7 @@ export interface LogView {
    * one. Undefined when `low` is compacted away.
    */
   entries(low: LogIndex, high: LogIndex, sizeBytesMax: number): readonly Entry[] | undefined;
-  /** The newest state snapshot that could be sent to a peer now; undefined while none is at hand. */
+  /** The latest snapshot that can be sent to a peer, or undefined if none is available. */
   snapshot(): SnapshotMeta | undefined;
 }
 
@@ -167,9 +167,9 @@ export interface ConfChangeSingle {
   readonly type: ConfChangeType;
   readonly nodeId: NodeId;
 }
-/** `auto` takes the simple way for one change and joint consensus with automatic leave for several. */
+/** `auto` applies a single change directly, and several through a joint configuration that is left automatically. */
 export type ConfChangeTransition = 'auto' | 'jointImplicit' | 'jointExplicit';
-/** A change of membership; no changes at all leaves a joint configuration. */
+/** A membership change. An empty list of changes exits joint consensus. */
 export interface ConfChange {
   readonly transition: ConfChangeTransition;
   readonly changes: readonly ConfChangeSingle[];

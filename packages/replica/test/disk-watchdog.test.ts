@@ -61,7 +61,7 @@ describe('the watchdog of the disk', () => {
     await pass(2_450);
     assert.deepEqual(events.slice(2), []);
     await pass(50);
-    assert.deepEqual(events.slice(2), ['warn: leadership transfer timed out; stepping down', 'step down']);
+    assert.deepEqual(events.slice(2), ['warn: leadership transfer timed out: stepping down', 'step down']);
   });
 
   it('waits with a hand-over until somebody is heard', async () => {

@@ -147,7 +147,10 @@ describe('directory lock', () => {
     const lock = await acquireLock(directory);
     await lock.check();
     await rm(path, { recursive: true });
-    const isLost = (how: string) => ({ code: 'DIRECTORY_UNUSABLE', message: new RegExp(`/lock: it was ${how} while`) });
+    const isLost = (how: string) => ({
+      code: 'DIRECTORY_UNUSABLE',
+      message: new RegExp(`/lock: the lock was ${how} while`),
+    });
     await assert.rejects(lock.check(), isLost('removed'));
     const { child, answer } = await asked();
     assert.equal(answer, 'held');

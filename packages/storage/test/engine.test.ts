@@ -188,7 +188,10 @@ describe('disk engine', () => {
       await file.write('E', at);
       await file.close();
     }
-    assert.throws(() => again.get(bytes('key')), { code: 'ENGINE_DAMAGED', message: /checksum of the value/ });
+    assert.throws(() => again.get(bytes('key')), {
+      code: 'ENGINE_DAMAGED',
+      message: /checksum is invalid in the record/,
+    });
     assert.equal((await again.failed).code, 'ENGINE_DAMAGED');
     const snapshot = again.snapshot();
     const range = { from: bytes('a'), to: bytes('z'), limit: 9, sizeBytesMax: 1e6 };

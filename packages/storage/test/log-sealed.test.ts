@@ -47,7 +47,7 @@ describe('sealed log', () => {
     const { disk } = await filled();
     await assert.rejects(open(disk), {
       code: 'KEY_MISSING',
-      message: new RegExp(`key ${old.id}, and no key was given`),
+      message: new RegExp(`key ${old.id}, but no key was given`),
     });
     await assert.rejects(open(disk, sealed(other)), {
       code: 'KEY_MISSING',

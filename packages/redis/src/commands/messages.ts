@@ -16,7 +16,7 @@ const nothing = Buffer.alloc(0);
 
 function nameOf(bytes: Buffer): string {
   if (bytes.length <= channelBytesMax) return bytes.toString('latin1');
-  throw new ReplyError(`ERR channel is too long: at most ${channelBytesMax} bytes are possible`);
+  throw new ReplyError(`ERR channel is too long: the limit is ${channelBytesMax} bytes`);
 }
 
 function confirmation(session: ClientSession, verb: string, name: string | undefined): readonly Reply[] {
@@ -64,7 +64,7 @@ function publish(session: ClientSession, [, name = nothing, bytes = nothing]: re
   const { port, requester } = session;
   requireChannel(requester, 'publish', name);
   if (bytes.length > messageBytesMax) {
-    throw new ReplyError(`ERR message is too long: at most ${messageBytesMax} bytes are possible`);
+    throw new ReplyError(`ERR message is too long: the limit is ${messageBytesMax} bytes`);
   }
   // Copies: a message that waits would keep all the bytes that came with it.
   const [channel, message] = [Buffer.from(nameOf(name), 'latin1'), Buffer.from(bytes)];

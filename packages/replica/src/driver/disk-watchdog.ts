@@ -91,7 +91,7 @@ export class DiskWatchdog {
     if (!hasOthers) return;
     this.#handOverUntilMs ??= this.#runMs + HAND_OVER_MS;
     if (this.#runMs >= this.#handOverUntilMs) {
-      report('warn', 'leadership transfer timed out; stepping down');
+      report('warn', 'leadership transfer timed out: stepping down');
       stepDown();
       return;
     }

@@ -1,6 +1,6 @@
 /**
- * What every engine must do, whatever it is made of: run it against a module of your own. The checks are named
- * functions, so that any test runner can take them:
+ * Conformance suite for storage engines: run it against your own engine module. The checks are named
+ * functions, so that any test runner can run them:
  *
  *     for (const { name, run } of engineChecks({ backend: './my-engine.js', newLocation })) it(name, run);
  */
@@ -11,7 +11,7 @@ import type { EngineCheck, EngineUnderTest } from './under-test.ts';
 
 export type { EngineCheck, EngineUnderTest } from './under-test.ts';
 
-/** Every check is independent of the others, takes at most some seconds, and rejects when it does not hold. */
+/** Returns independent checks. Each takes at most a few seconds and rejects on failure. */
 export function engineChecks(engine: EngineUnderTest): readonly EngineCheck[] {
   return [...contentChecks(engine), ...restartChecks(engine), ...damageChecks(engine)];
 }

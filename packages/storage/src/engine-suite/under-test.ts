@@ -1,11 +1,11 @@
 import type { Engine, EngineSnapshot, EngineWrite } from '../engine/engine.ts';
 import { type EngineOptions, openEngine } from '../engine/open-engine.ts';
 
-/** The engine that is checked. */
+/** The storage engine to test. */
 export interface EngineUnderTest {
   /** As given to `--backend`: `memory`, `disk`, the path of a module, or the name of a package. */
   readonly backend: string;
-  /** The path of a directory that does not exist yet, another at each call; to be removed by the caller at the end. */
+  /** Returns a new directory path that does not exist yet. The caller removes these directories afterwards. */
   readonly newLocation: () => string;
   /** Other options of `openEngine`. */
   readonly options?: Partial<EngineOptions>;

@@ -14,13 +14,13 @@ import type { EngineSealing } from './record-format.ts';
 export interface EngineOptions {
   /** `memory`, `disk`, or an `EngineModule`: a path, or the name of an installed package. */
   readonly backend: string;
-  /** Made when needed. The memory engine does not use it. */
+  /** Created if it does not exist. Not used by the memory engine. */
   readonly directory: string;
-  /** Of values. The memory engine compresses nothing. Default: brotli from 1 KiB on. */
+  /** Value compression. Not used by the memory engine. Default: brotli for values of at least 1 KiB. */
   readonly compression?: Compression | undefined;
-  /** Seals records, and hides the secret parts of their keys. Default: none. The memory engine, which is never stored, seals nothing. */
+  /** Encrypts records and hides the ids and user names in their keys. Not used by the memory engine. Default: none. */
   readonly sealing?: EngineSealing | undefined;
-  /** Lets the rest of the process have a turn, in the middle of long work. Default: by an immediate. */
+  /** Yields to the event loop during long operations. Default: `setImmediate`. */
   readonly yieldTurn?: (() => Promise<void>) | undefined;
 }
 
