@@ -5,7 +5,7 @@ import { findLostNumber } from './json-numbers.ts';
 import { findJsonProblem } from './json-problem.ts';
 import { decodeText, utf16Error } from './utf8-text.ts';
 
-export const jsonDepthMax = 200;
+const depthMax = 200;
 
 /**
  * @param bytes UTF-8, perhaps with a byte-order mark
@@ -80,8 +80,7 @@ function checkStorable(value: unknown, source: string, depth: number): void {
     );
   }
   if (typeof value !== 'object' || value === null) return;
-  if (depth >= jsonDepthMax)
-    throw invalid(`${source} is nested deeper than ${jsonDepthMax} levels`, 'store a flatter value');
+  if (depth >= depthMax) throw invalid(`${source} is nested deeper than ${depthMax} levels`, 'store a flatter value');
   if (Array.isArray(value)) {
     for (const part of value) checkStorable(part, source, depth + 1);
     return;

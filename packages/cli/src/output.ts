@@ -57,7 +57,9 @@ export class Output {
       return;
     }
     const cells = [head, ...rows.map((row) => row.map(({ human }) => human))];
-    const widths = head.map((_, column) => Math.max(...cells.map((row) => row[column]?.length ?? 0)));
+    // A very long id must not widen the other rows.
+    const widthOf = (cell = '') => (cell.length > 512 ? 0 : cell.length);
+    const widths = head.map((_, column) => Math.max(...cells.map((row) => widthOf(row[column]))));
     for (const row of cells) {
       this.line(
         row

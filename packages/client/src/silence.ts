@@ -1,4 +1,4 @@
-import { isQuick, type Operation } from '@holdfast/protocol';
+import { isQuick, type Operation, transferMs } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
 import { watchWaitMs } from './watch.ts';
 
@@ -31,9 +31,4 @@ export function leaveIfDead(connection: Connection, nowMs: number): void {
 function answerWithinMs(operation: Operation): number {
   if (operation === 'watch') return silenceMs + watchWaitMs;
   return isQuick(operation) ? silenceMs : Number.POSITIVE_INFINITY;
-}
-
-/** Additional time to send and replicate a large request: a quarter of a second for each MiB. */
-function transferMs(sizeBytes: number): number {
-  return Math.floor(sizeBytes / 1_048_576) * 250;
 }

@@ -21,6 +21,8 @@ export class Progress {
   #wasActive = false;
   /** No further append until the peer answers or a heartbeat comes back. */
   isFlowPaused = false;
+  /** A probe was larger than the whole window and may still be in transit, so further probes carry no entries. */
+  hasLargeProbe = false;
   /** Index of the snapshot on its way; 0 without one. */
   pendingSnapshot: LogIndex = 0;
   readonly inflights: Inflights;
@@ -42,6 +44,7 @@ export class Progress {
     changed.recentActive = this.recentActive;
     changed.#wasActive = this.#wasActive;
     changed.isFlowPaused = this.isFlowPaused;
+    changed.hasLargeProbe = this.hasLargeProbe;
     changed.pendingSnapshot = this.pendingSnapshot;
     changed.#sentCommit = this.#sentCommit;
     return changed;
@@ -128,9 +131,9 @@ export class Progress {
   }
 
   save() {
-    const { match, next, state, isLearner, recentActive, isFlowPaused, pendingSnapshot } = this;
+    const { match, next, state, isLearner, recentActive, isFlowPaused, hasLargeProbe, pendingSnapshot } = this;
     const extra = { wasActive: this.#wasActive, sentCommit: this.#sentCommit, inflights: this.inflights.save() };
-    return { match, next, state, isLearner, recentActive, isFlowPaused, pendingSnapshot, ...extra };
+    return { match, next, state, isLearner, recentActive, isFlowPaused, hasLargeProbe, pendingSnapshot, ...extra };
   }
 
   static load(saved: ReturnType<Progress['save']>, inflights: Inflights): Progress {
@@ -141,6 +144,7 @@ export class Progress {
     progress.recentActive = saved.recentActive;
     progress.#wasActive = saved.wasActive;
     progress.isFlowPaused = saved.isFlowPaused;
+    progress.hasLargeProbe = saved.hasLargeProbe;
     progress.pendingSnapshot = saved.pendingSnapshot;
     progress.#sentCommit = saved.sentCommit;
     return progress;
@@ -154,6 +158,7 @@ export class Progress {
   #reset(state: ProgressState): void {
     this.state = state;
     this.isFlowPaused = false;
+    this.hasLargeProbe = false;
     this.pendingSnapshot = 0;
     this.inflights.reset();
   }

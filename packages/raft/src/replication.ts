@@ -52,13 +52,15 @@ export function maybeSendAppend(core: Core, to: NodeId, sendIfEmpty: boolean): b
   if (previousTerm === undefined) return maybeSendSnapshot(core, to, progress);
 
   // A full window still lets empty appends through, so that a lost one does not stop the peer for ever.
-  const hasWindow = progress.state !== 'StateReplicate' || !progress.inflights.isFull;
+  const hasWindow = progress.state === 'StateReplicate' ? !progress.inflights.isFull : !progress.hasLargeProbe;
   const entries = hasWindow ? core.log.entries(progress.next, core.config.messageBytesMax) : [];
   if (entries === undefined) return maybeSendSnapshot(core, to, progress);
   if (entries.length === 0 && !sendIfEmpty) return false;
   const commit = core.log.committed;
   core.send('MsgApp', to, { index: previousIndex, logTerm: previousTerm, entries, commit });
-  progress.sentEntries(entries.length, payloadsSizeBytes(entries));
+  const sizeBytes = payloadsSizeBytes(entries);
+  progress.sentEntries(entries.length, sizeBytes);
+  if (progress.state === 'StateProbe' && sizeBytes > core.config.inflightBytesMax) progress.hasLargeProbe = true;
   progress.sentCommit(commit);
   return true;
 }

@@ -60,6 +60,20 @@ describe('replication window', () => {
     assert.deepEqual(entriesOf(acknowledge(cluster, 3)), [4, 5]);
   });
 
+  it('does not repeat a probe that is larger than the window, and recovers if it was lost', () => {
+    const cluster = led({ inflightBytesMax: 2 });
+    const { raw } = cluster.node(1);
+    raw.reportUnreachable(2);
+    raw.propose(bytes('large'));
+    assert.deepEqual(entriesOf(propose(cluster, 0)), [3]);
+    cluster.inject('MsgHeartbeatResp', 1, { from: 2, term: raw.term });
+    assert.deepEqual(
+      propose(cluster, 0).map(({ entries }) => entries),
+      [[]],
+    );
+    assert.deepEqual(entriesOf(acknowledge(cluster, 2)), [3]);
+  });
+
   it('is not opened by an old or repeated answer', () => {
     const cluster = led({ inflightMessagesMax: 2 });
     propose(cluster, 4);

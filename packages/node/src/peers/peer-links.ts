@@ -142,6 +142,8 @@ export class PeerLinks {
     let batch: Message[] = [];
     let size = frameHeaderBytes;
     for (const message of messages) {
+      // A peer resets the lane on a relayed proposal. Its origin proposes it to the new leader anyway.
+      if (message.type === 'MsgProp' && message.from !== this.#options.self.nodeId) continue;
       const messageSize = encodedMessageBytes(message);
       if (frameHeaderBytes + messageSize > limits.frameBytesMax) {
         throw new RangeError(`${message.type} of ${messageSize} bytes does not fit a frame`);

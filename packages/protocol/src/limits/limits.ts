@@ -94,3 +94,8 @@ export function hasLegacyLimits(machineVersion: number): boolean {
 export function limitsAt(machineVersion: number): Readonly<Record<keyof typeof legacyLimits, number>> {
   return hasLegacyLimits(machineVersion) ? legacyLimits : limits;
 }
+
+/** The time that timeouts add for sending and replicating a large request: half a second for each whole MiB. */
+export function transferMs(sizeBytes: number): number {
+  return Math.floor(sizeBytes / 1_048_576) * 500;
+}

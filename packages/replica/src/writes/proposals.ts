@@ -10,6 +10,7 @@ import {
   limits,
   type Operation,
   type RequestIdentity,
+  transferMs,
 } from '@holdfast/protocol';
 import { firstVersion, type Reply, refuseAbove } from '@holdfast/sessions';
 
@@ -25,8 +26,6 @@ const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /** A proposal not applied for this long may have been lost on its way: it is proposed again. */
 const RESEND_AFTER_MS = 1_000;
-/** That time is allowed for each such part of a large batch. */
-const RESEND_BYTES = 4 * 1_048_576;
 
 /** Who waits for one command. */
 interface Waiter {
@@ -158,6 +157,8 @@ export class Proposals {
     while (this.#queue.length > 0 && this.#inFlight.size < BATCHES_IN_FLIGHT_MAX) {
       const batch = this.#queue[0];
       if (batch === undefined || this.#mayGrow(batch)) return;
+      // One at a time: a leader that has too much uncommitted drops a forwarded proposal without a reply.
+      if (isLarge(batch) && [...this.#inFlight.values()].some(isLarge)) return;
       const outcome = this.#propose(batch);
       if (outcome === 'no-leader') return;
       this.#queue.shift();
@@ -353,6 +354,10 @@ function budgetOf(body: Uint8Array): 'small' | 'large' {
   return body.length > legacyLimits.commandBytesMax ? 'large' : 'small';
 }
 
-function resendAfterMs({ sizeBytes }: Batch): number {
-  return RESEND_AFTER_MS * Math.max(1, sizeBytes / RESEND_BYTES);
+function isLarge({ sizeBytes }: Batch): boolean {
+  return sizeBytes > legacyLimits.commandBytesMax;
+}
+
+function resendAfterMs(batch: Batch): number {
+  return RESEND_AFTER_MS + (isLarge(batch) ? transferMs(batch.sizeBytes) : 0);
 }

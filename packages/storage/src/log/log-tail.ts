@@ -2,6 +2,8 @@ import type { Entry, LogIndex } from '@holdfast/raft';
 
 /** Room that an entry takes beside its data. */
 const ENTRY_OVERHEAD_BYTES = 128;
+/** The newest entry over this size does not count: reading it back to send or apply it would block the event loop. */
+const LARGE_ENTRY_BYTES = 2 * 1_048_576;
 /** Dropped places at the front of the array before it is copied together. */
 const COMPACT_AFTER = 4_096;
 
@@ -15,6 +17,7 @@ export class LogTail {
   #start = 0;
   #firstIndex = 0;
   #bytes = 0;
+  #largeIndex = 0;
   readonly #bytesMax: number;
 
   constructor(bytesMax: number) {
@@ -32,6 +35,7 @@ export class LogTail {
   push(entry: Entry): void {
     if (this.#length() === 0) this.#firstIndex = entry.index;
     this.#entries.push(entry);
+    if (entry.data.length > LARGE_ENTRY_BYTES) this.#largeIndex = entry.index;
     this.#bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
   }
 
@@ -44,11 +48,15 @@ export class LogTail {
 
   /** Drops the oldest entries while there is too much, as long as `isWritten` says that they can be read back. */
   trim(isWritten: (index: LogIndex) => boolean): void {
-    while (this.#bytes > this.#bytesMax && this.#length() > 0 && isWritten(this.#firstIndex)) this.#shift();
+    while (this.#isOverfull() && this.#length() > 0 && isWritten(this.#firstIndex)) this.#shift();
   }
 
   dropThrough(index: LogIndex): void {
     while (this.#length() > 0 && this.#firstIndex <= index) this.#shift();
+  }
+
+  #isOverfull(): boolean {
+    return this.#bytes - (this.get(this.#largeIndex)?.data.length ?? 0) > this.#bytesMax;
   }
 
   #length(): number {

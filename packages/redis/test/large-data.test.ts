@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { limits } from '@holdfast/protocol';
+import { Redis } from 'ioredis';
+import { idOf, keyOf, prefixesOf } from '../src/values/ids.ts';
+import { startRedisNode } from './redis-node.ts';
+
+describe('long keys and large values', function () {
+  this.timeout(60_000);
+
+  it('have ids within the limit, which give the key back and match its prefixes', () => {
+    for (const length of [511, 512, 513, 514, 515, 32_768]) {
+      for (const key of [0xff, 0x11, 0x61].map((byte) => Buffer.alloc(length, byte))) {
+        const id = idOf(15, key);
+        assert.ok(Buffer.byteLength(id) <= limits.idBytesMax);
+        assert.ok(keyOf(15, id)?.equals(key));
+        assert.ok(prefixesOf(15, key.subarray(0, -1)).some((prefix) => id.startsWith(prefix)));
+      }
+    }
+  });
+
+  it('replicate through a follower, and one byte more is refused with nothing written', async () => {
+    await using leader = await startRedisNode();
+    await using follower = await startRedisNode({ name: 'follower', join: [leader.node.address] });
+    const redis = new Redis(follower.port, follower.host, { db: 15 });
+    using _ = { [Symbol.dispose]: () => redis.disconnect() };
+    const [key, value] = [randomBytes(32_768), randomBytes(limits.valueBytesMax)];
+    await redis.set(key, value);
+    await assert.rejects(redis.append(key, 'x'), /exceeds maximum allowed size/);
+    await assert.rejects(redis.mset('a', 1, 'k'.repeat(32_769), 1), /the limit is 32768 bytes/);
+    assert.ok((await redis.getBuffer(key))?.equals(value));
+    assert.deepEqual(await redis.keysBuffer('*'), [key]);
+    await redis.hset('hash', 'f'.repeat(70_000), 'v');
+    assert.equal(await redis.hget('hash', 'f'.repeat(70_000)), 'v');
+  });
+});
