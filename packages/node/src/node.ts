@@ -34,8 +34,8 @@ export async function startNode(given: NodeConfig): Promise<EmbeddedNode> {
   try {
     const start = (signal: AbortSignal | undefined) => {
       // An in-process restart may join again, after a rotation.
-      const [token] = gateways.authenticator.rootSecrets;
-      return startOnce({ ...config, ...(token && { token }), signal }, gateways);
+      const [token, nextToken] = gateways.authenticator.rootSecrets;
+      return startOnce({ ...config, ...(token && { token, nextToken: nextToken ?? token }), signal }, gateways);
     };
     return gateways.serve(await startRepairing(start, { ...config, clock: systemClock }));
   } catch (error) {

@@ -140,7 +140,7 @@ describe('joining', () => {
       };
     });
     await assert.rejects(world.join({ token }), { code: 'NOT_AUTHORISED' });
-    assert.equal(heard.length, 1, 'nothing was said after the false proof');
+    assert.equal(heard.map(decodeJoinHello).length, 2, 'only a hello for each of the two secrets a member can have');
   });
 
   it('asks again while the cluster is not ready', async () => {

@@ -68,7 +68,10 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
     if (isProved(token, answer.proof, foundingProofParts('answerer', ...ends))) return { peerId, ...answer.standing };
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
-    return { problem: error instanceof RequestError ? describe(error.failure) : problemOf(error) };
+    if (!(error instanceof RequestError)) return { problem: problemOf(error) };
+    // A member answers here with the root secret that it started with. Its join server knows the current one.
+    const member = error.code === 'NOT_AUTHORISED' ? await whoIsAt(place, { host, clock, clusterId: '' }) : undefined;
+    return member ?? { problem: describe(error.failure) };
   } finally {
     void conversation.close();
   }

@@ -14,6 +14,7 @@ import {
   type JoinReply,
   joinProofParts,
   joinProtocol,
+  nextSecretMarker,
 } from './join-protocol.ts';
 import { addressUsingKey } from './key-in-use.ts';
 
@@ -35,6 +36,8 @@ export interface JoinOptions {
   readonly nonce: string;
   /** The cluster's shared secret; both ends prove that they know it. */
   readonly token: Uint8Array | undefined;
+  /** Also accepted, during a rotation. */
+  readonly nextToken?: Uint8Array | undefined;
   /** For a node that knows its cluster already (a replaced disk): any other is refused. */
   readonly clusterId?: string;
   /** Checks addresses at which this node's key appears to be in use. */
@@ -83,14 +86,17 @@ export async function requestJoin(host: Host, options: JoinOptions): Promise<Joi
   }
 }
 
-async function askOne(host: Host, address: string, options: JoinOptions): Promise<JoinReply> {
+async function askOne(host: Host, address: string, options: JoinOptions, wantsNext = false): Promise<JoinReply> {
   if (address === host.address || address === options.advertise) throw isSelf(address);
   const { clock, signal } = options;
   const conversation = new Conversation(await dial(host, address, clock, signal), clock);
   const onAbort = (): void => void conversation.close();
   signal.addEventListener('abort', onAbort);
   try {
-    return await converse(host, address, conversation, options);
+    return await converse(host, address, conversation, options, wantsNext);
+  } catch (error) {
+    if (wantsNext || !(error instanceof OtherSecretError)) throw error;
+    return askOne(host, address, options, true);
   } finally {
     signal.removeEventListener('abort', onAbort);
     void conversation.close();
@@ -116,9 +122,11 @@ async function converse(
   host: Host,
   address: string,
   conversation: Conversation,
-  { token, name, advertise, nonce, clusterId, randomBytes }: JoinOptions,
+  { token, nextToken, name, advertise, nonce, clusterId, randomBytes }: JoinOptions,
+  wantsNext: boolean,
 ): Promise<JoinReply> {
   const own = randomBytes(challengeBytes);
+  if (wantsNext) own.set(nextSecretMarker);
   const hasToken = token !== undefined;
   conversation.send(encodeJoinHello({ challenge: own, hasToken }));
   const answer = decodeJoinChallenge(await conversation.next(frameTimeoutMs));
@@ -131,14 +139,16 @@ async function converse(
   if (token !== undefined) {
     // Theirs first: a node that does not know the token is not the cluster we look for, and learns nothing of ours.
     const theirs = answer.proof ?? new Uint8Array(0);
-    if (!verifyProof(token, theirs, ...joinProofParts('member', peers, answer.clusterId, challenges))) {
-      throw new RequestError({
+    const parts = joinProofParts('member', peers, answer.clusterId, challenges);
+    const shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
+    if (shared === undefined) {
+      throw new OtherSecretError({
         code: 'NOT_AUTHORISED',
         problem: `the node at ${address} uses a different token`,
         hint: 'check --token-file and the address: all nodes of a cluster share one secret',
       });
     }
-    ownProof = proof(token, ...joinProofParts('joiner', peers, answer.clusterId, challenges));
+    ownProof = proof(shared, ...joinProofParts('joiner', peers, answer.clusterId, challenges));
   }
   conversation.send(encodeJoinAsk({ proof: ownProof, nonce, name, address: advertise }));
   const reply = decodeJoinReply(await conversation.next(replyTimeoutMs));
@@ -169,6 +179,7 @@ function dialFailure(error: unknown, address: string): RequestError {
   return new RequestError(unreachable(address, error), { cause: error });
 }
 
+class OtherSecretError extends RequestError {}
 class SelfError extends RequestError {}
 
 function isSelf(address: string): RequestError {

@@ -61,6 +61,8 @@ export interface JoinAsk {
 }
 
 export const challengeBytes = 32;
+/** At the start of a joiner's challenge, asks the member to use its next root secret. Earlier releases ignore it. */
+export const nextSecretMarker: Uint8Array = new TextEncoder().encode('use-next');
 
 /**
  * What a join proof is made over: who proves it first, both ends, the cluster and both challenges, so that a proof is

@@ -23,6 +23,7 @@ import {
   type JoinRequest,
   joinProofParts,
   joinProtocol,
+  nextSecretMarker,
 } from './join-protocol.ts';
 
 const joinsMax = 16;
@@ -101,9 +102,10 @@ export class JoinServer {
     const { clusterId, authenticator, randomBytes, host, allocate } = this.#options;
     const { peerId, address, loopback } = channel.remote;
     const caller = { address, isLocal: loopback };
-    // Tokens admit no members. The member proves itself first, so only the current root secret can be used.
-    const [token] = authenticator.rootSecrets;
     const hello = decodeJoinHello(await conversation.next(frameTimeoutMs));
+    // Tokens admit no members. The member proves itself first, so the joiner chooses the root secret.
+    const wantsNext = nextSecretMarker.every((byte, i) => hello.challenge[i] === byte);
+    const token = authenticator.rootSecrets.at(wantsNext ? -1 : 0);
     if (token === undefined && !loopback)
       throw refused('this member does not accept joins from other machines', noTokenHere);
     if (token === undefined && hello.hasToken)

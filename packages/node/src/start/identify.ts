@@ -62,6 +62,7 @@ export async function identify(
       advertise: address,
       nonce,
       token: config.token,
+      nextToken: config.nextToken,
       clock: systemClock,
       randomBytes: (size) => new Uint8Array(randomBytes(size)),
       signal: withTimeout(config.signal, timeoutMs),

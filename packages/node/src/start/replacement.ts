@@ -30,7 +30,7 @@ export interface SelfReplacementPorts {
   readonly disk: Disk;
   /** Of the data. */
   readonly directory: string;
-  readonly config: Pick<NodeConfig, 'join' | 'token' | 'signal' | 'log'>;
+  readonly config: Pick<NodeConfig, 'join' | 'token' | 'nextToken' | 'signal' | 'log'>;
   readonly copyGuard: CopyGuard;
   readonly clock: Clock;
   readonly randomBytes: (count: number) => Uint8Array;
@@ -100,6 +100,7 @@ export class SelfReplacement {
       advertise: address,
       nonce: begun.nonce,
       token: config.token,
+      nextToken: config.nextToken,
       clusterId: known.clusterId,
       clock,
       randomBytes,
