@@ -2,28 +2,28 @@ import type { Inflights } from './inflights.ts';
 import type { LogIndex } from './types.ts';
 
 /**
- * How the leader sends to one peer: one append at a time until it knows where their logs meet (probe), as fast as the
- * window allows (replicate), or nothing while a snapshot is on its way.
+ * Replication mode for a peer: one append at a time until the match index is found (probe), pipelined up to the
+ * in-flight limit (replicate), or paused during a snapshot transfer (snapshot).
  */
 export type ProgressState = 'StateProbe' | 'StateReplicate' | 'StateSnapshot';
 
-/** What the leader knows of one peer's log. Invariant: 0 <= match < next. */
+/** The leader's view of a peer's replication progress. Invariant: 0 <= match < next. */
 export class Progress {
-  /** Everything up to here is known to be in the peer's log, durably. */
+  /** Highest index known to be durable in the peer's log. */
   match: LogIndex = 0;
   /** The next entry to send. */
   next: LogIndex;
   state: ProgressState = 'StateProbe';
   readonly isLearner: boolean;
-  /** Heard from since the last check of the quorum. */
+  /** Whether the peer has responded since the last quorum check. */
   recentActive = false;
   /** Heard from between the two checks before. */
   #wasActive = false;
-  /** No further append until the peer answers or a heartbeat comes back. */
+  /** Appends are paused until the peer responds to an append or a heartbeat. */
   isFlowPaused = false;
   /** A probe was larger than the whole window and may still be in transit, so further probes carry no entries. */
   hasLargeProbe = false;
-  /** Index of the snapshot on its way; 0 without one. */
+  /** Index of the snapshot in flight, or 0. */
   pendingSnapshot: LogIndex = 0;
   readonly inflights: Inflights;
   /** The highest commit index that was sent, so that an idle peer is told of a new one exactly once. */
@@ -35,7 +35,7 @@ export class Progress {
     this.inflights = inflights;
   }
 
-  /** The same knowledge of a peer that changes between voter and learner. */
+  /** Returns this progress for a peer whose role changes between voter and learner. */
   withRole(isLearner: boolean): Progress {
     if (this.isLearner === isLearner) return this;
     const changed = new Progress(this.next, isLearner, this.inflights);
@@ -50,12 +50,12 @@ export class Progress {
     return changed;
   }
 
-  /** Heard from lately: for one to two election timeouts from its last word, as an answer is always on its way. */
+  /** Whether the peer is active. Remains true for one to two election timeouts after its last response. */
   get isHeard(): boolean {
     return this.recentActive || this.#wasActive;
   }
 
-  /** The quorum was checked: who is silent from here to the next check no longer counts. */
+  /** Starts a new quorum check period. A peer that stays silent throughout it becomes inactive. */
   beginPeriod(): void {
     this.#wasActive = this.recentActive;
     this.recentActive = false;
@@ -100,12 +100,12 @@ export class Progress {
     this.#sentCommit = commit;
   }
 
-  /** Whether an append without entries would teach the peer a commit index it does not have. */
+  /** Whether an empty append would advance the peer's commit index. */
   canBumpCommit(commit: LogIndex): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
   }
 
-  /** The peer acknowledged everything up to `index`. False when that was known. */
+  /** Records an acknowledgement up to `index`. Returns false if it is outdated. */
   maybeUpdate(index: LogIndex): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -115,8 +115,8 @@ export class Progress {
   }
 
   /**
-   * The peer refused an append after `rejected`; `matchHint` is where its log may meet ours. False for a refusal that
-   * is out of date.
+   * Handles a rejected append whose previous index was `rejected`. `matchHint` is the last index at which the logs may
+   * match. Returns false if the rejection is outdated.
    */
   maybeDecreaseTo(rejected: LogIndex, matchHint: LogIndex): boolean {
     if (this.state === 'StateReplicate') {
