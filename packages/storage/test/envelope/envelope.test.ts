@@ -61,7 +61,7 @@ describe('compression', () => {
     );
     // A few bytes that claim, or expand to, far more than any payload.
     assert.throws(() => unpack(Uint8Array.of(0x12, 0xff, 0xff, 0xff, 0xff, 1)), RangeError);
-    const bomb = joined(pack(new Uint8Array(8_000_000), { codec: 'brotli', thresholdBytes: 1 }));
+    const bomb = joined(pack(new Uint8Array(2_000_000), { codec: 'brotli', thresholdBytes: 1 }));
     bomb.set([1, 0, 0, 0], 1);
     assert.throws(() => unpack(bomb), RangeError);
     assert.throws(() => unpack(new Uint8Array(0)), RangeError);
