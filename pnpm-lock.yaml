@@ -266,6 +266,9 @@ importers:
       '@holdfast/storage':
         specifier: workspace:*
         version: link:../storage
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
       commander:
         specifier: 14.0.3
         version: 14.0.3

@@ -1,8 +1,9 @@
 /** Turns the words of the command line into values. All refuse with VALIDATION, so that usage errors are one kind. */
 import { existsSync } from 'node:fs';
-import { isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { parseDurationMs, parseSizeBytes, parseTimeMs } from '@holdfast/api-json';
 import { limits, RequestError } from '@holdfast/protocol';
+import { parseHostPort } from '@holdfast/transport/host-port';
 
 export function usageError(problem: string, hint: string): RequestError {
   return new RequestError({ code: 'VALIDATION', problem, hint });
@@ -85,12 +86,11 @@ export function pathOption(name: string): (value: string) => string {
 }
 
 function isHostPort(value: string, portMin: number): boolean {
-  const colon = value.lastIndexOf(':');
-  const port = /^\d{1,5}$/.test(value.slice(colon + 1)) ? Number(value.slice(colon + 1)) : -1;
-  if (colon <= 0 || port < portMin || port > 65_535) return false;
-  const host = value.slice(0, colon);
-  if (host.startsWith('[') && host.endsWith(']')) return isIPv6(host.slice(1, -1));
-  if (isIP(host) === 4) return true;
-  // All digits and dots, yet no IPv4 address: a slip, not a name.
-  return /^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?\.?$/i.test(host) && !/^[\d.]+$/.test(host);
+  try {
+    const { host, port } = parseHostPort(value);
+    // Digits and dots that are not an IPv4 address are a typo, not a host name.
+    return port >= portMin && (isIP(host) !== 0 || !/^[\d.]+$/.test(host));
+  } catch {
+    return false;
+  }
 }
