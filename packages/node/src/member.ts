@@ -1,5 +1,6 @@
 import type { Logger } from '@holdfast/base';
 import type { ClusterStatus, Failure } from '@holdfast/protocol';
+import { redisExecutor } from '@holdfast/redis';
 import { bestHeir, Replica } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { RedisPeers } from './gateways/redis-peers.ts';
@@ -36,6 +37,10 @@ export class Member {
     this.#replica = new Replica({
       ...parts,
       environment: { ...environment, report: log },
+      executor: redisExecutor(parts.requests, {
+        random: environment.random,
+        subscriberCount: (channel, database) => parts.redis?.subscriberCount(channel, database) ?? 0,
+      }),
       peers: {
         send: (messages) => this.#network.links.send(messages),
         isReachable: (nodeId) => this.#network.isLinkUp(nodeId),

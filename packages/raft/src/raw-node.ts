@@ -92,6 +92,9 @@ export class RawNode {
   get isPromotable(): boolean {
     return this.#core.isPromotable;
   }
+  get lastIndex(): LogIndex {
+    return this.#core.log.lastIndex();
+  }
   get commitIndex(): LogIndex {
     return this.#core.log.committed;
   }

@@ -9,13 +9,14 @@ import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
 import { NumberedPlaces } from './connection/scan-places.ts';
+import { Dispatcher } from './execution/dispatcher.ts';
+import type { Publication } from './execution/keyspace.ts';
 import { Channels } from './messages/channels.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
 import type { Subject } from './subject.ts';
-import { KeysOfCluster } from './work/keys-of-cluster.ts';
 
 /** As Redis takes by default. */
 const connectionsMax = 10_000;
@@ -28,7 +29,8 @@ const pollMs = 20;
 export class RedisPort {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
-  readonly #keys: KeysOfCluster;
+  readonly #dispatcher: Dispatcher;
+  readonly #places = new NumberedPlaces(randomInt(2 ** 20));
   readonly #connections = new Map<number, Connection>();
   readonly #writer = new ReplyWriter();
   readonly #subject: Subject;
@@ -45,7 +47,7 @@ export class RedisPort {
     this.#server = server;
     this.#sockets = new OpenSockets(server);
     this.#subject = subject;
-    this.#keys = new KeysOfCluster(subject, new NumberedPlaces(randomInt(2 ** 20)));
+    this.#dispatcher = new Dispatcher(subject.soon, { random: subject.random, subscriberCount: this.subscriberCount });
     this.#facts = this.#makeFacts(statistics);
   }
 
@@ -60,7 +62,7 @@ export class RedisPort {
         : createTlsServer({ ...options, ...certificate.pem, handshakeTimeout: handshakeTimeoutMs });
     const port = new RedisPort(server, subject, statistics);
     port.certificate = certificate;
-    server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.#accept(socket));
+    server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
     try {
       port.address = await listenAt(server, settings.listen);
     } catch (error) {
@@ -70,6 +72,19 @@ export class RedisPort {
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
     return port;
   }
+
+  /** A port that does not listen: the simulator passes its connections to `accept`. */
+  static unbound(subject: Subject, statistics: Statistics): RedisPort {
+    return new RedisPort(createServer(), subject, statistics);
+  }
+
+  readonly subscriberCount = (channel: Buffer, database: number): number =>
+    this.#facts.channels.count(channel, database);
+
+  readonly #publish = ({ channel, message, database }: Publication): void => {
+    this.#subject.publishElsewhere(channel, message, database);
+    this.deliver(channel, message, database);
+  };
 
   /** Tells the subscribers here what was published at another node. */
   deliver(channel: Uint8Array, message: Uint8Array, database: number | null): void {
@@ -110,7 +125,7 @@ export class RedisPort {
     return (this.#server.address() as AddressInfo | null)?.port ?? 0;
   }
 
-  #accept(socket: Socket): void {
+  accept(socket: Socket): void {
     const { meter } = this.#facts;
     if (this.#connections.size >= connectionsMax) {
       meter.rejectedConnections += 1;
@@ -122,7 +137,9 @@ export class RedisPort {
     const connection = new Connection(id, socket, {
       facts: this.#facts,
       authenticator: this.#subject.authenticator,
-      keys: this.#keys,
+      dispatcher: this.#dispatcher,
+      places: this.#places,
+      publish: this.#publish,
       requests: this.#subject.requests,
       flushSoon: this.#flushSoon,
       onClose: () => {
@@ -164,7 +181,7 @@ export class RedisPort {
     const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
     return {
       channels,
-      keyEvents: new KeyEvents(channels, watcher, report),
+      keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
       publishElsewhere: this.#subject.publishElsewhere,
       sessions: this.#connections,
       runId: this.#runId,

@@ -16,6 +16,7 @@ export interface Subject extends Backend {
   readonly publishElsewhere: (channel: Uint8Array, message: Uint8Array, database: number) => void;
   /** Runs once all that is ready in this turn of the event loop has been read. */
   readonly soon: (run: () => void) => void;
+  readonly random: () => number;
   /** The cluster's time now. */
   readonly timeMs: number;
 }

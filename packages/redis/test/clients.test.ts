@@ -44,12 +44,13 @@ describe('clients of Redis', () => {
       other.disconnect();
     });
 
-    it('deletes hundreds of keys in one transaction, and is told when it is about too many', async () => {
+    it('writes and deletes hundreds of keys in one transaction', async () => {
       const keys = Array.from({ length: 300 }, (_, i) => `many:${i}`);
       await redis.mset(...keys.flatMap((key) => [key, 'x']));
       const large = redis.multi();
       for (const key of keys) large.set(key, 'y');
-      await assert.rejects(large.exec(), /EXECABORT .* 300 keys/);
+      await large.exec();
+      assert.equal(await redis.get('many:299'), 'y');
       const deleting = redis.multi();
       for (const key of [...keys, 'none']) deleting.del(key);
       const replies = await deleting.exec();

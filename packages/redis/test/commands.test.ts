@@ -29,8 +29,8 @@ describe('a command of Redis', () => {
   });
 
   it('EXEC of many deletions does not pass over WATCH', async () => {
-    const replies = await say('SET many:0 1', 'WATCH many:1', 'MULTI', `DEL ${many.join(' ')}`, 'EXEC');
-    assert.match(replies, /-EXECABORT .* at most 128/);
+    const replies = await say('SET many:0 1', 'WATCH many:1', 'SET many:1 1', 'MULTI', `DEL ${many.join(' ')}`, 'EXEC');
+    assert.match(replies, /\*-1$/);
   });
 
   it('EXEC of many deletions deletes a key that it has set', async () => {
@@ -45,7 +45,7 @@ describe('a command of Redis', () => {
 
   it('MULTI counts inline commands against its size', async () => {
     const lines = Array.from({ length: 280 }, () => `GET k${' '.repeat(60_000)}`);
-    assert.match(await say('MULTI', ...lines, 'DISCARD'), /-ERR the transaction exceeds the limit/);
+    assert.match(await say('MULTI', ...lines, 'EXEC'), /\*280 -ERR a transaction has at most/);
   });
 
   it('MSET of many keys refuses a key without a value', async () => {
@@ -88,14 +88,6 @@ describe('a command of Redis', () => {
     await client.store('number', 42);
     assert.equal(await say('GET number'), '$2 42');
     assert.equal((await client.meta('number'))?.accessCount, 1);
-  });
-
-  it('EVAL is refused once it looks at too many keys that it has not named', async () => {
-    const script = `"for i = 1, tonumber(ARGV[1]) do redis.call('GET', 'unnamed:' .. i) end return 1"`;
-    for (const name of ['EVAL', 'EVAL_RO']) {
-      assert.equal(await say(`${name} ${script} 1 named 128`), ':1');
-      assert.match(await say(`${name} ${script} 1 named 129`), /^-ERR .* more than 128 keys .* KEYS/);
-    }
   });
 
   it('EVAL knows the time of the cluster', async () => {

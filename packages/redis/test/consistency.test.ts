@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ClientApi } from '@holdfast/client';
-import { localPrincipal, Requester } from '@holdfast/frontend';
 import { Redis } from 'ioredis';
-import { testService } from '../../frontend/test/test-service.ts';
-import { Reading } from '../src/work/reading.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
 /** A follower lags behind an acknowledged write in most rounds, not in all. */
@@ -73,22 +70,5 @@ describe('Redis commands through a follower', function () {
       const [values] = await Promise.all([follower.mget('x', 'y'), leader.mset('x', 'new', 'y', 'new')]);
       assert.equal(values[0] === 'new', values[1] === 'new', String(values));
     }
-  });
-
-  it('read all keys again when the node refuses one of them', async () => {
-    let queries = 0;
-    const service = testService({
-      submitWrite: () => assert.fail('a read writes nothing'),
-      submitQuery(_query, _timeoutMs, target, number) {
-        queries += 1;
-        if (queries === 2) target.fail(number, { code: 'OVERLOADED', problem: 'busy' });
-        else target.reply(number, 'meta', { revision: queries === 1 ? 1 : 2 });
-      },
-    });
-    const found = await new Reading(['a', 'b'], false, false).begin(new Requester(service, localPrincipal('test')));
-    assert.deepEqual(
-      found.map((key) => key?.metadata.revision),
-      [2, 2],
-    );
   });
 });

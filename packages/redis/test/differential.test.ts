@@ -5,15 +5,17 @@ import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
 
 /** What redis-server answers is right: random commands are given to both. */
-describe('the replies of the Redis port', function () {
+describe('the replies of the Redis port of a follower', function () {
   this.timeout(40_000);
+  let leader: RedisNode;
   let server: RedisNode;
   let theirs: RedisServer;
   let clients: readonly Redis[] = [];
 
   before(async function () {
     if (!isRedisInstalled) this.skip();
-    server = await startRedisNode();
+    leader = await startRedisNode();
+    server = await startRedisNode({ join: [leader.node.address] });
     theirs = await startRedisServer();
     clients = [new Redis(server.port, server.host), theirs.redis];
   });
@@ -22,15 +24,16 @@ describe('the replies of the Redis port', function () {
     for (const client of clients) client.disconnect();
     await theirs?.[Symbol.asyncDispose]();
     await server?.[Symbol.asyncDispose]();
+    await leader?.[Symbol.asyncDispose]();
   });
 
-  for (const seed of [1, 2]) {
+  for (const seed of process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [1, 2, 3, 4]) {
     it(`are those of redis-server, seed ${seed}`, async () => {
       await Promise.all(clients.map((client) => client.flushall()));
       const commands = commandsBy(seed, 1_000);
-      // In pieces, each sent at once: what is for one key is worked out together.
-      for (let from = 0; from < commands.length; from += 50) {
-        const piece = commands.slice(from, from + 50);
+      const length = [50, 7, 200, 20][seed % 4] ?? 1;
+      for (let from = 0; from < commands.length; from += length) {
+        const piece = commands.slice(from, from + length);
         const [ours = [], expected = []] = await Promise.all(clients.map((client) => replies(client, piece)));
         for (const [i, command] of piece.entries()) {
           const told = (reply: unknown) => [command, timeless(reply, commands, from + i)];

@@ -141,7 +141,12 @@ describe('subscribers of the Redis port', function () {
       return made;
     };
     const channels = new Channels();
-    const events = new KeyEvents(channels, client, () => {});
+    const events = new KeyEvents(
+      channels,
+      client,
+      () => {},
+      () => undefined,
+    );
     const subscriber = {
       principal: localPrincipal('test'),
       push: () => {},

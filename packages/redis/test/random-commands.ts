@@ -21,7 +21,7 @@ const forms = `
   EXPIRE k t|EXPIRE k -1|EXPIRE k t NX|EXPIRE k t XX|EXPIRE k 500 GT|EXPIRE k 9000 LT|EXPIRE k t NX XX|EXPIRE k t WHAT
   PEXPIREAT k 1|PERSIST k|TTL k|HSET k f v|HSET k f v f i|HSET k f|HSETNX k f v|HMSET k f v|HGET k f|HMGET k f f|HDEL k f f
   HEXISTS k f|HLEN k|HINCRBY k f i|HINCRBYFLOAT k f 1.5|HSTRLEN k f|SADD k v v|SREM k v|SISMEMBER k v|SMISMEMBER k v v
-  SCARD k|SMOVE k k v|SINTERSTORE k k k|SUNIONSTORE k k k|SDIFFSTORE k k k
+  SCARD k|SMOVE k k v|SINTERSTORE k k k|SUNIONSTORE k k k|SDIFFSTORE k k k|DBSIZE|KEYS k|PUBLISH k v|ECHO v
 `
   .trim()
   .split(/[|\n]/)
@@ -29,7 +29,18 @@ const forms = `
 
 const values = ['', 'a', 'text', '10', '-7', '007', '3.5', ' 1', 'ü€🎉', '9223372036854775807', '{"cookie":{}}'];
 
-/** Single commands, and now and then a transaction of them. */
+/** Its arguments are commands, each behind its length. Errors are cut to their codes, which Redis keeps stable. */
+const script = `local out, at = {}, 1
+while at <= #ARGV do
+  local last = at + tonumber(ARGV[at])
+  local reply = redis.pcall(unpack(ARGV, at + 1, last))
+  if type(reply) == 'table' and reply.err then reply = string.sub(reply.err, 1, 3) end
+  out[#out + 1] = reply
+  at = last + 1
+end
+return out`;
+
+/** Single commands, scripts, and transactions of both, some behind a WATCH. */
 export function commandsBy(seed: number, count: number): readonly (readonly string[])[] {
   const random = randomBy(seed);
   const fillers: Readonly<Record<string, () => string>> = {
@@ -39,11 +50,18 @@ export function commandsBy(seed: number, count: number): readonly (readonly stri
     f: () => `field${random(4)}`,
     t: () => String(1_000 * (1 + random(5))),
   };
-  const one = () => (forms[random(forms.length)] ?? []).map((word) => fillers[word]?.() ?? word);
+  const plain = () => (forms[random(forms.length)] ?? []).map((word) => fillers[word]?.() ?? word);
+  const scripted = () => {
+    const calls = Array.from({ length: 1 + random(5) }, () =>
+      random(10) === 0 ? ['SELECT', String(random(2))] : plain(),
+    );
+    return ['EVAL', script, '0', ...calls.flatMap((call) => (call[0] === 'TTL' ? [] : [String(call.length), ...call]))];
+  };
+  const one = () => (random(10) === 0 ? scripted() : plain());
   const commands: string[][] = [];
   while (commands.length < count) {
-    if (random(100) === 0) commands.push(['DBSIZE']);
-    else if (random(20) > 0) commands.push(one());
+    if (random(20) === 0) commands.push(['WATCH', `key:${random(6)}`]);
+    else if (random(8) > 0) commands.push(one());
     else commands.push(['MULTI'], ...Array.from({ length: random(6) }, one), [random(8) === 0 ? 'DISCARD' : 'EXEC']);
   }
   return commands;

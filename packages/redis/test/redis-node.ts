@@ -10,12 +10,12 @@ export interface RedisNode extends AsyncDisposable {
   readonly port: number;
 }
 
-export async function startRedisNode(config: Partial<NodeConfig> = {}): Promise<RedisNode> {
+export async function startRedisNode(config: Partial<NodeConfig> = {}, hasListener = true): Promise<RedisNode> {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-redis-'));
   const node = await startNode({
     dataDirectory: join(directory, 'node'),
     listen: '127.0.0.1:0',
-    redis: { listen: '127.0.0.1:0' },
+    ...(hasListener && { redis: { listen: '127.0.0.1:0' } }),
     join: [],
     backend: 'memory',
     log: () => {},

@@ -1,3 +1,4 @@
+import type { Executor } from '@holdfast/protocol';
 import type { LogIndex, Message, NodeId } from '@holdfast/raft';
 import type { Keyring, MasterKey } from '@holdfast/storage';
 import type { Environment } from './environment.ts';
@@ -84,5 +85,7 @@ export interface ReplicaParts {
   /** What its disk holds, opened. */
   readonly stored: Stored;
   readonly peers: ReplicaPeers;
+  /** Executes the requests of all nodes while this one leads. */
+  readonly executor?: Executor;
   readonly settings: ReplicaSettings;
 }

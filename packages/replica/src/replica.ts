@@ -1,5 +1,5 @@
 import type { ReplicaGauges } from '@holdfast/monitoring';
-import type { RequestSink } from '@holdfast/protocol';
+import type { LocalState, RequestSink } from '@holdfast/protocol';
 import { type DiskRoom, type Failure, operationCodes, type StateQuery } from '@holdfast/protocol';
 import { type LogIndex, type Message, NONE, type NodeId, RawNode } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
@@ -33,7 +33,7 @@ const SETTLE_VERSION_MS = 500;
 export class Replica {
   readonly raft: RawNode;
   readonly clusterClock: ClusterClock;
-  readonly requests: RequestSink<StateQuery>;
+  readonly requests: RequestSink<StateQuery> & LocalState;
   #fail: (error: Error) => void = () => {};
   /** Resolves with what went wrong when this replica can no longer go on; never otherwise. */
   readonly failed: Promise<Error> = new Promise((resolve) => {
@@ -78,6 +78,8 @@ export class Replica {
       ownRoom: () => this.diskRoom,
       transferLeader: (to) => void this.#members.transfers.transfer(to),
       committedAtMs: () => this.#state.committedAtMs,
+      accesses: () => this.#upkeep.accesses,
+      isReady: () => this.notReady === undefined,
     });
     this.#upkeep = new Upkeep(parts, core, this.commands);
     this.#reads = new Reads(parts, core, this.#state, this.#writes, this.#upkeep, firstContext);
@@ -87,7 +89,7 @@ export class Replica {
       queries: this.#reads.queries,
       nowMs: () => clock.monotonicMs(),
       refusalOf: (operationCode) => this.#writes.gate.refusal(operationCode),
-      replyTo: (identity) => machine().replyTo(identity),
+      machine,
       notReady: () => this.notReady,
     });
   }
@@ -263,8 +265,10 @@ export class Replica {
     return {
       flush: () => {
         this.#writes.proposals.flush();
+        this.#writes.sequencer.flush();
         this.#reads.rounds.flush();
       },
+      holdsForwarded: (message) => this.#writes.sequencer.holdsForwarded(message),
       onTick: () => {
         this.#writes.proposals.onTick();
         this.#reads.rounds.onTick();

@@ -1,16 +1,19 @@
-import type { ReplyTarget, RequestSink } from '@holdfast/protocol';
+import type { ChangeCause, LocalState, ReplyTarget, RequestSink, ViewQuery } from '@holdfast/protocol';
 import {
   type Failure,
   isAlwaysAnswered,
   isLinearizable,
   type Operation,
+  operationCodes,
   type RequestIdentity,
   type StateQuery,
 } from '@holdfast/protocol';
-import type { Reply } from '@holdfast/sessions';
+import type { SessionMachine } from '@holdfast/sessions';
 import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import type { Proposals } from './writes/proposals.ts';
+
+const noBody = new Uint8Array(0);
 
 export interface RequestsPorts {
   readonly proposals: Proposals;
@@ -19,14 +22,13 @@ export interface RequestsPorts {
   readonly nowMs: () => number;
   /** Why writes of that kind are refused now; undefined when they are not. */
   readonly refusalOf: (operationCode: number) => Failure | undefined;
-  /** What a write came to that was applied here already. */
-  readonly replyTo: (identity: RequestIdentity) => Reply | undefined;
+  readonly machine: () => SessionMachine;
   /** Why requests cannot be served now; undefined when they can. */
   readonly notReady: () => Failure | undefined;
 }
 
 /** Sends each client request its way: writes into the log, queries behind a read index, local ones straight on. */
-export class Requests implements RequestSink<StateQuery> {
+export class Requests implements RequestSink<StateQuery>, LocalState {
   readonly #ports: RequestsPorts;
 
   constructor(ports: RequestsPorts) {
@@ -41,14 +43,14 @@ export class Requests implements RequestSink<StateQuery> {
     reply: ReplyTarget,
     replyNumber: number,
   ): void {
-    const { proposals, replyTo, notReady, refusalOf } = this.#ports;
+    const { proposals, machine, notReady, refusalOf } = this.#ports;
     const failure = notReady() ?? refusalOf(operationCode);
     if (failure === undefined) {
       proposals.submit(identity, operationCode, body, timeoutMs, reply, replyNumber);
       return;
     }
     // A refusal says that nothing was written: that would not be true of a write that was applied before.
-    const applied = failure.code === 'NO_SPACE' ? replyTo(identity) : undefined;
+    const applied = failure.code === 'NO_SPACE' ? machine().replyTo(identity) : undefined;
     if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);
     else reply.fail(replyNumber, applied?.failure ?? failure);
   }
@@ -60,5 +62,26 @@ export class Requests implements RequestSink<StateQuery> {
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else if (isLinearizable(query)) reads.submit(read);
     else queries.serveLocally(read);
+  }
+
+  submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void {
+    const { reads, queries, nowMs } = this.#ports;
+    const read = { query, deadlineMs: nowMs() + timeoutMs, target, number: 0 };
+    if (query.stale) queries.serveLocally(read);
+    else reads.submit(read);
+  }
+
+  canExecute(): boolean {
+    const { version, versions } = this.#ports.machine();
+    return version >= versions.ofCommand(operationCodes.execute, noBody);
+  }
+
+  causeOf(id: string, revision: number): ChangeCause | undefined {
+    return this.#ports.machine().recent.causeOf(id, revision);
+  }
+
+  committed(): ReturnType<LocalState['committed']> {
+    const { appliedIndex, conf } = this.#ports.machine();
+    return { index: appliedIndex, replicas: Math.floor(conf.voters.length / 2) };
   }
 }

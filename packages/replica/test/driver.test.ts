@@ -74,6 +74,7 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
     send: (messages) => sent.push([...messages]),
     work: {
       flush: () => {},
+      holdsForwarded: () => false,
       onTick: () => {},
       apply: (entries, done) => applier.enqueue(entries, done),
       onApplied: () => events.push('reads: applied'),

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type Answers, isLinearizable, RequestError, type Session, type StateQuery } from '@holdfast/protocol';
 import type { SessionMachine, SessionRecord } from '@holdfast/sessions';
 import { Queries } from '../src/reads/queries.ts';
+import type { ViewReads } from '../src/reads/view-reads.ts';
 import type { Watches } from '../src/reads/watches.ts';
 import type { Backups } from '../src/state/backups.ts';
 import type { AccessCounter } from '../src/upkeep/access-counter.ts';
@@ -96,6 +97,7 @@ describe('queries', () => {
       commands: commands as unknown as SystemCommands,
       accesses: accesses as unknown as AccessCounter,
       watches: { submit: () => assert.fail() } as unknown as Watches,
+      views: { serve: () => assert.fail() } as unknown as ViewReads,
       backups: backups as unknown as Backups,
       nowMs: () => clockMs,
       engineStats: async () => ({ backend: 'memory' }),

@@ -13,11 +13,13 @@ import type { Engine } from '@holdfast/storage';
 import type { ClientTable } from './clients/client-table.ts';
 import { CommandRunner } from './commands/command-runner.ts';
 import type { Context } from './commands/context.ts';
+import { Overlay } from './commands/overlay.ts';
 import { AppliedChanges } from './commands/session-changes.ts';
 import { closed, Flusher } from './engine/flusher.ts';
 import { rosterKeyUser, rosterRange, sessionKeyId, sessionRange } from './engine/keys.ts';
 import { EntryApplier } from './entry-applier.ts';
 import { EventLog, type EventPageBounds } from './events/event-log.ts';
+import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
 import { type Loaded, loadMachine } from './machine-loader.ts';
 import { encodeState, factsOf, type MachineState, type StateFacts } from './machine-state.ts';
@@ -62,13 +64,14 @@ export class SessionMachine {
   readonly #lister: Lister;
   readonly #due: DueFinder;
   readonly #clients: ClientTable;
-  readonly #versions: MachineVersions;
+  /** What this machine could run. */
+  readonly versions: MachineVersions;
   readonly #flusher: Flusher;
-  readonly #staging: RestoreStaging;
   readonly #tombstones: Tombstones;
   /** What comes back from backups. */
   readonly restores: Restores;
   readonly census: Census;
+  readonly recent: RecentChanges;
   #isClosed = false;
 
   private constructor(engine: Engine, options: SessionMachineOptions, { state, clients, events }: Loaded) {
@@ -76,7 +79,7 @@ export class SessionMachine {
     this.#engine = engine;
     this.#state = state;
     this.#clients = clients;
-    const { yieldTurn = () => Promise.resolve() } = options;
+    const { hashBytes, cursorSecret = '', yieldTurn = () => Promise.resolve() } = options;
     const known = { engine, yieldTurn, count: () => state.counters.totalSessions() };
     const knownIds = new KnownIds({
       ...known,
@@ -92,7 +95,6 @@ export class SessionMachine {
     });
     this.#known = [knownIds, knownUsers];
     for (const filter of this.#known) filter.start(options.verifies === true);
-    const { hashBytes, cursorSecret = '' } = options;
     const { shards } = state.counters;
     this.#records = new RecordStore({ engine, shards, hashBytes, memoryBytes, knownIds });
     const records = this.#records;
@@ -100,29 +102,29 @@ export class SessionMachine {
     this.#rosters = rosters;
     this.#events = new EventLog(state.revision, events, options.events);
     this.#tombstones = new Tombstones(engine);
-    this.#staging = new RestoreStaging(engine);
+    const staging = new RestoreStaging(engine);
     const kept = { state, records, rosters, events: this.#events, tombstones: this.#tombstones };
     const isApplying = () => this.#applier.isApplying;
-    this.#flusher = new Flusher({ ...kept, engine, clients, staging: this.#staging, yieldTurn, isApplying });
-    this.#versions = versions;
+    this.#flusher = new Flusher({ ...kept, engine, clients, staging, yieldTurn, isApplying });
+    this.versions = versions;
     const times = { timeMs: state.logTimeMs, earliestExpiryMs: Number.POSITIVE_INFINITY };
-    const changes = new AppliedChanges({ ...kept, times });
+    const recent = new RecentChanges(state.revision);
+    this.recent = recent;
+    const changes = new AppliedChanges({ ...kept, times, recent });
     this.#reading = { hashBytes, yieldTurn, versions };
-    const staging = this.#staging;
     const endedBytesMax = limits.endedBytesPerCommandMax;
-    const context = { versions, state, records, changes, staging, times, hashBytes, endedBytesMax };
+    const context = { versions, state, records, changes, staging, times, hashBytes, endedBytesMax, recent };
     this.#context = context;
     const flush = () => this.flush();
-    const mover = new RestoreMover({ ...kept, engine, staging, times, hashBytes, flush, yieldTurn });
+    const mover = new RestoreMover({ ...kept, ...this.#reading, engine, staging, times, flush });
     this.restores = new Restores(state, mover);
     this.#runner = new CommandRunner(this.#context, changes);
-    const { restores } = this;
     this.#applier = new EntryApplier({
       context,
       runner: this.#runner,
       clients,
       events: this.#events,
-      restores,
+      restores: this.restores,
       memory: [records, rosters, this.#tombstones],
     });
     this.#lister = new Lister({ engine, records, rosters, shards, cursorSecret, hashBytes, yieldTurn });
@@ -228,11 +230,6 @@ export class SessionMachine {
     return this.#state.version;
   }
 
-  /** What this machine could run. */
-  get versions(): MachineVersions {
-    return this.#versions;
-  }
-
   /** The newest version that every member of the configuration can run, as they registered. */
   get commonVersion(): number {
     return this.#state.members.commonVersion;
@@ -240,7 +237,8 @@ export class SessionMachine {
 
   /** Bytes of changes that the engine does not have yet. */
   get dirtyBytes(): number {
-    return this.#records.dirtyBytes + this.dirtyRosterBytes + this.#staging.dirtyBytes + this.#tombstones.dirtyBytes;
+    const { records, staging } = this.#context;
+    return records.dirtyBytes + this.dirtyRosterBytes + staging.dirtyBytes + this.#tombstones.dirtyBytes;
   }
 
   get dirtyRosterBytes(): number {
@@ -278,6 +276,10 @@ export class SessionMachine {
    */
   get(id: string): SessionRecord | undefined {
     return this.#records.look(id, hashId(id));
+  }
+
+  overlay(timeMs: number): Overlay {
+    return new Overlay(this.#context, timeMs);
   }
 
   /** These will be asked for next: that is quicker then. */

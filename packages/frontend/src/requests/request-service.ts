@@ -7,10 +7,13 @@ import {
   definitionOf,
   definitionOfCode,
   describe,
+  type EffectsCommand,
+  type ExecuteCommand,
   encodeCommandBody,
   type Failure,
   failureOf,
   invalid,
+  type LocalState,
   limits,
   operationCodes,
   type Query,
@@ -19,6 +22,7 @@ import {
   RequestError,
   type RequestIdentity,
   type RequestSink,
+  type ViewQuery,
   type WireRequest,
 } from '@holdfast/protocol';
 import { accessOf, authorize, type ClientDefinition } from '../authorization/authorize.ts';
@@ -44,6 +48,12 @@ const detached: RequestSink = {
   submitWrite: (_identity, _code, _body, _timeoutMs, target, number) => target.fail(number, starting),
   submitQuery: (_query, _timeoutMs, target, number) => target.fail(number, starting),
 };
+const noState: LocalState = {
+  canExecute: () => false,
+  submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
+  causeOf: () => undefined,
+  committed: () => ({ index: 0, replicas: 0 }),
+};
 
 /**
  * The only way from a listener to the replica. It checks every request against the limits, authorizes it, and records its
@@ -59,6 +69,7 @@ export class RequestService {
   readonly #recorder: Recorder;
   readonly #closing = new AbortController();
   #sink = detached;
+  #state = noState;
   #birthTimeMs = (): number => 0;
 
   constructor(ports: RequestServicePorts) {
@@ -75,11 +86,16 @@ export class RequestService {
     return this.#closing.signal;
   }
 
+  get state(): Omit<LocalState, 'submitView'> {
+    return this.#state;
+  }
+
   /**
    * Directs requests to a member.
    * @param birthTimeMs the cluster time at which a new client id is created
    */
-  attach(sink: RequestSink, birthTimeMs: () => number): void {
+  attach(sink: RequestSink, birthTimeMs: () => number, state = noState): void {
+    this.#state = state;
     this.#sink = sink;
     this.#birthTimeMs = birthTimeMs;
   }
@@ -154,6 +170,42 @@ export class RequestService {
     try {
       admit(submission, definition, command);
       this.#propose(submission, identity, command, encodeCommandBody(command), timeoutMs, 0);
+    } catch (error) {
+      submission.fail(0, failureOf(error));
+    }
+  }
+
+  /** Makes one attempt. The commands that read from the view authorize their own keys. */
+  submitView(principal: Principal, query: ViewQuery, timeoutMs: number, target: ReplyTarget): void {
+    const submission = new Submission(this.#recorder, principal, operationCodes.get, target);
+    submission.commands = query.commands;
+    this.#state.submitView(query, timeoutMs, submission);
+  }
+
+  /** Makes one attempt. The commands in an `execute` request are authorized as the leader executes them. */
+  submitExecution(
+    principal: Principal,
+    identity: RequestIdentity,
+    command: ExecuteCommand | EffectsCommand,
+    timeoutMs: number,
+    target: ReplyTarget,
+  ): void {
+    const operations = command.type === 'effects' ? command.operations : [];
+    const submission = new Submission(this.#recorder, principal, operationCodes[operations[0]?.type ?? 'txn'], target);
+    submission.commands = command.type === 'execute' ? command.commands : operations.length;
+    try {
+      for (const operation of operations)
+        admit(submission, definitionOf(operation.type) as ClientDefinition, operation);
+      const { scope } = principal;
+      const scoped = scope === undefined ? identity : scopedIdentity(scope, identity);
+      this.#sink.submitWrite(
+        scoped,
+        operationCodes[command.type],
+        encodeCommandBody(command),
+        timeoutMs,
+        submission,
+        0,
+      );
     } catch (error) {
       submission.fail(0, failureOf(error));
     }

@@ -15,7 +15,7 @@ import {
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
 import type { RequestService } from './request-service.ts';
-import { RetriedRequest } from './retried-request.ts';
+import { type ListenerRequest, RetriedRequest } from './retried-request.ts';
 
 /** Lets the replica's own failure, which names the cause, arrive before a plain timeout. */
 const GRACE_MS = 300;
@@ -50,7 +50,7 @@ export class Requester extends Operations {
   }
 
   /** Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn. */
-  send(request: Request, target: ReplyTarget): void {
+  send(request: ListenerRequest, target: ReplyTarget): void {
     new RetriedRequest(this.service, this.principal, request, target).start(this.#timeoutMs);
   }
 

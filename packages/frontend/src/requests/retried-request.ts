@@ -2,6 +2,8 @@ import { formatRequestId } from '@holdfast/client/internal';
 import {
   bornTooLateMs,
   type ClientCommand,
+  type EffectsCommand,
+  type ExecuteCommand,
   type Failure,
   type FailureCode,
   isRetryable,
@@ -11,10 +13,14 @@ import {
   type Operation,
   type ReplyTarget,
   type Request,
+  type ViewQuery,
 } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
 import type { Ticket } from './identity-pool.ts';
 import type { RequestService } from './request-service.ts';
+
+/** What clients can send, and what only a listener in this process can. */
+export type ListenerRequest = Request | ViewQuery | ExecuteCommand | EffectsCommand;
 
 const BACKOFF_MS_MIN = 10;
 const BACKOFF_MS_MAX = 200;
@@ -37,7 +43,7 @@ const inconclusive: ReadonlySet<FailureCode> = new Set([
 export class RetriedRequest implements ReplyTarget {
   readonly #service: RequestService;
   readonly #principal: Principal;
-  readonly #request: Request;
+  readonly #request: ListenerRequest;
   readonly #target: ReplyTarget;
   #deadlineMs = 0;
   #ticket: Ticket | undefined;
@@ -48,7 +54,7 @@ export class RetriedRequest implements ReplyTarget {
   #retries = 0;
   #renewals = 0;
 
-  constructor(service: RequestService, principal: Principal, request: Request, target: ReplyTarget) {
+  constructor(service: RequestService, principal: Principal, request: ListenerRequest, target: ReplyTarget) {
     this.#service = service;
     this.#principal = principal;
     this.#request = request;
@@ -90,6 +96,10 @@ export class RetriedRequest implements ReplyTarget {
     const service = this.#service;
     const request = this.#request;
     const leftMs = Math.max(1, this.#deadlineMs - nowMs);
+    if (request.type === 'view') {
+      service.submitView(this.#principal, request, leftMs, this);
+      return;
+    }
     if (!isWrite(request)) {
       service.submitQuery(this.#principal, request, leftMs, this, 0);
       return;
@@ -108,7 +118,9 @@ export class RetriedRequest implements ReplyTarget {
       lowestUnanswered: identity.lowestUnanswered(sequence),
     };
     this.#isSubmitting = true;
-    service.submitWrite(this.#principal, numbered, request, leftMs, this);
+    if (request.type === 'execute' || request.type === 'effects') {
+      service.submitExecution(this.#principal, numbered, request, leftMs, this);
+    } else service.submitWrite(this.#principal, numbered, request, leftMs, this);
     this.#isSubmitting = false;
   }
 

@@ -20,6 +20,8 @@ export class Submission implements ReplyTarget {
   /** Set for an authorized administrative request. */
   audited: Request | undefined;
   failure: Failure | undefined;
+  /** The number of client commands that it carries. */
+  commands = 1;
   readonly #recorder: Recorder;
   readonly #target: ReplyTarget;
 
@@ -69,10 +71,12 @@ export class Recorder {
   readonly #measure = (): void => {
     const { meter } = this.#ports;
     const nowMs = this.nowMs();
-    for (const { principal, operationCode, startedAtMs, failure } of this.#completed) {
-      if (failure === undefined) meter.served(operationCode, nowMs - startedAtMs);
-      else meter.failed(operationCode, failure.code, nowMs - startedAtMs);
-      meter.countForToken(principal.name, failure?.code);
+    for (const { principal, operationCode, startedAtMs, failure, commands } of this.#completed) {
+      for (let i = 0; i < commands; i += 1) {
+        if (failure === undefined) meter.served(operationCode, nowMs - startedAtMs);
+        else meter.failed(operationCode, failure.code, nowMs - startedAtMs);
+        meter.countForToken(principal.name, failure?.code);
+      }
     }
     this.#completed = [];
   };

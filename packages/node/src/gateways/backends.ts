@@ -37,6 +37,7 @@ export function redisBackend(backend: Backend, current: CurrentNode): RedisBacke
   return {
     ...backend,
     soon: atTurnEnd,
+    random: Math.random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
     publishElsewhere: (channel, message, database) => current.member?.redisPeers.publish([channel, message, database]),
     get timeMs() {

@@ -104,6 +104,7 @@ export class Gateways {
         return { address, isAdvertised: advertised !== undefined };
       },
       sentinel: () => this.#sentinelAddress(nodeAddress),
+      subscriberCount: (channel, database) => this.#redis?.subscriberCount(channel, database) ?? 0,
       deliver: (published) => this.#redis?.deliver(...published),
     };
   }

@@ -19,6 +19,7 @@ export interface OwnRedisPort {
   readonly offer: () => OtherPort | null;
   /** Null: there is no Sentinel port. */
   readonly sentinel: () => string | null;
+  readonly subscriberCount: (channel: Buffer, database: number) => number;
   readonly deliver: (published: Published) => void;
 }
 

@@ -1,4 +1,4 @@
-import type { Overview } from '@holdfast/protocol';
+import type { LocalState, Overview } from '@holdfast/protocol';
 import { ClientHandler } from '../clients/client-handler.ts';
 import { Reception } from '../clients/reception.ts';
 import { tokenSourceOf } from '../clients/token-source.ts';
@@ -16,7 +16,7 @@ export class ClientServices {
     const { clock, soon, randomBytes } = parts.environment;
     const { view, check, administration } = cluster;
     const reception = new Reception({ replica, view, check, administration, overview, notReady });
-    parts.requests.attach(reception, () => clientBirthTimeMs(context));
+    parts.requests.attach(reception, () => clientBirthTimeMs(context), localStateOf(context));
     authenticator.useTokens(tokenSourceOf(context));
     this.native = new ClientHandler({
       host,
@@ -45,4 +45,17 @@ export class ClientServices {
  */
 function clientBirthTimeMs({ replica, isServing }: MemberContext): number {
   return isServing() ? replica.clusterClock.nowMs() : replica.machine.logTimeMs;
+}
+
+function localStateOf({ replica: { requests }, notReady }: MemberContext): LocalState {
+  return {
+    canExecute: () => requests.canExecute(),
+    causeOf: (id, revision) => requests.causeOf(id, revision),
+    committed: () => requests.committed(),
+    submitView(query, timeoutMs, target) {
+      const failure = notReady();
+      if (failure === undefined) requests.submitView(query, timeoutMs, target);
+      else target.fail(0, failure);
+    },
+  };
 }

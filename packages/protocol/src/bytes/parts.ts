@@ -155,8 +155,12 @@ export function answer<A extends object>(parts: { readonly [K in keyof A]-?: Par
 export function request<R extends { readonly type: string }>(
   type: R['type'],
   parts: { readonly [K in keyof Omit<R, 'type'>]-?: Part<R[K]> },
+  packLimits?: PackLimits,
 ): Codec<R> {
   // Neither written nor read: the code before the body tells it.
   const typePart = { write: () => undefined, read: () => type };
-  return body(members({ type: typePart, ...parts } as unknown as { readonly [K in keyof R]-?: Part<R[K]> }));
+  return body(
+    members({ type: typePart, ...parts } as unknown as { readonly [K in keyof R]-?: Part<R[K]> }),
+    packLimits,
+  );
 }

@@ -71,6 +71,11 @@ export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand
   return payload;
 }
 
+/** Undefined for a batch without commands. */
+export function firstOperationCode(payload: Uint8Array): number | undefined {
+  return payload[batchHeadBytes + 1];
+}
+
 /** Writes the log time into a batch, in place: the leader's last touch before the batch enters the log. */
 export function stampTime(payload: Uint8Array, timeMs: number): void {
   if (payload.length < batchHeadBytes) throw damaged('it is shorter than its header');

@@ -107,7 +107,7 @@ export function keptBytesOf(operation: Command['type'], answer: object): number 
 }
 
 /** Bytes that the answer to a command will count at most; undefined where only the answer tells, as for a take. */
-export function keptBytesMaxOf(command: ClientCommand): number | undefined {
+export function keptBytesMaxOf(command: Command): number | undefined {
   const definition = definitionOf(command.type);
   return definition.kind === 'write' && definition.kept !== undefined ? definition.kept.bytesMaxOf(command) : 0;
 }

@@ -14,6 +14,7 @@ import { status } from './cluster/status.ts';
 import { createToken, listTokens, revokeToken } from './cluster/tokens.ts';
 import type { AnswerOfDefinition, RequestOfDefinition } from './definition.ts';
 import { access } from './internal/access.ts';
+import { effects, execute } from './internal/execute.ts';
 import { expire } from './internal/expire.ts';
 import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
@@ -93,6 +94,8 @@ export const systemWrites = [
   setVersion,
   scopedWrite,
   scopedDelete,
+  execute,
+  effects,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

@@ -1,9 +1,15 @@
 import type { Requester } from '@holdfast/frontend';
+import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Keyspace } from '../work/keyspace.ts';
-import type { Task } from '../work/worker.ts';
+import { checkLegacyId } from '../values/ids.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
+
+/** A string that replaces whatever its key holds. */
+interface PlainSet {
+  readonly value: Uint8Array;
+  readonly ttlMs: number | undefined;
+}
 
 export interface Named {
   /** In small letters. */
@@ -15,19 +21,17 @@ export interface Named {
 /** Where keys stand among the arguments: the first, the last (negative: from the end) and the step between them. */
 export type KeyPlaces = readonly [first: number, last: number, step: number];
 
-/** On some keys: a pure function, carried out by `work/worker.ts`. */
+/** On some keys: a pure function, carried out by `execution/run.ts`. */
 export interface KeyCommand extends Named {
   readonly kind: 'keys';
   readonly keys: KeyPlaces | ((args: readonly Buffer[]) => KeyPlaces);
   /** `read`: it never changes anything. */
   readonly access: 'read' | 'write';
-  /** What it looks at of its keys, as a rule. Default: the data. */
-  readonly needs?: 'nothing' | 'metadata' | 'data';
   /** @throws {ReplyError} before it has changed anything */
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
   /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
-  readonly plainSet?: (call: Call) => Task['plainSet'];
-  /** For more than can be read or written in one step; not within transactions. */
+  readonly plainSet?: (call: Call) => PlainSet | undefined;
+  /** Before state machine version 3: for more than one guarded write holds. */
   readonly inParts?: {
     readonly isNeeded: (call: Call) => boolean;
     readonly run: (call: Call) => Promise<Reply>;
@@ -41,19 +45,16 @@ export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as co
 
 const nothing = Buffer.alloc(0);
 
-/** One command that somebody asked for: its arguments, its keys, and in the end its reply. */
-export class Call implements Task {
+/** One command that somebody asked for, with its arguments and keys. */
+export class Call {
   readonly requester: Requester;
   readonly command: KeyCommand;
   /** The first is the name of the command. */
   readonly args: readonly Buffer[];
   /** Ids of its keys, in the order in which they were named. */
   readonly keys: readonly string[];
-  readonly ids: readonly string[];
   /** In which they are. */
   readonly database: number;
-  blockers = 0;
-  onSettled: (reply: Reply) => void = ignore;
 
   /** @throws {ReplyError} NOPERM: a call exists only once it is authorized */
   constructor(
@@ -70,7 +71,6 @@ export class Call implements Task {
     this.args = args;
     this.keys = keys;
     this.database = database;
-    this.ids = keys.length === 1 ? keys : [...new Set(keys)];
   }
 
   get isRead(): boolean {
@@ -81,16 +81,8 @@ export class Call implements Task {
     return this.command.name === 'get';
   }
 
-  get plainSet(): Task['plainSet'] {
+  get plainSet(): PlainSet | undefined {
     return this.command.plainSet?.(this);
-  }
-
-  get needs(): Task['needs'] {
-    return this.command.needs ?? 'data';
-  }
-
-  get isBatched(): boolean {
-    return this.ids.length === 1;
   }
 
   /** The first key, which every command on keys has. */
@@ -115,8 +107,7 @@ export class Call implements Task {
   }
 
   run(keyspace: Keyspace): Reply {
+    if (!this.requester.service.state.canExecute()) for (const id of this.keys) checkLegacyId(id);
     return this.command.run(keyspace, this);
   }
 }
-
-function ignore(): void {}

@@ -1,5 +1,6 @@
 /** Commands about the connection itself. */
 
+import type { Requester } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import { defaultUser } from '../connection/login.ts';
 import { isOnlyListening } from '../connection/refusal.ts';
@@ -19,12 +20,17 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   return args[1] ?? pong;
 }
 
-function select(session: ClientSession, args: readonly Buffer[]): Reply {
+/** The argument of SELECT. */
+export function databaseIn(requester: Requester, args: readonly Buffer[]): number {
   const database = integerIn(args[1] ?? Buffer.alloc(0));
   if (database === undefined) throw new ReplyError(notInteger);
   if (database < 0n || database >= BigInt(databasesMax)) throw new ReplyError('ERR DB index is out of range');
-  requireDatabase(session.requester, 'select', Number(database));
-  session.database = Number(database);
+  requireDatabase(requester, 'select', Number(database));
+  return Number(database);
+}
+
+function select(session: ClientSession, args: readonly Buffer[]): Reply {
+  session.database = databaseIn(session.requester, args);
   return ok;
 }
 

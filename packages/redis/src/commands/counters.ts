@@ -1,7 +1,7 @@
 /** Commands that count in strings. */
 
+import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Keyspace } from '../work/keyspace.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { writesKey } from './call.ts';
 import { parseLongDouble, sumText } from './long-double.ts';

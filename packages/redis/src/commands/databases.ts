@@ -1,5 +1,9 @@
 /** Commands on all keys of a database. */
 
+import type { Requester } from '@holdfast/frontend';
+import { type ListItem, limits } from '@holdfast/protocol';
+import { isOwnFault } from '../execution/problems.ts';
+import { writeEffects } from '../execution/requests.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { databaseSign, keyOf } from '../values/ids.ts';
 import type { Database, DatabaseCommand } from './definition.ts';
@@ -35,7 +39,7 @@ async function dbsize(database: Database): Promise<number> {
 }
 
 /** Who writes `FLUSHDB 3` does not mean the database that is selected. */
-function checkFlush(args: readonly Buffer[]): void {
+export function checkFlush(args: readonly Buffer[]): void {
   if (args.length > 1 && !/^a?sync$/i.test(args.slice(1).join(' '))) throw new ReplyError(syntaxError);
 }
 
@@ -45,8 +49,10 @@ async function flushdb(database: Database, args: readonly Buffer[]): Promise<Rep
   checkFlush(args);
   audit(requester, 'flushdb', `db=${number}`);
   for await (const items of pagesOf(database, everything)) {
-    const ids = items.filter(({ id }) => keyOf(number, id) !== undefined).map(({ id }) => id);
-    if (ids.length > 0) await requester.delete(ids);
+    await flushPage(
+      requester,
+      items.filter(({ id }) => keyOf(number, id) !== undefined),
+    );
   }
   return ok;
 }
@@ -56,8 +62,33 @@ async function flushall(database: Database, args: readonly Buffer[]): Promise<Re
   if (requester.principal.scope !== undefined) return flushdb(database, args);
   checkFlush(args);
   audit(requester, 'flushall');
-  await requester.deleteMatching({});
+  // The pages of database 0 include the ids of all others.
+  for await (const items of pagesOf({ ...database, number: 0 }, everything)) await flushPage(requester, items);
   return ok;
+}
+
+async function flushPage(requester: Requester, items: readonly ListItem[]): Promise<void> {
+  let ids: string[] = [];
+  let sizeBytes = 0;
+  for (const item of items) {
+    ids.push(item.id);
+    sizeBytes += item.metadata.sizeBytes;
+    if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < limits.idsPerCommandMax && item !== items.at(-1))
+      continue;
+    try {
+      await writeEffects(
+        requester,
+        [{ type: 'delete', ids }],
+        ids.map((id) => ({ id, cause: 'flush' })),
+      );
+    } catch (error) {
+      // Before version 3, and while disks are full, only a plain delete is accepted. Subscribers then get `del` events.
+      if (!isOwnFault(error)) throw error;
+      await requester.delete(ids);
+    }
+    ids = [];
+    sizeBytes = 0;
+  }
 }
 
 export const databases: readonly DatabaseCommand[] = [

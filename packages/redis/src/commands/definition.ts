@@ -1,8 +1,8 @@
 import type { Requester } from '@holdfast/frontend';
 import type { AccessLevel } from '@holdfast/protocol';
 import type { ClientSession } from '../connection/client-session.ts';
+import type { Transaction } from '../connection/transaction.ts';
 import type { Reply } from '../protocol/reply.ts';
-import type { Task } from '../work/worker.ts';
 import type { KeyCommand, Named } from './call.ts';
 
 /** About the connection itself, or the node. */
@@ -20,14 +20,14 @@ export interface ConnectionCommand extends Named {
   readonly isAlone?: boolean;
   /**
    * Between MULTI and EXEC. `unqueued`: carried out and answered at once. `early`: carried out at once, as what follows
-   * needs it, and answered by EXEC. Default: carried out when the keys are written.
+   * needs it, and answered by EXEC. `atomic`: see `atomic-commands.ts`. Default: carried out when the keys are written.
    */
-  readonly inTransaction?: 'unqueued' | 'early';
+  readonly inTransaction?: 'unqueued' | 'early' | 'atomic';
   /**
    * Answers, or says what is to be done for an answer.
    * @throws {ReplyError}
    */
-  readonly run: (session: ClientSession, args: readonly Buffer[]) => Reply | Promise<Reply> | Task;
+  readonly run: (session: ClientSession, args: readonly Buffer[]) => Reply | Promise<Reply> | Transaction;
 }
 
 /** On all keys of a database: it waits for what was asked before, and what is asked after waits for it. */
@@ -58,4 +58,10 @@ export interface ScanPlaces {
   find(number: number): ScanPlace | undefined;
 }
 
-export type Command = KeyCommand | ConnectionCommand | DatabaseCommand;
+/** A command on keys that depends on something that the executing node may lack, such as the text of a script. */
+export interface BoundCommand extends KeyCommand {
+  /** Runs on the receiving node, in the order of the connection. Returns the request to execute instead. */
+  readonly bind?: (args: readonly Buffer[], session: ClientSession) => readonly Buffer[] | Promise<readonly Buffer[]>;
+}
+
+export type Command = BoundCommand | ConnectionCommand | DatabaseCommand;

@@ -1,7 +1,7 @@
 /** Commands on the time at which keys end. */
 
+import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Keyspace } from '../work/keyspace.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { type TimeUnit, timeIn, units } from './expiry-options.ts';
@@ -56,8 +56,8 @@ function time({ ms, isAbsolute }: TimeUnit): KeyCommand['run'] {
   };
 }
 
-const changes = { ...writesKey, arity: -3, needs: 'metadata' } as const;
-const reads = { ...readsKey, arity: 2, needs: 'metadata' } as const;
+const changes = { ...writesKey, arity: -3 } as const;
+const reads = { ...readsKey, arity: 2 } as const;
 
 export const expiry: readonly KeyCommand[] = [
   { ...changes, name: 'expire', run: expire(units.EX) },

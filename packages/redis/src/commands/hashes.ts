@@ -1,10 +1,10 @@
 /** Commands on hashes. A session that holds an object is one: its fields are told as text. */
 
+import type { Keyspace } from '../execution/keyspace.ts';
 import { MapReply, ok, PairsReply, type Reply, ReplyError } from '../protocol/reply.ts';
 import { fieldNameOf, fieldOf } from '../values/ids.ts';
 import { decodeText, encodeText } from '../values/text-value.ts';
 import type { Hash } from '../values/value.ts';
-import type { Keyspace } from '../work/keyspace.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
@@ -75,10 +75,10 @@ function hvals(keyspace: Keyspace, { key }: Call): Reply {
 function hrandfield(keyspace: Keyspace, call: Call): Reply {
   const hash: Hash = keyspace.hash(call.key) ?? new Map();
   const names = [...hash.keys()];
-  if (call.args.length === 2) return names.length === 0 ? null : fieldOf(oneOf(names));
+  if (call.args.length === 2) return names.length === 0 ? null : fieldOf(oneOf(keyspace.environment.random, names));
   const withValues = call.args.length === 4 && call.word(3) === 'WITHVALUES';
   if (call.args.length > 3 && !withValues) throw new ReplyError(syntaxError);
-  const chosen = someOf(names, call.integer(2));
+  const chosen = someOf(keyspace.environment.random, names, call.integer(2));
   if (!withValues) return chosen.map(fieldOf);
   const pairs = chosen.map((name) => [fieldOf(name), decodeText(hash.get(name) ?? Buffer.alloc(0))] as const);
   return new PairsReply(pairs);

@@ -26,7 +26,10 @@ export function keysIn(items: readonly ListItem[], { number }: Database, { patte
 }
 
 /** What ids may begin with whose keys match and are in the caller's scope. No key is longer than an id. */
-export function prefixesFor({ number, requester }: Database, { pattern }: Search): readonly string[] {
+export function prefixesFor(
+  { number, requester }: Pick<Database, 'number' | 'requester'>,
+  { pattern }: Search,
+): readonly string[] {
   const literal = literalStart(pattern);
   const scoped = Buffer.from(requester.principal.scope?.prefix ?? '');
   const [shorter, longer] = literal.length < scoped.length ? [literal, scoped] : [scoped, literal];

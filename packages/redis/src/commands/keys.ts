@@ -1,8 +1,8 @@
 /** Commands on keys, whatever they hold. */
 
+import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { encodeValue } from '../values/value.ts';
-import type { Keyspace } from '../work/keyspace.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
@@ -55,7 +55,7 @@ function memory(keyspace: Keyspace, call: Call): Reply {
 
 const type: KeyCommand['run'] = (keyspace, { key }) => new Status(keyspace.typeOf(key) ?? 'none');
 
-const all = { kind: 'keys', keys: [1, -1, 1], arity: -2, needs: 'metadata' } as const;
+const all = { kind: 'keys', keys: [1, -1, 1], arity: -2 } as const;
 const two = { kind: 'keys', keys: [1, 2, 1], arity: 3 } as const;
 
 export const keys: readonly KeyCommand[] = [

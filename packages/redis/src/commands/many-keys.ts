@@ -1,4 +1,4 @@
-/** Commands with more keys than the cluster takes in one step. They go on step by step: others may see some of it done. */
+/** Before state machine version 3, commands with too many keys for a guarded write run in steps, and are not atomic. */
 import { limits, storeCommand } from '@holdfast/protocol';
 import { ok } from '../protocol/reply.ts';
 import { encodeText } from '../values/text-value.ts';
@@ -11,8 +11,8 @@ const stepBytesMax = 524_288;
 
 export const deleteMany: InParts = {
   // In a transaction every key would be an operation; alone it takes more, and tells how many were there.
-  isNeeded: ({ ids }) => ids.length > 1,
-  run: async ({ requester, ids }) => {
+  isNeeded: ({ keys }) => keys.length > 1,
+  run: async ({ requester, keys: ids }) => {
     let deleted = 0;
     for (let from = 0; from < ids.length; from += limits.idsPerCommandMax) {
       deleted += await requester.delete(ids.slice(from, from + limits.idsPerCommandMax));
@@ -23,9 +23,9 @@ export const deleteMany: InParts = {
 
 export const setMany: InParts = {
   // A key without a value is refused on the usual way.
-  isNeeded: ({ ids, args }) =>
+  isNeeded: ({ keys, args }) =>
     args.length % 2 === 1 &&
-    (ids.length > limits.txnOperationsMax || args.reduce((sum, { length }) => sum + length, 0) > stepBytesMax),
+    (keys.length > limits.txnOperationsMax || args.reduce((sum, { length }) => sum + length, 0) > stepBytesMax),
   run: async (call) => {
     let step: ReturnType<typeof storeCommand>[] = [];
     let stepBytes = 0;

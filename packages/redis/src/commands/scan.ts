@@ -10,7 +10,7 @@ interface ScanOptions extends Search {
   readonly count: number;
 }
 
-function optionsIn(args: readonly Buffer[]): ScanOptions {
+export function optionsIn(args: readonly Buffer[]): ScanOptions {
   let options: ScanOptions = { ...everything, count: 10 };
   for (let at = 2; at < args.length; at += 2) {
     const value = args[at + 1];

@@ -2,17 +2,17 @@
 
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
 import { BoundedCache } from '../bounded-cache.ts';
+import type { Keyspace } from '../execution/keyspace.ts';
 import { LuaEngine, shaOf } from '../lua/engine.ts';
 import { flagsOf } from '../lua/shebang.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Keyspace } from '../work/keyspace.ts';
-import type { KeyCommand, KeyPlaces } from './call.ts';
-import { Call } from './call.ts';
+import type { Call, KeyCommand, KeyPlaces } from './call.ts';
 import type { Command, ConnectionCommand } from './definition.ts';
 import { idsOfKeys } from './key-places.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 import { audit, mayUseChannel } from './permissions.ts';
-import { timeReply, unknownSubcommand } from './server.ts';
+import { scriptCaller } from './script-calls.ts';
+import { unknownSubcommand } from './server.ts';
 import { redisVersion } from './server-info.ts';
 
 const scriptsBytesMax = 4 * 1_048_576;
@@ -40,13 +40,25 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
     return sha;
   };
   const evaluate: KeyCommand['run'] = (keyspace, call) => {
-    remember(call.bytes(1));
+    compile(call.bytes(1));
     return run(call.bytes(1), keyspace, call, commandOf);
   };
-  const evaluateKnown: KeyCommand['run'] = (keyspace, call) => {
-    const source = scripts.get(call.bytes(1).toString('latin1').toLowerCase());
-    if (source === undefined) throw new ReplyError(noScript);
-    return run(source, keyspace, call, commandOf);
+  const evaluateKnown: KeyCommand['run'] = () => {
+    throw new ReplyError(noScript);
+  };
+  /** Caches the script of EVAL, and turns EVALSHA of a cached script into EVAL. */
+  const bind = (args: readonly Buffer[]): readonly Buffer[] => {
+    const [name, script = Buffer.alloc(0), ...rest] = args;
+    if (/sha/i.test(String(name))) {
+      const source = scripts.get(script.toString('latin1').toLowerCase());
+      return source === undefined ? args : [Buffer.from(String(name).replace(/sha/i, '')), source, ...rest];
+    }
+    try {
+      remember(script);
+    } catch {
+      // Executing it reports the error.
+    }
+    return args;
   };
 
   const script: ConnectionCommand['run'] = ({ requester }, args) => {
@@ -61,10 +73,10 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
   };
 
   return [
-    { kind: 'keys', name: 'eval', arity: -3, keys, access: 'write', run: evaluate },
-    { kind: 'keys', name: 'evalsha', arity: -3, keys, access: 'write', run: evaluateKnown },
-    { kind: 'keys', name: 'eval_ro', arity: -3, keys, access: 'read', run: evaluate },
-    { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, access: 'read', run: evaluateKnown },
+    { kind: 'keys', name: 'eval', arity: -3, keys, bind, access: 'write', run: evaluate },
+    { kind: 'keys', name: 'evalsha', arity: -3, keys, bind, access: 'write', run: evaluateKnown },
+    { kind: 'keys', name: 'eval_ro', arity: -3, keys, bind, access: 'read', run: evaluate },
+    { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, bind, access: 'read', run: evaluateKnown },
     {
       kind: 'connection',
       name: 'script',
@@ -98,13 +110,14 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
   if (call.isRead && declaresNoWrites === false) {
     throw new ReplyError('ERR Can not execute a script with write flag using *_ro command.');
   }
+  const caller = scriptCaller(keyspace, call, commandOf);
   return lua.run(source, call.args.slice(3), Number(call.integer(2)), {
-    random: Math.random,
+    random: keyspace.environment.random,
     call: (args) => {
       if (declaresNoWrites && args[0] !== undefined && commandOf(args[0])?.access === 'write') {
         throw new ReplyError('ERR Write commands are not allowed from read-only scripts.');
       }
-      return askedBy(args, keyspace, call, commandOf);
+      return caller(args);
     },
     permits: (args) => {
       const command = args[0] && commandOf(args[0]);
@@ -117,27 +130,4 @@ function permits({ requester: { principal }, database }: Call, command: Command,
   if (!hasAccess(principal, command.access)) return false;
   if (command.name === 'publish') return args[1] !== undefined && mayUseChannel(principal, args[1]);
   return command.kind !== 'keys' || idsOfKeys(command, args, database).every((id) => mayUseKey(principal, id));
-}
-
-function askedBy(
-  args: readonly Buffer[],
-  keyspace: Keyspace,
-  { requester, database, isRead }: Call,
-  commandOf: (name: Buffer) => Command | undefined,
-): Reply {
-  if (args.length === 0) throw new ReplyError('ERR Please specify at least one argument for this redis.call()');
-  const command = commandOf(args[0] ?? Buffer.alloc(0));
-  if (command === undefined) throw new ReplyError('ERR Unknown Redis command called from script');
-  const { arity, name } = command;
-  if (arity < 0 ? args.length < -arity : args.length !== arity) {
-    throw new ReplyError('ERR Wrong number of args calling Redis command from script');
-  }
-  if (name === 'time') return timeReply(keyspace.nowMs);
-  if (command.kind !== 'keys' || name.startsWith('eval')) {
-    throw new ReplyError(`ERR This Redis command is not allowed from script: ${name}`);
-  }
-  if (isRead && command.access !== 'read') {
-    throw new ReplyError('ERR Write commands are not allowed from read-only scripts.');
-  }
-  return new Call(requester, command, args, idsOfKeys(command, args, database), database).run(keyspace);
 }

@@ -1,8 +1,8 @@
 /** Commands on sets. A set is one value, which is written again as a whole: it is for hundreds of members, not for millions. */
 
+import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError, SetReply } from '../protocol/reply.ts';
 import type { Members } from '../values/value.ts';
-import type { Keyspace } from '../work/keyspace.ts';
 import type { Call, KeyCommand, KeyPlaces } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
@@ -59,9 +59,9 @@ function smismember(keyspace: Keyspace, call: Call): Reply {
 /** By lot. With a count: so many different ones, or, if it is negative, so many with repetitions. */
 function srandmember(keyspace: Keyspace, call: Call): Reply {
   const members = [...(keyspace.members(call.key) ?? empty)];
-  if (call.args.length === 2) return members.length === 0 ? null : bytesOf(oneOf(members));
+  if (call.args.length === 2) return members.length === 0 ? null : bytesOf(oneOf(keyspace.environment.random, members));
   if (call.args.length > 3) throw new ReplyError(syntaxError);
-  return someOf(members, call.integer(2)).map(bytesOf);
+  return someOf(keyspace.environment.random, members, call.integer(2)).map(bytesOf);
 }
 
 function spop(keyspace: Keyspace, call: Call): Reply {
@@ -69,7 +69,7 @@ function spop(keyspace: Keyspace, call: Call): Reply {
   const count = call.args.length === 3 ? Number(call.integer(2)) : 1;
   if (count < 0) throw new ReplyError('ERR value is out of range, must be positive');
   const members = keyspace.members(call.key);
-  const taken = someOf([...(members ?? empty)], BigInt(count));
+  const taken = someOf(keyspace.environment.random, [...(members ?? empty)], BigInt(count));
   if (members !== undefined) {
     for (const member of taken) members.delete(member);
     put(keyspace, call.key, members, taken.length > 0);

@@ -1,9 +1,9 @@
 /** Commands on strings. */
 
 import { limits } from '@holdfast/protocol';
+import type { Keyspace } from '../execution/keyspace.ts';
+import { tooLong } from '../execution/problems.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Keyspace } from '../work/keyspace.ts';
-import { tooLong } from '../work/problems.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { positiveTimeIn, syntaxError, type TimeUnit, units } from './expiry-options.ts';
@@ -167,16 +167,16 @@ function setnx(keyspace: Keyspace, call: Call): Reply {
 
 export const strings: readonly KeyCommand[] = [
   { ...readsKey, name: 'get', arity: 2, run: get },
-  { ...writesKey, name: 'set', plainSet, arity: -3, needs: 'nothing', run: set },
-  { ...writesKey, name: 'setex', plainSet: plainSetex, arity: 4, needs: 'nothing', run: setWithTime(units.EX) },
-  { ...writesKey, name: 'psetex', arity: 4, needs: 'nothing', run: setWithTime(units.PX) },
-  { ...writesKey, name: 'setnx', arity: 3, needs: 'metadata', run: setnx },
+  { ...writesKey, name: 'set', plainSet, arity: -3, run: set },
+  { ...writesKey, name: 'setex', plainSet: plainSetex, arity: 4, run: setWithTime(units.EX) },
+  { ...writesKey, name: 'psetex', arity: 4, run: setWithTime(units.PX) },
+  { ...writesKey, name: 'setnx', arity: 3, run: setnx },
   { ...writesKey, name: 'getset', arity: 3, run: getset },
   { ...writesKey, name: 'getdel', arity: 2, run: getdel },
   { ...writesKey, name: 'getex', arity: -2, run: getex },
   { ...readsKey, name: 'mget', arity: -2, keys: [1, -1, 1], run: mget },
-  { ...writesKey, name: 'mset', arity: -3, keys: [1, -1, 2], needs: 'nothing', run: mset, inParts: setMany },
-  { ...writesKey, name: 'msetnx', arity: -3, keys: [1, -1, 2], needs: 'metadata', run: msetnx },
+  { ...writesKey, name: 'mset', arity: -3, keys: [1, -1, 2], run: mset, inParts: setMany },
+  { ...writesKey, name: 'msetnx', arity: -3, keys: [1, -1, 2], run: msetnx },
   { ...writesKey, name: 'append', arity: 3, run: append },
   { ...readsKey, name: 'strlen', arity: 2, run: strlen },
   { ...readsKey, name: 'getrange', arity: 4, run: getrange },

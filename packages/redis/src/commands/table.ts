@@ -1,5 +1,9 @@
 /** Every command that there is. To add one: a definition in the file of its group. */
+
 import { textAt } from '@holdfast/protocol';
+import { ReplyError } from '../protocol/reply.ts';
+import { atomicCommands } from './atomic-commands.ts';
+import type { KeyCommand } from './call.ts';
 import { clients } from './clients.ts';
 import { commandOver } from './command.ts';
 import { connection } from './connection.ts';
@@ -15,6 +19,7 @@ import { server } from './server.ts';
 import { sets } from './sets.ts';
 import { strings } from './strings.ts';
 import { transactions } from './transactions.ts';
+import { replicasAt, wait } from './wait.ts';
 
 const groups: readonly (readonly Command[])[] = [
   strings,
@@ -29,6 +34,7 @@ const groups: readonly (readonly Command[])[] = [
   clients,
   messages,
   server,
+  [wait],
 ];
 
 const commands = new Map<string, Command>(groups.flat().map((command) => [command.name, command]));
@@ -42,3 +48,20 @@ for (const [name, command] of commands) asSent.set(name.toUpperCase(), command);
 export function commandOf(name: Buffer): Command | undefined {
   return asSent.get(textAt(name, 0, name.length)) ?? commands.get(name.toString('latin1').toLowerCase());
 }
+
+/** The form of a command that runs on a keyspace. A node of a later release may forward one that is unknown here. */
+export function executableOf(name: Buffer): KeyCommand {
+  const command = commandOf(name) ?? (String(name) === replicasAt.name ? replicasAt : undefined);
+  return command?.kind === 'keys' ? command : (atomicCommands.get(command?.name ?? '') ?? unknown);
+}
+
+const unknown: KeyCommand = {
+  kind: 'keys',
+  name: 'unknown',
+  access: 'read',
+  arity: -1,
+  keys: [1, 0, 1],
+  run(_, call) {
+    throw new ReplyError(`ERR unknown command '${call.word(0)}': upgrade the leader`);
+  },
+};

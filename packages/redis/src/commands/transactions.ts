@@ -1,6 +1,7 @@
 /** Commands around transactions. What stands between MULTI and EXEC is queued by the connection. */
 
-import { Transaction, Watch } from '../connection/transaction.ts';
+import { Transaction } from '../connection/transaction.ts';
+import { readView } from '../execution/requests.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { idOf } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
@@ -8,7 +9,7 @@ import { requireKeys } from './permissions.ts';
 
 const multi: ConnectionCommand['run'] = (session) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR MULTI calls can not be nested');
-  session.transaction = new Transaction(session.requester, session.database);
+  session.transaction = new Transaction(session.database);
   return ok;
 };
 
@@ -16,13 +17,12 @@ const exec: ConnectionCommand['run'] = (session) => {
   const { transaction, watched } = session;
   if (transaction === undefined) throw new ReplyError('ERR EXEC without MULTI');
   session.transaction = undefined;
-  const seen = new Map(watched);
+  transaction.watched = [...watched.values()];
   watched.clear();
   if (transaction.isBroken) {
     session.database = transaction.databaseBefore;
     throw new ReplyError('EXECABORT Transaction discarded because of previous errors.');
   }
-  transaction.seal(seen);
   return transaction;
 };
 
@@ -34,11 +34,22 @@ const discard: ConnectionCommand['run'] = (session) => {
   return ok;
 };
 
-const watch: ConnectionCommand['run'] = (session, args) => {
+const watch: ConnectionCommand['run'] = async (session, args) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR WATCH inside MULTI is not allowed');
   const ids = args.slice(1).map((key) => idOf(session.database, key));
   requireKeys(session.requester, 'watch', ids);
-  return new Watch(session.requester, ids, session.watched);
+  const keys = await readView(session.requester, (view) =>
+    ids.map((id) => {
+      const found = view.read(id, false);
+      return { id, revision: view.revision, expiresAt: found === null ? 0 : found.metadata.expiresAt };
+    }),
+  ).catch((error) => {
+    // A client that has pipelined its EXEC must not get an unconditional transaction. No key has this expiry time.
+    for (const id of ids) session.watched.set(id, { id, revision: 0, expiresAt: 1 });
+    throw error;
+  });
+  for (const key of keys) if (!session.watched.has(key.id)) session.watched.set(key.id, key);
+  return ok;
 };
 
 const unwatch: ConnectionCommand['run'] = ({ watched }) => {
@@ -50,6 +61,14 @@ export const transactions: readonly ConnectionCommand[] = [
   { kind: 'connection', access: 'monitor', name: 'multi', arity: 1, inTransaction: 'unqueued', run: multi },
   { kind: 'connection', access: 'monitor', name: 'exec', arity: 1, inTransaction: 'unqueued', run: exec },
   { kind: 'connection', access: 'monitor', name: 'discard', arity: 1, inTransaction: 'unqueued', run: discard },
-  { kind: 'connection', access: 'read', name: 'watch', arity: -2, inTransaction: 'unqueued', run: watch },
+  {
+    kind: 'connection',
+    access: 'read',
+    name: 'watch',
+    arity: -2,
+    inTransaction: 'unqueued',
+    isAlone: true,
+    run: watch,
+  },
   { kind: 'connection', access: 'monitor', name: 'unwatch', arity: 1, run: unwatch },
 ];

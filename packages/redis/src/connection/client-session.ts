@@ -1,4 +1,5 @@
 import type { Principal, Requester } from '@holdfast/frontend';
+import type { WatchedKey } from '../execution/keyspace.ts';
 import type { Channels, Subscriber } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
@@ -31,8 +32,9 @@ export interface ClientSession extends Subscriber {
   lastCommand: string;
   /** Between MULTI and EXEC. */
   transaction: Transaction | undefined;
-  /** Revisions of the keys that it watches; null: there was none. */
-  readonly watched: Map<string, number | null>;
+  readonly watched: Map<string, WatchedKey>;
+  /** The client or the node is closing it. */
+  readonly isEnding: boolean;
   /** Channels and patterns that it listens to. */
   subscriptions: number;
   /** It wants to be told before this node stops; with the database that it had when it said so. */

@@ -1,35 +1,36 @@
 /** One connection: requests in, replies out in their order. */
 
 import type { Socket } from 'node:net';
-import { isLoopback, joinHostPort } from '@holdfast/base';
+import { isLoopback } from '@holdfast/base';
 import { type Authenticator, type Principal, Requester, type RequestService } from '@holdfast/frontend';
-import type { KeyCommand } from '../commands/call.ts';
 import { Call } from '../commands/call.ts';
-import type { Command, ConnectionCommand } from '../commands/definition.ts';
+import type { Command, ConnectionCommand, ScanPlaces } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
-import { commandOf } from '../commands/table.ts';
-import { type Push, queued, type Reply, ReplyError } from '../protocol/reply.ts';
+import { commandOf, executableOf } from '../commands/table.ts';
+import type { Dispatcher } from '../execution/dispatcher.ts';
+import type { Publication, WatchedKey } from '../execution/keyspace.ts';
+import { Pipeline } from '../execution/pipeline.ts';
+import { OutcomeUnknown, replyErrorOf, tooLong } from '../execution/problems.ts';
+import { timeoutMs } from '../execution/requests.ts';
+import type { Outcome, Unit } from '../execution/unit.ts';
+import { isError, type Push, queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
-import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
-import type { KeysOfCluster } from '../work/keys-of-cluster.ts';
-import { replyErrorOf, tooLong } from '../work/problems.ts';
-import { timeoutMs } from '../work/reading.ts';
-import type { Task } from '../work/worker.ts';
+import { ProtocolError } from '../protocol/request-reader.ts';
 import type { ClientSession, PortFacts } from './client-session.ts';
+import { ClientSocket, unsentBytesMax } from './client-socket.ts';
 import { Login } from './login.ts';
 import { authorize, noAuth, whyNot } from './refusal.ts';
-import { Transaction, Watch } from './transaction.ts';
+import { Transaction } from './transaction.ts';
 
 /** Requests without a reply: from here on nothing more is read. */
-const openMax = 256;
-/** The same while the node has much to do for others. */
+const openMax = 1_024;
+/** The same while the node has more than `busyUnits` for all connections. */
 const openMaxWhenBusy = 16;
+const busyUnits = 32_768;
 /** The same in bytes, of what was asked. */
 const openBytesMax = 8 * 1_048_576;
 /** Who needs a password and has not given it by then loses its place. */
 const strangerMs = 10_000;
-/** Replies that are not read by the other end. */
-const unsentBytesMax = 1_048_576;
 /** Messages cannot wait until there is room: a subscriber that is so far behind loses its connection. */
 const behindBytesMax = 32 * 1_048_576;
 
@@ -37,7 +38,9 @@ export interface ConnectionPorts {
   readonly facts: PortFacts;
   readonly authenticator: Authenticator;
   readonly requests: RequestService;
-  readonly keys: KeysOfCluster;
+  readonly dispatcher: Dispatcher;
+  readonly publish: (publication: Publication) => void;
+  readonly places: ScanPlaces;
   /** Calls `flush` when all that is ready now has been handled. */
   readonly flushSoon: (connection: Connection) => void;
   readonly onClose: () => void;
@@ -57,7 +60,7 @@ export class Connection implements ClientSession {
   readonly localAddress: string;
   readonly bornMs = Date.now();
   readonly isNear: boolean;
-  readonly watched = new Map<string, number | null>();
+  readonly watched = new Map<string, WatchedKey>();
   readonly login: Login;
   subscriptions = 0;
   moving: ClientSession['moving'];
@@ -68,43 +71,40 @@ export class Connection implements ClientSession {
   libraryVersion = '';
   lastCommand = '';
   transaction: Transaction | undefined;
-  readonly #socket: Socket;
+  readonly #socket: ClientSocket;
   readonly #ports: ConnectionPorts;
-  readonly #reader = new RequestReader();
+  readonly #pipeline: Pipeline;
   #requester: Requester | undefined;
   #slots: Slot[] = [];
   #openBytes = 0;
-  /** The next command waits until all before have their replies... */
+  /** The next command waits until all before have their replies. */
   #next: (() => void) | undefined;
-  /** ...or until there is room. */
-  #isFull = false;
-  /** The other end sends no more. */
-  #hasAllCome = false;
+  #isBinding = false;
   #isEnding = false;
   #isClosed = false;
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
-    const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = socket;
     this.id = id;
-    this.#socket = socket;
+    this.#socket = new ClientSocket(
+      socket,
+      () => this.#readOn(),
+      () => ports.flushSoon(this),
+    );
     this.#ports = ports;
-    this.address = joinHostPort(remoteAddress, remotePort);
-    this.localAddress = joinHostPort(localAddress, localPort);
-    this.isNear = isLoopback(remoteAddress ?? '');
+    this.#pipeline = new Pipeline(ports.dispatcher);
+    this.address = this.#socket.address;
+    this.localAddress = this.#socket.localAddress;
+    this.isNear = isLoopback(socket.remoteAddress ?? '');
     this.login = new Login(ports.authenticator, { address: this.address, isLocal: this.isNear }, () => this.destroy());
-    if (this.principal === undefined) this.#waitForPassword();
-    socket.on('data', (bytes: Buffer) => {
-      this.#reader.push(bytes);
-      this.#readOn();
+    if (this.principal !== undefined) return;
+    const timer = ports.requests.clock.after(strangerMs, () => {
+      if (this.principal === undefined) this.close();
     });
-    socket.on('drain', () => ports.flushSoon(this));
-    // Who sends no more may still wait for replies.
-    socket.on('end', () => {
-      this.#hasAllCome = true;
-      ports.flushSoon(this);
-    });
-    socket.on('error', () => socket.destroy());
-    socket.once('close', () => this.#closed());
+    socket.once('close', () => timer.cancel());
+  }
+
+  get isEnding(): boolean {
+    return this.#isEnding || this.#socket.hasEnded;
   }
 
   get port(): PortFacts {
@@ -126,7 +126,7 @@ export class Connection implements ClientSession {
   push(message: Push, sizeBytes: number): void {
     if (this.#isEnding || this.#isClosed) return;
     this.#openBytes += sizeBytes;
-    if (this.#openBytes + this.#socket.writableLength > behindBytesMax) this.destroy();
+    if (this.#openBytes + this.#socket.unsentBytes > behindBytesMax) this.destroy();
     else this.#answer(message, sizeBytes);
   }
 
@@ -155,7 +155,7 @@ export class Connection implements ClientSession {
     for (const { reply, version, sizeBytes } of this.#slots) {
       if (reply === undefined) break;
       this.#openBytes -= sizeBytes;
-      if (reply instanceof ReplyError) this.port.meter.errorReplies += 1;
+      if (isError(reply)) this.port.meter.errorReplies += 1;
       writer.write(reply, version);
       count += 1;
       if (writer.length > unsentBytesMax) this.#socket.write(writer.take());
@@ -163,32 +163,23 @@ export class Connection implements ClientSession {
     if (count === this.#slots.length) this.#slots = [];
     else if (count > 0) this.#slots.splice(0, count);
     if (writer.length > 0) this.#socket.write(writer.take());
-    if (this.#slots.length > 0) {
-      if (this.#isFull) this.#readOn();
-      return;
-    }
-    if (this.#next !== undefined) {
+    if (this.#slots.length === 0 && this.#next !== undefined) {
       const next = this.#next;
       this.#next = undefined;
       next();
     }
     this.#readOn();
     const isIdle = this.#slots.length === 0 && this.#next === undefined;
-    if (isIdle && (this.#isEnding || (this.#hasAllCome && this.#mayRead()))) this.#socket.destroySoon();
-  }
-
-  #waitForPassword(): void {
-    const timer = setTimeout(() => {
-      if (this.principal === undefined) this.close();
-    }, strangerMs);
-    this.#socket.once('close', () => clearTimeout(timer));
+    if (!isIdle || !(this.#isEnding || (this.#socket.hasEnded && this.#mayRead()))) return;
+    if (this.#socket.isClosed) this.#closed();
+    else this.#socket.end();
   }
 
   #readOn(): void {
     try {
       while (this.#mayRead()) {
-        this.#reader.isTrusted = this.principal !== undefined;
-        const args = this.#reader.next();
+        this.#socket.reader.isTrusted = this.principal !== undefined;
+        const args = this.#socket.reader.next();
         if (args === undefined) break;
         if (args.length > 0) this.#take(args);
       }
@@ -197,22 +188,20 @@ export class Connection implements ClientSession {
       this.#answer(new ReplyError(`ERR Protocol error: ${error.message}`));
       this.close();
     }
-    if (this.#mayRead()) this.#socket.resume();
-    else this.#socket.pause();
+    this.#socket.regulate(this.#mayRead());
+    if (!this.#socket.isCongested) this.#pipeline.advance();
   }
 
   #mayRead(): boolean {
-    const { length } = this.#slots;
-    const isLong = length >= openMax || (length >= openMaxWhenBusy && this.#ports.keys.isBusy);
-    this.#isFull = isLong || this.#openBytes > openBytesMax;
-    const isUnread = this.#socket.writableLength > unsentBytesMax;
-    return !this.#isFull && !isUnread && this.#next === undefined && !this.#isEnding && !this.#isClosed;
+    const slotsMax = this.#ports.dispatcher.openUnits > busyUnits ? openMaxWhenBusy : openMax;
+    const isFull = this.#slots.length >= slotsMax || this.#openBytes > openBytesMax || this.#socket.isCongested;
+    return !isFull && this.#next === undefined && !this.#isBinding && !this.#isEnding && !this.#isClosed;
   }
 
   #take(args: readonly Buffer[]): void {
     const [name = Buffer.alloc(0)] = args;
     const command = commandOf(name);
-    const refusal = this.#reader.isCut ? tooLong : whyNot(command, args, this);
+    const refusal = this.#socket.reader.isCut ? tooLong : whyNot(command, args, this);
     if (command === undefined || refusal !== undefined) {
       if (this.transaction !== undefined) this.transaction.isBroken = true;
       this.#answer(new ReplyError(refusal ?? ''));
@@ -222,84 +211,104 @@ export class Connection implements ClientSession {
     }
     this.lastCommand = command.name;
     this.port.meter.countCommand(command.name);
+    const isQueued = command.kind !== 'connection' || command.inTransaction !== 'unqueued';
+    const transaction = isQueued ? this.transaction : undefined;
     try {
-      if (this.transaction !== undefined && !(command.kind === 'connection' && command.inTransaction === 'unqueued')) {
-        this.#queue(this.transaction, command, args);
-        return;
-      }
       authorize(command, args, this);
-      if (command.kind === 'keys') this.#call(command, args);
+      if (command.kind === 'keys') this.#bind(this.#callOf(args, command), command.bind?.(args, this));
+      else if (transaction !== undefined) this.#queue(transaction, command, args);
       else if (command.kind === 'connection') this.#ask(command, args);
-      else this.#alone(() => this.#ports.keys.runOnDatabase(this.requester, command, this.database, args));
+      else
+        this.#alone(async () =>
+          command.run({ requester: this.requester, number: this.database, places: this.#ports.places }, args),
+        );
     } catch (error) {
-      this.#answer(replyErrorOf(error, true));
+      this.#refuse(error, transaction);
     }
   }
 
-  #call(command: KeyCommand, args: readonly Buffer[]): void {
-    const call = new Call(this.requester, command, args, idsOfKeys(command, args, this.database), this.database);
-    const { keys } = this.#ports;
-    if (command.inParts?.isNeeded(call) === true) this.#alone(() => keys.runInParts(call));
-    else if (call.ids.length > 0) this.#enter(call);
-    // A script that does not say which keys it works on.
-    else this.#alone(() => keys.do(call));
+  #refuse(error: unknown, transaction: Transaction | undefined): void {
+    if (transaction !== undefined) transaction.isBroken = true;
+    this.#answer(replyErrorOf(error, true));
+  }
+
+  #callOf(args: readonly Buffer[], command = executableOf(args[0] ?? Buffer.alloc(0))): Call {
+    return new Call(this.requester, command, args, idsOfKeys(command, args, this.database), this.database);
+  }
+
+  #bind(call: Call, bound: Call['args'] | Promise<Call['args']> | undefined): void {
+    if (!(bound instanceof Promise)) {
+      this.#call(bound === undefined ? call : this.#callOf(bound));
+      return;
+    }
+    this.#isBinding = true;
+    bound
+      .then((args) => this.#isEnding || this.#isClosed || this.#call(this.#callOf(args)))
+      .catch((error) => this.#refuse(error, this.transaction))
+      .finally(() => {
+        this.#isBinding = false;
+        this.#ports.flushSoon(this);
+      });
+  }
+
+  #call(call: Call): void {
+    const { inParts } = call.command;
+    const { requestBytes } = this.#socket.reader;
+    if (this.transaction !== undefined) {
+      this.transaction.add(call, requestBytes);
+      this.#answer(queued);
+    } else if (inParts !== undefined && !this.#ports.requests.state.canExecute() && inParts.isNeeded(call)) {
+      this.#alone(() => inParts.run(call));
+    } else {
+      const slot = this.#open(requestBytes);
+      this.#enter([call], undefined, slot.sizeBytes, (reply) => this.#settle(slot, reply));
+    }
   }
 
   #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
-    if (command.isAlone === true) {
+    // The commands that shape transactions only affect how later requests are read, so they need not wait.
+    if (command.isAlone === true || (command.inTransaction === undefined && !this.#pipeline.isIdle)) {
       this.#alone(async () => command.run(this, args));
       return;
     }
     const answer = command.run(this, args);
     if (answer instanceof Promise) this.#await(() => answer);
     else if (answer instanceof Transaction) this.#execute(answer);
-    else if (answer instanceof Watch) {
-      this.#enter(answer);
-      // What follows must know what it found.
-      this.#next = () => {};
-    } else this.#answer(answer as Reply);
+    else this.#answer(answer as Reply);
   }
 
   #execute(transaction: Transaction): void {
-    if (transaction.isOnlyAboutKeys) {
-      this.#enter(transaction);
+    const { calls, watched, sizeBytes, refusal } = transaction;
+    if (!transaction.hasDeferred && refusal === undefined) {
+      const slot = this.#open(sizeBytes);
+      this.#enter(calls, watched, sizeBytes, (result) => this.#settle(slot, transaction.replyOf(result)));
       return;
     }
     this.#alone(async () => {
-      const replies = await this.#ports.keys.do(transaction);
-      if (Array.isArray(replies)) return transaction.finish(replies);
+      const result =
+        refusal ?? (await new Promise<Reply>((resolve) => this.#enter(calls, watched, sizeBytes, resolve)));
+      if (Array.isArray(result)) return transaction.finish(result);
       this.database = transaction.databaseBefore;
-      return replies;
+      return transaction.replyOf(result);
     });
   }
 
   #queue(transaction: Transaction, command: Command, args: readonly Buffer[]): void {
-    try {
-      authorize(command, args, this);
-      if (command.kind === 'database') {
-        throw new ReplyError(`ERR '${command.name}' is not supported inside a transaction`);
-      }
-      const { requestBytes } = this.#reader;
-      if (command.kind === 'keys') {
-        transaction.add(
-          new Call(this.requester, command, args, idsOfKeys(command, args, this.database), this.database),
-          requestBytes,
-        );
-      } else {
-        const run = (): Reply => command.run(this, args);
-        transaction.addAfterwards(command.inTransaction === 'early' ? doneNow(run) : run, requestBytes);
-      }
-      this.#answer(queued);
-    } catch (error) {
-      transaction.isBroken = true;
-      throw error;
+    if (command.kind !== 'connection' || command.inTransaction === 'atomic') {
+      this.#call(this.#callOf(args));
+      return;
     }
+    const run = (): Reply => command.run(this, args);
+    transaction.add(command.inTransaction === 'early' ? doneNow(run) : run, this.#socket.reader.requestBytes);
+    this.#answer(queued);
   }
 
-  #enter(task: Task): void {
-    const slot = this.#open();
-    task.onSettled = (reply) => this.#settle(slot, reply);
-    this.#ports.keys.enter(task);
+  #enter(calls: Unit['calls'], watched: Unit['watched'], sizeBytes: number, done: (reply: Reply) => void): void {
+    const settle = ({ reply, publications }: Outcome): void => {
+      done(reply);
+      if (publications !== undefined) for (const publication of publications) this.#ports.publish(publication);
+    };
+    this.#pipeline.add({ requester: this.requester, calls, watched, version: this.version, sizeBytes, settle });
   }
 
   /** Something that waits for all before, and for which all that follows waits. */
@@ -318,15 +327,14 @@ export class Connection implements ClientSession {
 
   /** Its reply comes before the messages that it causes. */
   #await(run: (slot: Slot) => Promise<Reply>): void {
-    const slot = this.#open();
+    const slot = this.#open(this.#socket.reader.requestBytes);
     run(slot).then(
       (reply) => this.#settle(slot, reply),
       (error) => this.#settle(slot, replyErrorOf(error, false)),
     );
   }
 
-  #open(): Slot {
-    const { requestBytes: sizeBytes } = this.#reader;
+  #open(sizeBytes: number): Slot {
     const slot: Slot = { reply: undefined, version: this.version, sizeBytes };
     this.#openBytes += sizeBytes;
     this.#slots.push(slot);
@@ -335,6 +343,11 @@ export class Connection implements ClientSession {
 
   #settle(slot: Slot, reply: Reply): void {
     slot.reply = reply;
+    if (reply instanceof OutcomeUnknown) {
+      this.#next = undefined;
+      this.#pipeline.discard();
+      this.close();
+    }
     if (this.#slots[0] === slot) this.#ports.flushSoon(this);
   }
 
@@ -346,6 +359,7 @@ export class Connection implements ClientSession {
   #closed(): void {
     this.#isClosed = true;
     this.login.close();
+    this.#pipeline.discard();
     this.#slots = [];
     this.#next = undefined;
     this.transaction = undefined;

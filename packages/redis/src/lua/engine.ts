@@ -2,8 +2,10 @@
  * Compiles and runs scripts. Every run starts from a memory image taken right after compilation, so it sees nothing
  * of earlier runs, and an aborted run needs no cleanup.
  */
+
 import { createHash } from 'node:crypto';
 import { BoundedCache } from '../bounded-cache.ts';
+import { Abort } from '../execution/interruptions.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { exceed, type Host, type Image, Machine } from './machine.ts';
 import { prelude } from './prelude.ts';
@@ -41,7 +43,7 @@ export class LuaEngine {
     this.#nowMs = nowMs;
   }
 
-  /** @throws {ReplyError | LimitExceeded} */
+  /** @throws {ReplyError} */
   compile(source: Buffer, sha: string): Image {
     const cached = this.#images.get(sha);
     if (cached !== undefined) return cached;
@@ -57,7 +59,7 @@ export class LuaEngine {
 
   /**
    * @param args the keys, then the other arguments
-   * @throws {ReplyError | LimitExceeded}
+   * @throws {ReplyError}
    */
   run(source: Buffer, args: readonly Buffer[], keyCount: number, environment: ScriptEnvironment): Reply {
     const sha = shaOf(source);
@@ -104,7 +106,7 @@ export class LuaEngine {
         try {
           return environment?.call(args) ?? null;
         } catch (error) {
-          if (error instanceof ReplyError) return error;
+          if (error instanceof ReplyError && !(error instanceof Abort)) return error;
           throw error;
         }
       },

@@ -4,8 +4,10 @@
  *
  * Memory: static data, the C stack, then the heap up to the program break.
  */
+
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { Abort } from '../execution/interruptions.ts';
 import type { Reply } from '../protocol/reply.ts';
 import { decodeArguments, decodeList, encodeArguments, encodeReply } from './abi.ts';
 import { instrument } from './instrument.ts';
@@ -20,9 +22,6 @@ const iterationsPerInterrupt = 20_000;
 const interruptImport = 16;
 /** Of the field `readonly` in a Lua table. */
 const readonlyOffset = 8;
-
-/** A script exceeded a limit. Lua code cannot catch this. */
-export class LimitExceeded extends Error {}
 
 /** Whatever these functions throw ends the evaluation. */
 export interface Host {
@@ -204,5 +203,5 @@ function outOfMemory(): never {
 }
 
 export function exceed(what: string): never {
-  throw new LimitExceeded(`ERR script ${what} and wrote nothing: do less in one script`);
+  throw new Abort(`ERR script ${what} and wrote nothing: do less in one script`);
 }

@@ -93,13 +93,15 @@ export class Channels {
    * @param database the publisher's; null when it is not known
    */
   deliver(channel: Buffer, message: Uint8Array, database: number | null): number {
-    return this.#send(
-      channel,
-      message,
-      false,
-      (principal) =>
-        principal.scope === undefined || (principal.scope.db === database && mayUseChannel(principal, channel)),
-    );
+    return this.#send(channel, message, false, (principal) => receives(principal, channel, database));
+  }
+
+  /** The number of receivers that a message would have. */
+  count(channel: Buffer, database: number): number {
+    const matching = [...this.patterns.audiences.values()].filter(({ bytes }) => matches(bytes, channel));
+    return [this.named.audiences.get(channel.toString('latin1')), ...matching]
+      .flatMap((audience) => [...(audience?.subscribers ?? [])])
+      .filter(({ principal }) => principal !== undefined && receives(principal, channel, database)).length;
   }
 
   /** Delivers a keyspace notification to the subscribers that may read the key. */
@@ -134,4 +136,8 @@ export class Channels {
       if (isAboutKeys(name)) for (const subscriber of subscribers) subscriber.destroy();
     }
   }
+}
+
+function receives(principal: Principal, channel: Buffer, database: number | null): boolean {
+  return principal.scope === undefined || (principal.scope.db === database && mayUseChannel(principal, channel));
 }

@@ -1,7 +1,8 @@
 /** The events of the cluster as keyspace notifications. One watch serves all, and there is none while nobody listens. */
+
 import type { Logger } from '@holdfast/base';
 import type { ClientApi, WatchEvent } from '@holdfast/client';
-import { problemOf } from '@holdfast/protocol';
+import { type ChangeCause, type LocalState, problemOf } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import type { Channels } from './channels.ts';
@@ -23,6 +24,12 @@ const notices: Readonly<Record<WatchEvent<unknown>['type'], readonly (typeof cre
   touch: [],
 };
 
+function noticesOf(type: WatchEvent<unknown>['type'], cause: ChangeCause | undefined): readonly (typeof created)[] {
+  if (cause === undefined || type === 'expire' || (type === 'delete') === (cause === 'rename_to')) return notices[type];
+  if (cause === 'flush') return [];
+  return [...(type === 'create' ? [created] : []), { name: cause, flags: /[Ag]/ }];
+}
+
 /** A value of `notify-keyspace-events` as Redis tells it back. @throws {ReplyError} */
 export function eventFlagsIn(text: string): string {
   const given = new Set(text);
@@ -42,10 +49,12 @@ export class KeyEvents {
   readonly #channels: Channels;
   readonly #source: Pick<ClientApi, 'watch'>;
   readonly #report: Logger;
+  readonly #causeOf: LocalState['causeOf'];
   #watch: Watch | undefined;
   #joining = 0;
 
-  constructor(channels: Channels, source: Pick<ClientApi, 'watch'>, report: Logger) {
+  constructor(channels: Channels, source: Pick<ClientApi, 'watch'>, report: Logger, causeOf: LocalState['causeOf']) {
+    this.#causeOf = causeOf;
     this.#channels = channels;
     this.#source = source;
     this.#report = report;
@@ -88,11 +97,11 @@ export class KeyEvents {
     }
   }
 
-  #tell({ type, id }: WatchEvent<unknown>): void {
+  #tell({ type, id, revision }: WatchEvent<unknown>): void {
     const database = databaseOf(id);
     const key = keyOf(database, id);
     if (key === undefined) return;
-    for (const { name, flags } of notices[type]) {
+    for (const { name, flags } of noticesOf(type, this.#causeOf(id, revision))) {
       if (!flags.test(this.flags)) continue;
       if (this.flags.includes('K')) {
         this.#channels.notify(Buffer.concat([Buffer.from(`__keyspace@${database}__:`), key]), Buffer.from(name), id);

@@ -1,5 +1,6 @@
 import { setText } from '@holdfast/protocol';
 import {
+  EncodedReply,
   MapReply,
   PairsReply,
   Push,
@@ -45,6 +46,7 @@ export class ReplyWriter {
     else if (reply === null) this.#line(version === 3 ? '_' : '$-1');
     else if (reply instanceof Uint8Array) this.#bytes(reply);
     else if (reply instanceof Status) this.#line(`+${reply.text}`);
+    else if (reply instanceof EncodedReply) this.#raw(reply.bytes.subarray(0, -2));
     else if (Array.isArray(reply)) this.#list('*', reply.length, reply, version);
     else if (reply instanceof ReplyError) this.#line(`-${reply.message.replace(/[\r\n]+/g, ' ')}`);
     else if (reply instanceof MapReply) {

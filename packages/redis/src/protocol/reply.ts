@@ -16,6 +16,7 @@ export type Reply =
   | Push
   | VerbatimText
   | Resp3Reply
+  | EncodedReply
   | NullList;
 
 /** A word such as `OK`. */
@@ -79,6 +80,18 @@ export class Resp3Reply {
     this.encoded = encoded;
     this.inResp2 = inResp2;
   }
+}
+
+/** A reply that the leader has encoded, in the protocol version of the connection. */
+export class EncodedReply {
+  readonly bytes: Uint8Array;
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+  }
+}
+
+export function isError(reply: Reply): boolean {
+  return reply instanceof ReplyError || (reply instanceof EncodedReply && reply.bytes[0] === '-'.charCodeAt(0));
 }
 
 /** Null where a list was expected: RESP2 tells them apart. */

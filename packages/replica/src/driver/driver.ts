@@ -1,4 +1,4 @@
-import { stampTime } from '@holdfast/protocol';
+import { decodeBatchHeader, stampTime } from '@holdfast/protocol';
 import {
   APPEND_THREAD,
   APPLY_THREAD,
@@ -33,6 +33,8 @@ const CATCH_UP_TICKS_MAX = 100;
 export interface DriverWork {
   /** Hands writes and reads over that wait: once a turn. */
   flush(): void;
+  /** Whether a follower's proposal is held back, to be passed to `appendHeld` later. */
+  holdsForwarded(message: Message): boolean;
   /** Now and then, with every tick. */
   onTick(): void;
   /** Applies committed entries, in order. */
@@ -141,6 +143,7 @@ export class Driver {
         if (message.type === 'MsgTimeoutNow' && this.#watchdog.isHung) continue;
         if (message.type === 'MsgProp') {
           if (raft.isLeader && !admitForwarded(message, work.activeVersion(), clusterClock.nowMs())) continue;
+          if (work.holdsForwarded(message)) continue;
           this.#hasForeignProposal = true;
         }
         raft.step(message);
@@ -205,6 +208,17 @@ export class Driver {
     const result = raft.propose(payload);
     if (result.ok) return isLeader ? 'appended' : 'forwarded';
     return result.reason === 'overloaded' ? 'overloaded' : 'no-leader';
+  }
+
+  /** Appends a batch to this leader's log; never forwards it. */
+  appendHeld(payload: Uint8Array, timeMs: number): boolean {
+    const { raft } = this.#ports;
+    if (this.#stopped || !raft.isLeader) return false;
+    stampTime(payload, timeMs);
+    if (!raft.propose(payload).ok) return false;
+    this.#hasForeignProposal ||= decodeBatchHeader(payload).originNode !== raft.id;
+    this.wake();
+    return true;
   }
 
   readIndex(context: number): boolean {

@@ -1,21 +1,12 @@
-import {
-  type Answers,
-  type Failure,
-  type Operation,
-  problemOf,
-  RequestError,
-  type RequestOf,
-  type Session,
-  type SessionMetadata,
-  type StateQuery,
-} from '@holdfast/protocol';
+import type { Answers, Failure, Operation, RequestOf, Session, SessionMetadata, StateQuery } from '@holdfast/protocol';
 import { expiryAfterTouch, type SessionMachine, type SessionRecord } from '@holdfast/sessions';
-import { StorageError } from '@holdfast/storage';
 import type { Backups } from '../state/backups.ts';
 import type { AccessCounter, UncountedReads } from '../upkeep/access-counter.ts';
 import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
+import { asFailure, isEngineFailure, withoutEngine } from './read-failures.ts';
 import type { WaitingRead } from './read-rounds.ts';
+import type { ViewReads } from './view-reads.ts';
 import type { Watches } from './watches.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -27,6 +18,7 @@ export interface QueriesPorts {
   readonly sweeper: Sweeper;
   readonly commands: SystemCommands;
   readonly accesses: AccessCounter;
+  readonly views: ViewReads;
   readonly watches: Watches;
   readonly backups: Backups;
   /** Log time now, for `--stale` reads. */
@@ -41,31 +33,20 @@ export class Queries {
   /** Reads of sessions that are past their expiry by the leader's clock but not yet by log time. */
   #awaitingTime: WaitingRead[] = [];
   #isTimeAsked = false;
-  /** Groups with such a read: their other reads wait with it. */
-  readonly #delayedGroups = new WeakSet<object>();
 
   constructor(ports: QueriesPorts) {
     this.#ports = ports;
   }
 
-  prepare(reads: readonly WaitingRead[], nowMs: number): void {
-    const machine = this.#ports.machine();
-    machine.prefetch(reads.map(({ query }) => (isSessionQuery(query) ? query.id : '')));
-    try {
-      for (const { query } of reads) {
-        if (query.group === undefined || !isSessionQuery(query)) continue;
-        if (expiresBetween(machine.get(query.id), machine.logTimeMs, nowMs)) this.#delayedGroups.add(query.group);
-      }
-    } catch (error) {
-      // Serving the read reports it.
-      if (!isEngineFailure(error)) throw error;
-    }
+  prepare(reads: readonly WaitingRead[]): void {
+    this.#ports.machine().prefetch(reads.map(({ query }) => (isSessionQuery(query) ? query.id : '')));
   }
 
   /** @param nowMs the leader's log time, read after the query arrived */
   serve(read: WaitingRead, nowMs: number): void {
     const { query } = read;
     if (isSessionQuery(query)) this.#serveSafely(read, () => this.#serveSession(read, query, nowMs));
+    else if (query.type === 'view') this.#ports.views.serve(read, query, nowMs, () => this.#awaitTime(read));
     else if (query.type === 'watch') this.#ports.watches.submit(query, read.target, read.number);
     else this.#settle(read, query.type, this.#answer(query, nowMs));
   }
@@ -74,6 +55,10 @@ export class Queries {
   serveLocally(read: WaitingRead): void {
     const { query } = read;
     const { nowMs } = this.#ports;
+    if (query.type === 'view') {
+      this.#ports.views.serve(read, query, nowMs());
+      return;
+    }
     if (query.type === 'watch') {
       this.#ports.watches.submit(query, read.target, read.number);
       return;
@@ -104,9 +89,7 @@ export class Queries {
   #serveSession(read: WaitingRead, query: SessionQuery, nowMs: number): void {
     const machine = this.#ports.machine();
     const record = machine.get(query.id);
-    const { group } = read.query;
-    const isDelayed = group !== undefined && this.#delayedGroups.has(group);
-    if (isDelayed || expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);
+    if (expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);
     else this.#answerSession(read, query, record, nowMs);
   }
 
@@ -142,8 +125,9 @@ export class Queries {
 
   #afterTime(read: WaitingRead): void {
     const { query } = read;
-    if (!isSessionQuery(query)) return;
     const machine = this.#ports.machine();
+    if (query.type === 'view') this.#ports.views.serve(read, query, machine.logTimeMs);
+    if (!isSessionQuery(query)) return;
     this.#serveSafely(read, () => this.#answerSession(read, query, machine.get(query.id), machine.logTimeMs));
   }
 
@@ -221,7 +205,7 @@ export class Queries {
 
 type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' }>;
 
-function isSessionQuery(query: StateQuery): query is SessionQuery {
+function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
   return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due';
 }
 
@@ -259,21 +243,8 @@ function notFound(read: WaitingRead, id: string): void {
   read.target.fail(read.number, { code: 'NOT_FOUND', id });
 }
 
-/** Nothing wrong was told, and another node can answer: this one ends, and begins anew if it can. */
-const withoutEngine: Failure = { code: 'NOT_READY', problem: "this node's storage engine has failed" };
-
-function isEngineFailure(error: unknown): boolean {
-  return error instanceof StorageError && error.code.startsWith('ENGINE_');
-}
-
 /** A reader has written nothing that it could not know the outcome of. */
 function asReadFailure(error: unknown): Failure {
   const failure = asFailure(error);
   return failure.code === 'OUTCOME_UNKNOWN' ? { code: 'TIMEOUT', timeoutMs: COMMAND_TIMEOUT_MS } : failure;
-}
-
-function asFailure(error: unknown): Failure {
-  if (error instanceof RequestError) return error.failure;
-  if (isEngineFailure(error)) return withoutEngine;
-  return { code: 'INTERNAL', problem: problemOf(error) };
 }

@@ -1,4 +1,4 @@
-import type { Failure, ReplyTarget, StateQuery } from '@holdfast/protocol';
+import type { Failure, ReplyTarget, StateQuery, ViewQuery } from '@holdfast/protocol';
 
 /** Reads waiting at most; more are refused. */
 const READS_MAX = 16_384;
@@ -16,8 +16,7 @@ const RETRY_AFTER_MS = 1_000;
 
 /** A query that waits for its read index. */
 export interface WaitingRead {
-  /** Session queries submitted in one turn with the same `group` are answered from one state. Not sent on the wire. */
-  readonly query: StateQuery & { readonly group?: object };
+  readonly query: StateQuery | ViewQuery;
   readonly deadlineMs: number;
   readonly target: ReplyTarget;
   readonly number: number;
@@ -38,7 +37,7 @@ export interface ReadRoundsPorts {
   /** Serves one read: everything up to its index is applied; `nowMs` is the leader's log time after the read began. */
   readonly serve: (read: WaitingRead, nowMs: number) => void;
   /** These are served next. */
-  readonly prepare?: (reads: readonly WaitingRead[], nowMs: number) => void;
+  readonly prepare?: (reads: readonly WaitingRead[]) => void;
   readonly wake: () => void;
 }
 
@@ -106,7 +105,7 @@ export class ReadRounds {
       // A map that has grown old holds on to what was taken out of it, until all memory is searched.
       round.reads = [];
       this.#count -= reads.length;
-      this.#ports.prepare?.(reads, confirmed.nowMs);
+      this.#ports.prepare?.(reads);
       for (const read of reads) this.#ports.serve(read, confirmed.nowMs);
     }
   }

@@ -5,6 +5,7 @@ import type { Upkeep } from '../upkeep/upkeep.ts';
 import type { Writes } from '../writes/writes.ts';
 import { Queries } from './queries.ts';
 import { ReadRounds } from './read-rounds.ts';
+import { ViewReads } from './view-reads.ts';
 import { Watches } from './watches.ts';
 
 /** The way of reads: behind a round that confirms the leader, or straight from what this node has. */
@@ -30,7 +31,7 @@ export class Reads {
         // While the state is being replaced nothing may be read from it.
         appliedIndex: () => (state.snapshots.replacing === undefined ? machine().appliedIndex : -1),
         serve: (read, timeMs) => this.queries.serve(read, timeMs),
-        prepare: (reads, timeMs) => this.queries.prepare(reads, timeMs),
+        prepare: (reads) => this.queries.prepare(reads),
         wake: () => driver.wake(),
       },
       firstContext,
@@ -41,6 +42,7 @@ export class Reads {
       sweeper,
       commands,
       accesses,
+      views: new ViewReads({ clock, machine, accesses, notReady: () => state.notReady }),
       watches: this.watches,
       backups: state.backups,
       nowMs: () => clusterClock.nowMs(),

@@ -9,6 +9,7 @@ import {
   legacyLimits,
   limits,
   type Operation,
+  operationCodes,
   type RequestIdentity,
   transferMs,
 } from '@holdfast/protocol';
@@ -76,7 +77,7 @@ export interface ProposalsPorts {
  */
 export class Proposals {
   readonly #ports: ProposalsPorts;
-  /** Batches not yet handed to Raft, oldest first; only the last is still open. */
+  /** Batches not yet handed to Raft, oldest first; only the last of each kind is still open. */
   #queue: Batch[] = [];
   readonly #inFlight = new Map<number, Batch>();
   #nextNumber = 1;
@@ -123,7 +124,7 @@ export class Proposals {
     }
     const command = { identity, operationCode, body };
     const sizeBytes = batchCommandBytes(command);
-    const batch = this.#openBatch(sizeBytes);
+    const batch = this.#openBatch(sizeBytes, operationCode === operationCodes.execute);
     const deadlineMs = this.#ports.nowMs() + timeoutMs;
     batch.commands.push(command);
     batch.waiters.push({ target, number, deadlineMs });
@@ -255,8 +256,11 @@ export class Proposals {
     return outcome;
   }
 
-  #openBatch(sizeBytes: number): Batch {
-    const last = this.#queue.at(-1);
+  /** `execute` requests have batches of their own, which the leader rewrites. */
+  #openBatch(sizeBytes: number, isRequest: boolean): Batch {
+    const last = this.#queue.findLast(
+      ({ commands }) => (commands[0]?.operationCode === operationCodes.execute) === isRequest,
+    );
     if (last !== undefined && last.sizeBytes + sizeBytes <= limits.batchBytesMax) return last;
     const batch = this.#newBatch();
     this.#queue.push(batch);

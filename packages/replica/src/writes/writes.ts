@@ -1,6 +1,8 @@
+import { operationCodes } from '@holdfast/protocol';
 import type { Core } from '../core.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import { Proposals, type ProposalsPorts } from './proposals.ts';
+import { Sequencer, type SequencerPorts } from './sequencer.ts';
 import { StoreGate, type StoreGatePorts } from './store-gate.ts';
 import { SystemCommands } from './system-commands.ts';
 
@@ -8,27 +10,35 @@ import { SystemCommands } from './system-commands.ts';
 export class Writes {
   readonly proposals: Proposals;
   readonly commands: SystemCommands;
+  readonly sequencer: Sequencer;
   readonly gate: StoreGate;
 
   /** @param life tells this start from every other: an entry of an earlier one is nobody's */
   constructor(
-    { identity, environment, peers }: ReplicaParts,
-    { raft, driver, machine }: Core,
+    { identity, environment, peers, executor = noExecutor }: ReplicaParts,
+    core: Core,
     life: number,
     {
       ownRoom,
       transferLeader,
       committedAtMs,
-    }: Pick<StoreGatePorts, 'ownRoom' | 'transferLeader'> & Pick<ProposalsPorts, 'committedAtMs'>,
+      accesses,
+      isReady,
+    }: Pick<SequencerPorts, 'accesses' | 'isReady'> &
+      Pick<StoreGatePorts, 'ownRoom' | 'transferLeader'> &
+      Pick<ProposalsPorts, 'committedAtMs'>,
   ) {
-    const { clock, meters } = environment;
+    const { clock, meters, report } = environment;
+    const { raft, driver, machine } = core;
+    const isFull = () => this.gate.refusal(operationCodes.store) !== undefined;
+    this.sequencer = new Sequencer({ ...core, clock, report, executor, accesses, isReady, isFull });
     const { versions } = machine();
     this.proposals = new Proposals({
       self: { nodeId: identity.nodeId, incarnation: life },
       nowMs: () => clock.monotonicMs(),
       activeVersion: () => machine().version,
       versionOf: versions.ofCommand,
-      propose: (payload) => driver.propose(payload),
+      propose: (payload) => this.sequencer.propose(payload),
       wake: () => driver.wake(),
       writeParts: meters.writeParts,
       committedAtMs,
@@ -43,4 +53,8 @@ export class Writes {
       transferLeader,
     });
   }
+}
+
+function noExecutor(): never {
+  throw new Error('this replica has no executor');
 }

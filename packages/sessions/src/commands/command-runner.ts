@@ -17,6 +17,7 @@ import type { Reply } from '../types.ts';
 import { upgradeRequired } from '../versions.ts';
 import { runAccess } from './access-command.ts';
 import { type Context, refused } from './context.ts';
+import { retryExecution, runEffects } from './effects-command.ts';
 import { runIncrement, runPatch, runSave } from './field-commands.ts';
 import { runRegenerate, runTake } from './move-commands.ts';
 import { runPersist } from './persist-command.ts';
@@ -63,6 +64,9 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   }),
   'scoped-write': runScoped,
   'scoped-delete': runScoped,
+  effects: runEffects,
+  // The leader replaces it before it reaches the log.
+  execute: retryExecution,
   expire: runExpire,
   access: runAccess,
   'allocate-member': ({ state }, command) => done('allocate-member', state.members.allocate(command)),

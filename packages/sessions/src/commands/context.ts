@@ -1,4 +1,5 @@
 import type { Failure, ScopedCommand } from '@holdfast/protocol';
+import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
@@ -14,6 +15,7 @@ export interface Context {
   /** Only for counted reads. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
+  readonly recent: RecentChanges;
   /** Only for restores. */
   readonly staging: RestoreStaging;
   readonly times: EntryTimes;

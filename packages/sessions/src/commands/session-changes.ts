@@ -1,5 +1,6 @@
 import type { SessionMetadata } from '@holdfast/protocol';
 import type { EventLog } from '../events/event-log.ts';
+import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive, metadataOf } from '../records/session-record.ts';
@@ -41,6 +42,7 @@ export interface AppliedChangesPorts {
   readonly records: RecordStore;
   readonly rosters: UserRosters;
   readonly events: EventLog;
+  readonly recent: RecentChanges;
   readonly tombstones: Tombstones;
   readonly times: EntryTimes;
 }
@@ -97,6 +99,7 @@ export class AppliedChanges implements SessionChanges {
     const { state, records, rosters, tombstones, times } = this.#ports;
     this.#hasChanged = true;
     state.counters.remove(before);
+    this.#ports.recent.noteRemoval(before);
     records.remove(before);
     rosters.move(before.id, before.user, null);
     const isDeleted = isLive(before, times.timeMs);

@@ -54,7 +54,8 @@ export function runStore(context: Context, command: RequestOf<'store'>): Reply {
   return { ok: true, operation: 'store', answer: changes.put(stored, record) };
 }
 
-export function runTouch(context: Context, command: RequestOf<'touch'>): Reply {
+/** @param isChange it gets a new revision even if the TTL stays the same */
+export function runTouch(context: Context, command: RequestOf<'touch'>, isChange = false): Reply {
   const { state, changes } = context;
   const { timeMs } = context.times;
   const record = changes.get(command.id, hashId(command.id));
@@ -62,7 +63,7 @@ export function runTouch(context: Context, command: RequestOf<'touch'>): Reply {
   const ttlMs = command.ttlMs ?? record.ttlMs;
   const expiresAt = expiryAfterTouch(record, ttlMs, timeMs);
   const lastAccessedAt = Math.max(record.lastAccessedAt, timeMs);
-  const isTouch = ttlMs === record.ttlMs;
+  const isTouch = !isChange && ttlMs === record.ttlMs;
   const revision = isTouch ? record.revision : state.revision + 1;
   const touched = withTimes(record, lastAccessedAt, expiresAt, ttlMs, revision);
   return { ok: true, operation: 'touch', answer: revise(changes, record, touched, isTouch) };

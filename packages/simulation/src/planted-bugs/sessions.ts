@@ -56,9 +56,8 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/replica/src/reads/queries.ts',
-        find: 'if (isDelayed || expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);',
-        replace:
-          'if (isDelayed) this.#awaitTime(read);\n    else if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
+        find: 'if (expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);',
+        replace: 'if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
       },
     ],
     options: { faults: ['isolation', 'pause', 'clock-drift', 'clock-jump', 'kill'] },
@@ -101,7 +100,7 @@ export const sessionBugs: readonly PlantedBug[] = [
     breaks: 'after all machines slept, every session lives on for as long',
     patches: [
       {
-        file: 'packages/protocol/src/elapsed-time.ts',
+        file: 'packages/base/src/elapsed-time.ts',
         find: 'this.#asleepMs += asleepMs;',
         replace: 'this.#asleepMs += 0;',
       },

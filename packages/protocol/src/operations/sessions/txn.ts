@@ -1,7 +1,7 @@
 import { encodeValue } from '../../bytes/encode-value.ts';
 import type { Fields } from '../../bytes/fields.ts';
 import type { Packed } from '../../bytes/pack.ts';
-import { answer, boolean, each, nested, request } from '../../bytes/parts.ts';
+import { answer, boolean, each, nested, type Part, request } from '../../bytes/parts.ts';
 import { storedName } from '../../bytes/stored-text.ts';
 import { excerpt } from '../../bytes/text.ts';
 import { RequestError } from '../../errors.ts';
@@ -63,6 +63,8 @@ export type TxnResult = {
 /** What the kept answer to one operation takes at most. */
 const keptResultBytes = 2_048;
 
+export const txnOperation: Part<TxnOperation> = { write: writeOperation, read: readOperation };
+
 export const txn = write({
   type: 'txn',
   code: 11,
@@ -77,8 +79,8 @@ export const txn = write({
   },
   request: request<TxnCommand>('txn', {
     guards: nested(each(nested({ write: writeGuard, read: readGuard }), 'a guard')),
-    thenDo: nested(each({ write: writeOperation, read: readOperation })),
-    elseDo: nested(each({ write: writeOperation, read: readOperation })),
+    thenDo: nested(each(txnOperation)),
+    elseDo: nested(each(txnOperation)),
   }),
   check({ guards, thenDo, elseDo }) {
     if (guards.length > 0) checkHowMany(guards.length, 'the transaction', 'guard', limits.txnOperationsMax);

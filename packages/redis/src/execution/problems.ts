@@ -1,19 +1,33 @@
 /** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
-import { describe, type Failure, isRequestError, problemOf } from '@holdfast/protocol';
-import { LimitExceeded } from '../lua/machine.ts';
+import { describe, type Failure, isRequestError, limits, problemOf } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
+import { Abort } from './interruptions.ts';
 
+/** The write may still take effect, so its connection executes nothing further. */
+export class OutcomeUnknown extends ReplyError {
+  constructor() {
+    super('ERR outcome unknown: no answer in time, it may or may not be written');
+  }
+}
+
+export function pastByteLimit(): Abort {
+  return new Abort(
+    `ERR the arguments, or the writes and replies, exceed ${limits.commandBytesMax} bytes: nothing was written`,
+  );
+}
+
+/** The same messages as in Redis: programs look for them. */
+export const wrongType = 'WRONGTYPE Operation against a key holding the wrong kind of value';
 export const tooLong = 'ERR string exceeds maximum allowed size (proto-max-bulk-len)';
 
 /** @param isRead whoever asked has written nothing that it could not know the outcome of */
 export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
   if (error instanceof ReplyError) return error;
-  if (error instanceof LimitExceeded) return new ReplyError(error.message);
   if (!isRequestError(error)) return new ReplyError(`ERR internal error: ${problemOf(error)}`);
-  return new ReplyError(messageOf(error.failure, isRead));
+  return error.code === 'OUTCOME_UNKNOWN' && !isRead ? new OutcomeUnknown() : new ReplyError(messageOf(error.failure));
 }
 
-function messageOf(failure: Failure, isRead: boolean): string {
+function messageOf(failure: Failure): string {
   const problem = describe(failure);
   switch (failure.code) {
     case 'UNREACHABLE':
@@ -29,9 +43,7 @@ function messageOf(failure: Failure, isRead: boolean): string {
     case 'TOO_LARGE':
       return tooLong;
     case 'OUTCOME_UNKNOWN':
-      return isRead
-        ? 'LOADING no answer in time'
-        : 'ERR outcome unknown: no answer in time, it may or may not be written';
+      return 'LOADING no answer in time';
     default:
       return `ERR ${problem}`;
   }

@@ -1,7 +1,7 @@
 import type { Requester } from '@holdfast/frontend';
-import { isRequestError, limits, type StoreSettings, type TxnOperation } from '@holdfast/protocol';
-import { ReplyError } from '../protocol/reply.ts';
-import type { Plan } from './keyspace.ts';
+import { checkCommand, isRequestError, limits, type StoreSettings, type TxnOperation } from '@holdfast/protocol';
+import { Abort } from './interruptions.ts';
+import type { Plan } from './plan.ts';
 
 /**
  * Writes a plan in one step. False, and nothing is written, when somebody has changed what it rests on.
@@ -9,7 +9,10 @@ import type { Plan } from './keyspace.ts';
  */
 export async function commit(requester: Requester, plan: Plan): Promise<boolean> {
   const { guards, operations } = plan;
-  if (Math.max(operations.length, guards.length) > limits.txnOperationsMax) return commitLarge(requester, plan);
+  if (plan.onlyDeleted !== undefined && keyCount(plan) > limits.txnOperationsMax) {
+    await requester.delete(plan.onlyDeleted);
+    return true;
+  }
   const [operation] = operations;
   const alone = operations.length === 1 && operation !== undefined ? aloneUnder(operation, guards) : undefined;
   if (alone === undefined) {
@@ -26,17 +29,23 @@ export async function commit(requester: Requester, plan: Plan): Promise<boolean>
 }
 
 /**
- * More than a transaction takes. Deletions alone are one step up to a higher limit: some libraries clear a cache that way.
- * They have no conditions, so a key that others delete at that moment is counted here too.
+ * A single unit that only deletes has a higher limit, as some libraries clear a cache that way. It has no guards, so a key
+ * that another client deletes at that moment is counted by both.
+ * @throws {Abort} if `commit` cannot write it in one step
  */
-async function commitLarge(requester: Requester, { guards, operations, onlyDeleted: ids }: Plan): Promise<boolean> {
-  const max = ids === undefined ? limits.txnOperationsMax : limits.idsPerCommandMax;
-  if (ids === undefined || ids.length > max) {
-    const count = Math.max(operations.length, guards.length);
-    throw new ReplyError(`EXECABORT Transaction discarded: it is about ${count} keys, and at most ${max} are possible`);
+export function checkPlan(plan: Plan, units: number): Plan {
+  const max = plan.onlyDeleted !== undefined && units === 1 ? limits.idsPerCommandMax : limits.txnOperationsMax;
+  if (plan.operations.length > 0 && keyCount(plan) > max) {
+    throw new Abort(
+      `ERR nothing was written: at most ${max} keys are possible until every member of the cluster is upgraded`,
+    );
   }
-  await requester.delete(ids);
-  return true;
+  for (const operation of plan.operations) checkCommand(operation);
+  return plan;
+}
+
+function keyCount({ operations, guards }: Plan): number {
+  return Math.max(operations.length, guards.length);
 }
 
 /** The one operation with its guard within, which costs less than a transaction; undefined when it cannot have it. */

@@ -1,0 +1,60 @@
+/** The interfaces between a replica and code that executes commands on its state, in the same process. */
+import type { ChangeCause, Effects } from './operations/internal/execute.ts';
+import type { SessionMetadata } from './operations/shared/session.ts';
+import type { ReplyTarget } from './request-sink.ts';
+
+export interface ViewedSession {
+  readonly metadata: SessionMetadata;
+  /** A copy; undefined unless requested. */
+  readonly data: Uint8Array | undefined;
+}
+
+/** All sessions at one moment. */
+export interface StateView {
+  /** The cluster time of that moment. */
+  readonly nowMs: number;
+  readonly revision: number;
+  /**
+   * Null: absent or expired. A read with data counts as an access.
+   * @throws {RequestError} NOT_READY if the storage engine fails
+   */
+  read(id: string, withData: boolean): ViewedSession | null;
+  /** Also true if the session has been removed since, or if this node can no longer rule that out. */
+  wasWrittenAfter(id: string, revision: number): boolean;
+  /** Present on the leader while it executes a request. Only then does the view outlast a turn of the event loop. */
+  readonly leader?: LeaderView;
+}
+
+export interface LeaderView {
+  /** Disks are nearly full: data must not grow. */
+  readonly isFull: boolean;
+  /** In pages, in no particular order. */
+  listIds(prefix: string): AsyncIterable<readonly string[]>;
+  /** The number of other members that have stored the log up to this index. */
+  replicasAt(index: number): number;
+}
+
+/** Computes the effects of an `execute` request. It may be called repeatedly for one request, so it has no side effects. */
+export type Executor = (input: Uint8Array, view: StateView) => Effects | Promise<Effects>;
+
+/** A read of any number of sessions. It has no wire format. */
+export interface ViewQuery {
+  readonly type: 'view';
+  /** Whether the local state suffices, however old. */
+  readonly stale: boolean;
+  /** The number of client commands in it, for metrics. */
+  readonly commands: number;
+  /** May be called twice. Its last result is the answer. */
+  readonly read: (view: StateView) => object;
+}
+
+/** Direct access to the local replica. */
+export interface LocalState {
+  /** Whether the state machine version in force has `execute` and `effects`. */
+  canExecute(): boolean;
+  submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
+  /** Of a recent event. */
+  causeOf(id: string, revision: number): ChangeCause | undefined;
+  /** The applied index, and how many replicas besides the leader are certain to have it. */
+  committed(): { readonly index: number; readonly replicas: number };
+}

@@ -1,0 +1,86 @@
+/** Requests that the leader executes, and the effects that it logs in their place. The Redis listener uses them. */
+import {
+  answer,
+  bytes,
+  bytesOrNull,
+  choice,
+  each,
+  integer,
+  integerOrNull,
+  members,
+  nested,
+  type Part,
+  request,
+  text,
+} from '../../bytes/parts.ts';
+import { systemWrite } from '../definition.ts';
+import { type TxnOperation, txnOperation } from '../sessions/txn.ts';
+
+/** Proposed like any write, but never logged. Its reply is that of the `effects` that replace it. */
+export interface ExecuteCommand {
+  readonly type: 'execute';
+  /** The number of client commands in it, for metrics. */
+  readonly commands: number;
+  /** Only the executor interprets it. */
+  readonly input: Uint8Array;
+}
+
+/** An unconditional change of one key. */
+export type Effect = Extract<TxnOperation, { type: 'store' | 'touch' | 'persist' | 'delete' }>;
+/** Why a key changed, where keyspace notifications depend on it. */
+export type ChangeCause = 'rename_from' | 'rename_to' | 'flush';
+
+export interface Effects {
+  readonly operations: readonly Effect[];
+  readonly causes: readonly { readonly id: string; readonly cause: ChangeCause }[];
+  /** Returned to the proposing node. */
+  readonly output: Uint8Array;
+}
+
+/** Applied atomically, under one revision. */
+export interface EffectsCommand extends Effects {
+  readonly type: 'effects';
+  /** The state's revision that they were computed from: at any other, nothing is applied. Null: they depend on no state. */
+  readonly revision: number | null;
+}
+
+export interface EffectsAnswer {
+  /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
+  readonly outcome: 'applied' | 'retry';
+  /** Null in the reply to a duplicate, if it was too long to keep. */
+  readonly output: Uint8Array | null;
+}
+
+/** Answers are encoded only for the deduplication table, which must stay small. */
+const keptOutputBytesMax = 512;
+const keptOutput: Part<Uint8Array | null> = {
+  write: (value, to) => bytesOrNull.write(value !== null && value.length <= keptOutputBytesMax ? value : null, to),
+  read: bytesOrNull.read,
+};
+
+export const effects = systemWrite({
+  type: 'effects',
+  code: 143,
+  since: 3,
+  grows: true,
+  request: request<EffectsCommand>(
+    'effects',
+    {
+      revision: integerOrNull,
+      operations: nested(each(txnOperation as Part<Effect>)),
+      causes: nested(each(members({ id: text, cause: choice('rename_from', 'rename_to', 'flush') }))),
+      output: bytes,
+    },
+    // Bounded by bytes alone.
+    { depthMax: 2, itemsMax: Number.MAX_SAFE_INTEGER },
+  ),
+  answer: answer<EffectsAnswer>({ outcome: choice('applied', 'retry'), output: keptOutput }),
+});
+
+export const execute = systemWrite({
+  type: 'execute',
+  code: 142,
+  since: 3,
+  request: request<ExecuteCommand>('execute', { commands: integer, input: bytes }),
+  answer: effects.answer,
+});

@@ -1,0 +1,134 @@
+/**
+ * Database and connection commands as scripts and transactions run them: on the keyspace, atomically with the rest.
+ * Outside of those, the database commands work in steps and have no size limit.
+ */
+import { crc32 } from 'node:zlib';
+import type { Keyspace } from '../execution/keyspace.ts';
+import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
+import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import { keyOf } from '../values/ids.ts';
+import type { Call, KeyCommand } from './call.ts';
+import { checkFlush } from './databases.ts';
+import { matches } from './glob.ts';
+import { everything, prefixesFor } from './key-search.ts';
+import { audit, requireChannel, requireDatabase } from './permissions.ts';
+import { optionsIn } from './scan.ts';
+import { timeReply } from './server.ts';
+import { redisVersion } from './server-info.ts';
+
+function idsMatching(
+  keyspace: Keyspace,
+  { requester, command, database }: Call,
+  pattern = everything.pattern,
+): string[] {
+  requireDatabase(requester, command.name, database);
+  return keyspace.list({
+    name: `${database}:${pattern.toString('latin1')}`,
+    prefixes: prefixesFor({ number: database, requester }, { ...everything, pattern }),
+    matches(id) {
+      const key = keyOf(database, id);
+      return key !== undefined && matches(pattern, key);
+    },
+  });
+}
+
+function keysOf(ids: readonly string[], { database }: Call): Buffer[] {
+  return ids.flatMap((id) => keyOf(database, id) ?? []);
+}
+
+interface Scan {
+  readonly name: string;
+  /** The cursor that was returned last. */
+  cursor: number;
+  /** The keys from there on, last first. */
+  readonly rest: { readonly id: string; readonly hash: number }[];
+}
+
+/** Spares a loop from sorting the keys again for each page. */
+const lastScans = new WeakMap<Keyspace, Scan>();
+
+/** Keys come in the order of their hashes, and the cursor is the next hash. So it stays valid from one script to the next. */
+function scan(keyspace: Keyspace, call: Call): Reply {
+  const { pattern, type, count } = optionsIn(call.args);
+  if (!/^\d{1,20}$/.test(call.word(1))) throw new ReplyError('ERR invalid cursor');
+  // A cursor of the stepwise SCAN is larger. It starts over, which may repeat keys but omits none.
+  const cursor = Number(call.word(1)) < 2 ** 32 ? Number(call.word(1)) : 0;
+  const name = `${call.database}:${pattern.toString('latin1')}`;
+  let last = lastScans.get(keyspace);
+  if (cursor === 0 || last?.name !== name || last.cursor !== cursor) {
+    const all = idsMatching(keyspace, call, pattern).map((id) => ({ id, hash: crc32(id) }));
+    last = { name, cursor, rest: all.filter(({ hash }) => hash >= cursor).sort((a, b) => b.hash - a.hash) };
+    lastScans.set(keyspace, last);
+  }
+  const { rest } = last;
+  let from = Math.max(0, rest.length - count);
+  while (from > 0 && rest[from - 1]?.hash === rest[from]?.hash) from -= 1;
+  const page = rest.splice(from).map(({ id }) => id);
+  last.cursor = rest.at(-1)?.hash ?? 0;
+  return [
+    String(last.cursor),
+    keysOf(
+      page.filter((id) => type === undefined || keyspace.typeOf(id) === type),
+      call,
+    ),
+  ];
+}
+
+function randomkey(keyspace: Keyspace, call: Call): Reply {
+  const ids = idsMatching(keyspace, call);
+  return keysOf(ids.splice(Math.floor(keyspace.environment.random() * ids.length), 1), call)[0] ?? null;
+}
+
+function flush(keyspace: Keyspace, call: Call): Reply {
+  const { requester, command, database } = call;
+  checkFlush(call.args);
+  const isAll = command.name === 'flushall' && requester.principal.scope === undefined;
+  const ids = isAll ? keyspace.list({ name: 'all', prefixes: [''], matches: () => true }) : idsMatching(keyspace, call);
+  audit(requester, command.name, isAll ? undefined : `db=${database}`);
+  for (const id of ids) keyspace.delete(id, 'flush');
+  return ok;
+}
+
+function publish(keyspace: Keyspace, call: Call): Reply {
+  const { requester } = call;
+  const [channel, message] = [call.bytes(1), call.bytes(2)];
+  requireChannel(requester, 'publish', channel);
+  if (channel.length > channelBytesMax || message.length > messageBytesMax) {
+    throw new ReplyError(`ERR a channel has at most ${channelBytesMax} bytes, and a message ${messageBytesMax}`);
+  }
+  const database = requester.principal.scope?.db ?? call.database;
+  keyspace.publish({ channel, message, database });
+  return keyspace.environment.subscriberCount(channel, database);
+}
+
+/** Scripts look here for the version. What differs between nodes is left out. */
+function info(): Reply {
+  return `# Server\r\nredis_version:${redisVersion}\r\nredis_mode:standalone\r\n\r\n# Replication\r\nrole:master\r\n`;
+}
+
+const reads = { kind: 'keys', access: 'read', keys: [1, 0, 1] } as const;
+const writes = { ...reads, access: 'write' } as const;
+
+const commands: readonly KeyCommand[] = [
+  { ...reads, name: 'scan', arity: -2, run: scan },
+  {
+    ...reads,
+    name: 'keys',
+    arity: 2,
+    run: (keyspace, call) => keysOf(idsMatching(keyspace, call, call.bytes(1)), call),
+  },
+  { ...reads, name: 'dbsize', arity: 1, run: (keyspace, call) => idsMatching(keyspace, call).length },
+  { ...reads, name: 'randomkey', arity: 1, run: randomkey },
+  { ...writes, name: 'flushdb', arity: -1, run: flush },
+  { ...writes, name: 'flushall', arity: -1, run: flush },
+  { ...writes, name: 'publish', arity: 3, run: publish },
+  { ...reads, name: 'time', arity: 1, run: ({ nowMs }) => timeReply(nowMs) },
+  { ...reads, name: 'ping', arity: -1, run: (_, { args }) => args[1] ?? new Status('PONG') },
+  { ...reads, name: 'echo', arity: 2, run: (_, call) => call.bytes(1) },
+  { ...reads, name: 'info', arity: -1, run: info },
+  { ...reads, name: 'wait', arity: 3, run: (_, { requester }) => requester.service.state.committed().replicas },
+];
+
+export const atomicCommands: ReadonlyMap<string, KeyCommand> = new Map(
+  commands.map((command) => [command.name, command]),
+);

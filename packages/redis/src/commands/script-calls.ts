@@ -1,0 +1,40 @@
+import type { Keyspace } from '../execution/keyspace.ts';
+import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
+import { atomicCommands } from './atomic-commands.ts';
+import { Call } from './call.ts';
+import { databaseIn } from './connection.ts';
+import type { Command } from './definition.ts';
+import { idsOfKeys } from './key-places.ts';
+
+/**
+ * `redis.call` for one execution of a script. A script may catch the `ReplyError`s that it throws, except for `Abort`.
+ * Every other exception must end the script.
+ */
+export function scriptCaller(
+  keyspace: Keyspace,
+  script: Call,
+  commandOf: (name: Buffer) => Command | undefined,
+): (args: readonly Buffer[]) => Reply {
+  const { requester } = script;
+  let { database } = script;
+  return (args) => {
+    if (args[0] === undefined) throw new ReplyError('ERR Please specify at least one argument for this redis.call()');
+    const named = commandOf(args[0]);
+    if (named === undefined) throw new ReplyError('ERR Unknown Redis command called from script');
+    const { arity, name } = named;
+    if (arity < 0 ? args.length < -arity : args.length !== arity) {
+      throw new ReplyError('ERR Wrong number of args calling Redis command from script');
+    }
+    if (name === 'select') {
+      database = databaseIn(requester, args);
+      return ok;
+    }
+    const command = named.kind === 'keys' ? named : atomicCommands.get(name);
+    if (command === undefined || name.startsWith('eval'))
+      throw new ReplyError('ERR This Redis command is not allowed from script');
+    if (script.isRead && command.access !== 'read') {
+      throw new ReplyError('ERR Write commands are not allowed from read-only scripts.');
+    }
+    return new Call(requester, command, args, idsOfKeys(command, args, database), database).run(keyspace);
+  };
+}

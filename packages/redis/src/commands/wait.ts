@@ -1,0 +1,68 @@
+/** WAIT. An acknowledged write is on a quorum already, so only a request for more replicas has to ask the leader. */
+import type { Requester } from '@holdfast/frontend';
+import type { ClientSession } from '../connection/client-session.ts';
+import { attemptOnLeader } from '../execution/dispatcher.ts';
+import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
+import { Call, type KeyCommand } from './call.ts';
+import type { ConnectionCommand } from './definition.ts';
+import { integerIn, notInteger } from './numbers-in-text.ts';
+
+const pollMsMin = 5;
+const pollMsMax = 1_000;
+
+/** Internal: counts the replicas that have a log index. */
+export const replicasAt: KeyCommand = {
+  kind: 'keys',
+  name: 'replicas-at',
+  access: 'read',
+  arity: 2,
+  keys: [1, 0, 1],
+  run: ({ view }, call) => view.leader?.replicasAt(Number(call.integer(1))) ?? 0,
+};
+
+async function askLeader(requester: Requester, index: number): Promise<number> {
+  if (!requester.service.state.canExecute()) return 0;
+  const call = new Call(requester, replicasAt, [Buffer.from(replicasAt.name), Buffer.from(String(index))], [], 0);
+  // Without a leader the count stays as it is.
+  const outcomes = await attemptOnLeader(requester, [{ calls: [call], watched: undefined, version: 2 }]).catch(
+    () => [],
+  );
+  const reply = outcomes?.[0]?.reply;
+  return reply instanceof EncodedReply ? Number(Buffer.from(reply.bytes).toString('latin1', 1)) : 0;
+}
+
+async function run(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  const [wanted, timeoutMs] = args.slice(1).map((arg) => integerIn(arg));
+  if (wanted === undefined) throw new ReplyError(notInteger);
+  if (timeoutMs === undefined) throw new ReplyError('ERR timeout is not an integer or out of range');
+  if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
+  const { requester } = session;
+  const { clock, state } = requester.service;
+  const untilMs = timeoutMs === 0n ? Number.POSITIVE_INFINITY : clock.monotonicMs() + Number(timeoutMs);
+  const leftMs = (): number => untilMs - clock.monotonicMs();
+  let { index, replicas } = state.committed();
+  for (
+    let pollMs = pollMsMin;
+    replicas < wanted && leftMs() > 0 && !session.isEnding;
+    pollMs = Math.min(2 * pollMs, pollMsMax)
+  ) {
+    await new Promise<void>((resolve) => {
+      clock.after(Math.min(pollMs, leftMs()), resolve);
+      void askLeader(requester, index).then((count) => {
+        replicas = Math.max(replicas, count);
+        if (replicas >= wanted) resolve();
+      });
+    });
+  }
+  return replicas;
+}
+
+export const wait: ConnectionCommand = {
+  kind: 'connection',
+  name: 'wait',
+  access: 'read',
+  arity: 3,
+  isAlone: true,
+  inTransaction: 'atomic',
+  run,
+};

@@ -1,0 +1,80 @@
+import type { Socket } from 'node:net';
+import { joinHostPort } from '@holdfast/base';
+import { RequestReader } from '../protocol/request-reader.ts';
+
+/** With this many bytes of unread replies, no further commands are executed. */
+export const unsentBytesMax = 1_048_576;
+/** Requests that are received ahead of their execution. */
+const readAheadBytes = 1_048_576;
+/** The same while replies are unread: many clients send a whole pipeline before they read. */
+const pipelineBytesMax = 256 * 1_048_576;
+/** A client that is past that limit and reads nothing for this long is deadlocked. */
+const deadlockMs = 2_000;
+
+/** Flow control of one connection. Requests that were received remain available after the client has gone. */
+export class ClientSocket {
+  readonly reader = new RequestReader();
+  readonly address: string;
+  readonly localAddress: string;
+  /** The client sends no more. */
+  hasEnded = false;
+  isClosed = false;
+  readonly #socket: Socket;
+  #isStalled = false;
+
+  /** @param onChange it has ended or closed, or can take more replies */
+  constructor(socket: Socket, onData: () => void, onChange: () => void) {
+    this.#socket = socket;
+    this.address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
+    this.localAddress = joinHostPort(socket.localAddress ?? '', socket.localPort ?? 0);
+    socket.on('data', (bytes: Buffer) => {
+      this.reader.push(bytes);
+      onData();
+    });
+    socket.on('drain', onChange);
+    socket.on('end', () => {
+      this.hasEnded = true;
+      onChange();
+    });
+    socket.on('error', () => socket.destroy());
+    socket.on('timeout', () => socket.destroy());
+    socket.once('close', () => {
+      this.hasEnded = true;
+      this.isClosed = true;
+      onChange();
+    });
+  }
+
+  get unsentBytes(): number {
+    return this.isClosed ? 0 : this.#socket.writableLength;
+  }
+
+  get isCongested(): boolean {
+    return this.unsentBytes > unsentBytesMax;
+  }
+
+  write(bytes: Uint8Array): void {
+    if (!this.#socket.destroyed) this.#socket.write(bytes);
+  }
+
+  /** @param isStarved the connection waits for the rest of a request */
+  regulate(isStarved: boolean): void {
+    const { isCongested, reader } = this;
+    const hasRoom =
+      isStarved || (reader.isTrusted && reader.waitingBytes < (isCongested ? pipelineBytesMax : readAheadBytes));
+    if (hasRoom) this.#socket.resume();
+    else this.#socket.pause();
+    const isStalled = isCongested && !hasRoom;
+    if (isStalled !== this.#isStalled) this.#socket.setTimeout(isStalled ? deadlockMs : 0);
+    this.#isStalled = isStalled;
+  }
+
+  /** Closes it after the replies are sent. */
+  end(): void {
+    this.#socket.destroySoon();
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+}

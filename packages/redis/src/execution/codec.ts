@@ -1,0 +1,155 @@
+/** The input and output of an `execute` request. Both cross between nodes, so later releases may only append fields. */
+import { type Principal, Requester, type RequestService } from '@holdfast/frontend';
+import { decodeArray, encodeArray, Fields, limits, type Packed } from '@holdfast/protocol';
+import { Call, type KeyCommand } from '../commands/call.ts';
+import { idsOfKeys } from '../commands/key-places.ts';
+import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';
+import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
+import { Abort } from './interruptions.ts';
+import { pastByteLimit } from './problems.ts';
+import type { Outcome, Unit } from './unit.ts';
+
+const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
+/** Arguments of this size are numbered, and sent as their number when they recur, as the text of a script does. */
+const numberedBytesMin = 256;
+const writer = new ReplyWriter();
+
+export function encodeInput({ name, role, address, scope }: Principal, units: readonly Unit[]): Uint8Array {
+  const numbers = new Map<Buffer, number>();
+  const packArgument = (arg: Buffer): Packed => {
+    if (arg.length < numberedBytesMin) return arg;
+    const number = numbers.get(arg);
+    if (number === undefined) numbers.set(arg, numbers.size);
+    return number ?? arg;
+  };
+  return encodeArray([
+    [name, role, address, scope === undefined ? null : [scope.prefix, scope.db]],
+    units.map(({ version, watched, calls }) => [
+      version,
+      watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
+      calls.map(({ database, args }) => [database, ...args.map(packArgument)]),
+    ]),
+  ]);
+}
+
+/** @throws {ReplyError} for a command that the principal may not use */
+export function decodeInput(
+  input: Uint8Array,
+  service: RequestService,
+  commandOf: (name: Buffer) => KeyCommand,
+): Unit[] {
+  const fields = open(input, 'a run of Redis commands');
+  const requester = new Requester(service, readPrincipal(fields.list('principal')));
+  const numbered: Buffer[] = [];
+  const readArgument = (from: Fields): Buffer => {
+    const packed = from.any();
+    const arg = packed instanceof Uint8Array ? bufferOf(packed) : numbered[Number(packed)];
+    if (arg === undefined) throw from.wrong('an argument', 'bytes');
+    if (packed instanceof Uint8Array && arg.length >= numberedBytesMin) numbered.push(arg);
+    return arg;
+  };
+  const readCall = (from: Fields): Call => {
+    const database = from.integer('database');
+    const name = readArgument(from);
+    const args = [name, ...repeat(from, readArgument)];
+    const command = commandOf(name);
+    return new Call(requester, command, args, idsOfKeys(command, args, database), database);
+  };
+  return rows(fields, (unit) => ({
+    version: unit.integer('version') === 3 ? 3 : 2,
+    watched: unit.skipNull()
+      ? undefined
+      : rows(unit, (key) => ({
+          id: key.text('id'),
+          revision: key.integer('revision'),
+          expiresAt: key.integerOrNull('expiresAt'),
+        })),
+    calls: rows(unit, readCall),
+  }));
+}
+
+export function encodeOutput(outcomes: readonly Outcome[], units: readonly Unit[]): Uint8Array {
+  return encodeArray([
+    outcomes.map(({ reply, publications = [] }, i) => [
+      packReply(reply, units[i]),
+      publications.map(({ channel, message, database }) => [channel, message, database]),
+    ]),
+  ]);
+}
+
+export function decodeOutput(output: Uint8Array): Outcome[] {
+  // A copy, so that waiting replies do not retain the log entry.
+  return rows(open(Buffer.from(output), 'the replies to Redis commands'), (outcome) => ({
+    reply: unpackReply(outcome.any()),
+    publications: rows(outcome, (from) => ({
+      channel: bufferOf(from.bytes('channel')),
+      message: bufferOf(from.bytes('message')),
+      database: from.integer('database'),
+    })),
+  }));
+}
+
+/** RESP, apart from what the receiving node must look into: aborts, and the replies of a transaction. */
+function packReply(reply: Reply, unit: Unit | undefined): Packed {
+  if (reply instanceof Abort) return reply.message;
+  if (unit?.watched === undefined) return respOf(reply, unit?.version ?? 2);
+  return Array.isArray(reply) ? packReplies(reply, unit.version) : null;
+}
+
+function packReplies(replies: readonly Reply[], version: ProtocolVersion): Packed {
+  let sizeBytes = 0;
+  return replies.map((reply) => {
+    const bytes = respOf(reply, version);
+    sizeBytes += bytes.length;
+    if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
+    return bytes;
+  });
+}
+
+function unpackReply(packed: unknown): Reply {
+  if (packed instanceof Uint8Array) return new EncodedReply(packed);
+  if (typeof packed === 'string') return new Abort(packed);
+  return Array.isArray(packed) ? packed.map(unpackReply) : nullList;
+}
+
+function respOf(reply: Reply, version: ProtocolVersion): Uint8Array {
+  try {
+    writer.write(reply, version);
+    return writer.take();
+  } catch (error) {
+    writer.take();
+    throw error instanceof RangeError ? pastByteLimit() : error;
+  }
+}
+
+function readPrincipal(from: Fields): Principal {
+  const name = from.text('name');
+  const role = from.choice('role', ['root', 'admin', 'app', 'read', 'monitor']);
+  const address = from.text('address');
+  const scope = from.listOrNull('scope');
+  return {
+    name,
+    role,
+    address,
+    scope: scope === null ? undefined : { prefix: scope.text('prefix'), db: scope.integer('db') },
+  };
+}
+
+function open(bytes: Uint8Array, what: string): Fields {
+  return new Fields(decodeArray(bytes, what, packLimits), what);
+}
+
+function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
+}
+
+/** Reads a list of lists. */
+function rows<T>(from: Fields, read: (row: Fields) => T): T[] {
+  return repeat(from.list('rows'), (list) => read(list.list('row')));
+}
+
+function repeat<T>(from: Fields, read: (from: Fields) => T): T[] {
+  const values: T[] = [];
+  while (from.left > 0) values.push(read(from));
+  return values;
+}

@@ -1,0 +1,98 @@
+import type { Requester } from '@holdfast/frontend';
+import { isRequestError } from '@holdfast/protocol';
+import { ok, ReplyError } from '../protocol/reply.ts';
+import { decodeOutput, encodeInput } from './codec.ts';
+import { attemptGuarded } from './guarded-writes.ts';
+import { ListingNeeded } from './interruptions.ts';
+import type { ExecutionEnvironment } from './keyspace.ts';
+import { getString, plainStores, setString } from './plain-strings.ts';
+import { isOwnFault, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
+import { executeOnLeader, readView, writeEffects } from './requests.ts';
+import { executeRun } from './run.ts';
+import { isRead, type Outcome, soleCall, type Unit } from './unit.ts';
+import { type Run, WriteGroups } from './write-groups.ts';
+
+/** Clients wait no longer. */
+const giveUpAfterMs = 5_000;
+const succeeded: Outcome = { reply: ok };
+
+/** Decides where a run is executed, for all connections of a node. */
+export class Dispatcher {
+  /** Units that wait in the pipelines of all connections. */
+  openUnits = 0;
+  readonly #environment: ExecutionEnvironment;
+  readonly #writes: WriteGroups;
+
+  constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment) {
+    this.#environment = environment;
+    this.#writes = new WriteGroups(soon, (requester, units) =>
+      this.#write(requester, units).catch((error) => failed(units, error)),
+    );
+  }
+
+  submit(run: Run): void {
+    const { requester, units, done } = run;
+    if (units.every(isRead)) {
+      const call = units.length === 1 && units[0] !== undefined ? soleCall(units[0]) : undefined;
+      if (call?.isGet === true) getString(requester, call.key, (reply) => done([{ reply }]));
+      else this.#read(run);
+      return;
+    }
+    const stores = plainStores(units);
+    if (stores?.length === 1 && stores[0] !== undefined) setString(requester, stores[0], (reply) => done([{ reply }]));
+    else if (stores === undefined || !requester.service.state.canExecute()) this.#writes.add(run);
+    else {
+      writeEffects(requester, stores).then(
+        () => done(units.map(() => succeeded)),
+        (error) => (isOwnFault(error) ? this.#writes.add(run) : done(failed(units, error))),
+      );
+    }
+  }
+
+  #read(run: Run): void {
+    const { requester, units, done } = run;
+    const { clock } = requester.service;
+    const environment = this.#environment;
+    readView(requester, (view) => executeRun(units, { view, clock, environment }, (outcomes) => outcomes), {
+      commands: units.length,
+    }).then(
+      (result) => (result instanceof ListingNeeded ? this.#writes.add(run) : done(result)),
+      (error) => done(failed(units, error)),
+    );
+  }
+
+  async #write(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
+    const { service } = requester;
+    const untilMs = service.clock.monotonicMs() + giveUpAfterMs;
+    // A node that is starting does not know the cluster's version yet.
+    if (!service.state.canExecute()) await readView(requester, () => ({}), { stale: true, commands: 0 });
+    for (let attempts = 0; service.clock.monotonicMs() < untilMs; attempts += 1) {
+      const outcomes = await (service.state.canExecute()
+        ? attemptOnLeader(requester, units)
+        : attemptGuarded(requester, units, this.#environment, attempts));
+      if (outcomes !== undefined) return outcomes;
+    }
+    throw new ReplyError('LOADING too many writes compete with this one: nothing was written');
+  }
+}
+
+/** Undefined if the leader deferred it: nothing was written. */
+export async function attemptOnLeader(
+  requester: Requester,
+  units: readonly Unit[],
+): Promise<readonly Outcome[] | undefined> {
+  try {
+    const { outcome, output } = await executeOnLeader(requester, encodeInput(requester.principal, units), units.length);
+    if (outcome === 'retry') return undefined;
+    if (output === null) throw new OutcomeUnknown();
+    return decodeOutput(output);
+  } catch (error) {
+    if (!isRequestError(error) || error.code !== 'TOO_LARGE') throw error;
+    return units.length > 1 ? attemptOnLeader(requester, units.slice(0, 1)) : [{ reply: pastByteLimit() }];
+  }
+}
+
+function failed(units: readonly Unit[], error: unknown): Outcome[] {
+  const [ofRead, ofWrite] = [replyErrorOf(error, true), replyErrorOf(error, false)];
+  return units.map((unit) => ({ reply: isRead(unit) ? ofRead : ofWrite }));
+}

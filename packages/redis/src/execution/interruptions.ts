@@ -1,0 +1,22 @@
+/** Exceptions that end a whole command, transaction or script. Scripts cannot catch them. */
+import { ReplyError } from '../protocol/reply.ts';
+
+/** Unlike other errors, it also discards what the transaction or script has written so far. */
+export class Abort extends ReplyError {}
+
+export interface Listing {
+  /** Equal for equal searches. */
+  readonly name: string;
+  readonly prefixes: readonly string[];
+  readonly matches: (id: string) => boolean;
+}
+
+/** Listing keys is asynchronous. The leader does it, and then runs the command again. */
+export class ListingNeeded extends Error {
+  readonly listing: Listing;
+
+  constructor(listing: Listing) {
+    super('keys must be listed first');
+    this.listing = listing;
+  }
+}

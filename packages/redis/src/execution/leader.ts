@@ -1,0 +1,101 @@
+/** Executes the runs of all nodes on the leader, whether or not that has a Redis listener itself. */
+import type { RequestService } from '@holdfast/frontend';
+import {
+  checkCommand,
+  type Effect,
+  type Effects,
+  type Executor,
+  type LeaderView,
+  limits,
+  utf8Bytes,
+} from '@holdfast/protocol';
+import { executableOf } from '../commands/table.ts';
+import { decodeInput, encodeOutput } from './codec.ts';
+import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
+import type { ExecutionEnvironment } from './keyspace.ts';
+import { pastByteLimit } from './problems.ts';
+import { executeRun, type RunContext } from './run.ts';
+import type { Unit } from './unit.ts';
+
+/** All writes of the cluster wait while a unit lists keys. */
+const listingMsMax = 1_500;
+const listedKeysMax = 100_000;
+/** What an operation, a cause or the command itself takes besides ids, data and labels, at most. */
+const overheadBytes = 48;
+
+export function redisExecutor(service: RequestService, environment: ExecutionEnvironment): Executor {
+  return (input, view) => {
+    const units = decodeInput(input, service, executableOf);
+    const context = { view, clock: service.clock, environment };
+    const result = effectsOf(units, context);
+    return result instanceof ListingNeeded ? withListings(units, context, result) : result;
+  };
+}
+
+function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
+  return executeRun(units, context, (outcomes, keyspace) => {
+    const { operations, causes } = keyspace.plan();
+    const output = encodeOutput(outcomes, units);
+    let sizeBytes = overheadBytes + output.length;
+    for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);
+    for (const operation of operations) {
+      checkCommand(operation);
+      if (operation.type === 'store' && context.view.leader?.isFull === true) {
+        throw new Abort('OOM too few nodes have free disk space: only reads and deletions are served');
+      }
+      sizeBytes += overheadBytes + bytesOf(operation);
+    }
+    if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
+    return { operations, causes, output };
+  });
+}
+
+function bytesOf(operation: Effect): number {
+  if (operation.type === 'delete') return utf8Bytes(operation.ids.join(''));
+  if (operation.type !== 'store') return utf8Bytes(operation.id);
+  const { id, data, user, tags } = operation;
+  return data.length + utf8Bytes(id + (user ?? '') + tags.join('')) + 2 * tags.length;
+}
+
+async function withListings(units: readonly Unit[], context: RunContext, first: ListingNeeded): Promise<Effects> {
+  const { view, clock } = context;
+  const listings = new Map<string, readonly string[] | Abort>();
+  const deadline = new AbortController();
+  const timer = clock.after(listingMsMax, () => deadline.abort());
+  const late = new Promise<Abort>((resolve) => deadline.signal.addEventListener('abort', () => resolve(tooWide())));
+  let result: Effects | ListingNeeded = first;
+  while (result instanceof ListingNeeded) {
+    if (view.leader === undefined) throw new Error('only the leader lists keys');
+    listings.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
+    // A listing from memory does not yield to the event loop by itself.
+    await new Promise<void>((resolve) => clock.after(0, resolve));
+    result = effectsOf(units, { ...context, listings });
+  }
+  timer.cancel();
+  return result;
+}
+
+async function list(
+  leader: LeaderView,
+  { prefixes, matches }: Listing,
+  deadline: AbortSignal,
+): Promise<string[] | Abort> {
+  const found: string[] = [];
+  let sizeBytes = 0;
+  for (const prefix of prefixes) {
+    for await (const ids of leader.listIds(prefix)) {
+      for (const id of ids.filter(matches)) {
+        found.push(id);
+        sizeBytes += id.length;
+      }
+      if (deadline.aborted || found.length > listedKeysMax || sizeBytes > limits.commandBytesMax) return tooWide();
+    }
+  }
+  return found;
+}
+
+function tooWide(): Abort {
+  return new Abort(
+    `ERR a script or transaction may list ${listedKeysMax} keys within ${listingMsMax} ms, and nothing was written: use a longer prefix, or SCAN outside it`,
+  );
+}

@@ -1,0 +1,67 @@
+import type { Requester } from '@holdfast/frontend';
+import { ReplyError } from '../protocol/reply.ts';
+import type { Dispatcher } from './dispatcher.ts';
+import type { Outcome, Unit } from './unit.ts';
+import { runBytesMax, runUnitsMax } from './write-groups.ts';
+
+const discarded: Outcome = {
+  reply: new ReplyError('LOADING not executed: the outcome of an earlier command is unknown'),
+};
+
+interface QueuedUnit extends Unit {
+  readonly requester: Requester;
+  readonly sizeBytes: number;
+  readonly settle: (outcome: Outcome) => void;
+}
+
+/** The units of one connection. Only one run of them is in flight, so they take effect in the order sent. */
+export class Pipeline {
+  readonly #dispatcher: Dispatcher;
+  readonly #queue: QueuedUnit[] = [];
+  /** The length of the run in flight. */
+  #running = 0;
+
+  constructor(dispatcher: Dispatcher) {
+    this.#dispatcher = dispatcher;
+  }
+
+  get isIdle(): boolean {
+    return this.#queue.length === 0;
+  }
+
+  add(unit: QueuedUnit): void {
+    this.#queue.push(unit);
+    this.#dispatcher.openUnits += 1;
+  }
+
+  /** Starts the next run, unless one is in flight. */
+  advance(): void {
+    const first = this.#queue[0];
+    if (this.#running > 0 || first === undefined) return;
+    const { requester } = first;
+    const units: QueuedUnit[] = [];
+    let sizeBytes = 0;
+    for (const unit of this.#queue) {
+      const isFull = units.length === runUnitsMax || sizeBytes + unit.sizeBytes > runBytesMax;
+      if (unit !== first && (isFull || unit.requester !== requester)) break;
+      units.push(unit);
+      sizeBytes += unit.sizeBytes;
+    }
+    this.#running = units.length;
+    this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done });
+  }
+
+  /** Refuses the units that are not in flight. */
+  discard(): void {
+    const units = this.#queue.splice(this.#running);
+    this.#dispatcher.openUnits -= units.length;
+    for (const { settle } of units) settle(discarded);
+  }
+
+  readonly #done = (outcomes: readonly Outcome[]): void => {
+    const units = this.#queue.splice(0, outcomes.length);
+    this.#dispatcher.openUnits -= units.length;
+    this.#running = 0;
+    for (const [i, outcome] of outcomes.entries()) units[i]?.settle(outcome);
+  };
+}

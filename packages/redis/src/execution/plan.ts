@@ -1,0 +1,84 @@
+/** Turns what commands did to some keys into operations of the state machine. */
+import {
+  type ChangeCause,
+  type Effect,
+  type Effects,
+  limits,
+  type SessionMetadata,
+  type StateView,
+  storeCommand,
+  type TxnGuard,
+  type ViewedSession,
+} from '@holdfast/protocol';
+import { encodeValue, type Value } from '../values/value.ts';
+
+/** What is known of a key, and what is to become of it. */
+export interface Key {
+  /** Null: there is none; undefined: not read. */
+  loaded: ViewedSession | null | undefined;
+  /** What the replies depend on. */
+  seen: 'nothing' | 'presence' | 'content';
+  /** Undefined: as read. */
+  isPresent: boolean | undefined;
+  value: Value | undefined;
+  /** Stays set if the key is deleted afterwards. */
+  isValueChanged: boolean;
+  expiresAt: number | null;
+  areTimesChanged: boolean;
+  /** Whether it existed or not. */
+  isDeleteAsked: boolean;
+  /** It is no longer the session that was read, and has none of its labels. */
+  isReplaced: boolean;
+  labels: Pick<SessionMetadata, 'user' | 'tags' | 'lifetimeMs'> | undefined;
+  cause: ChangeCause | undefined;
+}
+
+/** The fields besides the effects are for guarded writes. */
+export interface Plan extends Omit<Effects, 'output'> {
+  readonly guards: readonly Exclude<TxnGuard, { type: 'field' }>[];
+  /** All its keys, if each is deleted and nothing depends on what it held. */
+  readonly onlyDeleted: readonly string[] | undefined;
+  /** It depends on something that no guard checks, so the keys must come from a linearizable read. */
+  readonly needsLatest: boolean;
+}
+
+export function planOf(keys: ReadonlyMap<string, Key>, view: StateView, isUnguarded: boolean): Plan {
+  const guards: Plan['guards'][number][] = [];
+  const causes: Plan['causes'][number][] = [];
+  const operations: Effect[] = [];
+  let onlyDeletes = true;
+  for (const [id, key] of keys) {
+    const { loaded, seen, cause } = key;
+    onlyDeletes &&= key.isDeleteAsked && key.isPresent !== true && seen !== 'content';
+    if (loaded === null && seen !== 'nothing') guards.push({ type: 'absent', id });
+    else if (loaded && seen === 'presence') guards.push({ type: 'exists', id });
+    else if (loaded && seen === 'content') guards.push({ type: 'revision', id, revision: loaded.metadata.revision });
+    if (cause !== undefined) causes.push({ id, cause });
+    operations.push(...operationsOn(id, key, view));
+  }
+  const needsLatest = isUnguarded || keys.size > limits.txnOperationsMax;
+  return { guards, operations, causes, needsLatest, onlyDeleted: onlyDeletes ? [...keys.keys()] : undefined };
+}
+
+function operationsOn(id: string, key: Key, view: StateView): readonly Effect[] {
+  const { loaded, value, expiresAt } = key;
+  const isLeader = view.leader !== undefined;
+  if (key.isPresent === false) {
+    const remove: Effect = { type: 'delete', ids: [id] };
+    // WATCH must notice a key that came and went.
+    const isTransient = isLeader && key.isValueChanged && view.read(id, false) === null;
+    return isTransient ? [storeCommand(id, encodeValue(Buffer.alloc(0)), {}), remove] : [remove];
+  }
+  // A time beyond the limit means for ever.
+  const ttlMs = expiresAt === null ? null : Math.min(expiresAt - view.nowMs, limits.ttlMsMax);
+  if (key.isValueChanged && value !== undefined) {
+    const store = storeCommand(id, encodeValue(value), { keepTtl: !key.areTimesChanged });
+    const { user, tags, lifetimeMs } = (key.isReplaced ? key.labels : loaded?.metadata) ?? store;
+    return [key.areTimesChanged ? { ...store, ttlMs, user, tags, lifetimeMs } : store];
+  }
+  if (!key.areTimesChanged) return [];
+  if (ttlMs === null) return [{ type: 'persist', id }];
+  if (isLeader || ttlMs !== loaded?.metadata.ttlMs) return [{ type: 'touch', id, ttlMs }];
+  // A native touch with the stored TTL keeps the revision, so guards would miss it. One millisecond off, it does not.
+  return [{ type: 'touch', id, ttlMs: ttlMs === 1 ? 2 : ttlMs - 1 }];
+}

@@ -1,0 +1,30 @@
+import type { Call } from '../commands/call.ts';
+import type { Reply } from '../protocol/reply.ts';
+import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import type { Publication, WatchedKey } from './keyspace.ts';
+
+/** What takes effect atomically: a command, a script, or the commands of a transaction. */
+export interface Unit {
+  readonly calls: readonly Call[];
+  /** Undefined unless it is a transaction. */
+  readonly watched: readonly WatchedKey[] | undefined;
+  readonly version: ProtocolVersion;
+}
+
+export interface Outcome {
+  readonly reply: Reply;
+  /** To be delivered by the receiving node, after the commit. */
+  readonly publications?: readonly Publication[] | undefined;
+}
+
+/** Receives the outcomes of the first units of a run, at least one. The others have not been executed. */
+export type OnOutcomes = (outcomes: readonly Outcome[]) => void;
+
+export function isRead({ calls }: Unit): boolean {
+  return calls.every((call) => call.isRead);
+}
+
+/** Undefined for a transaction. */
+export function soleCall({ calls, watched }: Unit): Call | undefined {
+  return watched === undefined ? calls[0] : undefined;
+}

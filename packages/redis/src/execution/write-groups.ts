@@ -1,0 +1,70 @@
+import { PassingMap } from '@holdfast/base';
+import type { Requester } from '@holdfast/frontend';
+import type { OnOutcomes, Outcome, Unit } from './unit.ts';
+
+/** One request has at most this many units and bytes, unless its first unit alone is larger. */
+export const runUnitsMax = 1_024;
+export const runBytesMax = 524_288;
+
+/** Consecutive units of one connection. */
+export interface Run {
+  readonly requester: Requester;
+  readonly units: readonly Unit[];
+  readonly sizeBytes: number;
+  readonly done: OnOutcomes;
+}
+
+/** Never rejects. */
+type Write = (requester: Requester, units: readonly Unit[]) => Promise<readonly Outcome[]>;
+
+/** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all of them. */
+export class WriteGroups {
+  readonly #groups = new PassingMap<string, Run[]>();
+  readonly #soon: (run: () => void) => void;
+  readonly #write: Write;
+
+  constructor(soon: (run: () => void) => void, write: Write) {
+    this.#soon = soon;
+    this.#write = write;
+  }
+
+  add(run: Run): void {
+    const { name, role, scope } = run.requester.principal;
+    const key = `${name}\n${role}\n${scope?.db}\n${scope?.prefix}\n${run.units[0]?.calls[0]?.key}`;
+    const group = this.#groups.get(key);
+    if (group !== undefined) {
+      group.push(run);
+      return;
+    }
+    const runs = [run];
+    this.#groups.set(key, runs);
+    this.#soon(() => void this.#drain(key, runs, run.requester));
+  }
+
+  async #drain(key: string, runs: Run[], requester: Requester): Promise<void> {
+    // Guarded writes to one key would conflict with each other, so later runs queue up here.
+    const staysOpen = !requester.service.state.canExecute();
+    if (!staysOpen) this.#groups.delete(key);
+    while (runs.length > 0) {
+      const outcomes = await this.#write(requester, firstUnits(runs));
+      for (let at = 0; at < outcomes.length; ) {
+        const run = runs.shift();
+        if (run === undefined) break;
+        run.done(outcomes.slice(at, at + run.units.length));
+        at += run.units.length;
+      }
+    }
+    if (staysOpen) this.#groups.delete(key);
+  }
+}
+
+function firstUnits(runs: readonly Run[]): Unit[] {
+  const units: Unit[] = [];
+  let sizeBytes = 0;
+  for (const run of runs) {
+    sizeBytes += run.sizeBytes;
+    if (units.length > 0 && (sizeBytes > runBytesMax || units.length + run.units.length > runUnitsMax)) break;
+    units.push(...run.units);
+  }
+  return units;
+}

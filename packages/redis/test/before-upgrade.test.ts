@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { Redis } from 'ioredis';
+import { Requests } from '../../replica/src/requests.ts';
+import { type RedisNode, startRedisNode } from './redis-node.ts';
+
+const keys = Array.from({ length: 300 }, (_, i) => `k${i}`);
+
+describe('Redis commands before state machine version 3', function () {
+  this.timeout(60_000);
+  let server: RedisNode;
+  let redis: Redis;
+
+  before(async () => {
+    // A new cluster always starts at the latest version.
+    mock.method(Requests.prototype, 'canExecute', () => false);
+    server = await startRedisNode();
+    redis = new Redis(server.port, server.host);
+  });
+  beforeEach(() => redis.flushall());
+  after(async () => {
+    mock.restoreAll();
+    redis.disconnect();
+    await server[Symbol.asyncDispose]();
+  });
+
+  it('split a pipeline into guarded writes', async () => {
+    const replies = await Promise.all([...keys, ...keys].map((key) => redis.incr(key)));
+    assert.deepEqual(replies, [...keys.map(() => 1), ...keys.map(() => 2)]);
+  });
+
+  it('refuse a transaction of more than 128 keys, unless it only deletes', async () => {
+    await redis.mset(keys.flatMap((key) => [key, 'old']));
+    const refused = await redis.multi(keys.map((key) => ['set', key, 'new'])).exec();
+    assert.match(String(refused?.[0]?.[0]), /at most 128 keys/);
+    assert.equal(await redis.get('k0'), 'old');
+    await redis.watch('k0');
+    assert.match(String((await redis.multi().del(keys).exec())?.[0]?.[0]), /at most 128 keys/);
+    assert.deepEqual(await redis.multi().del(keys).exec(), [[null, 300]]);
+  });
+
+  it('refuse long keys, and listings in scripts', async () => {
+    await assert.rejects(redis.exists('k'.repeat(513)), /key is too long/);
+    await assert.rejects(redis.eval("return redis.call('keys', '*')", 0), /upgrade every member/);
+  });
+});

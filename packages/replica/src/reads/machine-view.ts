@@ -1,0 +1,50 @@
+import { type LeaderView, passingCopy, RequestError, type StateView, type ViewedSession } from '@holdfast/protocol';
+import { isLive, metadataOf, type Overlay, type SessionMachine, type SessionRecord } from '@holdfast/sessions';
+import type { AccessCounter } from '../upkeep/access-counter.ts';
+import { asFailure } from './read-failures.ts';
+
+/** The applied state, and on the leader the overlay on top of it. */
+export class MachineView implements StateView {
+  readonly nowMs: number;
+  leader?: LeaderView;
+  /** A session was reported absent that has expired by `nowMs`, but not yet by log time. */
+  isAheadOfLog = false;
+  readonly #machine: SessionMachine;
+  readonly #accesses: AccessCounter;
+  readonly #overlay: Overlay | undefined;
+
+  constructor(machine: SessionMachine, accesses: AccessCounter, nowMs: number, overlay?: Overlay) {
+    this.#machine = machine;
+    this.#accesses = accesses;
+    this.nowMs = nowMs;
+    this.#overlay = overlay;
+  }
+
+  get revision(): number {
+    return this.#machine.revision;
+  }
+
+  read(id: string, withData: boolean): ViewedSession | null {
+    const record = this.#get(id);
+    if (record === undefined) return null;
+    if (!isLive(record, this.nowMs)) {
+      this.isAheadOfLog ||= isLive(record, this.#machine.logTimeMs);
+      return null;
+    }
+    if (withData) this.#accesses.count(record, this.nowMs);
+    return { metadata: metadataOf(record), data: withData ? passingCopy(record.data) : undefined };
+  }
+
+  wasWrittenAfter(id: string, revision: number): boolean {
+    if (this.#overlay?.changed.has(id) === true) return true;
+    return (this.#get(id)?.revision ?? this.#machine.recent.lastRevisionOf(id)) > revision;
+  }
+
+  #get(id: string): SessionRecord | undefined {
+    try {
+      return (this.#overlay ?? this.#machine).get(id);
+    } catch (error) {
+      throw new RequestError(asFailure(error));
+    }
+  }
+}

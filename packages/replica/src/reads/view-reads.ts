@@ -1,0 +1,57 @@
+import type { Failure, ViewQuery } from '@holdfast/protocol';
+import type { SessionMachine } from '@holdfast/sessions';
+import type { Clock } from '../time/clock.ts';
+import type { AccessCounter } from '../upkeep/access-counter.ts';
+import { MachineView } from './machine-view.ts';
+import { asFailure } from './read-failures.ts';
+import type { WaitingRead } from './read-rounds.ts';
+
+/** Views run scripts. After this long they yield to the event loop, so that heartbeats are sent. */
+const SLICE_MS = 20;
+
+interface ViewReadsPorts {
+  readonly clock: Clock;
+  readonly machine: () => SessionMachine;
+  readonly accesses: AccessCounter;
+  readonly notReady: () => Failure | undefined;
+}
+
+/** Serves view queries. Any state at or after a query's read index will do, so they may be postponed. */
+export class ViewReads {
+  readonly #ports: ViewReadsPorts;
+  #postponed: (() => void)[] = [];
+  /** Since the last yield. */
+  #spentMs = 0;
+
+  constructor(ports: ViewReadsPorts) {
+    this.#ports = ports;
+  }
+
+  /** @param awaitTime called instead of answering if the answer depends on an expiry that the log has not reached */
+  serve(read: WaitingRead, query: ViewQuery, nowMs: number, awaitTime?: (read: WaitingRead) => void): void {
+    const { clock, machine, accesses, notReady } = this.#ports;
+    if (this.#spentMs >= SLICE_MS) {
+      this.#postponed.push(() => this.serve(read, query, nowMs, awaitTime));
+      return;
+    }
+    const startedMs = clock.monotonicMs();
+    const view = new MachineView(machine(), accesses, Math.max(nowMs, machine().logTimeMs));
+    let failure = notReady();
+    let answer = {};
+    try {
+      if (failure === undefined) answer = query.read(view);
+    } catch (error) {
+      failure = asFailure(error);
+    }
+    this.#spentMs += clock.monotonicMs() - startedMs;
+    if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
+    if (failure !== undefined) read.target.fail(read.number, failure);
+    else if (view.isAheadOfLog && awaitTime !== undefined) awaitTime(read);
+    else read.target.reply(read.number, 'get', answer);
+  }
+
+  readonly #resume = (): void => {
+    this.#spentMs = 0;
+    for (const serve of this.#postponed.splice(0)) serve();
+  };
+}

@@ -1,0 +1,113 @@
+import {
+  type Answers,
+  type BatchCommand,
+  decodeBatch,
+  decodeCommandBody,
+  type Effects,
+  type ExecuteCommand,
+  type Executor,
+  encodeBatch,
+  encodeCommandBody,
+  limits,
+  operationCodes,
+} from '@holdfast/protocol';
+import { isLive, type Overlay, type SessionMachine } from '@holdfast/sessions';
+import type { Core } from '../core.ts';
+import { MachineView } from '../reads/machine-view.ts';
+import type { Clock } from '../time/clock.ts';
+import type { AccessCounter } from '../upkeep/access-counter.ts';
+
+/** A round starts no further request after this long, or with this many bytes of effects. */
+const ROUND_MS = 50;
+const ROUND_BYTES = 4 * 1_048_576;
+/** A command's head and identity, and the body of a deferral. */
+const COMMAND_OVERHEAD_BYTES = 96;
+const LIST_PAGE = 5_000;
+
+/** Effects that match no revision: the proposer sends its request again. */
+const deferral = encodeCommandBody({
+  type: 'effects',
+  revision: Number.MAX_SAFE_INTEGER,
+  operations: [],
+  causes: [],
+  output: new Uint8Array(0),
+});
+
+export interface RoundPorts extends Core {
+  readonly clock: Clock;
+  readonly executor: Executor;
+  readonly accesses: () => AccessCounter;
+  readonly isFull: () => boolean;
+}
+
+/** Executes requests one after the other, at one log time, each on top of the effects of those before it. */
+export class ExecutionRound {
+  readonly timeMs: number;
+  readonly #ports: RoundPorts;
+  readonly #machine: SessionMachine;
+  readonly #overlay: Overlay;
+  readonly #view: MachineView;
+  readonly #untilMs: number;
+  #sizeBytes = 0;
+
+  constructor(ports: RoundPorts) {
+    const { raft, clock, clusterClock } = ports;
+    this.#ports = ports;
+    this.#machine = ports.machine();
+    this.timeMs = Math.max(clusterClock.nowMs(), this.#machine.logTimeMs);
+    this.#untilMs = clock.monotonicMs() + ROUND_MS;
+    this.#overlay = this.#machine.overlay(this.timeMs);
+    this.#view = new MachineView(this.#machine, ports.accesses(), this.timeMs, this.#overlay);
+    this.#view.leader = {
+      isFull: ports.isFull(),
+      listIds: (prefix) => this.#listIds(prefix),
+      replicasAt: (index) =>
+        [...raft.status().progress].filter(([id, { match }]) => id !== raft.id && match >= index).length,
+    };
+  }
+
+  get isOver(): boolean {
+    return this.#sizeBytes >= ROUND_BYTES || (this.#sizeBytes > 0 && this.#ports.clock.monotonicMs() >= this.#untilMs);
+  }
+
+  /** Returns the same batch with effects in place of its requests. Yields whatever it has to wait for. */
+  *execute(payload: Uint8Array): Generator<Promise<Effects>, Uint8Array, Effects> {
+    const { header, commands } = decodeBatch(payload);
+    const replaced: BatchCommand[] = [];
+    let freeBytes = limits.entryBytesMax - (commands.length + 1) * COMMAND_OVERHEAD_BYTES;
+    for (const { identity, body: request } of commands) {
+      let body = deferral;
+      // The state machine answers a duplicate from its table, whatever the body.
+      if (!this.isOver && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
+        const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
+        const result = this.#ports.executor(input, this.#view);
+        const effects = result instanceof Promise ? yield result : result;
+        const encoded = encodeCommandBody({ type: 'effects', revision: this.#overlay.revision, ...effects });
+        this.#sizeBytes += encoded.length;
+        if (encoded.length <= freeBytes) {
+          this.#overlay.apply(effects.operations);
+          freeBytes -= encoded.length;
+          body = encoded;
+        }
+      }
+      replaced.push({ identity, operationCode: operationCodes.effects, body });
+    }
+    return encodeBatch(header, replaced, this.#machine.version);
+  }
+
+  async *#listIds(prefix: string): AsyncGenerator<readonly string[]> {
+    const { changed } = this.#overlay;
+    yield [...changed].flatMap(([id, record]) =>
+      record !== undefined && isLive(record, this.timeMs) && id.startsWith(prefix) ? [id] : [],
+    );
+    let cursor: string | null = null;
+    do {
+      const page: Answers['list'] = await this.#machine.list(
+        { filter: { prefix }, limit: LIST_PAGE, cursor },
+        this.timeMs,
+      );
+      yield page.items.map(({ id }) => id).filter((id) => !changed.has(id));
+      cursor = page.cursor;
+    } while (cursor !== null);
+  }
+}

@@ -1,0 +1,50 @@
+import type { Effect, SessionMetadata } from '@holdfast/protocol';
+import { copyOf } from '../bytes.ts';
+import { hashId } from '../hash.ts';
+import { metadataOf } from '../records/session-record.ts';
+import type { SessionRecord } from '../types.ts';
+import type { Context } from './context.ts';
+import { applyEffects } from './effects-command.ts';
+import type { SessionChanges } from './session-changes.ts';
+
+/** The applied state plus effects that are not committed yet. It changes nothing, and is valid until a command is applied. */
+export class Overlay implements SessionChanges {
+  /** The state's revision once the effects so far are applied. */
+  revision: number;
+  /** Undefined: removed. */
+  readonly changed = new Map<string, SessionRecord | undefined>();
+  readonly #context: Context;
+  #hasChanged = false;
+
+  /** @param timeMs the log time at which the effects will be applied */
+  constructor(context: Context, timeMs: number) {
+    this.#context = { ...context, changes: this, times: { ...context.times, timeMs } };
+    this.revision = context.state.revision;
+  }
+
+  apply(operations: readonly Effect[]): void {
+    applyEffects(this.#context, operations);
+    if (this.#hasChanged) this.revision += 1;
+    this.#hasChanged = false;
+  }
+
+  get(id: string, idHash = hashId(id)): SessionRecord | undefined {
+    return this.changed.has(id) ? this.changed.get(id) : this.#context.records.look(id, idHash);
+  }
+
+  rosterOf(): never {
+    throw new Error('effects have no user limits');
+  }
+
+  put(_before: SessionRecord | undefined, after: SessionRecord): SessionMetadata {
+    // After a touch, the data is a view of memory that the record store may reuse.
+    this.changed.set(after.id, { ...after, data: copyOf(after.data) });
+    this.#hasChanged = true;
+    return metadataOf(after);
+  }
+
+  remove({ id }: SessionRecord): void {
+    this.changed.set(id, undefined);
+    this.#hasChanged = true;
+  }
+}

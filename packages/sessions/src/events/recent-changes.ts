@@ -1,0 +1,47 @@
+import type { ChangeCause, Effects } from '@holdfast/protocol';
+import { hashId } from '../hash.ts';
+import type { SessionRecord } from '../types.ts';
+
+/** Two generations are kept. One is twice as long as the event log. */
+const generationSize = 65_536;
+
+/** Facts about recent changes that the state does not hold. They are local to a node: no command may depend on them. */
+export class RecentChanges {
+  /** The last revisions of removed sessions, by the hashes of their ids. */
+  #removed = new Map<number, number>();
+  #removedBefore = new Map<number, number>();
+  /** No removed session that is missing there had a higher revision. */
+  #forgottenRevision: number;
+  #causes = new Map<string, ChangeCause>();
+  #causesBefore = new Map<string, ChangeCause>();
+
+  constructor(revision: number) {
+    this.#forgottenRevision = revision;
+  }
+
+  noteRemoval({ idHash, revision }: SessionRecord): void {
+    this.#removed.set(idHash | 0, Math.max(revision, this.#removed.get(idHash | 0) ?? 0));
+    if (this.#removed.size < generationSize) return;
+    for (const each of this.#removedBefore.values()) this.#forgottenRevision = Math.max(this.#forgottenRevision, each);
+    this.#removedBefore = this.#removed;
+    this.#removed = new Map();
+  }
+
+  /** An upper bound for the last revision of a session that no longer exists. */
+  lastRevisionOf(id: string): number {
+    const key = hashId(id) | 0;
+    return Math.max(this.#forgottenRevision, this.#removed.get(key) ?? 0, this.#removedBefore.get(key) ?? 0);
+  }
+
+  noteCauses(revision: number, causes: Effects['causes']): void {
+    for (const { id, cause } of causes) this.#causes.set(`${revision}:${hashId(id)}`, cause);
+    if (this.#causes.size < generationSize) return;
+    this.#causesBefore = this.#causes;
+    this.#causes = new Map();
+  }
+
+  causeOf(id: string, revision: number): ChangeCause | undefined {
+    const key = `${revision}:${hashId(id)}`;
+    return this.#causes.get(key) ?? this.#causesBefore.get(key);
+  }
+}
