@@ -642,6 +642,9 @@ importers:
       '@holdfast/base':
         specifier: workspace:*
         version: link:../base
+      '@holdfast/frontend':
+        specifier: workspace:*
+        version: link:../frontend
       '@holdfast/linearizability':
         specifier: workspace:*
         version: link:../linearizability
@@ -654,6 +657,9 @@ importers:
       '@holdfast/raft':
         specifier: workspace:*
         version: link:../raft
+      '@holdfast/redis':
+        specifier: workspace:*
+        version: link:../redis
       '@holdfast/replica':
         specifier: workspace:*
         version: link:../replica

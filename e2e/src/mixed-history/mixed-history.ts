@@ -1,9 +1,15 @@
 /** Clients of Redis, of Holdfast and of HTTP use the same sessions through all nodes while these fail: is it one copy? */
+
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { freePort } from '../../../bench/src/free-port.ts';
-import { checkHistory, type Operation, type Result } from '../../../packages/linearizability/src/index.ts';
+import {
+  checkHistory,
+  type ObservedTransaction,
+  type Operation,
+  type Result,
+} from '../../../packages/linearizability/src/index.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
@@ -14,6 +20,7 @@ import { NativeDoor } from './native-door.ts';
 import { cut, type Partition, type Place } from './network.ts';
 import { type Keys, RecordingClient } from './recording-client.ts';
 import { RedisDoor } from './redis-door.ts';
+import { recordTransactions } from './redis-transactions.ts';
 
 const NODES = 3;
 const WORDS = 3;
@@ -37,9 +44,17 @@ export class MixedHistory implements AsyncDisposable {
   readonly #doors: readonly Door[];
   readonly #places: readonly Place[];
   readonly #random: () => number;
+  readonly #nodes: readonly Ports[];
   #rounds = 0;
 
-  private constructor(cluster: ClusterProcess, doors: readonly Door[], places: readonly Place[], random: () => number) {
+  private constructor(
+    cluster: ClusterProcess,
+    doors: readonly Door[],
+    places: readonly Place[],
+    random: () => number,
+    nodes: readonly Ports[],
+  ) {
+    this.#nodes = nodes;
     this.#cluster = cluster;
     this.#doors = doors;
     this.#places = places;
@@ -61,7 +76,7 @@ export class MixedHistory implements AsyncDisposable {
           new NativeDoor(name, [...addresses.slice(i), ...addresses.slice(0, i)]),
           new HttpDoor(name, origin),
         ]);
-      return new MixedHistory(cluster, [...open(), ...open()], places, random);
+      return new MixedHistory(cluster, [...open(), ...open()], places, random, nodes);
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
@@ -74,15 +89,25 @@ export class MixedHistory implements AsyncDisposable {
       // A client that never gets in would see nothing wrong.
       const isServed = ({ operations }: RecordingClient) => operations.some(({ status }) => status === 'ok');
       await until('an answer for every client', async () => clients.every(isServed));
-      await sleep(CALM_MS);
-      await (partition === undefined ? freeze(await this.#leader()) : this.#part(partition));
-      await sleep(CALM_MS);
-      const leader = await this.#leader();
-      await leader.kill();
-      await sleep(DEAD_MS);
-      await leader.start();
-      await sleep(CALM_MS);
+      await this.#disturb(partition);
     });
+  }
+
+  /** The same faults under Redis pipelines, transactions and scripts. */
+  transactionsUnderFaults(partition?: Partition): Promise<readonly ObservedTransaction[]> {
+    const seed = Math.floor(this.#random() * 2 ** 32);
+    return recordTransactions(this.#nodes, this.#cluster.addresses, seed, () => this.#disturb(partition));
+  }
+
+  async #disturb(partition: Partition | undefined): Promise<void> {
+    await sleep(CALM_MS);
+    await (partition === undefined ? freeze(await this.#leader()) : this.#part(partition));
+    await sleep(CALM_MS);
+    const leader = await this.#leader();
+    await leader.kill();
+    await sleep(DEAD_MS);
+    await leader.start();
+    await sleep(CALM_MS);
   }
 
   /** Nothing fails, but clients are told lies. */

@@ -113,6 +113,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 5,
     load: async () => (await import('./transfers.ts')).proveTransfers,
   },
+  'redis-order': {
+    does: 'Runs Redis pipelines, transactions and scripts through SIZE rounds of partitions and kills. Needs root.',
+    passesIf: 'every history is strictly serializable, in the order of each connection',
+    minutes: 3,
+    size: 15,
+    load: async () => (await import('./mixed-history.ts')).proveRedisOrder,
+  },
   'mixed-history': {
     does: 'Runs Redis, native and HTTP clients through SIZE rounds of partitions and kills. Needs root.',
     passesIf: 'every history is linearizable, and planted stale reads and lost writes are detected',

@@ -7,10 +7,17 @@ import { fileURLToPath } from 'node:url';
 import { PodNetwork } from '../containers/pod-network.ts';
 import { print } from './telling.ts';
 
-const main = fileURLToPath(new URL('../mixed-history/main.ts', import.meta.url));
 const names = ['n1', 'n2', 'n3'];
 
-export async function proveMixedHistory(rounds: number): Promise<boolean> {
+export function proveMixedHistory(rounds: number): Promise<boolean> {
+  return runInNamespaces(new URL('../mixed-history/main.ts', import.meta.url), rounds);
+}
+
+export function proveRedisOrder(rounds: number): Promise<boolean> {
+  return runInNamespaces(new URL('../mixed-history/redis-order-main.ts', import.meta.url), rounds);
+}
+
+async function runInNamespaces(main: URL, rounds: number): Promise<boolean> {
   if (process.getuid?.() !== 0 || spawnSync('nft', ['--version']).status !== 0) {
     print('partitions need network namespaces: run this as root on Linux, with iproute2, nftables and openssl');
     return false;
@@ -29,7 +36,13 @@ export async function proveMixedHistory(rounds: number): Promise<boolean> {
       address: network.addressOf(name),
       ...pem,
     }));
-    const clients = [process.execPath, ...process.execArgv, main, String(rounds), JSON.stringify(places)];
+    const clients = [
+      process.execPath,
+      ...process.execArgv,
+      fileURLToPath(main),
+      String(rounds),
+      JSON.stringify(places),
+    ];
     const child = spawn('ip', ['netns', 'exec', network.machine, ...clients], { stdio: 'inherit', env });
     const [code] = await once(child, 'exit');
     return code === 0;

@@ -17,4 +17,5 @@ export type {
   TouchOperation,
 } from './history.ts';
 export { HistoryError } from './history.ts';
+export { findAnomaly, type KeyAccess, type ObservedTransaction } from './serializability.ts';
 export type { Result, Violation } from './verdict.ts';

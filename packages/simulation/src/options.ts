@@ -10,6 +10,7 @@ export const USAGE = `npm run simulate -- --seed N [--trace] [--history FILE]   
 npm run simulate -- --seeds A..B [--processes P]          runs many, in P processes (default: one per core)
   --nodes N      voters to begin with, at most ${NODES_MAX} (default: drawn from the seed)
   --seconds S    length of the phase with faults (default 60 virtual seconds)
+  --redis        adds Redis clients, and checks strict serializability and connection order
   --faults LIST  exactly these, or none: ${faultKinds.join(' ')}
 Exit 0: every invariant held; 1: a violation; 2: usage.`;
 
@@ -41,6 +42,7 @@ export function readOptions(args: readonly string[]): Replay | Search {
       processes: { type: 'string' },
       nodes: { type: 'string' },
       seconds: { type: 'string' },
+      redis: { type: 'boolean' },
       faults: { type: 'string' },
     },
   });
@@ -48,6 +50,7 @@ export function readOptions(args: readonly string[]): Replay | Search {
     nodes: values.nodes === undefined ? undefined : wholeNumber(values.nodes, 'nodes', 1, NODES_MAX),
     seconds: values.seconds === undefined ? undefined : wholeNumber(values.seconds, 'seconds', 1),
     faults: faultsOf(values.faults),
+    ...(values.redis === true && { redis: true }),
   };
   const { seed, seeds, processes, trace, history } = values;
   if (seed !== undefined && seeds === undefined) {

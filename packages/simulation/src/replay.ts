@@ -32,9 +32,10 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
   ].join('\n');
 }
 
-function replayOptions({ nodes, seconds, faults }: ProfileOptions): string {
+function replayOptions({ nodes, seconds, faults, redis }: ProfileOptions): string {
   const parts: string[] = [];
   if (nodes !== undefined) parts.push(`--nodes ${nodes}`);
+  if (redis === true) parts.push('--redis');
   if (seconds !== undefined) parts.push(`--seconds ${seconds}`);
   if (faults !== undefined) parts.push(`--faults ${faults.join(',') || 'none'}`);
   return parts.map((part) => ` ${part}`).join('');

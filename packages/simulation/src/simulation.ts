@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { checkHistory, type FinalState, type History } from '@holdfast/linearizability';
+import { checkHistory, type FinalState, findAnomaly, type History } from '@holdfast/linearizability';
 import { Cluster } from './cluster.ts';
 import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
@@ -222,6 +222,10 @@ export class Simulation {
   }
 
   #checkHistory(): void {
+    const transactions = this.#workload.redis?.recorder.history ?? [];
+    this.world.counts.redisAcknowledged += transactions.filter(({ status }) => status === 'ok').length;
+    const anomaly = findAnomaly(transactions);
+    if (anomaly !== undefined) throw new Violation('strict serializability', anomaly);
     const result = checkHistory(this.history);
     if (result.ok) return;
     // Nothing is known to be wrong, but nothing may be claimed either.

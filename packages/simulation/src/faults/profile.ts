@@ -63,12 +63,15 @@ export interface Profile {
   /** 0: no session expires. */
   readonly ttlMsMax: number;
   readonly leaseReads: boolean;
+  readonly redis: boolean;
 }
 
 export interface ProfileOptions {
   /** 1 to {@link NODES_MAX}. */
   readonly nodes?: number | undefined;
   readonly seconds?: number | undefined;
+  /** Adds Redis clients. */
+  readonly redis?: boolean | undefined;
   /** Exactly these faults. */
   readonly faults?: readonly FaultKind[] | undefined;
 }
@@ -98,6 +101,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     machines: Math.min(8, nodes + 2),
     faultMs: (options.seconds ?? SECONDS) * 1_000,
     faults,
+    redis: options.redis === true,
     faultEveryMs: random.pick([3_000, 8_000, 20_000]),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,

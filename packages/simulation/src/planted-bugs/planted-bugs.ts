@@ -3,6 +3,7 @@ import { membershipBugs } from './membership.ts';
 import { memoryBugs } from './memory.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { readBugs } from './reads.ts';
+import { redisBugs } from './redis.ts';
 import { replicationBugs } from './replication.ts';
 import { sessionBugs } from './sessions.ts';
 import { storageBugs } from './storage.ts';
@@ -16,4 +17,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...storageBugs,
   ...sessionBugs,
   ...memoryBugs,
+  ...redisBugs,
 ];

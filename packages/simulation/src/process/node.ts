@@ -1,10 +1,18 @@
 import { Meters } from '@holdfast/monitoring';
 import { operationCodes } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
-import { createLog, openStorage, Replica, type StorageBootPorts, type Stored } from '@holdfast/replica';
+import {
+  createLog,
+  type Environment,
+  openStorage,
+  Replica,
+  type StorageBootPorts,
+  type Stored,
+} from '@holdfast/replica';
 import { Ballast, checksum, type MemoryDisk, type NodeRecord } from '@holdfast/storage';
 import { RESERVE_BYTES } from '../disk/disk-trouble.ts';
 import type { Seen } from '../invariants/checker.ts';
+import { SimulatedListener } from '../redis/simulated-listener.ts';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
 import type { MachineClock } from './machine-clock.ts';
@@ -13,8 +21,9 @@ import type { MachineClock } from './machine-clock.ts';
 const CLUSTER_ID = 'c0ffee';
 /** What waits for it runs when all that came in at once was taken in. Cheaper than `queueMicrotask`. */
 const endOfTurn = Promise.resolve();
-/** For upgrades: as if `touch` had come with version 2. */
-const ofCommand = (code: number): number => (code === operationCodes.touch ? 2 : 1);
+/** For upgrades: as if these had come with version 2. */
+const newerCodes = [operationCodes.touch, operationCodes.execute, operationCodes.effects];
+const ofCommand = (code: number): number => (newerCodes.includes(code) ? 2 : 1);
 /** Few shards: their hashes are compared after every entry. */
 const SHARDS = 4;
 
@@ -44,6 +53,7 @@ export interface RunningNode {
   readonly replica: Replica;
   readonly stored: Stored;
   readonly seen: Seen;
+  readonly redis: SimulatedListener | undefined;
 }
 
 /** Opens what the disk holds and starts a node on it. @throws what the product throws when it refuses to start */
@@ -101,19 +111,22 @@ function begin(world: World, machine: Place, member: Member, life: Life, stored:
   const directory = directoryOf(member);
   const ballast = new Ballast(disk, directory, profile.logSegmentBytes);
   let hasFollowed = false;
+  const environment: Environment = {
+    clock,
+    random: random.product.next,
+    randomBytes: random.product.bytes,
+    soon: (run) => {
+      if (profile.turnMsMax > 0) life.after(random.turns.between(0, profile.turnMsMax), run);
+      else void endOfTurn.then(() => life.isAlive && run());
+    },
+    report: (_level, message, fields) => trace.line(who, () => `${message} ${JSON.stringify(fields ?? {})}`),
+    meters: new Meters(() => clock.monotonicMs()),
+  };
+  const redis = profile.redis ? new SimulatedListener(environment, life) : undefined;
   const replica: Replica = new Replica({
     identity: { clusterId: CLUSTER_ID, nodeId, name: who },
-    environment: {
-      clock,
-      random: random.product.next,
-      randomBytes: random.product.bytes,
-      soon: (run) => {
-        if (profile.turnMsMax > 0) life.after(random.turns.between(0, profile.turnMsMax), run);
-        else void endOfTurn.then(() => life.isAlive && run());
-      },
-      report: (_level, message, fields) => trace.line(who, () => `${message} ${JSON.stringify(fields ?? {})}`),
-      meters: new Meters(() => clock.monotonicMs()),
-    },
+    environment,
+    ...(redis && { executor: redis.executor }),
     stored,
     settings: {
       diskSpace: { disk, directory, reserveBytes: RESERVE_BYTES, ballast },
@@ -157,6 +170,7 @@ function begin(world: World, machine: Place, member: Member, life: Life, stored:
     onLinkDown: (id) => replica.onLinkDown(id),
     onUnreachable: (id) => replica.onUnreachable(id),
   });
+  redis?.attach(replica);
   replica.start();
-  return { member, replica, stored, seen };
+  return { member, replica, stored, seen, redis };
 }

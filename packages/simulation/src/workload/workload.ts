@@ -2,6 +2,8 @@ import type { Operation } from '@holdfast/linearizability';
 import type { Answers } from '@holdfast/protocol';
 import { Violation } from '../invariants/violation.ts';
 import type { Machine } from '../process/machine.ts';
+import { RedisWorkload } from '../redis/redis-workload.ts';
+import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
 import { absent, valueIn } from './endings.ts';
@@ -16,6 +18,7 @@ const NANOSECONDS_PER_MS = 1_000_000;
 
 /** All clients of a run, and what they have seen. */
 export class Workload {
+  readonly redis: RedisWorkload | undefined;
   readonly #operations: Operation[] = [];
   readonly #world: World;
   readonly #clients: Client[];
@@ -30,6 +33,8 @@ export class Workload {
     const { clients, keys } = world.profile;
     this.#world = world;
     this.#clients = Array.from({ length: clients }, (_, i) => new Client(world, machines, i + 1));
+    const random = world.random.clients.stream('redis');
+    this.redis = world.profile.redis ? new RedisWorkload(simulatedTarget(world, machines, random), random) : undefined;
     this.#keys = new Keys(world.random.clients, keys);
     this.#ledger = new Ledger(world.random.clients);
     this.#userDeletions = new UserDeletions(this.#keys);
@@ -37,9 +42,11 @@ export class Workload {
   }
 
   start(): void {
-    for (const client of this.#clients) {
+    const running = this.#clients.map((client) => this.#live(client));
+    if (this.redis !== undefined) running.push(this.redis.run());
+    for (const client of running) {
       this.#running += 1;
-      this.#live(client)
+      client
         .catch((error) => {
           if (error instanceof Violation) this.#world.fail(error);
           else this.#world.fail(new Violation('clients understand their answers', String(error?.stack ?? error)));
@@ -53,6 +60,7 @@ export class Workload {
   /** What runs comes to its end, nothing new begins. */
   stop(): void {
     this.#isOver = true;
+    this.redis?.stop();
   }
 
   get isIdle(): boolean {
@@ -94,6 +102,7 @@ export class Workload {
       const read = await client.run(readOf(key));
       if (read !== undefined) this.#operations.push(read);
     }
+    await this.redis?.readAll();
     await this.#ledger.audit(client);
     await this.#userLimits.audit(client);
   }

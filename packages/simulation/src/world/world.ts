@@ -13,6 +13,7 @@ export interface Counts {
   stops: number;
   statesSent: number;
   acknowledged: number;
+  redisAcknowledged: number;
   reads: number;
   unknown: number;
   /** Writes refused for want of room on disks. */
@@ -43,6 +44,7 @@ export class World {
     stops: 0,
     statesSent: 0,
     acknowledged: 0,
+    redisAcknowledged: 0,
     reads: 0,
     unknown: 0,
     noSpace: 0,

@@ -1,0 +1,52 @@
+/** The simulator's Redis workload and its check, on real processes. */
+import { connect, type Socket } from 'node:net';
+import { Client } from '@holdfast/client';
+import type { ObservedTransaction } from '../../../packages/linearizability/src/index.ts';
+import { RedisWorkload } from '../../../packages/simulation/src/redis/redis-workload.ts';
+import { RespClient } from '../../../packages/simulation/src/redis/resp-client.ts';
+import { Random } from '../../../packages/simulation/src/world/random.ts';
+import { sleep, until } from '../waiting.ts';
+import { token } from './door.ts';
+
+const pauseMsMax = 10;
+
+/** Deletes all keys, then runs the workload while `disturb` does. */
+export async function recordTransactions(
+  nodes: readonly { readonly host: string; readonly redis: number }[],
+  addresses: readonly string[],
+  seed: number,
+  disturb: () => Promise<void>,
+): Promise<readonly ObservedTransaction[]> {
+  const random = new Random(seed, 'redis');
+  const sockets: Socket[] = [];
+  const open = (): RespClient => {
+    const { host, redis } = random.pick(nodes);
+    const socket = connect({ host, port: redis, noDelay: true }).setEncoding('latin1');
+    const client = new RespClient((text) => socket.write(text));
+    socket.on('data', (text: string) => client.onData(text));
+    socket.on('error', () => {});
+    socket.on('close', () => client.onClose());
+    sockets.push(socket);
+    void client.send('AUTH', Buffer.from(token).toString());
+    return client;
+  };
+  await using native = new Client({ nodes: addresses, token });
+  const workload = new RedisWorkload(
+    {
+      nowMs: () => performance.now(),
+      sleep,
+      pause: () => sleep(random.between(0, pauseMsMax)),
+      connect: open,
+      withNative: (use) => use(native),
+    },
+    random,
+  );
+  try {
+    await until('an empty database', async () => (await open().send('FLUSHALL')) === 'OK');
+    await Promise.all([workload.run(), disturb().finally(() => workload.stop())]);
+    await workload.readAll();
+    return workload.recorder.history;
+  } finally {
+    for (const socket of sockets) socket.destroy();
+  }
+}

@@ -1,0 +1,100 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+const foundBy = ['strict serializability'];
+const sequencer = 'packages/replica/src/writes/sequencer.ts';
+const noRevisionCheck = {
+  file: 'packages/sessions/src/commands/effects-command.ts',
+  find: 'revision !== null && revision !== state.revision',
+  replace: 'revision === Number.MAX_SAFE_INTEGER',
+};
+
+/** Bugs in the execution of Redis commands. */
+export const redisBugs: readonly PlantedBug[] = [
+  {
+    name: 'Redis read overtakes a write',
+    source: "Redis pipelining: a connection's commands take effect in the order sent",
+    breaks: 'a pipelined read does not wait for the writes to other keys before it',
+    patches: [
+      {
+        file: 'packages/redis/src/execution/pipeline.ts',
+        find: '    this.#queue.push(unit);',
+        replace: `    const keys = this.#queue.flatMap(({ calls }) => calls.map(({ key }) => key));
+    if (unit.calls.every(({ isGet, key }) => isGet && !keys.includes(key) && !keys.includes(''))) {
+      return this.#dispatcher.submit({ ...unit, units: [unit], done: ([outcome]) => unit.settle(outcome) });
+    }
+    this.#queue.push(unit);`,
+      },
+    ],
+    options: { redis: true, faults: ['delay'] },
+    foundBy,
+  },
+  {
+    name: 'Redis read torn by an expiry',
+    source: 'Adya, G-single: all reads of a transaction see one state',
+    breaks: 'a read that waits for log time keeps the first key from before the wait',
+    patches: [
+      {
+        file: 'packages/replica/src/reads/view-reads.ts',
+        find: '    let answer = {};',
+        replace: `    let answer = {};
+    const fresh = view.read.bind(view);
+    view.read = (id) => {
+      query.first ??= { id, found: fresh(id, true) };
+      return query.first.id === id && query.first.found ? query.first.found : fresh(id, true);
+    };`,
+      },
+    ],
+    options: { redis: true, faults: [] },
+    foundBy,
+  },
+  {
+    name: 'Redis command executed twice',
+    source: 'Raft thesis §6.3: duplicates are detected by request identity',
+    breaks: 'effects are logged without the identity of their request, so a resent request is executed again',
+    patches: [
+      {
+        file: 'packages/replica/src/writes/execution-round.ts',
+        find: 'replaced.push({ identity,',
+        replace: 'replaced.push({ identity: undefined,',
+      },
+    ],
+    options: { redis: true, faults: ['loss', 'kill', 'transfer'] },
+    foundBy,
+  },
+  {
+    name: 'Redis effects of a stale leader',
+    source: 'effects are valid only on the state that they were computed from',
+    breaks: 'a deposed leader executes the requests that it holds, and forwards their effects to its successor',
+    patches: [
+      {
+        file: sequencer,
+        find: '      this.#requests.clear();',
+        replace:
+          '      if (raft.lead === 0 || !isReady()) return;\n      void this.#runRound();\n      this.#requests.clear();',
+      },
+      {
+        file: 'packages/replica/src/driver/driver.ts',
+        find: 'this.#stopped || !raft.isLeader',
+        replace: 'this.#stopped',
+      },
+      noRevisionCheck,
+    ],
+    options: { redis: true, faults: ['isolation', 'pause', 'transfer'] },
+    foundBy,
+  },
+  {
+    name: 'Redis effects on top of a skipped duplicate',
+    source: 'effects are valid only on the state that they were computed from',
+    breaks: 'the leader executes a resent request again, and later effects include what the state machine then skips',
+    setting: [
+      {
+        file: 'packages/replica/src/writes/execution-round.ts',
+        find: ' && this.#machine.replyTo(identity) === undefined',
+        replace: '',
+      },
+    ],
+    patches: [noRevisionCheck],
+    options: { redis: true, faults: ['duplication', 'delay', 'transfer'] },
+    foundBy,
+  },
+];

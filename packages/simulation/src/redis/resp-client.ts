@@ -1,0 +1,67 @@
+/** Undefined: the connection ended first. */
+export type Resp = string | number | null | Error | undefined | readonly Resp[];
+
+/** A minimal RESP2 client over any transport. Unlike client libraries, it never sends a command again. */
+export class RespClient {
+  isClosed = false;
+  readonly #write: (text: string) => void;
+  readonly #waiting: ((reply: Resp) => void)[] = [];
+  #unsent = '';
+  #received = '';
+  #at = 0;
+
+  constructor(write: (text: string) => void) {
+    this.#write = write;
+  }
+
+  /** The commands of one turn leave in one write. Arguments are ASCII. */
+  send(...args: readonly string[]): Promise<Resp> {
+    if (this.isClosed) return Promise.resolve(undefined);
+    if (this.#unsent === '') {
+      queueMicrotask(() => {
+        this.#write(this.#unsent);
+        this.#unsent = '';
+      });
+    }
+    this.#unsent += `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  onData(text: string): void {
+    this.#received += text;
+    for (;;) {
+      this.#at = 0;
+      const reply = this.#parse();
+      if (reply === undefined) return;
+      this.#received = this.#received.slice(this.#at);
+      this.#waiting.shift()?.(reply);
+    }
+  }
+
+  onClose(): void {
+    this.isClosed = true;
+    for (const resolve of this.#waiting.splice(0)) resolve(undefined);
+  }
+
+  /** Undefined until the whole reply has arrived. Values contain no line ends. */
+  #parse(): Resp {
+    const line = this.#line();
+    if (line === undefined) return undefined;
+    const rest = line.slice(1);
+    if (line[0] === '+') return rest;
+    if (line[0] === '-') return new Error(rest);
+    if (line[0] === ':') return Number(rest);
+    if (rest === '-1') return null;
+    if (line[0] === '$') return this.#line();
+    const items = Array.from({ length: Number(rest) }, () => this.#parse());
+    return items.includes(undefined) ? undefined : items;
+  }
+
+  #line(): string | undefined {
+    const start = this.#at;
+    const end = this.#received.indexOf('\r\n', start);
+    if (end < 0) return undefined;
+    this.#at = end + 2;
+    return this.#received.slice(start, end);
+  }
+}

@@ -1,0 +1,40 @@
+import { localPrincipal, Requester } from '@holdfast/frontend';
+import type { Machine } from '../process/machine.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import type { RedisTarget } from './redis-workload.ts';
+import { RespClient } from './resp-client.ts';
+
+/** All clients send at the start of a period, so that few commands make many races. */
+const periodMs = 400;
+const spreadMs = 8;
+
+export function simulatedTarget({ scheduler }: World, machines: readonly Machine[], random: Random): RedisTarget {
+  return {
+    nowMs: () => scheduler.nowMs,
+    sleep: (durationMs) => scheduler.sleep(durationMs),
+    pause: () =>
+      scheduler.sleep((random.chance(0.3) ? 0 : periodMs - (scheduler.nowMs % periodMs)) + random.between(0, spreadMs)),
+    connect() {
+      const machine = random.pick(machines);
+      const redis = machine.node?.redis;
+      const client = redis?.connect() ?? new RespClient(() => {});
+      if (redis === undefined) client.onClose();
+      else machine.onDeath(() => client.onClose());
+      return client;
+    },
+    withNative: (use) =>
+      new Promise((resolve, reject) => {
+        const machine = random.pick(machines);
+        const requests = machine.node?.redis?.requests;
+        if (requests === undefined) throw new Error('the node is down');
+        const forget = machine.onDeath(() => reject(new Error('the node died')));
+        machine.life?.enter(
+          () =>
+            void use(new Requester(requests, localPrincipal('native')))
+              .then(resolve, reject)
+              .finally(forget),
+        );
+      }),
+  };
+}
