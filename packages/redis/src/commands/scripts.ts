@@ -95,9 +95,7 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
 /** Returns the script's SHA-1. */
 function compile(source: Buffer): string {
   if (source.length > scriptBytesMax) {
-    throw new ReplyError(
-      `ERR script is too long: at most ${scriptBytesMax} bytes are possible; pass data as arguments`,
-    );
+    throw new ReplyError(`ERR script is too long: the limit is ${scriptBytesMax} bytes; pass data as arguments`);
   }
   flagsOf(source);
   const sha = shaOf(source);

@@ -115,7 +115,7 @@ export class ReplyWriter {
     const wanted = this.#length + sizeBytes;
     if (wanted <= this.#buffer.length) return;
     if (wanted > replyBytesMax)
-      throw new RangeError(`a reply is longer than ${replyBytesMax} bytes: ask for less at once`);
+      throw new RangeError(`the reply exceeds the limit of ${replyBytesMax} bytes; request less data per command`);
     const larger = Buffer.allocUnsafeSlow(Math.max(wanted, this.#buffer.length * 2));
     this.#buffer.copy(larger, 0, 0, this.#length);
     this.#buffer = larger;
