@@ -225,6 +225,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1_000_000,
     load: async () => (await import('./redis-import.ts')).proveRedisImport,
   },
+  'redis-scripts': {
+    does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
+    passesIf: 'every script is aborted, nothing is written, and no election occurs',
+    minutes: 1,
+    size: 3,
+    load: async () => (await import('./redis-scripts.ts')).proveRedisScripts,
+  },
   'power-cuts': {
     does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',
     passesIf: 'no reply is wrong, and every round ends with three identical voters',

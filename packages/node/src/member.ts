@@ -39,7 +39,8 @@ export class Member {
       environment: { ...environment, report: log },
       executor: redisExecutor(parts.requests, {
         random: environment.random,
-        subscriberCount: (channel, database) => parts.redis?.subscriberCount(channel, database) ?? 0,
+        tickMs: parts.settings.tickMs,
+        subscriberCount: (channel, database) => parts.redis?.shared.counts.receivers(channel, database) ?? 0,
       }),
       peers: {
         send: (messages) => this.#network.links.send(messages),

@@ -53,6 +53,8 @@ export interface LocalState {
   /** Whether the state machine version in force has `execute` and `effects`. */
   canExecute(): boolean;
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
+  /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
+  visitIds(prefix: string, nowMs: number, visit: (id: string) => void): Promise<void>;
   /** Of a recent event. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, and how many replicas besides the leader are certain to have it. */

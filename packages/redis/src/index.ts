@@ -1,5 +1,6 @@
 /** The Redis port of a node. */
 export { CacheKeeper } from './caches/cache-keeper.ts';
+export { SharedState } from './cluster/shared-state.ts';
 export { redisExecutor } from './execution/leader.ts';
 export { RedisPort } from './redis-port.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';

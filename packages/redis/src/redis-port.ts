@@ -1,5 +1,5 @@
 /** The Redis port of a node: unchanged clients of Redis keep their keys in the cluster. */
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
@@ -8,10 +8,8 @@ import { problemOf, RequestError } from '@holdfast/protocol';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
-import { NumberedPlaces } from './connection/scan-places.ts';
 import { Dispatcher } from './execution/dispatcher.ts';
 import type { Publication } from './execution/keyspace.ts';
-import { Channels } from './messages/channels.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
@@ -30,7 +28,6 @@ export class RedisPort {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
   readonly #dispatcher: Dispatcher;
-  readonly #places = new NumberedPlaces(randomInt(2 ** 20));
   readonly #connections = new Map<number, Connection>();
   readonly #writer = new ReplyWriter();
   readonly #subject: Subject;
@@ -47,7 +44,10 @@ export class RedisPort {
     this.#server = server;
     this.#sockets = new OpenSockets(server);
     this.#subject = subject;
-    this.#dispatcher = new Dispatcher(subject.soon, { random: subject.random, subscriberCount: this.subscriberCount });
+    this.#dispatcher = new Dispatcher(subject.soon, {
+      random: subject.random,
+      subscriberCount: (channel, database) => subject.shared.counts.receivers(channel, database),
+    });
     this.#facts = this.#makeFacts(statistics);
   }
 
@@ -77,9 +77,6 @@ export class RedisPort {
   static unbound(subject: Subject, statistics: Statistics): RedisPort {
     return new RedisPort(createServer(), subject, statistics);
   }
-
-  readonly subscriberCount = (channel: Buffer, database: number): number =>
-    this.#facts.channels.count(channel, database);
 
   readonly #publish = ({ channel, message, database }: Publication): void => {
     this.#subject.publishElsewhere(channel, message, database);
@@ -138,7 +135,6 @@ export class RedisPort {
       facts: this.#facts,
       authenticator: this.#subject.authenticator,
       dispatcher: this.#dispatcher,
-      places: this.#places,
       publish: this.#publish,
       requests: this.#subject.requests,
       flushSoon: this.#flushSoon,
@@ -176,10 +172,12 @@ export class RedisPort {
 
   #makeFacts(statistics: Statistics): PortFacts {
     const port = this;
-    const channels = new Channels();
+    const { shared } = this.#subject;
+    const { channels } = shared;
     const { requests, report } = this.#subject;
     const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
     return {
+      shared,
       channels,
       keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
       publishElsewhere: this.#subject.publishElsewhere,

@@ -1,4 +1,5 @@
 import type { Backend } from '@holdfast/frontend';
+import type { SharedState } from './cluster/shared-state.ts';
 
 /** The Redis port of another node. */
 export interface OtherPort {
@@ -10,6 +11,7 @@ export interface OtherPort {
 
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
 export interface Subject extends Backend {
+  readonly shared: SharedState;
   /** Of the other nodes that serve now. It never fails. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
   /** Hands a message to the subscribers of the other nodes, at most once. */

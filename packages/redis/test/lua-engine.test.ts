@@ -1,16 +1,23 @@
 import assert from 'node:assert/strict';
 import { LuaEngine, type ScriptEnvironment } from '../src/lua/engine.ts';
+import { TimeLimit } from '../src/lua/time-limit.ts';
 import type { Reply } from '../src/protocol/reply.ts';
 
 describe('the Lua sandbox', () => {
   let nowMs = 0;
   let stepMs = 0;
-  const engine = new LuaEngine('7.2.4', () => {
+  const engine = new LuaEngine('7.2.4');
+  const monotonicMs = (): number => {
     nowMs += stepMs;
     return nowMs;
-  });
+  };
   const run = (source: string, call: ScriptEnvironment['call'] = () => null, args: Buffer[] = []): Reply =>
-    engine.run(Buffer.from(source), args, 0, { call, permits: () => true, random: () => 0.5 });
+    engine.run(Buffer.from(source), args, 0, {
+      call,
+      limit: new TimeLimit({ monotonicMs }),
+      permits: () => true,
+      random: () => 0.5,
+    });
 
   afterEach('runs the next script', () => {
     stepMs = 0;
@@ -37,6 +44,12 @@ describe('the Lua sandbox', () => {
       assert.throws(() => run(source), /exceeded the time limit/);
     });
   }
+
+  it('allows more time for many commands, up to a cap', () => {
+    stepMs = 0.025;
+    assert.equal(run('for i = 1, 10000 do redis.call("ping") end return 1'), 1n);
+    assert.throws(() => run('while true do redis.call("ping") end'), /time limit of 400 ms/);
+  });
 
   it('does not fail a script for one pause of the process', () => {
     const pause = (): Reply => {

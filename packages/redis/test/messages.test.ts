@@ -104,8 +104,10 @@ describe('subscribers of the Redis port', function () {
   it('get what is published at another node once and in order, up to the longest message', async () => {
     const heard = await listen('news');
     const publisher = open(there);
-    const texts = Array.from({ length: 500 }, (_, i) => String(i).padEnd(i % 100 === 50 ? 524_288 : 0));
-    await assert.rejects(publisher.publish('news', 'x'.repeat(524_289)), /message is too long/);
+    const texts = Array.from({ length: 500 }, (_, i) =>
+      String(i).padEnd(i === 250 ? 8_388_608 : i % 100 === 50 ? 600_000 : 0),
+    );
+    await assert.rejects(publisher.publish('news', 'x'.repeat(8_388_609)), /message is too long/);
     await Promise.all(texts.map((text) => publisher.publish('news', text)));
     assert.ok((await heard(500)).every((line, i) => line === `news ${texts[i]}`));
   });

@@ -76,6 +76,10 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     return version >= versions.ofCommand(operationCodes.execute, noBody);
   }
 
+  async visitIds(prefix: string, nowMs: number, visit: (id: string) => void): Promise<void> {
+    await this.#ports.machine().count({ prefix }, nowMs, visit);
+  }
+
   causeOf(id: string, revision: number): ChangeCause | undefined {
     return this.#ports.machine().recent.causeOf(id, revision);
   }

@@ -307,11 +307,11 @@ export class SessionMachine {
   }
 
   /** Without a filter it reads nothing, and includes expired sessions that are not yet swept: sweep first. */
-  async count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs): Promise<number> {
+  async count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs, visit?: (id: string) => void): Promise<number> {
     const { counters } = this.#state;
     if (Object.values(filter).every((value) => value === undefined)) return counters.totalSessions();
     this.#refuseScans();
-    return this.#lister.count(filter, nowMs);
+    return this.#lister.count(filter, nowMs, visit);
   }
 
   /** Totals from the counters; like `count`, with what is not yet swept. */

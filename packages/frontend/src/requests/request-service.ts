@@ -51,6 +51,7 @@ const detached: RequestSink = {
 const noState: LocalState = {
   canExecute: () => false,
   submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
+  visitIds: () => Promise.reject(new RequestError(starting)),
   causeOf: () => undefined,
   committed: () => ({ index: 0, replicas: 0 }),
 };

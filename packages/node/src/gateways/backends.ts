@@ -3,7 +3,7 @@ import type { Backend } from '@holdfast/frontend';
 import type { HttpBackend } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
-import type { Subject as RedisBackend } from '@holdfast/redis';
+import { type Subject as RedisBackend, SharedState } from '@holdfast/redis';
 import { atTurnEnd } from '@holdfast/transport';
 import type { Member } from '../member.ts';
 import { processGauges } from '../meters/process-gauges.ts';
@@ -33,9 +33,21 @@ export function httpBackend(backend: Backend, current: CurrentNode, meters: Mete
   };
 }
 
-export function redisBackend(backend: Backend, current: CurrentNode): RedisBackend {
+export function sharedRedisState(current: CurrentNode): SharedState {
+  return new SharedState(
+    {
+      reachable: () => current.member?.redisPeers.sharingState() ?? [],
+      request: (nodeId, body) =>
+        current.member?.redisPeers.askState(nodeId, body) ?? Promise.reject(new Error(starting)),
+    },
+    Math.random,
+  );
+}
+
+export function redisBackend(backend: Backend, current: CurrentNode, shared: SharedState): RedisBackend {
   return {
     ...backend,
+    shared,
     soon: atTurnEnd,
     random: Math.random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],

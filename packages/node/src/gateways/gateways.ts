@@ -11,7 +11,7 @@ import type { Member } from '../member.ts';
 import type { EmbeddedNode, ServingNode } from '../running-node.ts';
 import { createAuthenticator, replaceRootSecrets } from '../start/authentication.ts';
 import { systemClock } from '../system-clock.ts';
-import { type CurrentNode, httpBackend, redisBackend } from './backends.ts';
+import { type CurrentNode, httpBackend, redisBackend, sharedRedisState } from './backends.ts';
 import type { OwnRedisPort } from './redis-peers.ts';
 
 /** Where a node answers HTTP and the Redis protocol, through all its lives. */
@@ -21,6 +21,7 @@ export class Gateways {
   readonly authenticator: Authenticator;
   readonly #config: NodeConfig;
   readonly #current: CurrentNode = { member: undefined, node: undefined };
+  readonly #shared = sharedRedisState(this.#current);
   #areOpen = false;
   #isClosing = false;
   #http: HttpPort | undefined;
@@ -72,7 +73,7 @@ export class Gateways {
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
     }
     if (redis === undefined) return;
-    const subject = redisBackend(backend, this.#current);
+    const subject = redisBackend(backend, this.#current, this.#shared);
     const port = await RedisPort.open(redis, subject, { meter: this.meters.redis, keyspace: this.#keyspace });
     this.#redis = port;
     this.meters.facts.provide('redis-listener', () => ({
@@ -104,7 +105,7 @@ export class Gateways {
         return { address, isAdvertised: advertised !== undefined };
       },
       sentinel: () => this.#sentinelAddress(nodeAddress),
-      subscriberCount: (channel, database) => this.#redis?.subscriberCount(channel, database) ?? 0,
+      shared: this.#shared,
       deliver: (published) => this.#redis?.deliver(...published),
     };
   }
@@ -120,6 +121,7 @@ export class Gateways {
   /** The node that serves now, with its ports. */
   serve(node: ServingNode): EmbeddedNode {
     this.#current.node = node;
+    this.#shared.start(systemClock);
     this.#caches = this.#keepCaches(node);
     void this.#sentinel?.refresh();
     // Counts the keys now, so that the first INFO does not wait for it.
@@ -189,6 +191,7 @@ export class Gateways {
   async #closeRedis(): Promise<void> {
     this.#isClosing = true;
     this.#caches?.stop();
+    this.#shared.stop();
     await this.#sentinel?.close();
     await this.#redis?.close();
   }

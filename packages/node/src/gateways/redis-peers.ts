@@ -2,13 +2,14 @@
 
 import { RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import type { Endpoints, OtherPort } from '@holdfast/redis';
-import type { PeerQueries, Published } from '../peers/peer-query.ts';
+import type { Endpoints, OtherPort, SharedState } from '@holdfast/redis';
+import type { PeerQueries } from '../peers/peer-query.ts';
+import type { Published } from '../peers/redis-codecs.ts';
 
 const ASK_MS = 1_000;
 const PUBLISH_MS = 3_000;
 /** What waits for one member. Beyond it, messages are lost to that member. */
-const WAITING_BYTES_MAX = 8 * 1_048_576;
+const WAITING_BYTES_MAX = 32 * 1_048_576;
 /** With the longest message on top, it still fits into one question. */
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 64;
@@ -19,7 +20,7 @@ export interface OwnRedisPort {
   readonly offer: () => OtherPort | null;
   /** Null: there is no Sentinel port. */
   readonly sentinel: () => string | null;
-  readonly subscriberCount: (channel: Buffer, database: number) => number;
+  readonly shared: SharedState;
   readonly deliver: (published: Published) => void;
 }
 
@@ -55,6 +56,7 @@ export class RedisPeers {
       this.#endpoints.set(from, endpoints);
       return this.#own();
     });
+    if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.answer(from, body));
     queries.handle('redis-port', () => own?.offer() ?? null);
     for (const kind of ['publish', 'publish-in-database'] as const) {
       queries.handle(kind, ({ messages }) => {
@@ -62,6 +64,15 @@ export class RedisPeers {
         return {};
       });
     }
+  }
+
+  /** The reachable peers that answer `askState`. */
+  sharingState(): readonly NodeId[] {
+    return this.#version() >= 3 ? this.#linked() : [];
+  }
+
+  askState(nodeId: NodeId, body: Uint8Array): Promise<Uint8Array> {
+    return this.#queries.ask(nodeId, { kind: 'redis-state', body }, ASK_MS);
   }
 
   async otherPorts(): Promise<readonly OtherPort[]> {

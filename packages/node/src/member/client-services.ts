@@ -50,6 +50,7 @@ function clientBirthTimeMs({ replica, isServing }: MemberContext): number {
 function localStateOf({ replica: { requests }, notReady }: MemberContext): LocalState {
   return {
     canExecute: () => requests.canExecute(),
+    visitIds: (prefix, nowMs, visit) => requests.visitIds(prefix, nowMs, visit),
     causeOf: (id, revision) => requests.causeOf(id, revision),
     committed: () => requests.committed(),
     submitView(query, timeoutMs, target) {

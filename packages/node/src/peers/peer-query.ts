@@ -14,7 +14,6 @@ import {
   RequestError,
 } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
-import type { Endpoints, OtherPort } from '@holdfast/redis';
 import { type Clock, type LogPlace, PeerError } from '@holdfast/replica';
 import type { LogEntry } from '@holdfast/sessions';
 import type { Channel, Host } from '@holdfast/transport';
@@ -27,19 +26,19 @@ import {
 } from '../members/join-protocol.ts';
 import type { Member, MemberDirectory } from '../members/member-directory.ts';
 import { Conversation } from './conversation.ts';
-import { redisEndpointsCodec } from './redis-endpoints-codec.ts';
+import type { QueryCodec } from './query-codec.ts';
+import { type RedisQuestions, redisCodecs } from './redis-codecs.ts';
 
 export const peerQueryProtocol = '/holdfast/peer/1';
 const version = 1;
+/** From an unknown peer. A member may send a large published message. */
 const questionBytesMax = 1_048_576;
 const servedMax = 64;
 const requestTimeoutMs = 5_000;
 const confirmTimeoutMs = 2_000;
 
-export type Published = readonly [channel: Uint8Array, message: Uint8Array, database: number | null];
-
 /** What members ask each other, and what they answer. */
-export interface PeerQuestions {
+export interface PeerQuestions extends RedisQuestions {
   /** Shard hashes of the far node as of exactly this applied index; it waits until it is there. */
   'hashes-at': { question: { readonly index: LogIndex }; answer: { readonly shardHashes: readonly string[] } };
   /** Whether replicated state there shows this member. */
@@ -58,13 +57,6 @@ export interface PeerQuestions {
   'allocate-member': { question: JoinRequest; answer: JoinReply };
   /** The far node is about to be stopped. The first release does not know this question. */
   drain: { question: { readonly forMs: number }; answer: Record<never, never> };
-  /** Where the far node takes clients of Redis now. Earlier releases know neither this question nor the next. */
-  'redis-port': { question: Record<never, never>; answer: OtherPort | null };
-  /** Exchanges Redis and Sentinel addresses. Since 0.2.0. */
-  'redis-endpoints': { question: Endpoints; answer: Endpoints };
-  /** For the subscribers of its Redis port. The second form adds the publisher's database, for scoped subscribers. */
-  publish: { question: { readonly messages: readonly Published[] }; answer: Record<never, never> };
-  'publish-in-database': PeerQuestions['publish'];
 }
 export type PeerQuestionKind = keyof PeerQuestions;
 type Handler<K extends PeerQuestionKind> = (
@@ -72,12 +64,7 @@ type Handler<K extends PeerQuestionKind> = (
   from: NodeId,
 ) => Promise<PeerQuestions[K]['answer']> | PeerQuestions[K]['answer'];
 
-interface Codec<K extends PeerQuestionKind> {
-  readonly ask: (question: PeerQuestions[K]['question']) => readonly Packed[];
-  readonly readQuestion: (fields: Fields) => PeerQuestions[K]['question'];
-  readonly answer: (answer: PeerQuestions[K]['answer']) => readonly Packed[];
-  readonly readAnswer: (fields: Fields) => PeerQuestions[K]['answer'];
-}
+type Codec<K extends PeerQuestionKind> = QueryCodec<PeerQuestions[K]>;
 
 const codecs: { readonly [K in PeerQuestionKind]: Codec<K> } = {
   'hashes-at': {
@@ -136,35 +123,7 @@ const codecs: { readonly [K in PeerQuestionKind]: Codec<K> } = {
     answer: () => [],
     readAnswer: () => ({}),
   },
-  'redis-port': {
-    ask: () => [],
-    readQuestion: () => ({}),
-    answer: (port) => (port === null ? [] : [port.address, port.isAdvertised]),
-    readAnswer: (fields) =>
-      fields.left === 0 ? null : { address: fields.text('address'), isAdvertised: fields.boolean('isAdvertised') },
-  },
-  'redis-endpoints': redisEndpointsCodec,
-  'publish-in-database': {
-    ask: ({ messages }) => messages.flat(),
-    readQuestion: (fields) => {
-      const messages: Published[] = [];
-      while (fields.left > 0)
-        messages.push([fields.bytes('channel'), fields.bytes('message'), fields.integerOrNull('database')]);
-      return { messages };
-    },
-    answer: () => [],
-    readAnswer: () => ({}),
-  },
-  publish: {
-    ask: ({ messages }) => messages.flatMap((published) => published.slice(0, 2)),
-    readQuestion: (fields) => {
-      const messages: Published[] = [];
-      while (fields.left > 0) messages.push([fields.bytes('channel'), fields.bytes('message'), null]);
-      return { messages };
-    },
-    answer: () => [],
-    readAnswer: () => ({}),
-  },
+  ...redisCodecs,
 };
 
 export interface PeerQueriesOptions {
@@ -268,7 +227,8 @@ export class PeerQueries {
   }
 
   async #serve(channel: Channel): Promise<void> {
-    const { clock, log } = this.#options;
+    const { clock, log, directory } = this.#options;
+    if (directory.byPeerId(channel.remote.peerId) !== undefined) channel.frameBytesMax = limits.frameBytesMax;
     const conversation = new Conversation(channel, clock);
     if (this.#conversations.size >= servedMax) {
       conversation.abort(new PeerError('REFUSED', 'too many concurrent peer queries'));
@@ -293,7 +253,8 @@ export class PeerQueries {
 
   async #answer(frame: Uint8Array, peerId: string): Promise<readonly Packed[]> {
     const { clusterId, directory } = this.#options;
-    const fields = open(frame, questionBytesMax);
+    const from = directory.byPeerId(peerId);
+    const fields = open(frame, from === undefined ? questionBytesMax : limits.frameBytesMax);
     if (fields.integer('version') !== version) {
       throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: 'the members use incompatible protocol versions' });
     }
@@ -301,7 +262,6 @@ export class PeerQueries {
     if (askedIn !== clusterId) {
       throw new RequestError({ code: 'WRONG_CLUSTER', expected: askedIn, actual: clusterId });
     }
-    const from = directory.byPeerId(peerId);
     if (from === undefined || directory.isRemoved(from.nodeId)) {
       throw new RequestError({
         code: 'NOT_AUTHORISED',

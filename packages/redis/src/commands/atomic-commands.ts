@@ -4,14 +4,14 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Keyspace } from '../execution/keyspace.ts';
-import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { keyOf } from '../values/ids.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { checkFlush } from './databases.ts';
 import { matches } from './glob.ts';
 import { everything, prefixesFor } from './key-search.ts';
-import { audit, requireChannel, requireDatabase } from './permissions.ts';
+import { checkPublish } from './messages.ts';
+import { audit, requireDatabase } from './permissions.ts';
 import { optionsIn } from './scan.ts';
 import { timeReply } from './server.ts';
 import { redisVersion } from './server-info.ts';
@@ -92,10 +92,7 @@ function flush(keyspace: Keyspace, call: Call): Reply {
 function publish(keyspace: Keyspace, call: Call): Reply {
   const { requester } = call;
   const [channel, message] = [call.bytes(1), call.bytes(2)];
-  requireChannel(requester, 'publish', channel);
-  if (channel.length > channelBytesMax || message.length > messageBytesMax) {
-    throw new ReplyError(`ERR a channel has at most ${channelBytesMax} bytes, and a message ${messageBytesMax}`);
-  }
+  checkPublish(requester, channel, message);
   const database = requester.principal.scope?.db ?? call.database;
   keyspace.publish({ channel, message, database });
   return keyspace.environment.subscriberCount(channel, database);

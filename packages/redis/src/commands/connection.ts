@@ -35,7 +35,7 @@ function select(session: ClientSession, args: readonly Buffer[]): Reply {
 }
 
 async function auth(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
-  await session.login.authenticate(...loginIn(args));
+  await authenticate(session, ...loginIn(args));
   return ok;
 }
 
@@ -79,7 +79,7 @@ export function greetingIn(args: readonly Buffer[]): Greeting {
 
 async function hello(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
   const { version = session.version, login, name } = greetingIn(args);
-  if (login !== undefined) await session.login.authenticate(...login);
+  if (login !== undefined) await authenticate(session, ...login);
   if (session.principal === undefined) {
     throw new ReplyError(
       'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
@@ -125,6 +125,10 @@ function reset(session: ClientSession): Reply {
 const echo: ConnectionCommand['run'] = (_, args) => args[1] ?? null;
 
 const anyone = { kind: 'connection', access: 'monitor', isForAnyone: true } as const;
+
+function authenticate(session: ClientSession, user: string, password: Uint8Array): Promise<void> {
+  return session.login.authenticate(user, password).finally(() => session.port.channels.principalChanged(session));
+}
 
 export const connection: readonly ConnectionCommand[] = [
   { ...anyone, name: 'auth', arity: -2, isAlone: true, run: auth },

@@ -1,5 +1,6 @@
 import type { Requester } from '@holdfast/frontend';
 import type { AccessLevel } from '@holdfast/protocol';
+import type { ScanCursors } from '../cluster/scan-cursors.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Transaction } from '../connection/transaction.ts';
 import type { Reply } from '../protocol/reply.ts';
@@ -41,21 +42,7 @@ export interface DatabaseCommand extends Named {
 export interface Database {
   readonly requester: Requester;
   readonly number: number;
-  readonly places: ScanPlaces;
-}
-
-/** How far a scan came. */
-export interface ScanPlace {
-  /** Which of the beginnings that ids of such keys have. */
-  readonly prefix: number;
-  /** Within its list. */
-  readonly cursor: string | null;
-}
-
-/** Remembers places of scans, since clients can keep a number only. */
-export interface ScanPlaces {
-  keep(place: ScanPlace): number;
-  find(number: number): ScanPlace | undefined;
+  readonly cursors: ScanCursors;
 }
 
 /** A command on keys that depends on something that the executing node may lack, such as the text of a script. */

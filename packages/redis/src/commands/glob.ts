@@ -1,5 +1,8 @@
 /** Patterns of keys: `*`, `?`, `[a-z]`, `[^a]`, and `\` before a character that means itself. Bytes, whatever they mean. */
 
+import { ReplyError } from '../protocol/reply.ts';
+
+const segmentBytesMax = 1_024;
 const star = 0x2a;
 const question = 0x3f;
 const open = 0x5b;
@@ -7,6 +10,21 @@ const close = 0x5d;
 const backslash = 0x5c;
 const caret = 0x5e;
 const dash = 0x2d;
+
+/** What follows a star is compared at every offset of a key, so its length bounds the cost. @throws {ReplyError} */
+export function checkPattern(pattern: Buffer): void {
+  let starAt = Number.POSITIVE_INFINITY;
+  let isInClass = false;
+  for (let at = 0; at < pattern.length; at += 1) {
+    if (pattern[at] === backslash) at += 1;
+    else if (isInClass && pattern[at] !== close && pattern[at + 1] === dash) at += 2;
+    else if (pattern[at] === open || pattern[at] === close) isInClass = pattern[at] === open;
+    else if (pattern[at] === star && !isInClass) starAt = at;
+    if (at - starAt > segmentBytesMax) {
+      throw new ReplyError(`ERR pattern is too long: at most ${segmentBytesMax} bytes may follow each '*'`);
+    }
+  }
+}
 
 /** What every key begins with that matches. */
 export function literalStart(pattern: Buffer): Buffer {

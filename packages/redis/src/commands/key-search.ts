@@ -1,8 +1,10 @@
+import { mayUseKey } from '@holdfast/frontend';
 import { type Answers, type ListItem, limits, utf8Bytes } from '@holdfast/protocol';
+import { readView } from '../execution/requests.ts';
 import { keyOf, prefixesOf } from '../values/ids.ts';
 import { typeOf } from '../values/value.ts';
 import type { Database } from './definition.ts';
-import { literalStart, matches } from './glob.ts';
+import { checkPattern, literalStart, matches } from './glob.ts';
 
 const pageSize = 1_000;
 
@@ -30,6 +32,7 @@ export function prefixesFor(
   { number, requester }: Pick<Database, 'number' | 'requester'>,
   { pattern }: Search,
 ): readonly string[] {
+  checkPattern(pattern);
   const literal = literalStart(pattern);
   const scoped = Buffer.from(requester.principal.scope?.prefix ?? '');
   const [shorter, longer] = literal.length < scoped.length ? [literal, scoped] : [scoped, literal];
@@ -50,7 +53,22 @@ export async function* pagesOf(database: Database, search: Search): AsyncGenerat
   }
 }
 
+/** One unsorted pass over the local replica, once that is up to date. */
+async function keysMatching(database: Database, search: Search): Promise<Buffer[]> {
+  const { requester, number } = database;
+  const { nowMs } = await readView(requester, (view) => ({ nowMs: view.nowMs }));
+  const keys: Buffer[] = [];
+  for (const prefix of prefixesFor(database, search)) {
+    await requester.service.state.visitIds(prefix, nowMs, (id) => {
+      const key = keyOf(number, id);
+      if (key !== undefined && matches(search.pattern, key) && mayUseKey(requester.principal, id)) keys.push(key);
+    });
+  }
+  return keys;
+}
+
 export async function allKeys(database: Database, search: Search): Promise<Buffer[]> {
+  if (search.type === undefined) return keysMatching(database, search);
   const found: Buffer[][] = [];
   for await (const items of pagesOf(database, search)) found.push(keysIn(items, database, search));
   return found.flat();

@@ -1,16 +1,15 @@
 /** Publish and subscribe. */
 
+import type { Requester } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
-import type { Audience } from '../messages/channels.ts';
+import type { SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
-import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
+import { channelBytesMax, legacyMessageBytesMax, messageBytesMax } from '../protocol/limits.ts';
 import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ConnectionCommand } from './definition.ts';
-import { matches } from './glob.ts';
-import { maySeeClient, requireChannel } from './permissions.ts';
+import { checkPattern, matches } from './glob.ts';
+import { requireChannel } from './permissions.ts';
 import { unknownSubcommand } from './server.ts';
-
-type Kind = 'named' | 'patterns';
 
 const nothing = Buffer.alloc(0);
 
@@ -24,14 +23,15 @@ function confirmation(session: ClientSession, verb: string, name: string | undef
   return [verb, name === undefined ? null : Buffer.from(name, 'latin1'), session.subscriptions];
 }
 
-function subscribing(verb: string, kind: Kind): ConnectionCommand {
-  const run: ConnectionCommand['run'] = (session, args) => {
+function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
+  const run: ConnectionCommand['run'] = async (session, args) => {
     const { channels, keyEvents, sessions } = session.port;
     const names = args.slice(1).map(nameOf);
     // Patterns and keyspace notifications are filtered message by message.
     for (const name of kind === 'named' ? names : []) {
       if (!isAboutKeys(name)) requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
     }
+    if (kind === 'patterns') args.slice(1).forEach(checkPattern);
     channels[kind].checkRoom(session, names);
     const add = (name: string): readonly Reply[] => {
       channels[kind].add(session, name);
@@ -39,13 +39,15 @@ function subscribing(verb: string, kind: Kind): ConnectionCommand {
     };
     // The connection may have ended while the watch began.
     const subscribe = (): Reply => (sessions.has(session.id) ? new Push(names.map(add)) : null);
-    return names.some(isAboutKeys) ? keyEvents.whenWatching(subscribe) : subscribe();
+    const reply = names.some(isAboutKeys) ? await keyEvents.whenWatching(subscribe) : subscribe();
+    await session.port.shared.announceSubscriptions();
+    return reply;
   };
   return { kind: 'connection', name: verb, access: 'read', arity: -2, isForSubscribers: true, isAlone: true, run };
 }
 
-function unsubscribing(verb: string, kind: Kind): ConnectionCommand {
-  const run: ConnectionCommand['run'] = (session, args) => {
+function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
+  const run: ConnectionCommand['run'] = async (session, args) => {
     const { channels, keyEvents } = session.port;
     const names = args.length > 1 ? args.slice(1).map(nameOf) : [...channels[kind].of(session)];
     if (names.length === 0) return new Push([confirmation(session, verb, undefined)]);
@@ -54,41 +56,44 @@ function unsubscribing(verb: string, kind: Kind): ConnectionCommand {
       return confirmation(session, verb, name);
     });
     keyEvents.endIfUnwanted();
+    await session.port.shared.announceSubscriptions();
     return new Push(confirmations);
   };
-  return { kind: 'connection', name: verb, access: 'monitor', arity: -1, isForSubscribers: true, run };
+  return { kind: 'connection', name: verb, access: 'monitor', arity: -1, isForSubscribers: true, isAlone: true, run };
 }
 
-/** As in a Redis Cluster, it counts the subscribers of this node, and waits for no other. */
+/** @throws {ReplyError} */
+export function checkPublish(requester: Requester, channel: Buffer, message: Buffer): void {
+  requireChannel(requester, 'publish', channel);
+  nameOf(channel);
+  const bytesMax = requester.service.state.canExecute() ? messageBytesMax : legacyMessageBytesMax;
+  if (message.length > bytesMax) throw new ReplyError(`ERR message is too long: the limit is ${bytesMax} bytes`);
+}
+
 function publish(session: ClientSession, [, name = nothing, bytes = nothing]: readonly Buffer[]): Reply {
   const { port, requester } = session;
-  requireChannel(requester, 'publish', name);
-  if (bytes.length > messageBytesMax) {
-    throw new ReplyError(`ERR message is too long: the limit is ${messageBytesMax} bytes`);
-  }
+  checkPublish(requester, name, bytes);
   // Copies: a message that waits would keep all the bytes that came with it.
-  const [channel, message] = [Buffer.from(nameOf(name), 'latin1'), Buffer.from(bytes)];
+  const [channel, message] = [Buffer.from(name), Buffer.from(bytes)];
   const database = requester.principal.scope?.db ?? session.database;
   port.publishElsewhere(channel, message, database);
-  return port.channels.deliver(channel, message, database);
+  const receivers = port.shared.counts.receivers(channel, database);
+  port.channels.deliver(channel, message, database);
+  return receivers;
 }
 
 function pubsub({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
-  const { named, patterns } = port.channels;
-  const count = (audience: Audience | undefined): number =>
-    [...(audience?.subscribers ?? [])].filter(({ principal }) => maySeeClient(requester.principal, principal)).length;
-  const visible = ({ audiences }: typeof named): Audience[] =>
-    [...audiences.values()].filter((each) => count(each) > 0);
+  const { counts } = port.shared;
+  const { principal } = requester;
   const subcommand = String(args[1]).toLowerCase();
-  if (subcommand === 'numpat' && args.length === 2) return visible(patterns).length;
+  if (subcommand === 'numpat' && args.length === 2) return counts.names('patterns', principal).length;
   if (subcommand === 'numsub') {
-    return args.slice(2).flatMap((name) => [name, count(named.audiences.get(nameOf(name)))]);
+    return args.slice(2).flatMap((name) => [name, counts.subscribers(name, principal)]);
   }
   if (subcommand !== 'channels' || args.length > 3) throw unknownSubcommand('pubsub', args);
   const pattern = args[2] ?? Buffer.from('*');
-  return visible(named)
-    .map(({ bytes }) => bytes)
-    .filter((name) => matches(pattern, name));
+  checkPattern(pattern);
+  return counts.names('named', principal).filter((name) => matches(pattern, name));
 }
 
 export const messages: readonly ConnectionCommand[] = [

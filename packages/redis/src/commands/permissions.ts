@@ -33,14 +33,14 @@ export function requireChannel(requester: Requester, command: string, channel: B
 }
 
 /** A scope's channels start with its prefix. Those of keyspace notifications belong to no scope, so none can forge them. */
-export function mayUseChannel({ scope }: Principal, channel: Buffer): boolean {
+export function mayUseChannel({ scope }: Pick<Principal, 'scope'>, channel: Buffer): boolean {
   if (scope === undefined) return true;
   const name = channel.toString('latin1');
   return name.startsWith(Buffer.from(scope.prefix).toString('latin1')) && !name.startsWith('__key');
 }
 
 /** Whether a caller may see another connection and its subscriptions. */
-export function maySeeClient({ scope }: Principal, other: Principal | undefined): boolean {
+export function maySeeClient({ scope }: Principal, other: Pick<Principal, 'scope'> | undefined): boolean {
   return scope === undefined || (other?.scope?.db === scope.db && other.scope.prefix.startsWith(scope.prefix));
 }
 

@@ -1,7 +1,8 @@
 /** SCAN: the keys of a database, some at a time. */
 import { isRequestError, limits } from '@holdfast/protocol';
+import type { ScanPosition } from '../cluster/scan-cursors.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Database, ScanPlace } from './definition.ts';
+import type { Database } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { allKeys, everything, keysIn, prefixesFor, type Search } from './key-search.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
@@ -28,36 +29,39 @@ export function optionsIn(args: readonly Buffer[]): ScanOptions {
   return options;
 }
 
+const start: ScanPosition = { prefix: 0, cursor: null };
+
 /**
- * Clients keep a number, which stands for a place in the memory of this node. Another node, or this one after a start, does
- * not know it: there all that matches comes at once, so that a scan always ends and leaves nothing out.
+ * If no node knows the cursor, the scan starts over, which repeats keys but omits none. If that happens again, all keys
+ * come at once, so that a scan always ends.
  */
 export async function scan(database: Database, args: readonly Buffer[]): Promise<Reply> {
-  const { places } = database;
+  const { cursors } = database;
   const options = optionsIn(args);
-  const number = String(args[1]);
-  if (!/^\d{1,20}$/.test(number)) throw new ReplyError('ERR invalid cursor');
-  const place = number === '0' ? { prefix: 0, cursor: null } : places.find(Number(number));
-  if (place === undefined) return ['0', await allKeys(database, options)];
-  try {
-    const { found, next } = await scanFrom(database, options, place);
-    return [next === undefined ? '0' : String(places.keep(next)), found];
-  } catch (error) {
-    if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
-    // It was asked for with another pattern before, whose places are others.
-    return ['0', await allKeys(database, options)];
-  }
+  if (!/^\d{1,20}$/.test(String(args[1]))) throw new ReplyError('ERR invalid cursor');
+  const number = Number(args[1]);
+  const position = number === 0 ? start : await cursors.find(number);
+  const page = position && (await scanFrom(database, options, position).catch(ignoreForeignCursor));
+  const hasRestarted = number % 2 === 1;
+  if (page === undefined && hasRestarted) return ['0', await allKeys(database, options)];
+  const { found, next } = page ?? (await scanFrom(database, options, start));
+  return [next === undefined ? '0' : String(cursors.issue(next, hasRestarted || page === undefined)), found];
+}
+
+/** The cursor of another pattern or scope. */
+function ignoreForeignCursor(error: unknown): undefined {
+  if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
 }
 
 async function scanFrom(
   database: Database,
   options: ScanOptions,
-  place: ScanPlace,
-): Promise<{ readonly found: readonly Buffer[]; readonly next: ScanPlace | undefined }> {
+  position: ScanPosition,
+): Promise<{ readonly found: readonly Buffer[]; readonly next: ScanPosition | undefined }> {
   const found: Buffer[] = [];
   const prefixes = prefixesFor(database, options);
   let left = Math.min(options.count, limits.listLimitMax);
-  let { prefix, cursor } = place;
+  let { prefix, cursor } = position;
   for (; prefix < prefixes.length; prefix += 1) {
     if (left <= 0) return { found, next: { prefix, cursor } };
     const filter = { prefix: prefixes[prefix] ?? '' };

@@ -1,13 +1,15 @@
 /** Scripts in Lua: run here over the same functions as other commands, so they never become part of the replicated state. */
 
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
-import { BoundedCache } from '../bounded-cache.ts';
+import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
-import { LuaEngine, shaOf } from '../lua/engine.ts';
+import { timeScripts, whenScriptsMayRun } from '../execution/script-pacing.ts';
+import { LuaEngine, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
 import { flagsOf } from '../lua/shebang.ts';
+import { TimeLimit } from '../lua/time-limit.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Call, KeyCommand, KeyPlaces } from './call.ts';
-import type { Command, ConnectionCommand } from './definition.ts';
+import type { Command } from './definition.ts';
 import { idsOfKeys } from './key-places.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 import { audit, mayUseChannel } from './permissions.ts';
@@ -15,12 +17,13 @@ import { scriptCaller } from './script-calls.ts';
 import { unknownSubcommand } from './server.ts';
 import { redisVersion } from './server-info.ts';
 
-const scriptsBytesMax = 4 * 1_048_576;
 const scriptBytesMax = 262_144;
 
 const noScript = 'NOSCRIPT No matching script. Please use EVAL.';
 
-const lua = new LuaEngine(redisVersion, () => performance.now());
+const lua = new LuaEngine(redisVersion);
+/** The scripts of a transaction share one. */
+const timeLimits = new WeakMap<Keyspace, TimeLimit>();
 
 /** Keys stand behind their number. */
 function keys(args: readonly Buffer[]): KeyPlaces {
@@ -31,52 +34,62 @@ function keys(args: readonly Buffer[]): KeyPlaces {
   return [3, 2 + Number(count), 1];
 }
 
-export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): readonly Command[] {
-  const scripts = new BoundedCache<string, Buffer>(scriptsBytesMax, ({ length }) => length + 256);
+/** Caches the script of EVAL, if it is valid. If not, executing it reports the error. */
+function bindText(args: readonly Buffer[], session: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
+  const { scripts } = session.port.shared;
+  const source = args[1] ?? Buffer.alloc(0);
+  if (source.length > scriptBytesMax || scripts.get(shaOf(source)) !== undefined) return args;
+  return compile(source, session)
+    .then(() => scripts.add(source))
+    .then(
+      () => args,
+      () => args,
+    );
+}
 
-  const remember = (source: Buffer): string => {
-    const sha = compile(source);
-    if (scripts.get(sha) === undefined) scripts.set(sha, Buffer.from(source));
-    return sha;
-  };
-  const evaluate: KeyCommand['run'] = (keyspace, call) => {
-    compile(call.bytes(1));
-    return run(call.bytes(1), keyspace, call, commandOf);
-  };
-  const evaluateKnown: KeyCommand['run'] = () => {
+/** Turns EVALSHA into EVAL, if any node has the script. */
+function bindSha(args: readonly Buffer[], { port }: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
+  const { scripts } = port.shared;
+  const sha = String(args[1]).toLowerCase();
+  const withText = (source: Buffer | undefined): readonly Buffer[] =>
+    source === undefined ? args : [Buffer.from(String(args[0]).replace(/sha/i, '')), source, ...args.slice(2)];
+  const cached = scripts.get(sha);
+  return cached === undefined ? scripts.fetch(sha).then(withText) : withText(cached);
+}
+
+async function script(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  const { scripts } = session.port.shared;
+  const subcommand = String(args[1]).toLowerCase();
+  const first = args[2];
+  if (subcommand === 'kill') throw new ReplyError('NOTBUSY No scripts in execution right now.');
+  if (subcommand === 'flush') {
+    if (!/^(a?sync)?$/i.test(args.slice(2).join(' ')))
+      throw new ReplyError('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
+    audit(session.requester, 'script|flush');
+    await scripts.clearEverywhere();
+    return ok;
+  }
+  if (subcommand !== 'load' && subcommand !== 'exists') throw unknownSubcommand('script', args);
+  if (first === undefined || (subcommand === 'load' && args.length > 3)) {
+    throw new ReplyError(`ERR wrong number of arguments for 'script|${subcommand}' command`);
+  }
+  if (subcommand === 'exists')
+    return (await scripts.existAnywhere(args.slice(2).map((sha) => String(sha).toLowerCase()))).map(Number);
+  await compile(first, session);
+  await scripts.addEverywhere(first);
+  return shaOf(first);
+}
+
+export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): readonly Command[] {
+  const evaluate: KeyCommand['run'] = (keyspace, call) => run(call.bytes(1), keyspace, call, commandOf);
+  const evaluateUnknown: KeyCommand['run'] = () => {
     throw new ReplyError(noScript);
   };
-  /** Caches the script of EVAL, and turns EVALSHA of a cached script into EVAL. */
-  const bind = (args: readonly Buffer[]): readonly Buffer[] => {
-    const [name, script = Buffer.alloc(0), ...rest] = args;
-    if (/sha/i.test(String(name))) {
-      const source = scripts.get(script.toString('latin1').toLowerCase());
-      return source === undefined ? args : [Buffer.from(String(name).replace(/sha/i, '')), source, ...rest];
-    }
-    try {
-      remember(script);
-    } catch {
-      // Executing it reports the error.
-    }
-    return args;
-  };
-
-  const script: ConnectionCommand['run'] = ({ requester }, args) => {
-    const subcommand = String(args[1]).toLowerCase();
-    if (subcommand === 'load' && args[2] !== undefined) return remember(args[2]);
-    if (subcommand === 'exists') return args.slice(2).map((sha) => (scripts.get(String(sha).toLowerCase()) ? 1 : 0));
-    if (subcommand === 'kill') throw new ReplyError('NOTBUSY No scripts in execution right now.');
-    if (subcommand !== 'flush') throw unknownSubcommand('script', args);
-    audit(requester, 'script|flush');
-    scripts.clear();
-    return ok;
-  };
-
   return [
-    { kind: 'keys', name: 'eval', arity: -3, keys, bind, access: 'write', run: evaluate },
-    { kind: 'keys', name: 'evalsha', arity: -3, keys, bind, access: 'write', run: evaluateKnown },
-    { kind: 'keys', name: 'eval_ro', arity: -3, keys, bind, access: 'read', run: evaluate },
-    { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, bind, access: 'read', run: evaluateKnown },
+    { kind: 'keys', name: 'eval', arity: -3, keys, bind: bindText, access: 'write', run: evaluate },
+    { kind: 'keys', name: 'evalsha', arity: -3, keys, bind: bindSha, access: 'write', run: evaluateUnknown },
+    { kind: 'keys', name: 'eval_ro', arity: -3, keys, bind: bindText, access: 'read', run: evaluate },
+    { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, bind: bindSha, access: 'read', run: evaluateUnknown },
     {
       kind: 'connection',
       name: 'script',
@@ -86,30 +99,40 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
         ['kill', 'admin'],
       ]),
       arity: -2,
+      isAlone: true,
       inTransaction: 'early',
       run: script,
     },
   ];
 }
 
-/** Returns the script's SHA-1. */
-function compile(source: Buffer): string {
+function compile(source: Buffer, { requester }: ClientSession): Promise<unknown> {
+  const { clock } = requester.service;
+  return whenScriptsMayRun(clock, () => {
+    check(source);
+    return timeScripts(clock, () => lua.compile(source, new TimeLimit(clock)));
+  });
+}
+
+/** Returns the script's flags. */
+function check(source: Buffer): readonly string[] | undefined {
   if (source.length > scriptBytesMax) {
     throw new ReplyError(`ERR script is too long: the limit is ${scriptBytesMax} bytes; pass data as arguments`);
   }
-  flagsOf(source);
-  const sha = shaOf(source);
-  lua.compile(source, sha);
-  return sha;
+  return flagsOf(source);
 }
 
 function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: Buffer) => Command | undefined): Reply {
-  const declaresNoWrites = flagsOf(source)?.includes('no-writes');
+  const declaresNoWrites = check(source)?.includes('no-writes');
   if (call.isRead && declaresNoWrites === false) {
     throw new ReplyError('ERR Can not execute a script with write flag using *_ro command.');
   }
   const caller = scriptCaller(keyspace, call, commandOf);
-  return lua.run(source, call.args.slice(3), Number(call.integer(2)), {
+  const { clock } = call.requester.service;
+  const limit = timeLimits.get(keyspace) ?? new TimeLimit(clock, keyspace.environment.tickMs);
+  timeLimits.set(keyspace, limit);
+  const environment: ScriptEnvironment = {
+    limit,
     random: keyspace.environment.random,
     call: (args) => {
       if (declaresNoWrites && args[0] !== undefined && commandOf(args[0])?.access === 'write') {
@@ -121,7 +144,8 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
       const command = args[0] && commandOf(args[0]);
       return command && permits(call, command, args);
     },
-  });
+  };
+  return timeScripts(clock, () => lua.run(source, call.args.slice(3), Number(call.integer(2)), environment));
 }
 
 function permits({ requester: { principal }, database }: Call, command: Command, args: readonly Buffer[]): boolean {

@@ -48,7 +48,7 @@ export interface ClientSession extends Subscriber {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts extends Pick<Subject, 'publishElsewhere'>, Statistics {
+export interface PortFacts extends Pick<Subject, 'publishElsewhere' | 'shared'>, Statistics {
   readonly channels: Channels;
   readonly keyEvents: KeyEvents;
   readonly sessions: ReadonlyMap<number, ClientSession>;

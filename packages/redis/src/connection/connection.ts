@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { isLoopback } from '@holdfast/base';
 import { type Authenticator, type Principal, Requester, type RequestService } from '@holdfast/frontend';
 import { Call } from '../commands/call.ts';
-import type { Command, ConnectionCommand, ScanPlaces } from '../commands/definition.ts';
+import type { Command, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
@@ -40,7 +40,6 @@ export interface ConnectionPorts {
   readonly requests: RequestService;
   readonly dispatcher: Dispatcher;
   readonly publish: (publication: Publication) => void;
-  readonly places: ScanPlaces;
   /** Calls `flush` when all that is ready now has been handled. */
   readonly flushSoon: (connection: Connection) => void;
   readonly onClose: () => void;
@@ -220,7 +219,7 @@ export class Connection implements ClientSession {
       else if (command.kind === 'connection') this.#ask(command, args);
       else
         this.#alone(async () =>
-          command.run({ requester: this.requester, number: this.database, places: this.#ports.places }, args),
+          command.run({ requester: this.requester, number: this.database, cursors: this.port.shared.cursors }, args),
         );
     } catch (error) {
       this.#refuse(error, transaction);
@@ -241,14 +240,21 @@ export class Connection implements ClientSession {
       this.#call(bound === undefined ? call : this.#callOf(bound));
       return;
     }
+    this.#pauseFor(
+      bound
+        .then((args) => this.#isEnding || this.#isClosed || this.#call(this.#callOf(args)))
+        .catch((error) => this.#refuse(error, this.transaction)),
+    );
+  }
+
+  /** Reads no further request until it has settled. */
+  #pauseFor(work: Promise<unknown>): void {
     this.#isBinding = true;
-    bound
-      .then((args) => this.#isEnding || this.#isClosed || this.#call(this.#callOf(args)))
-      .catch((error) => this.#refuse(error, this.transaction))
-      .finally(() => {
-        this.#isBinding = false;
-        this.#ports.flushSoon(this);
-      });
+    const resume = (): void => {
+      this.#isBinding = false;
+      this.#ports.flushSoon(this);
+    };
+    work.then(resume, resume);
   }
 
   #call(call: Call): void {
@@ -299,7 +305,9 @@ export class Connection implements ClientSession {
       return;
     }
     const run = (): Reply => command.run(this, args);
-    transaction.add(command.inTransaction === 'early' ? doneNow(run) : run, this.#socket.reader.requestBytes);
+    const early = command.inTransaction === 'early' ? replyOf(run) : undefined;
+    if (early instanceof Promise) this.#pauseFor(early);
+    transaction.add(early === undefined ? run : () => early, this.#socket.reader.requestBytes);
     this.#answer(queued);
   }
 
@@ -368,12 +376,10 @@ export class Connection implements ClientSession {
   }
 }
 
-/** Runs it, and keeps the reply for later. */
-function doneNow(run: () => Reply): () => Reply {
+function replyOf(run: () => Reply): Reply {
   try {
-    const reply = run();
-    return () => reply;
+    return run();
   } catch (error) {
-    return () => replyErrorOf(error, true);
+    return replyErrorOf(error, true);
   }
 }

@@ -9,6 +9,7 @@ import { getString, plainStores, setString } from './plain-strings.ts';
 import { isOwnFault, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { executeOnLeader, readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
+import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import { isRead, type Outcome, soleCall, type Unit } from './unit.ts';
 import { type Run, WriteGroups } from './write-groups.ts';
 
@@ -53,10 +54,19 @@ export class Dispatcher {
     const { requester, units, done } = run;
     const { clock } = requester.service;
     const environment = this.#environment;
-    readView(requester, (view) => executeRun(units, { view, clock, environment }, (outcomes) => outcomes), {
-      commands: units.length,
-    }).then(
-      (result) => (result instanceof ListingNeeded ? this.#writes.add(run) : done(result)),
+    readView(
+      requester,
+      (view) =>
+        mustPause(clock, units) ? [] : executeRun(units, { view, clock, environment }, (outcomes) => outcomes),
+      {
+        commands: units.length,
+      },
+    ).then(
+      (result) => {
+        if (result instanceof ListingNeeded) this.#writes.add(run);
+        else if (result.length === 0) void whenScriptsMayRun(clock, () => this.#read(run));
+        else done(result);
+      },
       (error) => done(failed(units, error)),
     );
   }

@@ -9,13 +9,14 @@ import type { ExecutionEnvironment } from './keyspace.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
 import { readView } from './requests.ts';
 import { executeRun } from './run.ts';
+import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import type { Outcome, Unit } from './unit.ts';
 
 const conflictsBeforePause = 3;
 const pauseMsMax = 20;
 const noListing = 'ERR keys cannot be listed in a script or transaction yet: upgrade every member of the cluster first';
 
-/** Undefined after a conflict: nothing was written. */
+/** Undefined after a conflict or a pause: nothing was written. */
 export async function attemptGuarded(
   requester: Requester,
   units: readonly Unit[],
@@ -27,10 +28,12 @@ export async function attemptGuarded(
     readView(
       requester,
       (view) =>
-        executeRun(units, { view, clock, environment }, (outcomes, keyspace) => ({
-          outcomes,
-          plan: checkPlan(keyspace.plan(), outcomes.length),
-        })),
+        mustPause(clock, units)
+          ? { isPaused: true }
+          : executeRun(units, { view, clock, environment }, (outcomes, keyspace) => ({
+              outcomes,
+              plan: checkPlan(keyspace.plan(), outcomes.length),
+            })),
       { stale, commands: 0 },
     );
   if (conflicts > conflictsBeforePause) {
@@ -42,6 +45,7 @@ export async function attemptGuarded(
   if (isStale && 'plan' in result && (result.plan.needsLatest || result.plan.operations.length === 0))
     result = await execute(false);
   if (result instanceof ListingNeeded) return [{ reply: new Abort(noListing) }];
+  if (!('plan' in result)) return whenScriptsMayRun(clock, () => undefined);
   const { plan, outcomes } = result;
   try {
     return plan.operations.length === 0 || (await commit(requester, plan)) ? outcomes : undefined;

@@ -10,6 +10,8 @@ const sizeBytesMax = 512 * 1_048_576;
 
 /** What commands may use besides keys, on whichever node executes them. */
 export interface ExecutionEnvironment {
+  /** Of Raft. A longer tick extends the time limit of scripts. */
+  readonly tickMs?: number | undefined;
   readonly random: () => number;
   readonly subscriberCount: (channel: Buffer, database: number) => number;
 }

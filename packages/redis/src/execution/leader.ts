@@ -15,6 +15,7 @@ import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { pastByteLimit } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
+import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import type { Unit } from './unit.ts';
 
 /** All writes of the cluster wait while a unit lists keys. */
@@ -27,8 +28,11 @@ export function redisExecutor(service: RequestService, environment: ExecutionEnv
   return (input, view) => {
     const units = decodeInput(input, service, executableOf);
     const context = { view, clock: service.clock, environment };
-    const result = effectsOf(units, context);
-    return result instanceof ListingNeeded ? withListings(units, context, result) : result;
+    const execute = (): Effects | Promise<Effects> => {
+      const result = effectsOf(units, context);
+      return result instanceof ListingNeeded ? withListings(units, context, result) : result;
+    };
+    return mustPause(service.clock, units) ? whenScriptsMayRun(service.clock, execute) : execute();
   };
 }
 
@@ -69,7 +73,7 @@ async function withListings(units: readonly Unit[], context: RunContext, first: 
     listings.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
     // A listing from memory does not yield to the event loop by itself.
     await new Promise<void>((resolve) => clock.after(0, resolve));
-    result = effectsOf(units, { ...context, listings });
+    result = await whenScriptsMayRun(clock, () => effectsOf(units, { ...context, listings }));
   }
   timer.cancel();
   return result;

@@ -56,7 +56,9 @@ export function encodeReply(reply: Reply, isResp3: boolean, parts: Uint8Array[] 
   if (typeof reply === 'string' || reply instanceof Uint8Array) scalar(tag.bulk, reply);
   else if (typeof reply === 'number' || typeof reply === 'bigint') {
     const bytes = Buffer.allocUnsafe(8);
-    bytes.writeBigInt64LE(BigInt(reply));
+    // BigInt arithmetic is slow, and most integers are small.
+    if (reply >= 0 && reply < 2 ** 32) bytes.writeUInt32LE(0, bytes.writeUInt32LE(Number(reply)));
+    else bytes.writeBigInt64LE(BigInt(reply));
     scalar(tag.integer, bytes);
   } else if (reply instanceof Status) scalar(tag.status, reply.text);
   else if (reply instanceof ReplyError) scalar(tag.error, reply.message);

@@ -10,15 +10,15 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { exceed, type Host, type Image, Machine } from './machine.ts';
 import { prelude } from './prelude.ts';
 import { errorOf, replyOf } from './results.ts';
+import { TimeLimit } from './time-limit.ts';
 import { formatInteger, parseUnsigned } from './wide-integers.ts';
 
-/** Well below the default election timeout. */
-const timeLimitMs = 250;
 const imageBytesMax = 32 * 1_048_576;
 /** WebAssembly memory never shrinks: an instance that used more is replaced. */
 const keptHeapBytesMax = 8 * 1_048_576;
 
 export interface ScriptEnvironment {
+  readonly limit: TimeLimit;
   /** `redis.call`. The script can catch a `ReplyError`; any other exception ends it and is rethrown. */
   readonly call: (args: Buffer[]) => Reply;
   /** `redis.acl_check_cmd`; undefined for an unknown command. */
@@ -33,24 +33,23 @@ export function shaOf(source: Uint8Array): string {
 
 export class LuaEngine {
   readonly #redisVersion: string;
-  readonly #nowMs: () => number;
   readonly #images = new BoundedCache<string, Image>(imageBytesMax, ({ data, heap }) => data.length + heap.length);
   #instance: Machine | undefined;
   #initial: Image | undefined;
 
-  constructor(redisVersion: string, nowMs: () => number) {
+  constructor(redisVersion: string) {
     this.#redisVersion = redisVersion;
-    this.#nowMs = nowMs;
   }
 
   /** @throws {ReplyError} */
-  compile(source: Buffer, sha: string): Image {
+  compile(source: Buffer, limit: TimeLimit): Image {
+    const sha = shaOf(source);
     const cached = this.#images.get(sha);
     if (cached !== undefined) return cached;
     this.#initial ??= this.#bootstrap();
     this.#machine.restore(this.#initial);
     const code = source.toString('latin1', 0, 2) === '#!' ? source.subarray(source.indexOf('\n')) : source;
-    const [problem] = this.#machine.evaluate('return _G()', [code], 0, this.#host());
+    const [problem] = this.#machine.evaluate('return _G()', [code], 0, this.#host(limit));
     if (problem !== undefined) throw new ReplyError(`ERR Error compiling script (new function): ${problem}`);
     const image = this.#machine.save();
     this.#images.set(sha, image);
@@ -62,14 +61,17 @@ export class LuaEngine {
    * @throws {ReplyError}
    */
   run(source: Buffer, args: readonly Buffer[], keyCount: number, environment: ScriptEnvironment): Reply {
-    const sha = shaOf(source);
+    const { limit } = environment;
     const machine = this.#machine;
     try {
-      machine.restore(this.compile(source, sha));
-      const host = this.#host(environment);
+      machine.restore(this.compile(source, limit));
+      limit.check();
+      const host = this.#host(limit, environment);
       const items = machine.evaluate('return _G()', args, keyCount, host);
       const [first, line] = items;
-      const reply = Buffer.isBuffer(first) ? errorOf(first, String(line), source, sha) : replyOf(items, host.interrupt);
+      const reply = Buffer.isBuffer(first)
+        ? errorOf(first, String(line), source, shaOf(source))
+        : replyOf(items, host.interrupt);
       if (reply instanceof ReplyError) throw reply;
       return reply;
     } finally {
@@ -84,25 +86,18 @@ export class LuaEngine {
 
   #bootstrap(): Image {
     const args = [Buffer.from(this.#redisVersion), Buffer.from(prelude)];
-    const host = { ...this.#host(), interrupt: () => {} };
+    const host = this.#host(new TimeLimit({ monotonicMs: () => 0 }));
     this.#machine.evaluate("return assert(loadstring(ARGV[2], '@prelude'))()", args, 0, host);
     return this.#machine.save();
   }
 
-  #host(environment?: ScriptEnvironment): Host {
-    const startMs = this.#nowMs();
-    let [lastMs, longestGapMs] = [startMs, 0];
+  #host(limit: TimeLimit, environment?: ScriptEnvironment): Host {
     return {
-      elapsedMs: () => this.#nowMs() - startMs,
-      // The longest gap does not count: one pause of the process must not fail a short script.
-      interrupt: () => {
-        const nowMs = this.#nowMs();
-        longestGapMs = Math.max(longestGapMs, nowMs - lastMs);
-        lastMs = nowMs;
-        if (nowMs - startMs - longestGapMs > timeLimitMs) exceed(`exceeded the time limit of ${timeLimitMs} ms`);
-      },
+      elapsedMs: limit.elapsedMs,
+      interrupt: limit.check,
       helper: ([name, ...args]) => this.#help(String(name), args, environment),
       command: (args) => {
+        limit.commands += 1;
         try {
           return environment?.call(args) ?? null;
         } catch (error) {

@@ -182,7 +182,9 @@ export class Machine {
   }
 
   #read(at: number, length: number): Buffer {
-    return Buffer.from(this.#memory.subarray(at, at + length));
+    const bytes = Buffer.allocUnsafe(length);
+    assert.equal(this.#memory.copy(bytes, 0, at, at + length), length);
+    return bytes;
   }
 
   #write(parts: readonly Uint8Array[]): [at: number, length: number] {

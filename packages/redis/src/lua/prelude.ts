@@ -2,7 +2,8 @@
 import { wideIntegers } from './wide-integers.ts';
 
 const unlock = `
-local helper, command, native_pcall, native_setresp, native_sha1hex = redis.call, redis.pcall, pcall, redis.setresp, redis.sha1hex
+local helper, command, native_pcall, native_setresp, native_sha1hex =
+  redis.call, redis.pcall, pcall, redis.setresp, redis.sha1hex
 local type, select, unpack, rawget, error, format, floor = type, select, unpack, rawget, error, string.format, math.floor
 local globals = getmetatable(_G)
 local function set_readonly(flag)
@@ -20,7 +21,8 @@ function globals.__index(_, name)
 end
 
 local function number_text(n)
-  if n % 1 == 0 and n >= -2^63 and n < 2^63 then return format('%.0f', n + 0) end
+  if n % 1 == 0 and n > -2^31 and n < 2^31 then return format('%d', n) end
+  if n % 1 == 0 and n >= -2^63 and n < 2^63 then return format('%.0f', n) end
   return helper('shortest', format('%.17g', n))
 end
 
@@ -36,24 +38,22 @@ local function spread(args, first, last)
   return args[first], spread(args, first + 1, last)
 end
 
-local function try(...)
-  local args, count = {...}, select('#', ...)
-  for i = 1, count do
-    local kind = type(args[i])
-    if kind == 'number' then args[i] = number_text(args[i])
-    elseif kind ~= 'string' then return {err = 'ERR Lua redis lib command arguments must be strings or integers'} end
+local function caller(raises)
+  return function(...)
+    local args, count, reply = {...}, select('#', ...), nil
+    for i = 1, count do
+      if type(args[i]) ~= 'string' then
+        if type(args[i]) == 'number' then args[i] = number_text(args[i])
+        else reply = {err = 'ERR Lua redis lib command arguments must be strings or integers'} end
+      end
+    end
+    reply = reply or command((count < 7990 and unpack or spread)(args, 1, count))
+    if raises and type(reply) == 'table' and reply.err then error(reply) end
+    if resp == 3 then return without_false(reply) end
+    return reply
   end
-  local reply = command(spread(args, 1, count))
-  if resp == 3 then return without_false(reply) end
-  return reply
 end
-redis.pcall = try
-
-function redis.call(...)
-  local reply = try(...)
-  if type(reply) == 'table' and reply.err then error(reply) end
-  return reply
-end
+redis.call, redis.pcall = caller(true), caller(false)
 
 local function unwrap(ok, ...)
   if not ok and type((...)) == 'table' and type((...).err) == 'string' then return false, (...).err end

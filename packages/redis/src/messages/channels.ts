@@ -6,6 +6,7 @@ import { Push, ReplyError } from '../protocol/reply.ts';
 
 /** Of channels, and of patterns, for one connection. */
 const subscriptionsMax = 10_000;
+const subscriptionBytesMax = 16 * 1_048_576;
 /** What a message takes in memory besides its bytes, about. */
 const overheadBytes = 64;
 
@@ -17,9 +18,32 @@ export interface Subscriber {
   destroy(): void;
 }
 
-export interface Audience {
+export const subscriptionKinds = ['named', 'patterns'] as const;
+export type SubscriptionKind = (typeof subscriptionKinds)[number];
+
+/** The subscribers of one channel or pattern that have the same scope. */
+export interface SubscriberGroup extends Pick<Principal, 'scope'> {
+  readonly count: number;
+}
+
+class Audience {
   readonly bytes: Buffer;
-  readonly subscribers: Set<Subscriber>;
+  readonly subscribers = new Set<Subscriber>();
+
+  constructor(name: string) {
+    this.bytes = Buffer.from(name, 'latin1');
+  }
+
+  get groups(): SubscriberGroup[] {
+    const groups = new Map<string | undefined, SubscriberGroup>();
+    for (const { principal } of this.subscribers) {
+      if (principal === undefined || !hasAccess(principal, 'read')) continue;
+      const { scope } = principal;
+      const key = scope && `${scope.db}:${scope.prefix}`;
+      groups.set(key, { scope, count: (groups.get(key)?.count ?? 0) + 1 });
+    }
+    return [...groups.values()];
+  }
 }
 
 const noNames: ReadonlySet<string> = new Set();
@@ -35,6 +59,11 @@ class Subscriptions {
   readonly #names = new Map<Subscriber, Set<string>>();
   /** How many of the audiences ask for the events of keys. */
   aboutKeys = 0;
+  readonly onChange: (name: string) => void;
+
+  constructor(onChange: (name: string) => void) {
+    this.onChange = onChange;
+  }
 
   of(subscriber: Subscriber): ReadonlySet<string> {
     return this.#names.get(subscriber) ?? noNames;
@@ -43,18 +72,23 @@ class Subscriptions {
   /** @throws {ReplyError} when it cannot have all of these too */
   checkRoom(subscriber: Subscriber, names: readonly string[]): void {
     const own = this.of(subscriber);
-    if (own.size + names.filter((name) => !own.has(name)).length <= subscriptionsMax) return;
-    throw new ReplyError(`ERR the limit is ${subscriptionsMax} subscriptions per connection; open another connection`);
+    const all = [...own, ...names.filter((name) => !own.has(name))];
+    if (all.length <= subscriptionsMax && all.reduce((sum, { length }) => sum + length, 0) <= subscriptionBytesMax)
+      return;
+    throw new ReplyError(
+      `ERR a connection has at most ${subscriptionsMax} subscriptions, with ${subscriptionBytesMax} bytes of names: open another one`,
+    );
   }
 
   add(subscriber: Subscriber, name: string): void {
     let audience = this.audiences.get(name);
     if (audience === undefined) {
-      audience = { bytes: Buffer.from(name, 'latin1'), subscribers: new Set() };
+      audience = new Audience(name);
       this.audiences.set(name, audience);
       if (isAboutKeys(name)) this.aboutKeys += 1;
     }
     audience.subscribers.add(subscriber);
+    this.onChange(name);
     this.#names.set(subscriber, (this.#names.get(subscriber) ?? new Set<string>()).add(name));
   }
 
@@ -64,6 +98,7 @@ class Subscriptions {
     if (audience === undefined || !names?.delete(name)) return;
     if (names.size === 0) this.#names.delete(subscriber);
     audience.subscribers.delete(subscriber);
+    this.onChange(name);
     if (audience.subscribers.size > 0) return;
     this.audiences.delete(name);
     if (isAboutKeys(name)) this.aboutKeys -= 1;
@@ -71,8 +106,13 @@ class Subscriptions {
 }
 
 export class Channels {
-  readonly named = new Subscriptions();
-  readonly patterns = new Subscriptions();
+  readonly named: Subscriptions;
+  readonly patterns: Subscriptions;
+
+  constructor(onChange?: (kind: SubscriptionKind, name: string) => void) {
+    this.named = new Subscriptions((name) => onChange?.('named', name));
+    this.patterns = new Subscriptions((name) => onChange?.('patterns', name));
+  }
 
   get areKeysWanted(): boolean {
     return this.named.aboutKeys + this.patterns.aboutKeys > 0;
@@ -82,6 +122,10 @@ export class Channels {
     return this.named.of(subscriber).size + this.patterns.of(subscriber).size;
   }
 
+  principalChanged(subscriber: Subscriber): void {
+    for (const kind of [this.named, this.patterns]) for (const name of kind.of(subscriber)) kind.onChange(name);
+  }
+
   leave(subscriber: Subscriber): void {
     for (const kind of [this.named, this.patterns]) {
       for (const name of kind.of(subscriber)) kind.remove(subscriber, name);
@@ -89,19 +133,11 @@ export class Channels {
   }
 
   /**
-   * Returns the number of receivers. Channels span databases, except for scoped subscribers.
+   * Channels span databases, except for scoped subscribers.
    * @param database the publisher's; null when it is not known
    */
-  deliver(channel: Buffer, message: Uint8Array, database: number | null): number {
-    return this.#send(channel, message, false, (principal) => receives(principal, channel, database));
-  }
-
-  /** The number of receivers that a message would have. */
-  count(channel: Buffer, database: number): number {
-    const matching = [...this.patterns.audiences.values()].filter(({ bytes }) => matches(bytes, channel));
-    return [this.named.audiences.get(channel.toString('latin1')), ...matching]
-      .flatMap((audience) => [...(audience?.subscribers ?? [])])
-      .filter(({ principal }) => principal !== undefined && receives(principal, channel, database)).length;
+  deliver(channel: Buffer, message: Uint8Array, database: number | null): void {
+    this.#send(channel, message, false, (principal) => receives(principal, channel, database));
   }
 
   /** Delivers a keyspace notification to the subscribers that may read the key. */
@@ -110,14 +146,12 @@ export class Channels {
   }
 
   /** @param isKeyEvent a pattern such as `*` does not get it: what it gets must not depend on who else listens */
-  #send(channel: Buffer, message: Uint8Array, isKeyEvent: boolean, isFor: (principal: Principal) => boolean): number {
+  #send(channel: Buffer, message: Uint8Array, isKeyEvent: boolean, isFor: (principal: Principal) => boolean): void {
     const sizeBytes = overheadBytes + channel.length + message.length;
-    let count = 0;
     const tell = ({ subscribers }: Audience, push: Push): void => {
       for (const subscriber of subscribers) {
         const { principal } = subscriber;
         if (principal === undefined || !hasAccess(principal, 'read') || !isFor(principal)) continue;
-        count += 1;
         subscriber.push(push, sizeBytes);
       }
     };
@@ -127,7 +161,6 @@ export class Channels {
       if (isKeyEvent && !isAboutKeys(pattern)) continue;
       if (matches(audience.bytes, channel)) tell(audience, new Push([['pmessage', audience.bytes, channel, message]]));
     }
-    return count;
   }
 
   /** A lost connection is the only sign of lost messages that clients of Redis know. */
@@ -138,6 +171,6 @@ export class Channels {
   }
 }
 
-function receives(principal: Principal, channel: Buffer, database: number | null): boolean {
+export function receives(principal: Pick<Principal, 'scope'>, channel: Buffer, database: number | null): boolean {
   return principal.scope === undefined || (principal.scope.db === database && mayUseChannel(principal, channel));
 }

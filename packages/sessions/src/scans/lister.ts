@@ -67,10 +67,13 @@ export class Lister {
     return read(Number.POSITIVE_INFINITY);
   }
 
-  async count(filter: ListFilter, nowMs: number): Promise<number> {
+  async count(filter: ListFilter, nowMs: number, visit?: (id: string) => void): Promise<number> {
     return this.#look(filter, nowMs, undefined, async (found) => {
       let count = 0;
-      for await (const heads of found) count += heads.length;
+      for await (const heads of found) {
+        count += heads.length;
+        if (visit !== undefined) for (const { id } of heads) visit(id);
+      }
       return count;
     });
   }

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { Authenticator, RequestService } from '@holdfast/frontend';
 import type { Executor, RequestSink } from '@holdfast/protocol';
-import { RedisPort, redisExecutor } from '@holdfast/redis';
+import { RedisPort, redisExecutor, SharedState } from '@holdfast/redis';
 import type { Environment, Replica } from '@holdfast/replica';
 import type { Life } from '../process/life.ts';
 import { RespClient } from './resp-client.ts';
@@ -33,6 +33,7 @@ export class SimulatedListener {
         ...this.#environment,
         requests: this.requests,
         authenticator: new Authenticator({ mode: 'remote', clock, onRefusal: () => {} }),
+        shared: new SharedState({ reachable: () => [], request: () => Promise.reject(new Error('no peers')) }, () => 0),
         hasStarted: () => true,
         otherPorts: async () => [],
         publishElsewhere: () => {},

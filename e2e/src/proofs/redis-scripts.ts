@@ -1,0 +1,47 @@
+import { Redis } from 'ioredis';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { ClusterProcess, holdfast } from '../cluster-process.ts';
+import { print } from './telling.ts';
+
+const endless = [
+  'while true do pcall(function() while true do end end) end',
+  'return ("a"):rep(80):find(("a*"):rep(40) .. "b")',
+  'local s = "x" while true do s = s .. s end',
+  'local t = {} while true do t = {t} end',
+  'local t = {} t[1], t[2] = t, t return t',
+  'while true do redis.pcall("set", math.random(), 1) end',
+];
+const slow = 'local start = os.clock() while os.clock() - start < 0.1 do end';
+
+export async function proveRedisScripts(rounds: number): Promise<boolean> {
+  await using cluster = await ClusterProcess.start(0);
+  const ports: number[] = [];
+  for (let i = 0; i < 3; i += 1) {
+    ports.push(await freePort());
+    await cluster.add(['--redis', `127.0.0.1:${ports[i]}`]);
+  }
+  const term = async (): Promise<number> =>
+    JSON.parse((await holdfast(['status', '--json', '--node', cluster.addresses[0] ?? ''])).stdout).term;
+  const through = async <T>(node: number, use: (redis: Redis) => Promise<T>): Promise<T> => {
+    const redis = new Redis(ports[node] ?? 0, '127.0.0.1');
+    return use(redis).finally(() => redis.disconnect());
+  };
+  const before = await term();
+  const replies: string[] = [];
+  for (let round = 0; round < rounds; round += 1) {
+    // All are executed by the first node, which leads.
+    for (const script of endless) {
+      const burst = ['EVAL_RO', 'EVAL_RO', 'EVAL', 'EVAL'].map((command, i) =>
+        through(Math.max(0, i - 1), (redis) => redis.call(command, script, 0)).then(String, String),
+      );
+      replies.push(...(await Promise.all(burst)));
+    }
+    replies.push(String(await through(1, (redis) => redis.multi(Array(20).fill(['eval', slow, 0])).exec())));
+  }
+  const unexpected = replies.filter((reply) => !/wrote nothing/.test(reply));
+  const keys = await through(2, (redis) => redis.eval('return redis.call("dbsize")', 0));
+  const after = await term();
+  for (const reply of unexpected) print(`unexpected reply: ${reply}`);
+  print(`${replies.length - unexpected.length} aborted; ${keys} keys written; term ${before} before, ${after} after`);
+  return unexpected.length === 0 && keys === 0 && before > 0 && after === before;
+}

@@ -1,0 +1,49 @@
+import { BoundedCache } from '../bounded-cache.ts';
+import type { Peers } from './peers.ts';
+
+export interface ScanPosition {
+  /** An index into the id prefixes that the pattern has. */
+  readonly prefix: number;
+  /** The list cursor within that prefix. It is valid on every node, and only for that prefix. */
+  readonly cursor: string | null;
+}
+
+const cacheBytesMax = 8 * 1_048_576;
+const overheadBytes = 256;
+/** Cursors stay below 2^53, as some clients keep them in doubles. Those below 2^32 belong to scripts. */
+const cursorsPerNode = 2 ** 32;
+
+/** Maps the numbers that clients hold to positions. A node asks its peers about a number that it did not issue. */
+export class ScanCursors {
+  readonly #positions = new BoundedCache<number, ScanPosition>(
+    cacheBytesMax,
+    ({ cursor }) => overheadBytes + (cursor?.length ?? 0),
+  );
+  readonly #peers: Peers;
+  readonly #first: number;
+  #issued = 0;
+
+  /** @param random in [0, 1) */
+  constructor(peers: Peers, random: number) {
+    this.#peers = peers;
+    this.#first = (Math.floor(random * 2 ** 20) + 1) * cursorsPerNode;
+  }
+
+  /** The number is odd if the scan has started over. */
+  issue(position: ScanPosition, hasRestarted: boolean): number {
+    const number = this.#first + ((2 * this.#issued++) % cursorsPerNode) + Number(hasRestarted);
+    this.#positions.set(number, position);
+    return number;
+  }
+
+  get(number: number): ScanPosition | undefined {
+    return this.#positions.get(number);
+  }
+
+  async find(number: number): Promise<ScanPosition | undefined> {
+    const local = this.get(number);
+    if (local !== undefined || !Number.isSafeInteger(number)) return local;
+    const [answer] = await this.#peers.askAll(['cursor', number]);
+    return answer && { prefix: answer.integer('prefix'), cursor: answer.textOrNull('cursor') };
+  }
+}

@@ -1,0 +1,64 @@
+import { BoundedCache } from '../bounded-cache.ts';
+import { shaOf } from '../lua/engine.ts';
+import type { Peers } from './peers.ts';
+
+const cacheBytesMax = 16 * 1_048_576;
+const overheadBytes = 256;
+const shasPerRequest = 10_000;
+
+function isSha(text: string): boolean {
+  return /^[\da-f]{40}$/.test(text);
+}
+
+/** Script texts by SHA-1, in memory. A node that lacks one fetches it from its peers. */
+export class ScriptCache {
+  readonly #texts = new BoundedCache<string, Buffer>(cacheBytesMax, ({ length }) => length + overheadBytes);
+  readonly #peers: Peers;
+  #flushes = 0;
+
+  constructor(peers: Peers) {
+    this.#peers = peers;
+  }
+
+  get(sha: string): Buffer | undefined {
+    return this.#texts.get(sha);
+  }
+
+  add(source: Uint8Array): void {
+    // Not from Node's buffer pool, of which a short text would retain a whole slab.
+    this.#texts.set(shaOf(source), Buffer.from(new Uint8Array(source).buffer));
+  }
+
+  clear(): void {
+    this.#flushes += 1;
+    this.#texts.clear();
+  }
+
+  async fetch(sha: string): Promise<Buffer | undefined> {
+    const flushes = this.#flushes;
+    const [answer] = isSha(sha) ? await this.#peers.askAll(['get-script', sha]) : [];
+    if (answer !== undefined && flushes === this.#flushes) this.add(answer.bytes('script'));
+    return this.get(sha);
+  }
+
+  async existAnywhere(shas: readonly string[]): Promise<boolean[]> {
+    const found = new Set(shas.filter((sha) => this.get(sha)));
+    const missing = shas.filter((sha) => !found.has(sha) && isSha(sha));
+    while (missing.length > 0) {
+      const answers = await this.#peers.askAll(['has-scripts', missing.splice(-shasPerRequest)]);
+      for (const sha of answers.flatMap((answer) => answer.texts('shas'))) found.add(sha);
+    }
+    return shas.map((sha) => found.has(sha));
+  }
+
+  /** So that the script outlives this node. */
+  async addEverywhere(source: Buffer): Promise<void> {
+    this.add(source);
+    await this.#peers.askAll(['load-script', source]);
+  }
+
+  async clearEverywhere(): Promise<void> {
+    this.clear();
+    await this.#peers.askAll(['flush-scripts']);
+  }
+}

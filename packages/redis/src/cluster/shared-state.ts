@@ -1,0 +1,102 @@
+import type { Clock, Timer } from '@holdfast/base';
+import { encodeArray, type Fields, type Packed } from '@holdfast/protocol';
+import { Channels } from '../messages/channels.ts';
+import { fieldsOf, Peers, type PeerTransport, type RequestKind, requestKinds } from './peers.ts';
+import { ScanCursors } from './scan-cursors.ts';
+import { ScriptCache } from './script-cache.ts';
+import { SubscriberCounts } from './subscriber-counts.ts';
+import { SubscriptionFeed } from './subscription-feed.ts';
+
+const repairIntervalMs = 1_000;
+
+/**
+ * What makes the nodes look like one Redis server, besides the keys: scripts, SCAN cursors and subscriber counts.
+ * It is volatile, as in Redis, and bypasses the log. A node without a Redis listener has it too, since it may lead.
+ */
+export class SharedState {
+  readonly channels: Channels;
+  readonly counts: SubscriberCounts;
+  readonly scripts: ScriptCache;
+  readonly cursors: ScanCursors;
+  readonly #peers: Peers;
+  readonly #random: () => number;
+  readonly #feeds = new Map<number, SubscriptionFeed>();
+  #hadSubscribers = false;
+  #announcement: Promise<unknown> | undefined;
+  #timer: Timer | undefined;
+
+  constructor(transport: PeerTransport, random: () => number) {
+    this.#peers = new Peers(transport);
+    this.#random = random;
+    this.channels = new Channels((kind, name) => {
+      this.#hadSubscribers = true;
+      for (const feed of this.#feeds.values()) feed.note(kind, name);
+      void this.announceSubscriptions();
+    });
+    this.counts = new SubscriberCounts(this.channels, this.#peers);
+    this.scripts = new ScriptCache(this.#peers);
+    this.cursors = new ScanCursors(this.#peers, random());
+  }
+
+  /** Periodically updates peers that have joined, restarted or failed. */
+  start(clock: Clock): void {
+    this.#timer = clock.after(repairIntervalMs, () => this.start(clock));
+    this.counts.forgetUnreachable();
+    for (const feed of this.#currentFeeds()) if (this.#hadSubscribers || !feed.hasStarted) void feed.send();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  /** Resolves when all responsive peers count this node's current subscriptions. It never rejects. */
+  announceSubscriptions(): Promise<unknown> {
+    this.#announcement ??= Promise.resolve().then(() => {
+      this.#announcement = undefined;
+      return Promise.all(this.#currentFeeds().map((feed) => feed.isFailing || feed.send()));
+    });
+    return this.#announcement;
+  }
+
+  /** Answers the request of a peer. */
+  answer(from: number, body: Uint8Array): Uint8Array {
+    const fields = fieldsOf(body);
+    return encodeArray(this.#answer(from, fields.choice('kind', requestKinds), fields));
+  }
+
+  #answer(from: number, kind: RequestKind, fields: Fields): readonly Packed[] {
+    switch (kind) {
+      case 'get-script': {
+        const source = this.scripts.get(fields.text('sha'));
+        return source === undefined ? [] : [source];
+      }
+      case 'has-scripts':
+        return [fields.texts('shas').filter((sha) => this.scripts.get(sha))];
+      case 'load-script':
+        this.scripts.add(fields.bytes('script'));
+        return [];
+      case 'flush-scripts':
+        this.scripts.clear();
+        return [];
+      case 'cursor': {
+        const position = this.cursors.get(fields.integer('cursor'));
+        return position === undefined ? [] : [position.prefix, position.cursor];
+      }
+      case 'subscriptions':
+        return this.counts.update(from, fields) ? [true] : [];
+    }
+  }
+
+  #currentFeeds(): SubscriptionFeed[] {
+    const { reachable } = this.#peers;
+    for (const nodeId of this.#feeds.keys()) if (!reachable.includes(nodeId)) this.#feeds.delete(nodeId);
+    for (const nodeId of reachable) {
+      if (this.#feeds.has(nodeId)) continue;
+      this.#feeds.set(
+        nodeId,
+        new SubscriptionFeed(this.channels, (request) => this.#peers.ask(nodeId, request), this.#random),
+      );
+    }
+    return [...this.#feeds.values()];
+  }
+}

@@ -1,0 +1,77 @@
+import type { Fields, Packed } from '@holdfast/protocol';
+import { type Channels, type SubscriptionKind, subscriptionKinds } from '../messages/channels.ts';
+import type { Request } from './peers.ts';
+
+const updateBytesMax = 262_144;
+const overheadBytes = 64;
+
+/** Sends this node's subscriber counts to one peer: first all of them, then the changes, one update at a time. */
+export class SubscriptionFeed {
+  readonly #channels: Channels;
+  readonly #ask: (request: Request) => Promise<Fields | undefined>;
+  readonly #random: () => number;
+  readonly #changed = { named: new Set<string>(), patterns: new Set<string>() };
+  #stream = 0;
+  #sequence = 0;
+  #last = Promise.resolve();
+  #isQueued = false;
+  /** Clients do not wait for such a peer. */
+  isFailing = false;
+
+  constructor(channels: Channels, ask: (request: Request) => Promise<Fields | undefined>, random: () => number) {
+    this.#channels = channels;
+    this.#ask = ask;
+    this.#random = random;
+  }
+
+  get hasStarted(): boolean {
+    return this.#sequence > 0;
+  }
+
+  note(kind: SubscriptionKind, name: string): void {
+    this.#changed[kind].add(name);
+  }
+
+  /** Resolves when the peer has all changes so far, or has failed. An empty update detects a restarted peer. */
+  send(): Promise<void> {
+    if (this.#isQueued) return this.#last;
+    this.#isQueued = true;
+    this.#last = this.#last.then(async () => {
+      this.#isQueued = false;
+      let outcome = await this.#sendChanges();
+      if (outcome === 'gap') outcome = await this.#sendChanges();
+      this.isFailing = outcome !== 'applied';
+    });
+    return this.#last;
+  }
+
+  async #sendChanges(): Promise<'applied' | 'gap' | 'failed'> {
+    if (!this.hasStarted) this.#stream = Math.floor(this.#random() * 2 ** 32);
+    const pending = subscriptionKinds.flatMap((kind) => {
+      const names = [...(this.hasStarted ? this.#changed[kind] : this.#channels[kind].audiences.keys())];
+      this.#changed[kind].clear();
+      return names.map((name) => ({ kind, name }));
+    });
+    do {
+      const answer = await this.#ask(['subscriptions', this.#stream, this.#sequence++, ...this.#take(pending)]);
+      if (!answer?.left) {
+        this.#sequence = 0;
+        return answer === undefined ? 'failed' : 'gap';
+      }
+    } while (pending.length > 0);
+    return 'applied';
+  }
+
+  #take(pending: { readonly kind: SubscriptionKind; readonly name: string }[]): Packed[] {
+    const update: Packed[] = [];
+    for (let sizeBytes = 0; sizeBytes < updateBytesMax; ) {
+      const next = pending.pop();
+      if (next === undefined) break;
+      const groups = this.#channels[next.kind].audiences.get(next.name)?.groups ?? [];
+      const packed = groups.flatMap(({ count, scope }) => [count, scope?.db ?? null, scope?.prefix ?? '']);
+      update.push(next.kind, Buffer.from(next.name, 'latin1'), packed);
+      sizeBytes += next.name.length + overheadBytes * (1 + groups.length);
+    }
+    return update;
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * Leaves gaps between scripts. Each has a time limit, but many in one turn of the event loop would still hold back a
+ * leader's heartbeats.
+ */
+import type { Clock } from '@holdfast/base';
+import type { Unit } from './unit.ts';
+
+/** The pause that each millisecond of script time earns. After the longest script it is one heartbeat interval. */
+const pausePerMs = 0.4;
+/** Shorter pauses accumulate. */
+const pauseMsMin = 15;
+
+/** By clock: nodes that share a clock share an event loop. */
+const resumeAtMs = new WeakMap<Clock, number>();
+
+function pauseMs(clock: Clock): number {
+  return Math.max(0, (resumeAtMs.get(clock) ?? 0) - clock.monotonicMs());
+}
+
+export function timeScripts<T>(clock: Clock, run: () => T): T {
+  const [startMs, owedMs] = [clock.monotonicMs(), pauseMs(clock)];
+  try {
+    return run();
+  } finally {
+    const endMs = clock.monotonicMs();
+    resumeAtMs.set(clock, endMs + owedMs + (endMs - startMs) * pausePerMs);
+  }
+}
+
+export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
+  return (
+    pauseMs(clock) >= pauseMsMin &&
+    units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))
+  );
+}
+
+export async function whenScriptsMayRun<T>(clock: Clock, run: () => T | Promise<T>): Promise<T> {
+  while (pauseMs(clock) >= pauseMsMin) await new Promise<void>((resolve) => clock.after(pauseMs(clock), resolve));
+  return run();
+}
