@@ -21,24 +21,23 @@ import { strings } from './strings.ts';
 import { transactions } from './transactions.ts';
 import { replicasAt, wait } from './wait.ts';
 
-const groups: readonly (readonly Command[])[] = [
-  strings,
-  counters,
-  hashes,
-  sets,
-  keys,
-  expiry,
-  transactions,
-  databases,
-  connection,
-  clients,
-  messages,
-  server,
-  [wait],
-];
+const commands = new Map<string, Command>();
 
-const commands = new Map<string, Command>(groups.flat().map((command) => [command.name, command]));
-for (const command of [commandOver(commands), ...scriptsOver(commandOf)]) commands.set(command.name, command);
+/** By heading in the manual. After a change, run `scripts/redis-commands.mjs`. */
+export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
+  Strings: [...strings, ...counters],
+  Hashes: hashes,
+  Sets: sets,
+  Keys: keys,
+  Expiry: expiry,
+  Databases: databases,
+  Transactions: transactions,
+  Scripts: scriptsOver(commandOf),
+  'Pub/sub': messages,
+  Connection: [...connection, ...clients],
+  Server: [...server, wait, commandOver(commands)],
+};
+for (const command of Object.values(commandGroups).flat()) commands.set(command.name, command);
 
 /** As libraries spell them. */
 const asSent = new Map<string | undefined, Command>(commands);

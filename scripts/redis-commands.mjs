@@ -1,0 +1,6 @@
+// Generates docs/reference/redis-commands.md from the command table.
+//   npx tsx --conditions=@holdfast/source scripts/redis-commands.mjs
+import { writeFileSync } from 'node:fs';
+import { commandPageUrl, renderCommandPage } from '../packages/redis/test/command-page.ts';
+
+writeFileSync(commandPageUrl, renderCommandPage());
