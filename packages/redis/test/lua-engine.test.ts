@@ -46,9 +46,9 @@ describe('the Lua sandbox', () => {
   }
 
   it('allows more time for many commands, up to a cap', () => {
-    stepMs = 0.025;
-    assert.equal(run('for i = 1, 10000 do redis.call("ping") end return 1'), 1n);
-    assert.throws(() => run('while true do redis.call("ping") end'), /time limit of 400 ms/);
+    stepMs = 0.1;
+    assert.throws(() => run('while true do pcall(error) end'), /time limit of 250 ms/);
+    assert.throws(() => run('while true do redis.call("ping") end'), /time limit of 350 ms/);
   });
 
   it('does not fail a script for one pause of the process', () => {

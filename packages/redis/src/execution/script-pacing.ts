@@ -5,10 +5,12 @@
 import type { Clock } from '@holdfast/base';
 import type { Unit } from './unit.ts';
 
-/** The pause that each millisecond of script time earns. After the longest script it is one heartbeat interval. */
+/** The pause that each millisecond of script time earns. */
 const pausePerMs = 0.4;
 /** Shorter pauses accumulate. */
 const pauseMsMin = 15;
+/** Raft's default. A script that delays a tick is followed by at least one heartbeat interval. */
+const tickMs = 50;
 
 /** By clock: nodes that share a clock share an event loop. */
 const resumeAtMs = new WeakMap<Clock, number>();
@@ -23,7 +25,8 @@ export function timeScripts<T>(clock: Clock, run: () => T): T {
     return run();
   } finally {
     const endMs = clock.monotonicMs();
-    resumeAtMs.set(clock, endMs + owedMs + (endMs - startMs) * pausePerMs);
+    const tookMs = endMs - startMs;
+    resumeAtMs.set(clock, endMs + owedMs + Math.max(tookMs * pausePerMs, tookMs >= tickMs ? 2 * tickMs : 0));
   }
 }
 

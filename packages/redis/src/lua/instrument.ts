@@ -5,7 +5,19 @@
 import assert from 'node:assert/strict';
 
 const section = { memory: 5, global: 6, code: 10 } as const;
-const op = { loop: 3, if: 4, end: 11, call: 16, get: 35, set: 36, const: 65, eqz: 69, sub: 107, bulk: 252 } as const;
+const op = {
+  loop: 3,
+  if: 4,
+  end: 11,
+  call: 16,
+  get: 35,
+  set: 36,
+  const: 65,
+  eqz: 69,
+  sub: 107,
+  shr: 118,
+  bulk: 252,
+} as const;
 const i32 = 0x7f;
 const noResult = 0x40;
 const pageBytes = 65_536;
@@ -97,8 +109,9 @@ function instrumentFunction(body: Reader, counter: number, interrupt: number): B
     const opcode = body.byte();
     skipImmediates(body, opcode);
     if (opcode === op.loop) insert(countDown);
-    // One such instruction can move megabytes.
-    else if (opcode === op.bulk && readIsCopyOrFill(body)) insert(Buffer.of(op.const, 0, op.set, counter));
+    // One such instruction can move megabytes: it takes three quarters of the count.
+    else if (opcode === op.bulk && readIsCopyOrFill(body))
+      insert(Buffer.of(op.get, counter, op.const, 2, op.shr, op.set, counter));
   }
   return [...parts, body.bytes.subarray(copied)];
 }

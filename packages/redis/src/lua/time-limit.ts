@@ -4,7 +4,7 @@ import { exceed } from './machine.ts';
 /** An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
 const baseTicks = 5;
 /** Commands earn the rest, so that a script can process many keys. */
-const ticksMax = 8;
+const ticksMax = 7;
 const commandsPerTick = 1_000;
 const defaultTickMs = 50;
 
