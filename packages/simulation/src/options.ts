@@ -1,4 +1,4 @@
-/** What `npm run simulate` can be asked for. */
+/** Options of `npm run simulate`. */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { UsageError, wholeNumber } from './command-line.ts';
@@ -6,13 +6,13 @@ import { type FaultKind, faultKinds, NODES_MAX, type ProfileOptions } from './fa
 import type { SeedRange } from './parallel.ts';
 import { SEED_MAX } from './world/random.ts';
 
-export const USAGE = `npm run simulate -- --seed N [--trace] [--history FILE]   replays one seed
-npm run simulate -- --seeds A..B [--processes P]          runs many, in P processes (default: one per core)
-  --nodes N      voters to begin with, at most ${NODES_MAX} (default: drawn from the seed)
-  --seconds S    length of the phase with faults (default 60 virtual seconds)
+export const USAGE = `npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
+npm run simulate -- --seeds A..B [--processes P]          run a range in P processes (default: one per core)
+  --nodes N      initial number of voters, at most ${NODES_MAX} (default: derived from the seed)
+  --seconds S    duration of the fault phase (default: 60 virtual seconds)
   --redis        adds Redis clients, and checks strict serializability and connection order
-  --faults LIST  exactly these, or none: ${faultKinds.join(' ')}
-Exit 0: every invariant held; 1: a violation; 2: usage.`;
+  --faults LIST  comma-separated faults to inject, or "none": ${faultKinds.join(' ')}
+Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
 
 /** One seed to replay. */
 export interface Replay {
@@ -30,7 +30,7 @@ export interface Search {
   readonly processes: number;
 }
 
-/** @throws {UsageError} naming what cannot be; for an option that there is not, what `parseArgs` throws */
+/** @throws {UsageError} for an invalid value; `parseArgs` throws its own error for an unknown option */
 export function readOptions(args: readonly string[]): Replay | Search {
   const { values } = parseArgs({
     args: [...args],
@@ -54,18 +54,19 @@ export function readOptions(args: readonly string[]): Replay | Search {
   };
   const { seed, seeds, processes, trace, history } = values;
   if (seed !== undefined && seeds === undefined) {
-    if (processes !== undefined) throw new UsageError('--processes is for --seeds');
+    if (processes !== undefined) throw new UsageError('--processes requires --seeds');
     return { profile, seed: wholeNumber(seed, 'seed', 1, SEED_MAX), isTraced: trace, historyPath: history };
   }
-  if (seed !== undefined || seeds === undefined) throw new UsageError('name either a --seed or --seeds');
-  if (trace || history !== undefined) throw new UsageError('--trace and --history are for one --seed');
+  if (seed !== undefined || seeds === undefined) throw new UsageError('specify either --seed or --seeds');
+  if (trace || history !== undefined) throw new UsageError('--trace and --history require --seed');
   const perCore = String(availableParallelism());
   return { profile, seeds: rangeOf(seeds), processes: wholeNumber(processes ?? perCore, 'processes', 1) };
 }
 
 function rangeOf(text: string): SeedRange {
   const [first = '', last, ...more] = text.split('..');
-  if (last === undefined || more.length > 0) throw new UsageError(`--seeds is a range as 1..1000, not "${text}"`);
+  if (last === undefined || more.length > 0)
+    throw new UsageError(`--seeds must be a range such as 1..1000, not "${text}"`);
   const from = wholeNumber(first, 'seeds', 1, SEED_MAX);
   return { from, to: wholeNumber(last, 'seeds', from, SEED_MAX) };
 }
@@ -75,7 +76,7 @@ function faultsOf(text: string | undefined): readonly FaultKind[] | undefined {
   if (text === 'none') return [];
   return text.split(',').map((name) => {
     const kind = faultKinds.find((known) => known === name);
-    if (kind === undefined) throw new UsageError(`--faults: there is no fault "${name}"`);
+    if (kind === undefined) throw new UsageError(`--faults: unknown fault "${name}"`);
     return kind;
   });
 }

@@ -18,16 +18,16 @@ describe('the options of a command of the simulation', () => {
   });
 
   for (const [options, problem] of [
-    ['', 'name either a --seed or --seeds'],
-    ['--seed 1 --seeds 1..2', 'name either a --seed or --seeds'],
-    ['--seeds 5', '--seeds is a range as 1..1000, not "5"'],
-    ['--seeds 1..2..3', '--seeds is a range as 1..1000, not "1..2..3"'],
+    ['', 'specify either --seed or --seeds'],
+    ['--seed 1 --seeds 1..2', 'specify either --seed or --seeds'],
+    ['--seeds 5', '--seeds must be a range such as 1..1000, not "5"'],
+    ['--seeds 1..2..3', '--seeds must be a range such as 1..1000, not "1..2..3"'],
     ['--seeds 5..1', '--seeds must be a whole number from 5 to 4294967295, not "1"'],
-    ['--seeds 1..2 --trace', '--trace and --history are for one --seed'],
-    ['--seed 1 --processes 2', '--processes is for --seeds'],
+    ['--seeds 1..2 --trace', '--trace and --history require --seed'],
+    ['--seed 1 --processes 2', '--processes requires --seeds'],
     ['--seed 4294967296', '--seed must be a whole number from 1 to 4294967295, not "4294967296"'],
     ['--seed 1 --nodes 8', '--nodes must be a whole number from 1 to 7, not "8"'],
-    ['--seed 1 --faults loss,fire', '--faults: there is no fault "fire"'],
+    ['--seed 1 --faults loss,fire', '--faults: unknown fault "fire"'],
   ] as const) {
     it(`are refused: simulate ${options}`, () => {
       const args = options === '' ? [] : options.split(' ');
