@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
+import { skip } from '../../packages/base/test/skip.ts';
 import type { Container } from '../src/containers/container.ts';
 import { canRunContainers, Engine } from '../src/containers/engine.ts';
 import { until } from '../src/waiting.ts';
@@ -51,7 +52,7 @@ describe('deploy/compose.yaml', function () {
   });
 
   it('runs three nodes without root, with one place to write, for applications that know no names', async function () {
-    if (!(await canRunContainers())) this.skip();
+    if (!(await canRunContainers())) skip(this, 'requires permission to create Linux namespaces');
     const { services } = parse(await readFile(file, 'utf8'), { merge: true }) as { services: Record<string, Service> };
     await using engine = await Engine.start(Object.keys(services));
     const token = join(engine.directory, 'token');

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { skip } from '../../packages/base/test/skip.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 
 const deploy = fileURLToPath(new URL('../../deploy/', import.meta.url));
@@ -14,7 +15,7 @@ const EXPOSURE_MAX = 15;
 
 describe('the files in deploy', () => {
   it('hold a unit that systemd takes, and that opens little to the node', async function () {
-    if (spawnSync('systemd-analyze', ['--version']).status !== 0) this.skip();
+    if (spawnSync('systemd-analyze', ['--version']).status !== 0) skip(this, 'requires systemd-analyze');
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-unit-'));
     try {
       const unit = join(directory, 'holdfast.service');

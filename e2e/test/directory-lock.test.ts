@@ -1,6 +1,7 @@
 /** Two real processes, one data directory. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { skip } from '../../packages/base/test/skip.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 
@@ -17,7 +18,7 @@ describe('a second process on the data directory of a node', function () {
       ['in another container', container],
     ] as const) {
       it(`is refused ${where}, and changes nothing there: backend ${backend}`, async function () {
-        if (through.length > 0 && !canUnshare()) this.skip();
+        if (through.length > 0 && !canUnshare()) skip(this, 'requires permission to create Linux namespaces');
         await using cluster = await ClusterProcess.start(1, ['--backend', backend]);
         const [node] = cluster.nodes;
         assert.ok(node !== undefined);

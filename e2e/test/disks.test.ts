@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { skip } from '../../packages/base/test/skip.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
 import { canMount, Mount } from '../src/mounts.ts';
@@ -53,7 +54,7 @@ describe('a node process whose disk fills up', function () {
 
   before(async function () {
     scratch = await mkdtemp(join(tmpdir(), 'holdfast-disks-'));
-    if (!(await canMount(scratch))) this.skip();
+    if (!(await canMount(scratch))) skip(this, 'requires permission to mount a tmpfs');
   });
   after(() => rm(scratch, { recursive: true, force: true }));
 

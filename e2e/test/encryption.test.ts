@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { skip } from '../../packages/base/test/skip.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 import { canGrep } from '../src/grep.ts';
 import { secrecy } from '../src/secrecy.ts';
@@ -10,7 +11,7 @@ describe('encryption at rest, in processes', function () {
   this.timeout(180_000);
 
   it('leaves no id, name or value in any file, and rotates its key under load', async function () {
-    if (!canGrep()) this.skip();
+    if (!canGrep()) skip(this, 'requires grep');
     const { control, searches, acknowledged, missing, opened } = await secrecy(1_500, () => {});
     assert.deepEqual([control.ids, control.names, control.values], [200, 400, 200], 'the search finds what is there');
     for (const { where, files, ids, names, values } of searches) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { freePort, freePorts } from '../../bench/src/free-port.ts';
+import { skip } from '../../packages/base/test/skip.ts';
 import { endProcess } from '../src/end-process.ts';
 import { ExampleProject } from './example-project.ts';
 
@@ -41,7 +42,7 @@ describe('the examples for a local cluster', function () {
   after(() => project?.[Symbol.asyncDispose]());
 
   it('README.md: redis-cli, curl and the CLI read writes made through another node', async function () {
-    if (!['redis-cli', 'curl'].every(isInstalled)) this.skip();
+    if (!['redis-cli', 'curl'].every(isInstalled)) skip(this, 'requires redis-cli and curl');
     const output = await project.run(example('README.md', 'sh', 'redis-cli'));
     assert.match(output, /^OK\nhello\n.*"revision":\d+.*\n\{"cart":\["book"\]\}\n$/);
   });
@@ -69,7 +70,7 @@ describe('the three-host walkthrough in docs/start.md', function () {
   const page = 'docs/start.md';
 
   it('bootstraps a cluster whose application keeps its session when a node stops', async function () {
-    if (!isInstalled('openssl')) this.skip();
+    if (!isInstalled('openssl')) skip(this, 'requires openssl');
     const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     const appPort = await freePort();
     const replacements = new Map(addresses.map((address, index) => [`10.0.0.${index + 1}:7400`, address]));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { skip } from '../../packages/base/test/skip.ts';
 import { allFaults } from '../src/faults/all-faults.ts';
 import type { Fault } from '../src/faults/fault.ts';
 import { FaultScene } from '../src/faults/rounds.ts';
@@ -27,7 +28,8 @@ describe('a node whose disk fails under load', function () {
 
       for (const fault of faults) {
         it(`serves again, nothing lost and nothing wrong: ${fault.name}`, async function () {
-          if ((await fault.missing()) !== undefined) this.skip();
+          const missing = await fault.missing();
+          if (missing !== undefined) skip(this, `requires ${missing}`);
           scene ??= await FaultScene.open(fault, seededRandom(1));
           const { wrong, acknowledged, reads } = await scene.round(fault, 0);
           assert.deepEqual(wrong, []);
@@ -41,7 +43,7 @@ describe('a node whose disk fails under load', function () {
     const scratch = await mkdtemp(join(tmpdir(), 'holdfast-probe-'));
     const isPossible = await canCutPower(scratch);
     await rm(scratch, { recursive: true, force: true });
-    if (!isPossible) this.skip();
+    if (!isPossible) skip(this, 'requires permission to mount loop devices');
     const { wrong, acknowledged } = await powerCuts({ ofOne: 1, ofAll: 1 }, seededRandom(1));
     assert.deepEqual(wrong, []);
     assert.ok(acknowledged > 0);

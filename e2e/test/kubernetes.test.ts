@@ -5,6 +5,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { skip } from '../../packages/base/test/skip.ts';
 import { canRunContainers, Engine } from '../src/containers/engine.ts';
 import { hostsOf, makePods, type Pod } from '../src/containers/pods.ts';
 import { isStatefulSet, readManifests } from '../src/containers/stateful-set.ts';
@@ -51,7 +52,7 @@ describe('deploy/kubernetes', function () {
   });
 
   it('founds one cluster, and comes back from the loss of all pods and of a volume, and from an update', async function () {
-    if (!(await canRunContainers())) this.skip();
+    if (!(await canRunContainers())) skip(this, 'requires permission to create Linux namespaces');
     const statefulSet = manifests.find(isStatefulSet);
     assert.ok(statefulSet !== undefined);
     await using engine = await Engine.start(hostsOf(statefulSet));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { skip } from '../../base/test/skip.ts';
 import { commandTable } from '../src/command-table.ts';
 import { FakeIo } from './fake-io.ts';
 
@@ -11,7 +12,7 @@ describe('completion', () => {
   };
 
   it('in bash offers commands, then verbs and options of the one that was typed', async function () {
-    if (spawnSync('bash', ['--version']).status !== 0) this.skip();
+    if (spawnSync('bash', ['--version']).status !== 0) skip(this, 'requires bash');
     const script = await scriptOf('bash');
     const offered = (...words: readonly string[]) => {
       const typed = words.map((word) => `'${word}'`).join(' ');

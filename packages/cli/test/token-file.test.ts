@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { skip } from '../../base/test/skip.ts';
 import { FakeIo, type Result } from './fake-io.ts';
 
 describe('token file', () => {
@@ -49,7 +50,7 @@ describe('token file', () => {
     }
 
     it('a file of root that its group may read, as Kubernetes mounts it: taken without a word', async function () {
-      if (process.getuid?.() !== 0) this.skip();
+      if (process.getuid?.() !== 0) skip(this, 'requires root');
       writeFileSync(file, 'secret\n', { mode: 0o440 });
       // This test is root: so the file is somebody else's.
       chownSync(file, 1, 0);

@@ -4,6 +4,7 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
+import { skip } from '../../base/test/skip.ts';
 import { sessionRoutes } from '../src/sessions/routes.ts';
 import { useHttpNode } from './http-node.ts';
 import { startingNode } from './starting-node.ts';
@@ -32,7 +33,7 @@ describe('plain curl', function () {
   }
 
   it('does every operation on sessions, with conditions, pages and events', async function () {
-    if (spawnSync('curl', ['--version']).status !== 0) this.skip();
+    if (spawnSync('curl', ['--version']).status !== 0) skip(this, 'requires curl');
     const { revision } = (await curl('PUT /v1/sessions/s1?user=ann&ttlMs=60000', '-d', '{"visits":1}')).metadata;
     assert.deepEqual((await curl('GET /v1/sessions/s1')).data, { visits: 1 });
     assert.equal((await curl('GET /v1/sessions/s1/metadata')).metadata.user, 'ann');

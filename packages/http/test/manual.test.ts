@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { skip } from '../../base/test/skip.ts';
 import { statusOf } from '../src/exchange/answer.ts';
 import { useHttpNode } from './http-node.ts';
 
@@ -27,7 +28,7 @@ describe('the manual of the HTTP API', function () {
   });
 
   it('has requests that curl can send as they stand there, one after the other', async function () {
-    if (!areThere) this.skip();
+    if (!areThere) skip(this, 'requires curl and openssl');
     const script = blocks.filter((block) => /^curl /m.test(block)).join('');
     assert.ok(script.split('curl ').length > 6);
     const here = script

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Request } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
+import { skip } from '../../base/test/skip.ts';
 import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from '../../redis/test/redis-server.ts';
 import { type ImportClient, type ImportOptions, type ImportReport, parseSourceUrl, runImport } from '../src/index.ts';
@@ -18,7 +19,7 @@ export class Fixture {
 
   constructor() {
     before(function () {
-      if (!isRedisInstalled) this.skip();
+      if (!isRedisInstalled) skip(this, 'requires redis-server');
     });
     before(async () => {
       [this.server, this.node] = await Promise.all([startRedisServer(), startRedisNode()]);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
+import { skip } from '../../base/test/skip.ts';
 import { commandsBy } from './random-commands.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
@@ -13,7 +14,7 @@ describe('the replies of the Redis port of a follower', function () {
   let clients: readonly Redis[] = [];
 
   before(async function () {
-    if (!isRedisInstalled) this.skip();
+    if (!isRedisInstalled) skip(this, 'requires redis-server');
     leader = await startRedisNode();
     server = await startRedisNode({ join: [leader.node.address] });
     theirs = await startRedisServer();

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { skip } from '../../base/test/skip.ts';
 import { luaSamples } from './lua-samples.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
@@ -15,13 +16,14 @@ async function replies(port: number, version: number, commands: readonly (readon
   return received;
 }
 
-(isRedisInstalled ? describe : describe.skip)('scripts and floats, compared with redis-server', () => {
+describe('scripts and floats, compared with redis-server', () => {
   let node: RedisNode;
   let server: RedisServer;
-  before(async () => {
+  before(async function () {
+    if (!isRedisInstalled) skip(this, 'requires redis-server');
     [node, server] = await Promise.all([startRedisNode(), startRedisServer()]);
   });
-  after(() => Promise.all([node[Symbol.asyncDispose](), server[Symbol.asyncDispose]()]));
+  after(() => Promise.all([node?.[Symbol.asyncDispose](), server?.[Symbol.asyncDispose]()]));
 
   async function compare(...commands: readonly (readonly string[])[]): Promise<void> {
     for (const version of [2, 3]) {
@@ -44,7 +46,7 @@ async function replies(port: number, version: number, commands: readonly (readon
   }
 
   it('adds floats with the precision of Redis on x86-64', async function () {
-    if (process.arch !== 'x64') this.skip();
+    if (process.arch !== 'x64') skip(this, 'requires x86-64');
     const edges = [
       '0.1',
       '0.2',

@@ -7,6 +7,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { freePort } from '../../../bench/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
+import { skip } from '../../base/test/skip.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
@@ -107,7 +108,7 @@ describe('clients of a Redis Sentinel go on with another node', function () {
   });
 
   it('redis-py', async function () {
-    if (pythonLines === undefined) this.skip();
+    if (pythonLines === undefined) skip(this, 'requires Python with redis-py');
     pythonClient?.stdin?.end('\n');
     assert.equal((await pythonLines.next()).value, '1');
   });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { skip } from '../../base/test/skip.ts';
 import { replaceJsonFile } from '../src/directory/json-file.ts';
 import { DataDirectory, NodeDisk, type NodeRecord, type StorageError } from '../src/index.ts';
 
@@ -102,7 +103,7 @@ describe('data directory', () => {
   });
 
   it('is refused where the system makes none, as in /proc', async function () {
-    if (process.platform !== 'linux') this.skip();
+    if (process.platform !== 'linux') skip(this, 'requires Linux');
     const isRefused = {
       code: 'DIRECTORY_UNUSABLE',
       message: /\/proc\/holdfast: cannot create the directory \(ENOENT\)/,

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import { skip } from '../../base/test/skip.ts';
 import { isHeldElsewhere } from '../src/engine/level-failures.ts';
 import { acquireLock, StorageError } from '../src/index.ts';
 
@@ -59,7 +60,7 @@ describe('directory lock', () => {
 
   it('keeps out processes of another container, which see other process ids', async function () {
     if (spawnSync(otherNamespace[0] ?? '', [...otherNamespace.slice(1), 'true']).status !== 0) {
-      this.skip();
+      skip(this, 'requires permission to create Linux namespaces');
     }
     const lock = await acquireLock(directory);
     assert.match((await asked(...otherNamespace)).answer, /is in use by/);

@@ -1,5 +1,6 @@
 /** Deployment situations, given as the series that Prometheus would store. */
 import assert from 'node:assert/strict';
+import { skip } from '../../../base/test/skip.ts';
 import { hasPromtool, promtoolRules } from './promtool.ts';
 import { rulesFile } from './scrapes.ts';
 
@@ -56,7 +57,7 @@ describe('alerts with service discovery', function () {
   this.timeout(30_000);
 
   before(function () {
-    if (!hasPromtool()) this.skip();
+    if (!hasPromtool()) skip(this, 'requires promtool');
   });
 
   it('fire for a pending pod and after scaling from five replicas to three', () => {

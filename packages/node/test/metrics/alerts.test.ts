@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { skip } from '../../../base/test/skip.ts';
 import { hasPromtool, promtool } from './promtool.ts';
 import { rulesFile } from './scrapes.ts';
 import { WatchedCluster } from './watched-cluster.ts';
@@ -7,7 +8,7 @@ describe('the alerts', function () {
   this.timeout(60_000);
 
   before(function () {
-    if (!hasPromtool()) this.skip();
+    if (!hasPromtool()) skip(this, 'requires promtool');
   });
 
   it('are rules that Prometheus takes', () => {

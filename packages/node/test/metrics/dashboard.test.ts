@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { skip } from '../../../base/test/skip.ts';
 import { hasPromtool, promtoolRules } from './promtool.ts';
 import { ScrapedNodes, scrape } from './scraped-nodes.ts';
 
@@ -36,7 +37,7 @@ describe('the Grafana dashboard', function () {
   });
 
   it('asks for them in a way that Prometheus understands', function () {
-    if (!hasPromtool()) this.skip();
+    if (!hasPromtool()) skip(this, 'requires promtool');
     const rules = queries.map(({ expr }, i) => ({
       record: `query_${i}`,
       expr: expr.replaceAll('$__rate_interval', '1m').replaceAll(/\$(job|instance)/g, 'x'),

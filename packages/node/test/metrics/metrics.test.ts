@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { skip } from '../../../base/test/skip.ts';
 import { hasPromtool, promtool } from './promtool.ts';
 import { numberIn, ScrapedNodes, scrape } from './scraped-nodes.ts';
 
@@ -28,7 +29,7 @@ describe('/metrics', function () {
   });
 
   it('is as Prometheus wants it', async function () {
-    if (!hasPromtool()) this.skip();
+    if (!hasPromtool()) skip(this, 'requires promtool');
     assert.equal(promtool(['check', 'metrics'], await scrape(nodes.first.http)), undefined);
   });
 
