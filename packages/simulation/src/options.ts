@@ -10,7 +10,7 @@ export const USAGE = `npm run simulate -- --seed N [--trace] [--history FILE]   
 npm run simulate -- --seeds A..B [--processes P]          run a range in P processes (default: one per core)
   --nodes N      initial number of voters, at most ${NODES_MAX} (default: derived from the seed)
   --seconds S    duration of the fault phase (default: 60 virtual seconds)
-  --redis        adds Redis clients, and checks strict serializability and connection order
+  --redis        add Redis clients, and check strict serializability and connection order
   --faults LIST  comma-separated faults to inject, or "none": ${faultKinds.join(' ')}
 Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
 
