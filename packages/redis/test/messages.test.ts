@@ -5,6 +5,7 @@ import { localPrincipal } from '@holdfast/frontend';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { until } from '../../../e2e/src/waiting.ts';
+import { skip } from '../../base/test/skip.ts';
 import { Channels } from '../src/messages/channels.ts';
 import { KeyEvents } from '../src/messages/key-events.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
@@ -41,7 +42,7 @@ describe('subscribers of the Redis port', function () {
   });
 
   it('get the bytes that redis-server sends, in RESP2 and RESP3', async function () {
-    if (!isRedisInstalled) this.skip();
+    if (!isRedisInstalled) skip(this, 'requires redis-server');
     await using theirs = await startRedisServer();
     const lines = `UNSUBSCRIBE|SUBSCRIBE|SUBSCRIBE a b a|PSUBSCRIBE a* "\\xff?"|PING|PING x|GET k|PUBSUB NUMSUB a c
       PUBSUB NUMPAT|PUBSUB CHANNELS b*|UNSUBSCRIBE b c|UNSUBSCRIBE|PUNSUBSCRIBE a*|PUNSUBSCRIBE|PUBLISH a x|SUBSCRIBE a
