@@ -63,7 +63,11 @@ async function measure(
   const latencies = new Histogram();
   const cpuBefore = cpuUsOf(side.scene.processIds) ?? Number.NaN;
   const beganMs = performance.now();
-  const answered = await connections.run(shapeOf(command, side.waits), pipeline, durationMs, seed, latencies);
+  const answered = await connections
+    .run(shapeOf(command, side.waits), pipeline, durationMs, seed, latencies)
+    .catch((cause) => {
+      throw new Error(`${side.name} failed at ${command} through ${route}`, { cause });
+    });
   const tookMs = performance.now() - beganMs;
   const cpuUs = (cpuUsOf(side.scene.processIds) ?? Number.NaN) - cpuBefore;
   return {

@@ -11,7 +11,7 @@ import type { Dispatcher } from '../execution/dispatcher.ts';
 import type { Publication, WatchedKey } from '../execution/keyspace.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import { OutcomeUnknown, replyErrorOf, tooLong } from '../execution/problems.ts';
-import { timeoutMs } from '../execution/requests.ts';
+import { canExecute, timeoutMs } from '../execution/requests.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import { isError, type Push, queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
@@ -264,7 +264,11 @@ export class Connection implements ClientSession {
       this.transaction.add(call, requestBytes);
       this.#answer(queued);
     } else if (inParts !== undefined && !this.#ports.requests.state.canExecute() && inParts.isNeeded(call)) {
-      this.#alone(() => inParts.run(call));
+      this.#alone(async () => {
+        if (!(await canExecute(call.requester))) return inParts.run(call);
+        this.#ports.flushSoon(this);
+        return new Promise<Reply>((resolve) => this.#enter([call], undefined, requestBytes, resolve));
+      });
     } else {
       const slot = this.#open(requestBytes);
       this.#enter([call], undefined, slot.sizeBytes, (reply) => this.#settle(slot, reply));
