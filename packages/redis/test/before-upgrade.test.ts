@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { Requester } from '@holdfast/frontend';
+import type { Request } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
 import { Requests } from '../../replica/src/requests.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
@@ -27,6 +29,16 @@ describe('Redis commands before state machine version 3', function () {
   it('split a pipeline into guarded writes', async () => {
     const replies = await Promise.all([...keys, ...keys].map((key) => redis.incr(key)));
     assert.deepEqual(replies, [...keys.map(() => 1), ...keys.map(() => 2)]);
+  });
+
+  it('finish a pipeline whose keys are never all unchanged at once', async () => {
+    const { execute } = Requester.prototype;
+    const conflicts = mock.method(Requester.prototype, 'execute', function (this: Requester, request: Request) {
+      return request.type === 'txn' ? Promise.resolve({ succeeded: false }) : execute.call(this, request);
+    });
+    const replies = await redis.pipeline().incr('a').incr('b').incr('a').exec();
+    conflicts.mock.restore();
+    assert.deepEqual(replies?.flat(), [null, 1, null, 1, null, 2]);
   });
 
   it('refuse a transaction of more than 128 keys, unless it only deletes', async () => {

@@ -1,6 +1,6 @@
 /** The input and output of an `execute` request. Both cross between nodes, so later releases may only append fields. */
 import { type Principal, Requester, type RequestService } from '@holdfast/frontend';
-import { decodeArray, encodeArray, Fields, limits, type Packed } from '@holdfast/protocol';
+import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
 import { Call, type KeyCommand } from '../commands/call.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';
@@ -93,17 +93,7 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
 function packReply(reply: Reply, unit: Unit | undefined): Packed {
   if (reply instanceof Abort) return reply.message;
   if (unit?.watched === undefined) return respOf(reply, unit?.version ?? 2);
-  return Array.isArray(reply) ? packReplies(reply, unit.version) : null;
-}
-
-function packReplies(replies: readonly Reply[], version: ProtocolVersion): Packed {
-  let sizeBytes = 0;
-  return replies.map((reply) => {
-    const bytes = respOf(reply, version);
-    sizeBytes += bytes.length;
-    if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-    return bytes;
-  });
+  return Array.isArray(reply) ? reply.map((each) => respOf(each, unit.version)) : null;
 }
 
 function unpackReply(packed: unknown): Reply {

@@ -24,13 +24,14 @@ export async function attemptGuarded(
   conflicts: number,
 ): Promise<readonly Outcome[] | undefined> {
   const { clock } = requester.service;
+  const attempted = conflicts > conflictsBeforePause ? onFirstKey(units) : units;
   const execute = (stale: boolean) =>
     readView(
       requester,
       (view) =>
         mustPause(clock, units)
           ? { isPaused: true }
-          : executeRun(units, { view, clock, environment }, (outcomes, keyspace) => ({
+          : executeRun(attempted, { view, clock, environment }, (outcomes, keyspace) => ({
               outcomes,
               plan: checkPlan(keyspace.plan(), outcomes.length),
             })),
@@ -54,4 +55,10 @@ export async function attemptGuarded(
     if (units.length > 1) return attemptGuarded(requester, units.slice(0, 1), environment, 0);
     return [{ reply: new Abort(replyErrorOf(error, false).message) }];
   }
+}
+
+/** A pipeline over many contended keys may never find them all unchanged, so it proceeds key by key. */
+function onFirstKey(units: readonly Unit[]): readonly Unit[] {
+  const end = units.findIndex(({ calls }) => calls[0]?.key !== units[0]?.calls[0]?.key);
+  return end < 0 ? units : units.slice(0, end);
 }

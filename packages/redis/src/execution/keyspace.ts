@@ -17,7 +17,7 @@ export interface ExecutionEnvironment {
 }
 
 /** The ids that searches found in the view, by the names of the searches. */
-export type Listings = ReadonlyMap<string, readonly string[] | Abort>;
+export type Listings = (name: string) => readonly string[] | Abort | undefined;
 
 export interface Publication {
   readonly channel: Buffer;
@@ -116,7 +116,7 @@ export class Keyspace {
 
   /** @throws {ListingNeeded} the first time */
   list(listing: Listing): string[] {
-    const listed = this.#listings?.get(listing.name) ?? new ListingNeeded(listing);
+    const listed = this.#listings?.(listing.name) ?? new ListingNeeded(listing);
     if (listed instanceof Error) throw listed;
     const ids = listed.filter((id) => this.#keys.get(id)?.isPresent === undefined);
     for (const [id, { isPresent }] of this.#keys) if (isPresent === true && listing.matches(id)) ids.push(id);

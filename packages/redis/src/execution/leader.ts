@@ -63,20 +63,33 @@ function bytesOf(operation: Effect): number {
 
 async function withListings(units: readonly Unit[], context: RunContext, first: ListingNeeded): Promise<Effects> {
   const { view, clock } = context;
-  const listings = new Map<string, readonly string[] | Abort>();
+  const listed = new Map<string, readonly string[] | Abort>();
   const deadline = new AbortController();
   const timer = clock.after(listingMsMax, () => deadline.abort());
   const late = new Promise<Abort>((resolve) => deadline.signal.addEventListener('abort', () => resolve(tooWide())));
+  // A script may ask for a different pattern in each execution.
+  const listings = (name: string) => listed.get(name) ?? (deadline.signal.aborted ? tooWide() : undefined);
+  const draws: number[] = [];
   let result: Effects | ListingNeeded = first;
   while (result instanceof ListingNeeded) {
     if (view.leader === undefined) throw new Error('only the leader lists keys');
-    listings.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
+    listed.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
     // A listing from memory does not yield to the event loop by itself.
     await new Promise<void>((resolve) => clock.after(0, resolve));
-    result = await whenScriptsMayRun(clock, () => effectsOf(units, { ...context, listings }));
+    const environment = { ...context.environment, random: repeating(draws, context.environment.random) };
+    result = await whenScriptsMayRun(clock, () => effectsOf(units, { ...context, environment, listings }));
   }
   timer.cancel();
   return result;
+}
+
+/** Repeats the random numbers of earlier executions, so that a script asks for the same listings again. */
+function repeating(draws: number[], random: () => number): () => number {
+  let next = 0;
+  return () => {
+    if (next === draws.length) draws.push(random());
+    return draws[next++] ?? 0;
+  };
 }
 
 async function list(

@@ -1,7 +1,8 @@
 import type { Requester } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import type { Outcome, Unit } from './unit.ts';
+import { Abort } from './interruptions.ts';
+import { isRead, type Outcome, type Unit } from './unit.ts';
 import { runBytesMax, runUnitsMax } from './write-groups.ts';
 
 const discarded: Outcome = {
@@ -35,14 +36,14 @@ export class Pipeline {
   }
 
   /** Starts the next run, unless one is in flight. */
-  advance(): void {
+  advance(unitsMax = runUnitsMax): void {
     const first = this.#queue[0];
     if (this.#running > 0 || first === undefined) return;
     const { requester } = first;
     const units: QueuedUnit[] = [];
     let sizeBytes = 0;
     for (const unit of this.#queue) {
-      const isFull = units.length === runUnitsMax || sizeBytes + unit.sizeBytes > runBytesMax;
+      const isFull = units.length === unitsMax || sizeBytes + unit.sizeBytes > runBytesMax;
       if (unit !== first && (isFull || unit.requester !== requester)) break;
       units.push(unit);
       sizeBytes += unit.sizeBytes;
@@ -59,9 +60,14 @@ export class Pipeline {
   }
 
   readonly #done = (outcomes: readonly Outcome[]): void => {
-    const units = this.#queue.splice(0, outcomes.length);
+    const last = this.#queue[outcomes.length - 1];
+    // A read that went to the leader with writes may have exceeded the limits of the log. Alone, it runs locally.
+    const repeatsLast =
+      this.#running > 1 && outcomes.at(-1)?.reply instanceof Abort && last !== undefined && isRead(last);
+    const units = this.#queue.splice(0, outcomes.length - Number(repeatsLast));
     this.#dispatcher.openUnits -= units.length;
     this.#running = 0;
     for (const [i, outcome] of outcomes.entries()) units[i]?.settle(outcome);
+    if (repeatsLast) this.advance(1);
   };
 }

@@ -1,17 +1,21 @@
 /** Executes consecutive units on one view of the state. Local reads, the leader and guarded writes all use it. */
 import type { Clock } from '@holdfast/base';
-import type { StateView } from '@holdfast/protocol';
+import { limits, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
 import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
+import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
-import { replyErrorOf } from './problems.ts';
-import type { Outcome, Unit } from './unit.ts';
+import { pastByteLimit, replyErrorOf } from './problems.ts';
+import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /** A run starts no further unit after this long, or after this many bytes beyond those of its first. */
 const sliceMs = 20;
 const sliceBytes = 524_288;
-const transactionMsMax = 2_000;
+/** A transaction that outlasted the election timeout of 10 ticks would be resent, and depose the next leader too. */
+const leaderTicksMax = 8;
+const tickMsMin = 50;
+const localMsMax = 2_000;
 
 export interface RunContext {
   readonly view: StateView;
@@ -48,8 +52,10 @@ export function executeRun<Result>(
       if (error instanceof ListingNeeded) {
         if (outcomes.length === 0) return error;
       } else if (count === 0) {
+        const unit = units[aborted.length];
         aborted.push({ reply: error instanceof Abort ? error : new Abort(replyErrorOf(error, true).message) });
-        if (clock.monotonicMs() < untilMs) count = 1;
+        // The receiving node repeats an aborted read without the limits of the log, so nothing may overtake it.
+        if (unit !== undefined && !isRead(unit) && clock.monotonicMs() < untilMs) count = 1;
       }
     }
   }
@@ -60,9 +66,11 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
   let bytesMax: number | undefined;
   for (const unit of units) {
     const reply = executeUnit(unit, keyspace, clock);
+    const sizeBytes = replyBytes(reply);
+    checkReplyBytes(sizeBytes, keyspace);
     outcomes.push({ reply, publications: keyspace.takePublications() });
     bytesMax ??= keyspace.sizeBytes + sliceBytes;
-    if (reply instanceof Uint8Array) bytesMax -= reply.length;
+    bytesMax -= sizeBytes;
     if (keyspace.sizeBytes > bytesMax || clock.monotonicMs() >= untilMs) return;
   }
 }
@@ -70,11 +78,29 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
 function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock): Reply {
   if (watched === undefined) return calls[0] === undefined ? null : executeCall(calls[0], keyspace);
   if (watched.some((key) => keyspace.hasChanged(key))) return nullList;
-  const untilMs = clock.monotonicMs() + transactionMsMax;
+  const { view, environment } = keyspace;
+  const limitMs =
+    view.leader === undefined ? localMsMax : leaderTicksMax * Math.max(environment.tickMs ?? 0, tickMsMin);
+  const startMs = clock.monotonicMs();
+  let [lastMs, longestMs, sizeBytes] = [startMs, 0, 0];
   return calls.map((call) => {
-    if (clock.monotonicMs() < untilMs) return executeCall(call, keyspace);
-    throw new Abort(`ERR the transaction ran longer than ${transactionMsMax} ms, and nothing was written: split it`);
+    const nowMs = clock.monotonicMs();
+    // The slowest command does not count: one pause of the process must not fail a short transaction.
+    longestMs = Math.max(longestMs, nowMs - lastMs);
+    lastMs = nowMs;
+    if (nowMs - startMs - longestMs > limitMs) {
+      throw new Abort(`ERR the transaction ran longer than ${limitMs} ms, and nothing was written: split it`);
+    }
+    const reply = executeCall(call, keyspace);
+    sizeBytes += replyBytes(reply);
+    checkReplyBytes(sizeBytes, keyspace);
+    return reply;
   });
+}
+
+/** The leader logs replies. This refuses them before they are copied. */
+function checkReplyBytes(sizeBytes: number, { view }: Keyspace): void {
+  if (view.leader !== undefined && sizeBytes > limits.commandBytesMax) throw pastByteLimit();
 }
 
 /** As in Redis, an error does not undo what went before it. */

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { limits, type StateView } from '@holdfast/protocol';
+import { Redis } from 'ioredis';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
+import type { Call } from '../src/commands/call.ts';
+import { executeRun } from '../src/execution/run.ts';
+import type { Unit } from '../src/execution/unit.ts';
+import { MapReply, type Reply } from '../src/protocol/reply.ts';
+import { type RedisNode, startRedisNode } from './redis-node.ts';
+
+const large = Buffer.alloc(limits.valueBytesMax, 0xff);
+
+describe('a run of Redis commands on the leader', () => {
+  let nowMs = 0;
+  const context = {
+    clock: Object.assign(new ManualClock(), { monotonicMs: () => nowMs }),
+    view: { nowMs: 0, leader: {} } as StateView,
+    environment: { random: () => 0, subscriberCount: () => 0 },
+  };
+
+  /** One command for each duration. Several form a transaction. */
+  function unit(reply: Reply, durationsMs = [0]): Unit {
+    const calls = durationsMs.map((durationMs) => {
+      const run: Call['run'] = () => {
+        nowMs += durationMs;
+        return reply;
+      };
+      return { run, isRead: false } as Call;
+    });
+    return { calls, watched: calls.length > 1 ? [] : undefined, version: 2 };
+  }
+
+  function repliesOf(...units: Unit[]): Reply[] {
+    return executeRun(units, context, (outcomes) => outcomes.map(({ reply }) => reply)) as Reply[];
+  }
+
+  it('ends after a large reply of any shape', () => {
+    for (const reply of [large, [large], [new MapReply(['field', large])]]) {
+      assert.equal(repliesOf(unit(reply), unit(reply), unit(reply)).length, 1);
+    }
+  });
+
+  it('aborts a transaction as soon as its replies cannot be logged', () => {
+    nowMs = 0;
+    const [reply] = repliesOf(unit(large, new Array(100).fill(1)));
+    assert.ok(reply instanceof Error);
+    assert.equal(nowMs, 3);
+  });
+
+  it('aborts a slow transaction before the election timeout, but not after one pause of the process', () => {
+    nowMs = 0;
+    assert.match(String(repliesOf(unit(1, new Array(100).fill(10)))), /ran longer than 400 ms/);
+    assert.ok(nowMs < 500);
+    assert.deepEqual(repliesOf(unit(1, [1, 5_000, 1])), [[1, 1, 1]]);
+  });
+});
+
+describe('the limits of Redis execution', function () {
+  this.timeout(20_000);
+  let server: RedisNode;
+  let redis: Redis;
+
+  before(async () => {
+    server = await startRedisNode();
+    redis = new Redis(server.port, server.host);
+  });
+  after(async () => {
+    redis.disconnect();
+    await server[Symbol.asyncDispose]();
+  });
+
+  it('do not refuse a large read because a write follows it in the pipeline', async () => {
+    await redis.set('page', large.subarray(0, 1_000_000));
+    const [read, write] = (await redis.pipeline().mgetBuffer(new Array(22).fill('page')).incr('n').exec()) ?? [];
+    assert.ifError(read?.[0]);
+    assert.equal(Buffer.concat(read?.[1] as Buffer[]).length, 22_000_000);
+    assert.deepEqual(write, [null, 1]);
+  });
+
+  it('let a script list keys by a random pattern', async () => {
+    const script = "local key = 'r' .. math.random() redis.call('set', key, 1) return #redis.call('keys', key .. '*')";
+    assert.equal(await redis.eval(script, 0), 1);
+  });
+
+  it('end a script whose pattern differs in each execution, so that other writes resume', async () => {
+    const script =
+      "return redis.call('keys', os.clock() .. ' ' .. os.clock() .. ' ' .. os.clock() .. ' ' .. os.clock())";
+    // Two executions can read the same times by chance.
+    await redis.eval(script, 0).catch((error) => assert.match(error.message, /may list/));
+    assert.equal(await redis.set('after', 1), 'OK');
+  });
+});
