@@ -35,6 +35,7 @@ export async function proveRedisScripts(rounds: number): Promise<boolean> {
         through(Math.max(0, i - 1), (redis) => redis.call(command, script, 0)).then(String, String),
       );
       replies.push(...(await Promise.all(burst)));
+      print(`term ${await term()} after: ${script}`);
     }
     replies.push(String(await through(1, (redis) => redis.multi(Array(20).fill(['eval', slow, 0])).exec())));
   }

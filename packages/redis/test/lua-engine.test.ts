@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict';
-import { LuaEngine, type ScriptEnvironment } from '../src/lua/engine.ts';
+import { lua, type ScriptEnvironment } from '../src/lua/engine.ts';
 import { TimeLimit } from '../src/lua/time-limit.ts';
 import type { Reply } from '../src/protocol/reply.ts';
 
 describe('the Lua sandbox', () => {
   let nowMs = 0;
   let stepMs = 0;
-  const engine = new LuaEngine('7.2.4');
   const monotonicMs = (): number => {
     nowMs += stepMs;
     return nowMs;
   };
   const run = (source: string, call: ScriptEnvironment['call'] = () => null, args: Buffer[] = []): Reply =>
-    engine.run(Buffer.from(source), args, 0, {
+    lua.run(Buffer.from(source), args, 0, {
       call,
       limit: new TimeLimit({ monotonicMs }),
       permits: () => true,

@@ -4,7 +4,7 @@ import { hasAccess, mayUseKey } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { timeScripts, whenScriptsMayRun } from '../execution/script-pacing.ts';
-import { LuaEngine, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
+import { lua, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
 import { flagsOf } from '../lua/shebang.ts';
 import { TimeLimit } from '../lua/time-limit.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -15,13 +15,11 @@ import { integerIn, notInteger } from './numbers-in-text.ts';
 import { audit, mayUseChannel } from './permissions.ts';
 import { scriptCaller } from './script-calls.ts';
 import { unknownSubcommand } from './server.ts';
-import { redisVersion } from './server-info.ts';
 
 const scriptBytesMax = 262_144;
 
 const noScript = 'NOSCRIPT No matching script. Please use EVAL.';
 
-const lua = new LuaEngine(redisVersion);
 /** The scripts of a transaction share one. */
 const timeLimits = new WeakMap<Keyspace, TimeLimit>();
 

@@ -3,6 +3,7 @@
  * leader's heartbeats.
  */
 import type { Clock } from '@holdfast/base';
+import { lua } from '../lua/engine.ts';
 import type { Unit } from './unit.ts';
 
 /** The pause that each millisecond of script time earns. */
@@ -31,10 +32,10 @@ export function timeScripts<T>(clock: Clock, run: () => T): T {
 }
 
 export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
-  return (
-    pauseMs(clock) >= pauseMsMin &&
-    units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))
-  );
+  if (!units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))) return false;
+  // Loading the VM earns its own pause, so that it does not add to the first script's turn.
+  timeScripts(clock, () => lua.load());
+  return pauseMs(clock) >= pauseMsMin;
 }
 
 export async function whenScriptsMayRun<T>(clock: Clock, run: () => T | Promise<T>): Promise<T> {

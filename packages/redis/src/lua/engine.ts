@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { BoundedCache } from '../bounded-cache.ts';
+import { redisVersion } from '../commands/server-info.ts';
 import { Abort } from '../execution/interruptions.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { exceed, type Host, type Image, Machine } from './machine.ts';
@@ -31,14 +32,14 @@ export function shaOf(source: Uint8Array): string {
   return createHash('sha1').update(source).digest('hex');
 }
 
-export class LuaEngine {
-  readonly #redisVersion: string;
+class LuaEngine {
   readonly #images = new BoundedCache<string, Image>(imageBytesMax, ({ data, heap }) => data.length + heap.length);
   #instance: Machine | undefined;
   #initial: Image | undefined;
 
-  constructor(redisVersion: string) {
-    this.#redisVersion = redisVersion;
+  load(): Image {
+    this.#initial ??= this.#bootstrap();
+    return this.#initial;
   }
 
   /** @throws {ReplyError} */
@@ -46,8 +47,7 @@ export class LuaEngine {
     const sha = shaOf(source);
     const cached = this.#images.get(sha);
     if (cached !== undefined) return cached;
-    this.#initial ??= this.#bootstrap();
-    this.#machine.restore(this.#initial);
+    this.#machine.restore(this.load());
     const code = source.toString('latin1', 0, 2) === '#!' ? source.subarray(source.indexOf('\n')) : source;
     const [problem] = this.#machine.evaluate('return _G()', [code], 0, this.#host(limit));
     if (problem !== undefined) throw new ReplyError(`ERR Error compiling script (new function): ${problem}`);
@@ -85,7 +85,7 @@ export class LuaEngine {
   }
 
   #bootstrap(): Image {
-    const args = [Buffer.from(this.#redisVersion), Buffer.from(prelude)];
+    const args = [Buffer.from(redisVersion), Buffer.from(prelude)];
     const host = this.#host(new TimeLimit({ monotonicMs: () => 0 }));
     this.#machine.evaluate("return assert(loadstring(ARGV[2], '@prelude'))()", args, 0, host);
     return this.#machine.save();
@@ -131,3 +131,6 @@ export class LuaEngine {
     }
   }
 }
+
+/** One per process: it keeps no state that a script can observe. */
+export const lua = new LuaEngine();

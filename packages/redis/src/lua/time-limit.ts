@@ -28,12 +28,13 @@ export class TimeLimit {
     return nowMs - this.#startMs;
   };
 
-  /** The longest gap between checks does not count: one pause of the process must not fail a short script. */
+  /** One pause of the process does not fail a script that is otherwise short. */
   readonly check = (): void => {
     const elapsedMs = this.elapsedMs();
     this.#longestGapMs = Math.max(this.#longestGapMs, elapsedMs - this.#lastMs);
     this.#lastMs = elapsedMs;
     const limitMs = this.#tickMs * Math.min(ticksMax, baseTicks + Math.floor(this.commands / commandsPerTick));
-    if (elapsedMs - this.#longestGapMs > limitMs) exceed(`exceeded the time limit of ${limitMs} ms`);
+    const isShort = elapsedMs - this.#longestGapMs < 2 * this.#tickMs;
+    if (elapsedMs > limitMs && !isShort) exceed(`exceeded the time limit of ${limitMs} ms`);
   };
 }
