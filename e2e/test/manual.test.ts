@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
+import { queries, writes } from '../../packages/protocol/src/operations/table.ts';
 
 const root = new URL('../../', import.meta.url);
 
@@ -59,6 +60,13 @@ describe('the pages of this repository', () => {
       }
     }
     assert.ok(helps.size >= 20, `pages name most commands, not ${helps.size}`);
+  });
+
+  it('list every client operation with its code', () => {
+    const page = readFileSync(new URL('../../docs/reference/client-protocol.md', import.meta.url), 'utf8');
+    const documented = [...page.matchAll(/^\| (\d+) \| `([\w-]+)` /gm)].map(([, code, type]) => `${code} ${type}`);
+    const defined = [...writes, ...queries].map(({ code, type }) => `${code} ${type}`);
+    assert.deepEqual(documented.sort(), defined.sort());
   });
 
   it('link to files and headings that there are', () => {

@@ -112,6 +112,6 @@ function checkFacts({ facts }: SessionMachine, link: BackupLink): void {
     problem:
       `replaying link ${link.number} of the backup does not match its manifest: ${wrong} is ${facts[wrong]} instead ` +
       `of ${link[wrong]}`,
-    hint: 'nothing was restored from it; use another copy, or another backup',
+    hint: 'nothing was restored; use another copy of this backup, or a different backup',
   });
 }

@@ -34,7 +34,7 @@ export function sessionFields(stored: unknown, serializer: Serializer | undefine
     if (typeof value === 'string') return [field, serializer.parse(value)] as const;
     throw invalid(
       `the field ${field} of ${id} is not a string`,
-      'it was stored without this serializer: use another prefix',
+      'the session was stored without this serializer; give this store its own prefix',
     );
   });
   return Object.fromEntries(fields);

@@ -67,11 +67,11 @@ export function withStartOptions(command: Command): Command {
         'wait for this many nodes before bootstrapping; --join must list all of them, including this one',
         integerOption('--expect', 1, 1_000),
       )
-      .option('--replace-lost', 'when starting without data, replace the member of the same name if it is down')
+      .option('--replace-lost', 'if the data directory is empty, take over from an unreachable member with this --name')
       .option(
         '--token-file <file>',
-        'file containing the root secret; required to listen beyond loopback. Reloaded on change; the secret in ' +
-          'FILE.next is also accepted',
+        'file containing the root secret; required to listen beyond loopback. The node reloads it when it changes. ' +
+          'To rotate the secret, put the new one in <file>.next',
         pathOption('--token-file'),
       )
       .addOption(
@@ -109,10 +109,11 @@ export function withStartOptions(command: Command): Command {
       )
       .option(
         '--redis-cache <db:size:ttl>',
-        'use a Redis database as a cache: evict LRU keys above SIZE, and non-expiring keys idle for TTL (repeatable)',
+        'use a Redis database as an LRU cache of this size, such as 1:256M:7d. ' +
+          'Keys without an expiry are also evicted when unused for ttl (repeatable)',
         cacheOption,
       )
-      .option('--hold-upgrade', 'keep the current state machine version, so that nodes can be rolled back')
+      .option('--hold-upgrade', 'postpone the switch to new data formats and features, so that you can still downgrade')
       .option('--name <name>', 'name of the node')
       .option('--backend <backend>', 'storage engine: memory, disk, or a path or package (default disk)')
       .option(

@@ -37,7 +37,7 @@ export function outsideScope(
   return {
     code: 'FORBIDDEN',
     problem: `'${action}' needs access to ${what} outside the scope of token ${name} (${describeScope(scope)})`,
-    hint: 'stay within that scope, or use a token without one',
+    hint: 'stay within that scope, or use a token that has no scope',
   };
 }
 

@@ -82,7 +82,7 @@ export class KeyRotation {
       throw new RequestError({
         code: 'VALIDATION',
         problem: `files on node ${name} are encrypted with key ${missing}, which is no longer in its key file`,
-        hint: 'restore the key and keep it until no node uses it; see holdfast key status',
+        hint: 'put the key back in the key file until holdfast key status shows that no node uses it',
       });
     }
     keyring.replace(keys);
