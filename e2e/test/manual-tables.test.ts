@@ -6,13 +6,7 @@ import { exitCodeByFailure, exitCodes } from '../../packages/cli/src/exit-codes.
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { nodeMetrics } from '../../packages/http/src/metrics/node-metrics.ts';
 import { asRequestError } from '../../packages/node/src/start/start-failure.ts';
-import {
-  type Failure,
-  type FailureCode,
-  isRetryable,
-  limits,
-  RequestError,
-} from '../../packages/protocol/src/index.ts';
+import { type Failure, type FailureCode, isRetryable, RequestError } from '../../packages/protocol/src/index.ts';
 import { StorageError, type StorageFailure, type StorageFailureCode } from '../../packages/storage/src/errors.ts';
 
 /** Rows of the first table behind a line, as cells without their marks. */
@@ -102,30 +96,6 @@ describe('the tables of the manual', () => {
     const told = tableBehind('reference/errors.md', '## Storage').map((cells) => cells.slice(0, 2));
     const known = Object.keys(codes).map((code) => [code, reportedAs(code as StorageFailureCode)]);
     assert.deepEqual(told.sort(), known.sort());
-  });
-
-  it('have the limits that are checked', () => {
-    const count = (value: number) => value.toLocaleString('en-US');
-    const sessions = Object.fromEntries(tableBehind('reference/limits.md', '| sessions '));
-    assert.deepEqual(sessions, {
-      'session id': `${limits.idBytesMax} bytes`,
-      'data of a session': `${limits.valueBytesMax / 1_048_576} MiB`,
-      'depth of objects and lists': `${count(limits.valueLevelsMax)} levels`,
-      'name of a field': `${limits.fieldBytesMax} bytes`,
-      user: `${limits.userBytesMax} bytes`,
-      'tags of a session': `${limits.tagsMax}, of ${limits.tagBytesMax} bytes each`,
-      'time to live, lifetime': `${limits.ttlMsMax / 365 / 86_400_000} years`,
-      'sessions of a user, if limited': count(limits.sessionsPerUserMax),
-    });
-    const requests = Object.fromEntries(tableBehind('reference/limits.md', '| one request '));
-    assert.deepEqual(requests, {
-      'whole command': `${limits.commandBytesMax / 1_048_576} MiB`,
-      'ids in a delete': count(limits.idsPerCommandMax),
-      'fields that are set and removed': count(limits.fieldsPerCommandMax),
-      'operations of a transaction': `${limits.txnOperationsMax}, and as many guards`,
-      'page of a list': `${count(limits.listLimitMax)} sessions, or ${limits.listPageBytesMax / 1_048_576} MiB`,
-      'time to wait for an answer': `${limits.timeoutMsMax / 3_600_000} hour`,
-    });
   });
 });
 

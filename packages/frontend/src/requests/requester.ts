@@ -11,6 +11,7 @@ import {
   type ReplyTarget,
   type Request,
   RequestError,
+  transferMs,
 } from '@holdfast/protocol';
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
@@ -51,7 +52,9 @@ export class Requester extends Operations {
 
   /** Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn. */
   send(request: ListenerRequest, target: ReplyTarget): void {
-    new RetriedRequest(this.service, this.principal, request, target).start(this.#timeoutMs);
+    new RetriedRequest(this.service, this.principal, request, target).start(
+      this.#timeoutMs + transferMs(payloadBytes(request)),
+    );
   }
 
   protected submit(
@@ -61,7 +64,7 @@ export class Requester extends Operations {
     absentAsUndefined: boolean,
   ): Promise<unknown> {
     const { service, principal } = this;
-    const { timeoutMs = this.#timeoutMs, requestId, signal } = options;
+    const { timeoutMs = this.#timeoutMs + transferMs(payloadBytes(request)), requestId, signal } = options;
     const answer = new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (requestId !== undefined && !isWrite(request)) {
@@ -105,4 +108,12 @@ export class Requester extends Operations {
       answer.then(resolve, reject).finally(release);
     });
   }
+}
+
+function payloadBytes(request: ListenerRequest): number {
+  if (request.type === 'store') return request.data.length;
+  if (request.type === 'execute') return request.input.length;
+  if (request.type !== 'effects' && request.type !== 'txn') return 0;
+  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations;
+  return parts.reduce((sum, part) => sum + payloadBytes(part), 0);
 }

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { legacyLimits, limits } from '../../packages/protocol/src/index.ts';
+import { keyBytesMax, messageBytesMax, requestBytesMax } from '../../packages/redis/src/protocol/limits.ts';
+
+const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const count = (value: number) => value.toLocaleString('en-US');
+const years = (ms: number) => `${ms / 365 / 86_400_000} years`;
+
+function size(bytes: number): string {
+  if (bytes < 1_024) return `${bytes} bytes`;
+  return bytes < 1_048_576 ? `${bytes / 1_024} KiB` : `${bytes / 1_048_576} MiB`;
+}
+
+/** A module's private constant: a number, or a product of numbers. */
+function constant(module: string, name: string): number {
+  const source = read(`packages/${module.replace('/', '/src/')}.ts`);
+  const product =
+    new RegExp(`const ${name} = ([\\d_ *]+);`).exec(source)?.[1] ?? assert.fail(`${module} lacks ${name}`);
+  return product.split('*').reduce((value, factor) => value * Number(factor.replaceAll('_', '')), 1);
+}
+
+function limitsInCode(): Record<string, string> {
+  const tokens = 'protocol/operations/cluster/tokens';
+  return {
+    'Session ID': size(limits.idBytesMax),
+    'ID with a user, or regenerated': size(limits.userSessionIdBytesMax),
+    'Value, including a whole hash or set': size(limits.valueBytesMax),
+    [`Fields or members of a value over ${size(legacyLimits.valueBytesMax)}`]: count(limits.largeValueMembersMax),
+    'Items in a value, at all levels': count(limits.valueItemsMax),
+    'Nesting, client': count(limits.valueLevelsMax),
+    'Nesting, HTTP and CLI': count(constant('api-json/read-json', 'depthMax')),
+    'User name': size(limits.userBytesMax),
+    Tags: `${limits.tagsMax}, each ${size(limits.tagBytesMax)}`,
+    'TTL, lifetime': years(limits.ttlMsMax),
+    'Per-user session limit': count(limits.sessionsPerUserMax),
+    'Encoded command': size(limits.commandBytesMax),
+    'IDs per delete': count(limits.idsPerCommandMax),
+    'Fields per patch': `${count(limits.fieldsPerCommandMax)}, names ${size(limits.fieldBytesMax)}`,
+    'Operations or guards per transaction': count(limits.txnOperationsMax),
+    'Value returned by `take`': size(limits.takeBytesMax),
+    'List page': `${count(limits.listLimitMax)} sessions or ${size(limits.listPageBytesMax)}`,
+    'HTTP URL and headers': size(constant('http/http-port', 'HEAD_BYTES_MAX')),
+    Key: size(keyBytesMax),
+    Request: size(requestBytesMax),
+    Transaction: [
+      size(limits.transactionBytesMax),
+      `${count(constant('redis/connection/transaction', 'commandsMax'))} commands`,
+      `${count(constant('redis/execution/run', 'transactionMsMax'))} ms`,
+    ].join(', '),
+    'Buffered pipeline': size(constant('redis/connection/client-socket', 'pipelineBytesMax')),
+    Reply: size(constant('redis/protocol/reply-writer', 'replyBytesMax')),
+    'Pub/sub message': size(messageBytesMax),
+    'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
+    'Lua execution': `${constant('redis/lua/engine', 'timeLimitMs')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
+    'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
+    'Connections per node': [
+      `${count(constant('node/clients/client-handler', 'connectionsMax'))} native`,
+      `${count(constant('http/http-port', 'CONNECTIONS_MAX'))} HTTP`,
+      `${count(constant('redis/redis-port', 'connectionsMax'))} Redis`,
+    ].join(', '),
+    Shards: count(limits.shardsMax),
+    Tokens: count(constant(tokens, 'tokensMax')),
+    'Token prefix': size(constant(tokens, 'prefixBytesMax')),
+    'Token validity': years(constant(tokens, 'validMsMax')),
+    'ID or key': size(legacyLimits.idBytesMax),
+    Value: size(legacyLimits.valueBytesMax),
+    'Atomic write': `${size(legacyLimits.commandBytesMax)}, ${limits.txnOperationsMax} keys`,
+  };
+}
+
+describe('the limits in the manual', () => {
+  it('match the code, row by row', () => {
+    const rows = [...read('docs/reference/limits.md').matchAll(/^\| (\w.*?) *\| (.*?) *\|$/gm)]
+      .map(([, name, limit]) => [name, limit])
+      .filter(([, limit]) => limit !== 'Limit');
+    assert.deepEqual(rows, Object.entries(limitsInCode()));
+  });
+});
