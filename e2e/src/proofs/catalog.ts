@@ -264,6 +264,12 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 2,
     program: 'e2e/src/access/main.ts',
   },
+  'large-data': {
+    does: 'Replicates, backs up, recovers and imports the largest keys and values; with CLONE, beside the previous release.',
+    passesIf: 'every value is read back whole; large writes cause no election',
+    minutes: 2,
+    program: 'e2e/src/large-data/main.ts',
+  },
   fuzz: {
     does: 'Feeds 100,000 mutated inputs to every reader of stored data.',
     passesIf: 'each yields the original data or a typed error within 30 s',
