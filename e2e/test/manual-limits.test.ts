@@ -52,7 +52,7 @@ function limitsInCode(): Record<string, string> {
     Reply: size(constant('redis/protocol/reply-writer', 'replyBytesMax')),
     'Pub/sub message': size(messageBytesMax),
     'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
-    'Lua execution': `${constant('redis/lua/engine', 'timeLimitMs')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
+    'Lua execution': `${constant('redis/lua/time-limit', 'timeLimitMs')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
     'Connections per node': [
       `${count(constant('node/clients/client-handler', 'connectionsMax'))} native`,
