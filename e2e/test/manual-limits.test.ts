@@ -21,6 +21,8 @@ function constant(module: string, name: string): number {
 }
 
 function limitsInCode(): Record<string, string> {
+  const luaMs = (ticks: string) =>
+    constant('redis/lua/time-limit', ticks) * constant('redis/lua/time-limit', 'defaultTickMs');
   const tokens = 'protocol/operations/cluster/tokens';
   return {
     'Session ID': size(limits.idBytesMax),
@@ -46,13 +48,12 @@ function limitsInCode(): Record<string, string> {
     Transaction: [
       size(limits.transactionBytesMax),
       `${count(constant('redis/connection/transaction', 'commandsMax'))} commands`,
-      `${count(constant('redis/execution/run', 'transactionMsMax'))} ms`,
     ].join(', '),
     'Buffered pipeline': size(constant('redis/connection/client-socket', 'pipelineBytesMax')),
     Reply: size(constant('redis/protocol/reply-writer', 'replyBytesMax')),
     'Pub/sub message': size(messageBytesMax),
     'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
-    'Lua execution': `${constant('redis/lua/time-limit', 'timeLimitMs')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
+    'Lua execution': `${luaMs('baseTicks')} to ${luaMs('ticksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
     'Connections per node': [
       `${count(constant('node/clients/client-handler', 'connectionsMax'))} native`,

@@ -21,6 +21,7 @@ export * from './frames/handshake-proofs.ts';
 export * from './frames/proof.ts';
 export * from './frames/token-format.ts';
 export * from './frames/wire.ts';
+export * from './id-map.ts';
 export { invalid, tooLarge } from './limits/check-values.ts';
 export * from './limits/limits.ts';
 export type * from './operations/backup/backup.ts';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { limits } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
+import { Client } from '../../client/src/index.ts';
 import { idOf, keyOf, prefixesOf } from '../src/values/ids.ts';
 import { startRedisNode } from './redis-node.ts';
 
@@ -19,17 +20,35 @@ describe('long keys and large values', function () {
     }
   });
 
-  it('replicate through a follower, and one byte more is refused with nothing written', async () => {
+  it('replicate through a follower', async () => {
     await using leader = await startRedisNode();
     await using follower = await startRedisNode({ name: 'follower', join: [leader.node.address] });
-    const redis = new Redis(follower.port, follower.host, { db: 15 });
+    await using client = new Client({ nodes: [follower.node.address], leaderWrites: false, timeoutMs: 50_000 });
+    const value = randomBytes(limits.valueBytesMax);
+    assert.equal((await client.store('large', value)).sizeBytes, value.length + 5);
+  });
+
+  it('are stored whole, and one byte more is refused with nothing written', async () => {
+    await using server = await startRedisNode();
+    const redis = new Redis(server.port, server.host, { db: 15 });
     using _ = { [Symbol.dispose]: () => redis.disconnect() };
     const [key, value] = [randomBytes(32_768), randomBytes(limits.valueBytesMax)];
     await redis.set(key, value);
     await assert.rejects(redis.append(key, 'x'), /exceeds maximum allowed size/);
     await assert.rejects(redis.mset('a', 1, 'k'.repeat(32_769), 1), /the limit is 32768 bytes/);
+    const replies = await redis.multi().set('a', 1).set('k'.repeat(32_769), 1).exec();
+    assert.deepEqual(
+      replies?.map(([error]) => /key is too long/.test(String(error))),
+      [true, true],
+    );
     assert.ok((await redis.getBuffer(key))?.equals(value));
     assert.deepEqual(await redis.keysBuffer('*'), [key]);
+    const [one, two] = ['1'.padStart(32_768), '2'.padStart(32_768)];
+    const counts = await redis.multi().incr(one).incr(two).incr(one).exec();
+    assert.deepEqual(
+      counts?.map(([, count]) => count),
+      [1, 1, 2],
+    );
     await redis.hset('hash', 'f'.repeat(70_000), 'v');
     assert.equal(await redis.hget('hash', 'f'.repeat(70_000)), 'v');
   });

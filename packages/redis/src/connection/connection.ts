@@ -8,6 +8,7 @@ import type { Command, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
+import { Abort } from '../execution/interruptions.ts';
 import type { Publication, WatchedKey } from '../execution/keyspace.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import { OutcomeUnknown, replyErrorOf, tooLong } from '../execution/problems.ts';
@@ -200,7 +201,11 @@ export class Connection implements ClientSession {
   #take(args: readonly Buffer[]): void {
     const [name = Buffer.alloc(0)] = args;
     const command = commandOf(name);
-    const refusal = this.#socket.reader.isCut ? tooLong : whyNot(command, args, this);
+    if (this.#socket.reader.isCut) {
+      this.#refuse(new Abort(tooLong), this.transaction);
+      return;
+    }
+    const refusal = whyNot(command, args, this);
     if (command === undefined || refusal !== undefined) {
       if (this.transaction !== undefined) this.transaction.isBroken = true;
       this.#answer(new ReplyError(refusal ?? ''));
@@ -227,6 +232,11 @@ export class Connection implements ClientSession {
   }
 
   #refuse(error: unknown, transaction: Transaction | undefined): void {
+    if (transaction !== undefined && error instanceof Abort) {
+      transaction.addRefused(error);
+      this.#answer(queued);
+      return;
+    }
     if (transaction !== undefined) transaction.isBroken = true;
     this.#answer(replyErrorOf(error, true));
   }

@@ -22,6 +22,7 @@ export class Transaction {
   /** Connection commands, by position. They run once, on this node, after the commit. */
   readonly #deferred = new Map<number, Deferred>();
   #count = 0;
+  #abort: Abort | undefined;
 
   constructor(databaseBefore: number) {
     this.databaseBefore = databaseBefore;
@@ -36,12 +37,18 @@ export class Transaction {
     else this.calls.push(command);
   }
 
+  /** Counts a command that is over a limit. Redis would queue it, so clients expect no error before EXEC. */
+  addRefused(abort: Abort): void {
+    this.#count += 1;
+    this.#abort ??= abort;
+  }
+
   get #isTooLarge(): boolean {
     return this.#count > commandsMax || this.sizeBytes > requestBytesMax;
   }
 
   get refusal(): Abort | undefined {
-    if (!this.#isTooLarge) return undefined;
+    if (!this.#isTooLarge) return this.#abort;
     return new Abort(
       `ERR a transaction has at most ${commandsMax} commands and ${requestBytesMax} bytes: nothing was written`,
     );

@@ -1,4 +1,5 @@
 import type { ChangeCause, SessionMetadata, StateView, ViewedSession } from '@holdfast/protocol';
+import { IdMap } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import { decodeValue, type Hash, type Members, typeOf, type Value, type ValueType } from '../values/value.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
@@ -43,7 +44,7 @@ export class Keyspace {
   /** Approximate size of the values used so far. */
   sizeBytes = 0;
   readonly #listings: Listings | undefined;
-  readonly #keys = new Map<string, Key>();
+  readonly #keys = new IdMap<Key>();
   #publications: Publication[] | undefined;
   /** Something was read that can change without a new revision of the key. */
   #isUnguarded = false;

@@ -3,6 +3,7 @@ import {
   type ChangeCause,
   type Effect,
   type Effects,
+  type IdMap,
   limits,
   type SessionMetadata,
   type StateView,
@@ -42,7 +43,7 @@ export interface Plan extends Omit<Effects, 'output'> {
   readonly needsLatest: boolean;
 }
 
-export function planOf(keys: ReadonlyMap<string, Key>, view: StateView, isUnguarded: boolean): Plan {
+export function planOf(keys: IdMap<Key>, view: StateView, isUnguarded: boolean): Plan {
   const guards: Plan['guards'][number][] = [];
   const causes: Plan['causes'][number][] = [];
   const operations: Effect[] = [];

@@ -5,8 +5,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import { legacyLimits, textAt, utf8Bytes } from '@holdfast/protocol';
+import { Abort } from '../execution/interruptions.ts';
 import { keyBytesMax } from '../protocol/limits.ts';
-import { ReplyError } from '../protocol/reply.ts';
 
 export const databasesMax = 16;
 
@@ -37,8 +37,8 @@ export function checkLegacyId(id: string): void {
   if (utf8Bytes(id) > legacyLimits.idBytesMax) throw keyTooLong(legacyLimits.idBytesMax);
 }
 
-function keyTooLong(bytesMax: number): ReplyError {
-  return new ReplyError(`ERR key is too long: the limit is ${bytesMax} bytes`);
+function keyTooLong(bytesMax: number): Abort {
+  return new Abort(`ERR key is too long: the limit is ${bytesMax} bytes`);
 }
 
 function nameOf(key: Buffer): string {

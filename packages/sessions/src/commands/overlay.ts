@@ -1,4 +1,4 @@
-import type { Effect, SessionMetadata } from '@holdfast/protocol';
+import { type Effect, IdMap, type SessionMetadata } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
 import { hashId } from '../hash.ts';
 import { metadataOf } from '../records/session-record.ts';
@@ -12,7 +12,7 @@ export class Overlay implements SessionChanges {
   /** The state's revision once the effects so far are applied. */
   revision: number;
   /** Undefined: removed. */
-  readonly changed = new Map<string, SessionRecord | undefined>();
+  readonly changed = new IdMap<SessionRecord | undefined>();
   readonly #context: Context;
   #hasChanged = false;
 

@@ -1,0 +1,45 @@
+import { createHash } from 'node:crypto';
+
+/** V8 hashes a longer string by its length alone, so a Map compares it with every key of that length. */
+const hashedLengthMax = 16_383;
+
+type Key = string | { readonly id: string };
+
+/** A map by session id whose lookups stay fast with many very long ids. */
+export class IdMap<V> {
+  readonly #values = new Map<Key, V>();
+  #keysByDigest: Map<string, Key> | undefined;
+
+  get size(): number {
+    return this.#values.size;
+  }
+
+  has(id: string): boolean {
+    return this.#values.has(this.#keyOf(id));
+  }
+
+  get(id: string): V | undefined {
+    return this.#values.get(this.#keyOf(id));
+  }
+
+  set(id: string, value: V): void {
+    this.#values.set(this.#keyOf(id), value);
+  }
+
+  *keys(): Generator<string> {
+    for (const [id] of this) yield id;
+  }
+
+  *[Symbol.iterator](): Generator<[string, V]> {
+    for (const [key, value] of this.#values) yield [typeof key === 'string' ? key : key.id, value];
+  }
+
+  #keyOf(id: string): Key {
+    if (id.length <= hashedLengthMax) return id;
+    const digest = createHash('sha256').update(id).digest('base64');
+    this.#keysByDigest ??= new Map();
+    const key = this.#keysByDigest.get(digest) ?? { id };
+    this.#keysByDigest.set(digest, key);
+    return key;
+  }
+}
