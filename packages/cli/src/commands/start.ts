@@ -16,7 +16,7 @@ export function startCommand(io: Io): Command {
   return withStartOptions(newCommand(io, 'start'))
     .description(
       'Runs one node until Ctrl-C. With an empty data directory, it bootstraps a new cluster, or joins one with ' +
-        '--join. To restart a node, repeat the same command: the data directory stores only --listen, --advertise, ' +
+        '--join. To restart a node, repeat the same command. The data directory stores only --listen, --advertise, ' +
         '--name, --backend and --shards, so all other options must be given at every start.',
     )
     .addHelpText(

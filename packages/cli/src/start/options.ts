@@ -67,7 +67,10 @@ export function withStartOptions(command: Command): Command {
         'wait for this many nodes before bootstrapping; --join must list all of them, including this one',
         integerOption('--expect', 1, 1_000),
       )
-      .option('--replace-lost', 'if the data directory is empty, take over from an unreachable member with this --name')
+      .option(
+        '--replace-lost',
+        'when joining with an empty data directory, replace the unreachable member that has the same --name',
+      )
       .option(
         '--token-file <file>',
         'file containing the root secret; required to listen beyond loopback. The node reloads it when it changes. ' +
@@ -77,7 +80,7 @@ export function withStartOptions(command: Command): Command {
       .addOption(
         new Option(
           '--auth <mode>',
-          'require authentication from remote clients only (default), or always, including on loopback',
+          'who must authenticate: "remote" (default) exempts clients on loopback; "always" exempts no one',
         ).choices(['remote', 'always']),
       )
       .option(
@@ -109,8 +112,8 @@ export function withStartOptions(command: Command): Command {
       )
       .option(
         '--redis-cache <db:size:ttl>',
-        'use a Redis database as an LRU cache of this size, such as 1:256M:7d. ' +
-          'Keys without an expiry are also evicted when unused for ttl (repeatable)',
+        'use a Redis database as an LRU cache (repeatable). For example, 1:256M:7d limits database 1 to 256M, ' +
+          'and evicts keys that have no expiry after 7 days without use',
         cacheOption,
       )
       .option('--hold-upgrade', 'postpone the switch to new data formats and features, so that you can still downgrade')

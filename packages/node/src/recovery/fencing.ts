@@ -28,6 +28,6 @@ export async function refuseUnfenced(record: NodeRecord, members: readonly Known
   if (running.length === 0) return;
   throw invalid(
     `the cluster is still running at ${running.join(', ')}; nothing was changed`,
-    'if a majority of the voters still have their data, start them: no recovery is needed. Otherwise stop every member first',
+    'stop every member before recovering. If a majority of the voters still have their data, start them instead of recovering',
   );
 }

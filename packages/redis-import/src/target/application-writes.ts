@@ -64,7 +64,7 @@ export class ApplicationWrites {
     if (isRecovered) {
       throw new RequestError({
         code: 'NOT_READY',
-        problem: 'the cluster was recovered and may have lost imported keys',
+        problem: 'a quorum recovery may have discarded imported keys, so all keys must be compared again',
       });
     }
   }

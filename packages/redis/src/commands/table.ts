@@ -61,6 +61,6 @@ const unknown: KeyCommand = {
   arity: -1,
   keys: [1, 0, 1],
   run(_, call) {
-    throw new ReplyError(`ERR unknown command '${call.word(0)}': upgrade the leader`);
+    throw new ReplyError(`ERR unknown command '${call.word(0)}': the leader runs an older version; upgrade it`);
   },
 };

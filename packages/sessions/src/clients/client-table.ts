@@ -40,7 +40,7 @@ const clientHeadBytes = 32;
 const contradiction: Failure = {
   code: 'VALIDATION',
   problem: "the request's sequence number is below its lowest pending sequence number",
-  hint: 'send the lowest sequence number still awaiting a reply, including this request',
+  hint: 'count this request as pending when you compute the lowest pending sequence number',
 };
 
 /** The dedupe table. All decisions depend on log time only, so every node keeps and forgets the same clients. */

@@ -125,15 +125,15 @@ export function rosteredCount(value: Uint8Array): number {
 /** @throws {RequestError} CORRUPT */
 export function decodeRoster(value: Uint8Array): Roster {
   try {
-    const fields = new Fields(decodeArray(value, 'the roster of a user'), 'the roster of a user');
+    const fields = new Fields(decodeArray(value, 'the per-user session list'), 'the per-user session list');
     const roster = { untracked: fields.integer('untracked'), ids: fields.texts('ids') };
     fields.end();
     return roster;
   } catch (error) {
     throw new RequestError({
       code: 'CORRUPT',
-      problem: `the stored roster of a user is damaged: ${problemOf(error)}`,
-      hint: 'the state of this node must be rebuilt from a snapshot and the log',
+      problem: `the stored list of a user's sessions is damaged: ${problemOf(error)}`,
+      hint: 'restart the node if it does not rebuild its state automatically',
     });
   }
 }
