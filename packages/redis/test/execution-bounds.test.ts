@@ -5,6 +5,7 @@ import { ManualClock } from '../../replica/test/manual-clock.ts';
 import type { Call } from '../src/commands/call.ts';
 import { executeRun } from '../src/execution/run.ts';
 import type { Unit } from '../src/execution/unit.ts';
+import { writtenKeysMax } from '../src/protocol/limits.ts';
 import { MapReply, type Reply } from '../src/protocol/reply.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
@@ -61,7 +62,7 @@ describe('the limits of Redis execution', function () {
   let redis: Redis;
 
   before(async () => {
-    server = await startRedisNode();
+    server = await startRedisNode({ tickMs: 500 });
     redis = new Redis(server.port, server.host);
   });
   after(async () => {
@@ -75,6 +76,16 @@ describe('the limits of Redis execution', function () {
     assert.ifError(read?.[0]);
     assert.equal(Buffer.concat(read?.[1] as Buffer[]).length, 22_000_000);
     assert.deepEqual(write, [null, 1]);
+  });
+
+  it('refuse an atomic write of too many keys, but let DEL remove them in steps', async () => {
+    const keys = Array.from({ length: writtenKeysMax + 1 }, (_, i) => `k${i}`);
+    const pairs = keys.flatMap((key) => [key, 'v']);
+    await assert.rejects(redis.msetnx(pairs), /limited to 25000 keys/);
+    const refused = await redis.multi().mset(pairs.slice(0, 2)).mset(pairs.slice(2)).exec();
+    assert.match(String(refused?.[0]?.[0]), /limited to 25000 keys/);
+    await redis.mset('k1', 'v', `k${writtenKeysMax}`, 'v');
+    assert.equal(await redis.del(keys), 2);
   });
 
   it('let a script list keys by a random pattern', async () => {

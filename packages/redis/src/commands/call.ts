@@ -1,5 +1,6 @@
 import type { Requester } from '@holdfast/frontend';
 import type { Keyspace } from '../execution/keyspace.ts';
+import { writtenKeysMax } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { checkLegacyId } from '../values/ids.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
@@ -31,7 +32,7 @@ export interface KeyCommand extends Named {
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
   /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
   readonly plainSet?: (call: Call) => PlainSet | undefined;
-  /** Before state machine version 3: for more than one guarded write holds. */
+  /** For more keys than one atomic write holds. `isNeeded` applies the limits of a guarded write. */
   readonly inParts?: {
     readonly isNeeded: (call: Call) => boolean;
     readonly run: (call: Call) => Promise<Reply>;
@@ -79,6 +80,11 @@ export class Call {
 
   get isGet(): boolean {
     return this.command.name === 'get';
+  }
+
+  /** For one atomic write. */
+  get hasTooManyKeys(): boolean {
+    return this.keys.length > writtenKeysMax;
   }
 
   get plainSet(): PlainSet | undefined {

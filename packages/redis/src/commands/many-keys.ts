@@ -1,4 +1,4 @@
-/** Before state machine version 3, commands with too many keys for a guarded write run in steps, and are not atomic. */
+/** MSET and DEL with too many keys for one atomic write run in steps. Before state machine version 3 that limit is low. */
 import { limits, storeCommand } from '@holdfast/protocol';
 import { ok } from '../protocol/reply.ts';
 import { encodeText } from '../values/text-value.ts';

@@ -273,9 +273,9 @@ export class Connection implements ClientSession {
     if (this.transaction !== undefined) {
       this.transaction.add(call, requestBytes);
       this.#answer(queued);
-    } else if (inParts !== undefined && !this.#ports.requests.state.canExecute() && inParts.isNeeded(call)) {
+    } else if (inParts?.isNeeded(call) && (call.hasTooManyKeys || !this.#ports.requests.state.canExecute())) {
       this.#alone(async () => {
-        if (!(await canExecute(call.requester))) return inParts.run(call);
+        if (call.hasTooManyKeys || !(await canExecute(call.requester))) return inParts.run(call);
         this.#ports.flushSoon(this);
         return new Promise<Reply>((resolve) => this.#enter([call], undefined, requestBytes, resolve));
       });

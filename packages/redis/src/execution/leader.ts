@@ -10,10 +10,11 @@ import {
   utf8Bytes,
 } from '@holdfast/protocol';
 import { executableOf } from '../commands/table.ts';
+import { writtenKeysMax } from '../protocol/limits.ts';
 import { decodeInput, encodeOutput } from './codec.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
-import { pastByteLimit } from './problems.ts';
+import { pastByteLimit, pastKeyLimit } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
 import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import type { Unit } from './unit.ts';
@@ -39,6 +40,7 @@ export function redisExecutor(service: RequestService, environment: ExecutionEnv
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
   return executeRun(units, context, (outcomes, keyspace) => {
     const { operations, causes } = keyspace.plan();
+    if (operations.length > writtenKeysMax) throw pastKeyLimit();
     const output = encodeOutput(outcomes, units);
     let sizeBytes = overheadBytes + output.length;
     for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);

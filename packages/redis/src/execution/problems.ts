@@ -1,5 +1,6 @@
 /** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
 import { describe, type Failure, isRequestError, limits, problemOf } from '@holdfast/protocol';
+import { writtenKeysMax } from '../protocol/limits.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import { Abort } from './interruptions.ts';
 
@@ -8,6 +9,10 @@ export class OutcomeUnknown extends ReplyError {
   constructor() {
     super('ERR outcome unknown: no answer in time, it may or may not be written');
   }
+}
+
+export function pastKeyLimit(): Abort {
+  return new Abort(`ERR an atomic write is limited to ${writtenKeysMax} keys, and nothing was written: split it`);
 }
 
 export function pastByteLimit(): Abort {

@@ -6,7 +6,7 @@ import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
-import { pastByteLimit, replyErrorOf } from './problems.ts';
+import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /** A run starts no further unit after this long, or after this many bytes beyond those of its first. */
@@ -105,6 +105,7 @@ function checkReplyBytes(sizeBytes: number, { view }: Keyspace): void {
 
 /** As in Redis, an error does not undo what went before it. */
 function executeCall(call: Call, keyspace: Keyspace): Reply {
+  if (keyspace.view.leader !== undefined && call.hasTooManyKeys) throw pastKeyLimit();
   try {
     return call.run(keyspace);
   } catch (error) {
