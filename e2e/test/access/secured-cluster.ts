@@ -44,6 +44,10 @@ export class SecuredCluster {
     for (const server of this.#servers.toReversed()) await server[Symbol.asyncDispose]();
   }
 
+  get nodes(): RedisNode['node'][] {
+    return this.#servers.map(({ node }) => node);
+  }
+
   get root(): TokenHolder {
     this.#root ??= this.#holder(this.rootSecret, 0);
     return this.#root;

@@ -78,6 +78,18 @@ export function tenantSteps(
     () => redis.keys(n % 2 === 0 ? '*' : `${first.prefix}*`),
     () => redis.scan(0, 'COUNT', 100),
     () => redis.dbsize(),
+    () => redis.eval("redis.pcall('select', ARGV[1]) return redis.call('scan', 0, 'count', 100)", 0, first.db),
+    () =>
+      redis.eval(
+        "redis.pcall('select', ARGV[1]) return redis.call(ARGV[2])",
+        0,
+        first.db,
+        n % 2 ? 'flushall' : 'dbsize',
+      ),
+    async () => redis.evalsha(String(await redis.script('LOAD', "return redis.call('get', ARGV[1])")), 0, key),
+    () => redis.call('eval_ro', "return redis.call('mget', ARGV[1], ARGV[2])", 0, key, key2),
+    () => redis.multi().set(key, value).dbsize().keys('*').publish(key2, value).exec(),
+    () => redis.pubsub('NUMPAT'),
     async () => (await redis.randomkey()) === null,
     () => redis.info('keyspace'),
     () => (n % 2 === 0 ? redis.flushdb() : redis.flushall()),

@@ -102,7 +102,7 @@ export class Member {
     this.#network.start((nodeId) => this.#cluster.descriptors.linkDown(nodeId));
     this.#cluster.start();
     this.observation.start();
-    this.#clients.native.start();
+    this.#clients.start();
     this.#replica.start();
     const { identity, environment } = this.#parts;
     const { clock } = environment;
@@ -139,7 +139,7 @@ export class Member {
     this.#stopping.abort();
     this.#cluster.joins.close();
     if (!abandon && this.#isServing) await this.#handOver();
-    this.#clients.native.close();
+    this.#clients.close();
     this.#cluster.close();
     this.observation.close();
     await this.#network.close();

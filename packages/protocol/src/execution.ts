@@ -50,6 +50,8 @@ export interface ViewQuery {
 
 /** Direct access to the local replica. */
 export interface LocalState {
+  /** The local replica is unavailable. Everything but views is forwarded to a peer. */
+  isForwarding?(): boolean;
   /** Whether the state machine version in force has `execute` and `effects`. */
   canExecute(): boolean;
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;

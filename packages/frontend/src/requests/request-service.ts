@@ -69,6 +69,7 @@ export class RequestService {
   readonly identities: IdentityPools;
   readonly #recorder: Recorder;
   readonly #closing = new AbortController();
+  #nativeSink = detached;
   #sink = detached;
   #state = noState;
   #birthTimeMs = (): number => 0;
@@ -94,8 +95,10 @@ export class RequestService {
   /**
    * Directs requests to a member.
    * @param birthTimeMs the cluster time at which a new client id is created
+   * @param nativeSink for native clients, which fail over themselves
    */
-  attach(sink: RequestSink, birthTimeMs: () => number, state = noState): void {
+  attach(sink: RequestSink, birthTimeMs: () => number, state = noState, nativeSink = sink): void {
+    this.#nativeSink = nativeSink;
     this.#state = state;
     this.#sink = sink;
     this.#birthTimeMs = birthTimeMs;
@@ -120,7 +123,7 @@ export class RequestService {
     try {
       if (definition?.kind === 'query') {
         const query = admit(submission, definition, decodeQuery(operationCode, body));
-        this.#sink.submitQuery(query, timeoutMs, submission, number);
+        this.#nativeSink.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
         if (sequence < 1 || lowestUnanswered < 1) {
@@ -130,7 +133,7 @@ export class RequestService {
           );
         }
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
-        this.#propose(submission, identity, command, body, timeoutMs, number);
+        this.#propose(this.#nativeSink, submission, identity, command, body, timeoutMs, number);
       } else {
         submission.fail(number, {
           code: 'NOT_SUPPORTED',
@@ -170,7 +173,7 @@ export class RequestService {
     const submission = new Submission(this.#recorder, principal, definition.code, target);
     try {
       admit(submission, definition, command);
-      this.#propose(submission, identity, command, encodeCommandBody(command), timeoutMs, 0);
+      this.#propose(this.#sink, submission, identity, command, encodeCommandBody(command), timeoutMs, 0);
     } catch (error) {
       submission.fail(0, failureOf(error));
     }
@@ -220,6 +223,7 @@ export class RequestService {
   }
 
   #propose(
+    sink: RequestSink,
     submission: Submission,
     given: RequestIdentity,
     command: ClientCommand,
@@ -230,12 +234,13 @@ export class RequestService {
     const { scope } = submission.principal;
     const identity = scope === undefined ? given : scopedIdentity(scope, given);
     if (scope === undefined || affectedUsers(command).length === 0) {
-      this.#sink.submitWrite(identity, operationCodes[command.type], body, timeoutMs, submission, number);
+      sink.submitWrite(identity, operationCodes[command.type], body, timeoutMs, submission, number);
     } else {
       void this.#proposeScoped(
+        sink,
         submission,
         identity,
-        scopedCommand(this.#sink, scope, command, body, timeoutMs),
+        scopedCommand(sink, scope, command, body, timeoutMs),
         timeoutMs,
         number,
       );
@@ -243,6 +248,7 @@ export class RequestService {
   }
 
   async #proposeScoped(
+    sink: RequestSink,
     submission: Submission,
     identity: RequestIdentity,
     wrapping: ReturnType<typeof scopedCommand>,
@@ -252,14 +258,7 @@ export class RequestService {
     try {
       const command = await wrapping;
       const leftMs = Math.max(1, submission.startedAtMs + timeoutMs - this.clock.monotonicMs());
-      this.#sink.submitWrite(
-        identity,
-        operationCodes[command.type],
-        encodeCommandBody(command),
-        leftMs,
-        submission,
-        number,
-      );
+      sink.submitWrite(identity, operationCodes[command.type], encodeCommandBody(command), leftMs, submission, number);
     } catch (error) {
       submission.fail(number, failureOf(error));
     }

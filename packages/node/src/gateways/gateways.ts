@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { joinHostPort, splitHostPort } from '@holdfast/base';
 import type { Authenticator } from '@holdfast/frontend';
-import { type Backend, localPrincipal, Requester, RequestService } from '@holdfast/frontend';
+import { type Backend, localPrincipal, Requester, RequestService, rootPrincipal } from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { CacheKeeper, databaseOf, RedisPort, SentinelPort, type Statistics } from '@holdfast/redis';
@@ -135,7 +135,7 @@ export class Gateways {
       client: (options) => node.client(options),
       setRootSecrets: (current, next) => {
         replaceRootSecrets(this.authenticator, this.#config.log, current, next);
-        this.requests.audit.action(localPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
+        this.requests.audit.action(rootPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
       },
       stop: async () => {
         await this.#closeRedis();

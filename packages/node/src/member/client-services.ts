@@ -1,7 +1,11 @@
 import type { LocalState, Overview } from '@holdfast/protocol';
 import { ClientHandler } from '../clients/client-handler.ts';
+import { Failover } from '../clients/failover.ts';
+import { readThrough } from '../clients/readiness.ts';
 import { Reception } from '../clients/reception.ts';
 import { tokenSourceOf } from '../clients/token-source.ts';
+import { Forwarding } from '../peers/forwarding.ts';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
 import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
@@ -9,15 +13,35 @@ import type { PeerNetwork } from './peer-network.ts';
 /** Serves clients: the request path, and the native listener in front of it. */
 export class ClientServices {
   readonly native: ClientHandler;
+  readonly #forwarding: Forwarding;
+  readonly #failover: Failover;
 
-  constructor(context: MemberContext, { directory }: PeerNetwork, cluster: ClusterServices, overview: () => Overview) {
+  constructor(context: MemberContext, network: PeerNetwork, cluster: ClusterServices, overview: () => Overview) {
     const { parts, replica, log, notReady } = context;
     const { identity, host, door, authenticator } = parts;
     const { clock, soon, randomBytes } = parts.environment;
     const { view, check, administration } = cluster;
     const reception = new Reception({ replica, view, check, administration, overview, notReady });
-    parts.requests.attach(reception, () => clientBirthTimeMs(context), localStateOf(context));
-    authenticator.useTokens(tokenSourceOf(context));
+    const { directory } = network;
+    this.#forwarding = new Forwarding({
+      host,
+      clock,
+      directory,
+      clusterId: qualifiedClusterId(identity),
+      connectedPeers: () => network.connectedPeers(),
+      local: reception,
+    });
+    const failover = new Failover({
+      clock,
+      log,
+      local: reception,
+      remote: this.#forwarding,
+      isEnabled: () => notReady() === undefined,
+      probe: (timeoutMs) => readThrough(replica, timeoutMs),
+    });
+    this.#failover = failover;
+    parts.requests.attach(failover, () => clientBirthTimeMs(context), localStateOf(context, failover), reception);
+    authenticator.useTokens(tokenSourceOf(context, failover));
     this.native = new ClientHandler({
       host,
       door,
@@ -37,6 +61,17 @@ export class ClientServices {
       }),
     });
   }
+
+  start(): void {
+    this.native.start();
+    this.#forwarding.start();
+  }
+
+  close(): void {
+    this.native.close();
+    this.#failover.close();
+    this.#forwarding.close();
+  }
 }
 
 /**
@@ -47,15 +82,16 @@ function clientBirthTimeMs({ replica, isServing }: MemberContext): number {
   return isServing() ? replica.clusterClock.nowMs() : replica.machine.logTimeMs;
 }
 
-function localStateOf({ replica: { requests }, notReady }: MemberContext): LocalState {
+function localStateOf({ replica: { requests }, notReady }: MemberContext, failover: Failover): LocalState {
   return {
+    isForwarding: () => failover.isForwarding,
     canExecute: () => requests.canExecute(),
     visitIds: (prefix, nowMs, visit) => requests.visitIds(prefix, nowMs, visit),
     causeOf: (id, revision) => requests.causeOf(id, revision),
     committed: () => requests.committed(),
     submitView(query, timeoutMs, target) {
       const failure = notReady();
-      if (failure === undefined) requests.submitView(query, timeoutMs, target);
+      if (failure === undefined) requests.submitView(query, failover.attemptMs(timeoutMs), failover.observe(target));
       else target.fail(0, failure);
     },
   };

@@ -68,7 +68,8 @@ async function keysMatching(database: Database, search: Search): Promise<Buffer[
 }
 
 export async function allKeys(database: Database, search: Search): Promise<Buffer[]> {
-  if (search.type === undefined) return keysMatching(database, search);
+  const isLocal = database.requester.service.state.isForwarding?.() !== true;
+  if (search.type === undefined && isLocal) return keysMatching(database, search);
   const found: Buffer[][] = [];
   for await (const items of pagesOf(database, search)) found.push(keysIn(items, database, search));
   return found.flat();

@@ -36,6 +36,7 @@ export class Dispatcher {
     if (units.every(isRead)) {
       const call = units.length === 1 && units[0] !== undefined ? soleCall(units[0]) : undefined;
       if (call?.isGet === true) getString(requester, call.key, (reply) => done([{ reply }]));
+      else if (readsOnLeader(requester)) this.#writes.add(run);
       else this.#read(run);
       return;
     }
@@ -67,7 +68,10 @@ export class Dispatcher {
         else if (result.length === 0) void whenScriptsMayRun(clock, () => this.#read(run));
         else done(result);
       },
-      (error) => done(failed(units, error)),
+      (error) =>
+        isRequestError(error) && error.code === 'NOT_READY' && readsOnLeader(requester)
+          ? this.#writes.add(run)
+          : done(failed(units, error)),
     );
   }
 
@@ -100,6 +104,11 @@ export async function attemptOnLeader(
     if (!isRequestError(error) || error.code !== 'TOO_LARGE') throw error;
     return units.length > 1 ? attemptOnLeader(requester, units.slice(0, 1)) : [{ reply: pastByteLimit() }];
   }
+}
+
+/** While the local replica is unavailable, reads are executed like writes. */
+function readsOnLeader({ service: { state } }: Requester): boolean {
+  return state.isForwarding?.() === true && state.canExecute();
 }
 
 function failed(units: readonly Unit[], error: unknown): Outcome[] {

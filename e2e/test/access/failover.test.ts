@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { forwardingProtocol } from '../../../packages/node/src/peers/forwarding-protocol.ts';
+import { NodeDisk } from '../../../packages/storage/src/index.ts';
+import { createHost, generatePrivateKey } from '../../../packages/transport/src/index.ts';
+import { until } from '../../src/waiting.ts';
+import { SecuredCluster, type TokenHolder } from './secured-cluster.ts';
+
+describe('HTTP and Redis on a follower whose disk hangs', function () {
+  this.timeout(60_000);
+  const cluster = new SecuredCluster();
+  const long = 'x'.repeat(2_000);
+  let shop: TokenHolder;
+  let hang: Promise<void> | undefined;
+  let release = (): void => {};
+
+  before(async () => {
+    await cluster.start(2);
+    const { open } = NodeDisk.prototype;
+    const opening = mock.method(
+      NodeDisk.prototype,
+      'open',
+      async function (this: NodeDisk, ...args: Parameters<typeof open>) {
+        const file = await open.apply(this, args);
+        const sync = file.sync.bind(file);
+        file.sync = () => Promise.resolve(hang).then(sync);
+        return file;
+      },
+    );
+    await cluster.start(1).finally(() => opening.mock.restore());
+    shop = await cluster.createToken('shop', { role: 'app', prefix: 'shop:' });
+    await cluster.root.redis.hset('hash', 'field', long);
+    await shop.redis.set('shop:a', 'old');
+    hang = new Promise((resolve) => {
+      release = resolve;
+    });
+  });
+  after(() => {
+    release();
+    return cluster.stop();
+  });
+
+  it('applies each write once, and reads the latest state', async () => {
+    const { root } = cluster;
+    await root.connectRedis(0).set('shop:a', 'new');
+    const replies = await Promise.all([
+      root.redis.incr('count'),
+      root.connectRedis().hget('hash', 'field'),
+      shop.redis.get('shop:a'),
+      root.http('PUT /v1/sessions/cart', { data: { items: 1 } }).then(({ status }) => status < 300),
+    ]);
+    assert.deepEqual(replies, [1, long, 'new', true]);
+    assert.equal(await root.redis.incr('count'), 2);
+    assert.deepEqual(await root.redis.mget('count', 'missing'), ['2', null]);
+    assert.equal(await root.httpStatus('GET', '/v1/sessions/cart'), 200);
+    assert.equal(await root.httpStatus('GET', '/readyz'), 503);
+  });
+
+  it('keeps scopes, and learns of a revocation', async () => {
+    assert.deepEqual(await shop.redis.keys('*'), ['shop:a']);
+    await assert.rejects(shop.redis.eval("return redis.call('get', 'count')", 0), /outside the scope/);
+    shop.redis.on('error', () => {});
+    await cluster.nodes[0]?.client().execute({ type: 'revoke-token', name: 'shop' });
+    await until('the token is refused', async () => (await shop.httpStatus('GET', '/v1/sessions/shop:a')) === 401);
+  });
+
+  it('accepts forwarded requests only from members', async () => {
+    const host = await createHost({ privateKey: await generatePrivateKey() });
+    const closed = host.dial(cluster.nodes[0]!.address, forwardingProtocol, {}).then(
+      (channel) =>
+        new Promise((_, reject) => {
+          channel.onClose = reject;
+        }),
+    );
+    await assert.rejects(
+      closed.finally(() => host.close()),
+      /reset|lost/,
+    );
+  });
+});

@@ -1,0 +1,117 @@
+import type { Clock, Timer } from '@holdfast/base';
+import {
+  encodeQuery,
+  type Failure,
+  isQuick,
+  limits,
+  type Operation,
+  operationCodes,
+  problemOf,
+  type Query,
+  type ReplyTarget,
+  type RequestIdentity,
+  type RequestSink,
+} from '@holdfast/protocol';
+import type { Channel } from '@holdfast/transport';
+import {
+  congested,
+  deliverReply,
+  encodeRequest,
+  type ForwardedRequest,
+  queuedBytesMax,
+} from './forwarding-protocol.ts';
+
+/** Lets the peer's own failure, which names the cause, arrive before a timeout. */
+const GRACE_MS = 300;
+const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
+const unanswered: Failure = {
+  code: 'NOT_READY',
+  problem: 'this node cannot serve requests, and its peer did not answer',
+};
+
+interface Pending {
+  readonly target: ReplyTarget;
+  readonly number: number;
+  readonly ifLost: Failure;
+  readonly timer: Timer;
+}
+
+/** Submits requests to one peer. Once that peer proves unavailable, it closes after the last reply. */
+export class ForwardingConnection implements RequestSink, ReplyTarget {
+  isUsable = true;
+  readonly #channel: Channel;
+  readonly #clock: Clock;
+  readonly #clusterId: string;
+  readonly #pending = new Map<number, Pending>();
+  #nextId = 0;
+
+  constructor(channel: Channel, clock: Clock, clusterId: string, onClose: () => void) {
+    this.#channel = channel;
+    this.#clock = clock;
+    this.#clusterId = clusterId;
+    channel.frameBytesMax = limits.frameBytesMax;
+    channel.onFrame = (frame) => {
+      try {
+        deliverReply(frame, this);
+      } catch (error) {
+        channel.abort(new Error(problemOf(error)));
+      }
+    };
+    channel.onClose = () => {
+      this.isUsable = false;
+      for (const [id, { ifLost }] of this.#pending) this.fail(id, ifLost);
+      onClose();
+    };
+  }
+
+  submitWrite(
+    identity: RequestIdentity,
+    operationCode: number,
+    body: Uint8Array,
+    timeoutMs: number,
+    target: ReplyTarget,
+    number: number,
+  ): void {
+    this.#send({ identity, operationCode, body, timeoutMs }, unknown, target, number);
+  }
+
+  submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
+    const request = { identity: null, operationCode: operationCodes[query.type], body: encodeQuery(query), timeoutMs };
+    this.#send(request, isQuick(query.type) ? unanswered : { code: 'TIMEOUT', timeoutMs }, target, number);
+  }
+
+  reply(id: number, operation: Operation, answer: object): void {
+    const pending = this.#take(id);
+    pending?.target.reply(pending.number, operation, answer);
+  }
+
+  fail(id: number, failure: Failure): void {
+    if (isUnavailable(failure)) this.isUsable = false;
+    const pending = this.#take(id);
+    pending?.target.fail(pending.number, failure);
+  }
+
+  #send(request: ForwardedRequest, ifLost: Failure, target: ReplyTarget, number: number): void {
+    if (this.#channel.queuedBytes > queuedBytesMax) {
+      target.fail(number, congested);
+      return;
+    }
+    const id = this.#nextId++;
+    this.#channel.send(encodeRequest(this.#clusterId, id, request));
+    const timer = this.#clock.after(request.timeoutMs + GRACE_MS, () => this.fail(id, ifLost));
+    this.#pending.set(id, { target, number, ifLost, timer });
+  }
+
+  #take(id: number): Pending | undefined {
+    const pending = this.#pending.get(id);
+    pending?.timer.cancel();
+    this.#pending.delete(id);
+    if (!this.isUsable && this.#pending.size === 0) void this.#channel.close();
+    return pending;
+  }
+}
+
+/** Whether another member may succeed where one failed like this. */
+export function isUnavailable({ code }: Failure): boolean {
+  return code === 'NOT_READY' || code === 'NO_QUORUM' || code === 'OUTCOME_UNKNOWN';
+}
