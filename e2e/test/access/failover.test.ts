@@ -64,6 +64,14 @@ describe('HTTP and Redis on a follower whose disk hangs', function () {
     await until('the token is refused', async () => (await shop.httpStatus('GET', '/v1/sessions/shop:a')) === 401);
   });
 
+  it('catches up without repeating a write', async () => {
+    const { root } = cluster;
+    release();
+    await until('the node is ready', async () => (await root.httpStatus('GET', '/readyz')) === 200);
+    await root.redis.watch('count');
+    assert.deepEqual(await root.redis.multi().incr('count').exec(), [[null, 3]]);
+  });
+
   it('accepts forwarded requests only from members', async () => {
     const host = await createHost({ privateKey: await generatePrivateKey() });
     const closed = host.dial(cluster.nodes[0]!.address, forwardingProtocol, {}).then(
