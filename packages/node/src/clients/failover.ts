@@ -13,8 +13,8 @@ import { isUnavailable } from '../peers/forwarding-connection.ts';
 
 /** A local attempt ends after this long, so that a peer can still answer before the caller's deadline. */
 const LOCAL_ATTEMPT_MS = 2_000;
-/** A larger write may need all of its time on a healthy node. */
-const SMALL_WRITE_BYTES = 1_048_576;
+/** A larger write may need all of its time on a healthy node, and a long reply is not kept for a retry. */
+const SMALL_WRITE_BYTES = 16_384;
 const PROBE_TIMEOUT_MS = 1_000;
 const PROBE_INTERVAL_MS = 200;
 
