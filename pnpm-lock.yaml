@@ -260,9 +260,6 @@ importers:
       '@holdfast/redis-import':
         specifier: workspace:*
         version: link:../redis-import
-      '@holdfast/sessions':
-        specifier: workspace:*
-        version: link:../sessions
       '@holdfast/storage':
         specifier: workspace:*
         version: link:../storage

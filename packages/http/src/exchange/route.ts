@@ -3,7 +3,7 @@ import type { Requester } from '@holdfast/frontend';
 import type { Answer } from './answer.ts';
 
 /** `anyone` who reaches the port; `members`: who has the cluster's token, or runs on the same machine. */
-export type Access = 'anyone' | 'members';
+type Access = 'anyone' | 'members';
 export type Method = 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
 
 /** One thing that can be asked. */
