@@ -1,4 +1,6 @@
 /** The Redis port of a node. */
+
+export type { OtherPort, RedisBackend } from './backend.ts';
 export { CacheKeeper } from './caches/cache-keeper.ts';
 export { SharedState } from './cluster/shared-state.ts';
 export { redisExecutor } from './execution/leader.ts';
@@ -7,5 +9,4 @@ export { SentinelPort } from './sentinel/sentinel-port.ts';
 export type { Endpoints } from './sentinel/topology.ts';
 export type { CacheSettings, RedisSettings } from './settings.ts';
 export type { Statistics } from './statistics.ts';
-export type { OtherPort, Subject } from './subject.ts';
 export { databaseOf } from './values/ids.ts';

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { listenAt, localPrincipal, OpenSockets, Requester, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
+import type { RedisBackend } from './backend.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
@@ -14,7 +15,6 @@ import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
-import type { Subject } from './subject.ts';
 
 /** As Redis takes by default. */
 const connectionsMax = 10_000;
@@ -30,7 +30,7 @@ export class RedisPort {
   readonly #dispatcher: Dispatcher;
   readonly #connections = new Map<number, Connection>();
   readonly #writer = new ReplyWriter();
-  readonly #subject: Subject;
+  readonly #backend: RedisBackend;
   readonly #startedMs = Date.now();
   readonly #runId = randomBytes(20).toString('hex');
   readonly #facts: PortFacts;
@@ -40,27 +40,27 @@ export class RedisPort {
   /** Undefined without TLS. */
   certificate: ServedCertificate | undefined;
 
-  private constructor(server: Server, subject: Subject, statistics: Statistics) {
+  private constructor(server: Server, backend: RedisBackend, statistics: Statistics) {
     this.#server = server;
     this.#sockets = new OpenSockets(server);
-    this.#subject = subject;
-    this.#dispatcher = new Dispatcher(subject.soon, {
-      random: subject.random,
-      subscriberCount: (channel, database) => subject.shared.counts.receivers(channel, database),
+    this.#backend = backend;
+    this.#dispatcher = new Dispatcher(backend.soon, {
+      random: backend.random,
+      subscriberCount: (channel, database) => backend.shared.counts.receivers(channel, database),
     });
     this.#facts = this.#makeFacts(statistics);
   }
 
   /** @throws {RequestError} VALIDATION */
-  static async open(settings: RedisSettings, subject: Subject, statistics: Statistics): Promise<RedisPort> {
-    const certificate = await ServedCertificate.read(settings, 'redis', subject.report);
+  static async open(settings: RedisSettings, backend: RedisBackend, statistics: Statistics): Promise<RedisPort> {
+    const certificate = await ServedCertificate.read(settings, 'redis', backend.report);
     // Who sends its last request and closes its half still gets the replies.
     const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
     const server =
       certificate === undefined
         ? createServer(options)
         : createTlsServer({ ...options, ...certificate.pem, handshakeTimeout: handshakeTimeoutMs });
-    const port = new RedisPort(server, subject, statistics);
+    const port = new RedisPort(server, backend, statistics);
     port.certificate = certificate;
     server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
     try {
@@ -74,12 +74,12 @@ export class RedisPort {
   }
 
   /** A port that does not listen: the simulator passes its connections to `accept`. */
-  static unbound(subject: Subject, statistics: Statistics): RedisPort {
-    return new RedisPort(createServer(), subject, statistics);
+  static unbound(backend: RedisBackend, statistics: Statistics): RedisPort {
+    return new RedisPort(createServer(), backend, statistics);
   }
 
   readonly #publish = ({ channel, message, database }: Publication): void => {
-    this.#subject.publishElsewhere(channel, message, database);
+    this.#backend.publishElsewhere(channel, message, database);
     this.deliver(channel, message, database);
   };
 
@@ -91,7 +91,7 @@ export class RedisPort {
   /** Ends the connections that there are now, after their replies. Clients that can move get time for it. */
   async sendClientsAway(): Promise<void> {
     const connections = [...this.#connections.values()];
-    const others = connections.some(({ moving }) => moving?.wantsAddress) ? await this.#subject.otherPorts() : [];
+    const others = connections.some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherPorts() : [];
     const targets = others.filter(({ isAdvertised }) => isAdvertised).map(({ address }) => address);
     // Clients pass over a number that they have seen, from whichever node.
     const number = Date.now();
@@ -133,10 +133,10 @@ export class RedisPort {
     const id = ++meter.acceptedConnections;
     const connection = new Connection(id, socket, {
       facts: this.#facts,
-      authenticator: this.#subject.authenticator,
+      authenticator: this.#backend.authenticator,
       dispatcher: this.#dispatcher,
       publish: this.#publish,
-      requests: this.#subject.requests,
+      requests: this.#backend.requests,
       flushSoon: this.#flushSoon,
       onClose: () => {
         this.#connections.delete(id);
@@ -163,7 +163,7 @@ export class RedisPort {
         // As for more keys than memory holds. What was written of it must not reach the next connection.
         this.#writer.take();
         connection.destroy();
-        this.#subject.report('warn', `disconnected a Redis client: ${problemOf(error)}`, {
+        this.#backend.report('warn', `disconnected a Redis client: ${problemOf(error)}`, {
           address: connection.address,
         });
       }
@@ -172,15 +172,15 @@ export class RedisPort {
 
   #makeFacts(statistics: Statistics): PortFacts {
     const port = this;
-    const { shared } = this.#subject;
+    const { shared } = this.#backend;
     const { channels } = shared;
-    const { requests, report } = this.#subject;
+    const { requests, report } = this.#backend;
     const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
     return {
       shared,
       channels,
       keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
-      publishElsewhere: this.#subject.publishElsewhere,
+      publishElsewhere: this.#backend.publishElsewhere,
       sessions: this.#connections,
       runId: this.#runId,
       startedMs: this.#startedMs,
@@ -189,10 +189,10 @@ export class RedisPort {
         return port.#tcpPort;
       },
       get isReady() {
-        return port.#subject.hasStarted();
+        return port.#backend.hasStarted();
       },
       get nowMs() {
-        return port.#subject.timeMs;
+        return port.#backend.timeMs;
       },
     };
   }

@@ -3,7 +3,7 @@ import type { Backend } from '@holdfast/frontend';
 import type { HttpBackend } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
-import { type Subject as RedisBackend, SharedState } from '@holdfast/redis';
+import { type RedisBackend, SharedState } from '@holdfast/redis';
 import { atTurnEnd } from '@holdfast/transport';
 import type { Member } from '../member.ts';
 import { processGauges } from '../meters/process-gauges.ts';

@@ -4,8 +4,8 @@
  */
 import type { Requester } from '@holdfast/frontend';
 import { type ListFilter, limits, problemOf } from '@holdfast/protocol';
+import type { RedisBackend } from '../backend.ts';
 import type { CacheSettings } from '../settings.ts';
-import type { Subject } from '../subject.ts';
 import { prefixOf } from '../values/ids.ts';
 import { AgeHistogram } from './age-histogram.ts';
 
@@ -20,7 +20,7 @@ export interface CacheNode {
   /** The cluster's time. */
   readonly nowMs: () => number;
   readonly isLeader: () => boolean;
-  readonly report: Subject['report'];
+  readonly report: RedisBackend['report'];
 }
 
 export class CacheKeeper {

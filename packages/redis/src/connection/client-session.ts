@@ -1,10 +1,10 @@
 import type { Principal, Requester } from '@holdfast/frontend';
+import type { RedisBackend } from '../backend.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
 import type { Channels, Subscriber } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { Statistics } from '../statistics.ts';
-import type { Subject } from '../subject.ts';
 import type { Login } from './login.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -48,7 +48,7 @@ export interface ClientSession extends Subscriber {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts extends Pick<Subject, 'publishElsewhere' | 'shared'>, Statistics {
+export interface PortFacts extends Pick<RedisBackend, 'publishElsewhere' | 'shared'>, Statistics {
   readonly channels: Channels;
   readonly keyEvents: KeyEvents;
   readonly sessions: ReadonlyMap<number, ClientSession>;

@@ -10,7 +10,7 @@ export interface OtherPort {
 }
 
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
-export interface Subject extends Backend {
+export interface RedisBackend extends Backend {
   readonly shared: SharedState;
   /** Of the other nodes that serve now. It never fails. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
