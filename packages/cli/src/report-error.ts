@@ -58,7 +58,8 @@ function ofFailure(failure: Failure, command: string | undefined): Report {
 
 function hintOf(failure: Failure, command: string | undefined): string {
   if (failure.code === 'OUTCOME_UNKNOWN') {
-    if (command === 'token') return 'see holdfast token list; revoke a new token whose secret was not printed';
+    if (command === 'token')
+      return 'see holdfast token list; if a token was created but not printed, revoke it and create it again';
     if (command === 'restore') return 'a restore applies fully or not at all: check holdfast count before repeating it';
     if (command === 'cleanup') return 'it is safe to run cleanup again';
     return `repeat the command with --request-id ${failure.requestId}; it will not be applied twice`;
@@ -70,7 +71,7 @@ function hintOf(failure: Failure, command: string | undefined): string {
   // It has no client whose sessions could go, and `status` cannot ask it.
   if (failure.code === 'NO_SPACE' && command === 'start') return 'free disk space, then restart the node';
   if (failure.code === 'NO_QUORUM' && command === 'backup') {
-    return 'start a majority of the voters; if their data is lost, stop a survivor and add --data DIR, or see holdfast recover --help';
+    return 'start a majority of the voters; if their data is lost, stop a surviving node and back it up with --data DIR, or see holdfast recover --help';
   }
   return hintFor(failure);
 }

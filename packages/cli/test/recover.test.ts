@@ -94,7 +94,7 @@ describe('a cluster that loses its quorum', function () {
     const { stdout, stderr, exitCode } = await holdfast(['recover', '--data', at('n1')], 'y');
     assert.equal(exitCode, 2);
     assert.match(stdout, /retires\s+n2 .*sessions\s+1, kept/s);
-    assert.match(stderr, /logouts are undone.*revocations.*Fence.*not confirmed/s);
+    assert.match(stderr, /deletion was lost become valid again.*revocations.*Fence.*not confirmed/s);
     const dry = await holdfast(['recover', '--data', at('n1'), '--dry-run', '--json']);
     assert.equal(JSON.parse(dry.stdout).recovered, false);
     assert.match((await new FakeIo().run(['recover', '--yes', '--data', at('n1')])).stderr, /--encryption-key-file/);

@@ -45,9 +45,12 @@ describe('restoring a backup', () => {
 
   it('tells why sessions stayed away, and how those that were deleted come back', async () => {
     const both = await restored(3, 2, '--replace');
-    assert.match(both, /^skipped, as expired: 1$/m);
-    assert.match(both, /^skipped, as deleted after revision 2: 2; use --include-deleted to restore them$/m);
-    assert.match(await restored(1, 0, '--merge'), /^skipped, as expired or in the cluster already: 1$/m);
-    assert.doesNotMatch(await restored(0, 0, '--replace'), /skipped, as/);
+    assert.match(both, /^sessions skipped because they have expired: 1$/m);
+    assert.match(
+      both,
+      /^sessions skipped because they were deleted after revision 2: 2; use --include-deleted to restore them$/m,
+    );
+    assert.match(await restored(1, 0, '--merge'), /^sessions skipped because they have expired or already exist: 1$/m);
+    assert.doesNotMatch(await restored(0, 0, '--replace'), /skipped because/);
   });
 });

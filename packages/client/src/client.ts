@@ -99,7 +99,7 @@ export class Client extends Operations implements AsyncDisposable {
     if (!request.isWrite) {
       throw new RequestError({
         code: 'VALIDATION',
-        problem: `${request.operation} is a query and does not accept a request id`,
+        problem: `${request.operation} does not accept a request id; request ids are only for retrying writes`,
         hint: 'omit the request id',
       });
     }

@@ -29,7 +29,10 @@ function nodeAddress(given: unknown): string {
   if (text.startsWith('/')) return text;
   const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(text)?.[0];
   if (scheme !== undefined) {
-    throw invalid(`${what}, a URL`, `write it as host:port: ${/^[^/?#]*/.exec(text.slice(scheme.length))?.[0]}`);
+    throw invalid(
+      `${what}, but URLs are not supported`,
+      `write it as host:port: ${/^[^/?#]*/.exec(text.slice(scheme.length))?.[0]}`,
+    );
   }
   const hasPort = text.startsWith('[') ? !text.endsWith(']') : text.includes(':');
   const address = hasPort ? text : `${text}:${usualPort}`;

@@ -26,7 +26,11 @@ describe('faults met in use', () => {
     [{ nodes: '' }, /^the address of a node is ""$/, /host:port/],
     [{ nodes: [undefined] }, /^the address of a node is undefined$/, /host:port/],
     [{ nodes: 7400 }, /^nodes is 7400$/, /127\.0\.0\.1:7400/],
-    [{ nodes: 'http://node-1:7400/x' }, /"http:\/\/node-1:7400\/x", a URL$/, /host:port: node-1:7400$/],
+    [
+      { nodes: 'http://node-1:7400/x' },
+      /"http:\/\/node-1:7400\/x", but URLs are not supported$/,
+      /host:port: node-1:7400$/,
+    ],
     [{ nodes: '::1:7400' }, /"?::1:7400"?: write an IPv6 address as \[address\]:port$/, /\[::1\]:7400/],
     [{ nodes: 'a:0' }, /^the address of a node is "a:0"$/, /port/],
     [{ nodes: 'a:b' }, /a:b/, /host:port/],

@@ -30,10 +30,11 @@ export interface Settings {
 
 /** @throws {RequestError} VALIDATION */
 export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Settings {
-  if (typeof options !== 'object' || options === null) throw invalid(`the options are ${shown(options)}`, neededHint);
+  if (typeof options !== 'object' || options === null)
+    throw invalid(`the options must be an object, not ${shown(options)}`, neededHint);
   const { client, nodes, prefix = defaultPrefix, timeoutMs = 3_000 } = options;
   if (typeof prefix !== 'string')
-    throw invalid(`the prefix is ${shown(prefix)}`, `use a string, such as ${defaultPrefix}`);
+    throw invalid(`the prefix must be a string, not ${shown(prefix)}`, `use a string, such as ${defaultPrefix}`);
   if (!(typeof timeoutMs === 'number' && timeoutMs > 0 && Number.isFinite(timeoutMs))) {
     throw invalid(`timeoutMs is ${shown(timeoutMs)}`, 'use a positive number of milliseconds');
   }
@@ -41,7 +42,7 @@ export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Set
     throw invalid('the client and nodes options are mutually exclusive', 'specify only one of them');
   }
   if (client !== undefined && typeof client?.store !== 'function') {
-    throw invalid(`the client is ${shown(client)}`, neededHint);
+    throw invalid(`the client must be a Holdfast Client, not ${shown(client)}`, neededHint);
   }
   return { client: client ?? clientOf(options), ownsClient: client === undefined, prefix, timeoutMs };
 }

@@ -10,14 +10,14 @@ const refused = (named: RegExp) => (error: unknown) =>
 
 describe('faults met in use', () => {
   for (const [options, named] of [
-    [undefined, /the options are undefined/],
+    [undefined, /the options must be an object, not undefined/],
     [{}, /either the client or the nodes option is required/],
-    [{ client: 5 }, /the client is 5/],
-    [{ client: null }, /the client is null/],
-    [{ client: { nodes: [] } }, /the client is an object/],
+    [{ client: 5 }, /the client must be a Holdfast Client, not 5/],
+    [{ client: null }, /the client must be a Holdfast Client, not null/],
+    [{ client: { nodes: [] } }, /the client must be a Holdfast Client, not an object/],
     [{ nodes: [] }, /no node/],
     [{ nodes: ['127.0.0.1:1'], client: {} }, /mutually exclusive/],
-    [{ nodes: '127.0.0.1:1', prefix: 5 }, /the prefix is 5/],
+    [{ nodes: '127.0.0.1:1', prefix: 5 }, /the prefix must be a string, not 5/],
     [{ nodes: '127.0.0.1:1', timeoutMs: Number.NaN }, /timeoutMs is NaN/],
     [{ nodes: '127.0.0.1:1', timeoutMs: '3s' }, /timeoutMs is "3s"/],
   ] as const) {

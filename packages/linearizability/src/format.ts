@@ -156,7 +156,7 @@ function parseOutput(output: unknown, op: string): Output {
 
 function parseObject(line: string): Fields {
   const value: unknown = JSON.parse(line);
-  if (!isObject(value)) throw new HistoryError('not an object');
+  if (!isObject(value)) throw new HistoryError('not a JSON object');
   return value;
 }
 

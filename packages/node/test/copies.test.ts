@@ -88,13 +88,16 @@ describe('a copied data directory', function () {
 
   it('cannot join with the advertised address of a running member', async () => {
     const config = { ...joining(), name: 'n4', advertise: addressOf('n2') };
-    await assert.rejects(start('n4', config), { code: 'VALIDATION', message: /n2 is running at/ });
+    await assert.rejects(start('n4', config), { code: 'VALIDATION', message: /n2 is already running at/ });
   });
 
   it('cannot join with the name of one member and the key of another', async () => {
     await stop('n3');
     await copy('n3/peer.key', 'mixed/peer.key');
-    await assert.rejects(start('mixed', { ...joining(), name: 'n2' }), /name of n2 but the peer.key of n3/);
+    await assert.rejects(
+      start('mixed', { ...joining(), name: 'n2' }),
+      /named n2, but its peer.key belongs to member n3/,
+    );
     await start('n3');
   });
 

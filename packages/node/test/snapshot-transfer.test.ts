@@ -324,7 +324,7 @@ describe('snapshots between members', () => {
     await assert.rejects(world.asker(2).fetch([1]), { code: 'NOT_A_MEMBER' });
     const other = new World();
     other.serve(1, { clusterId: 'other' });
-    await assert.rejects(other.asker(2).fetch([1]), { code: 'REFUSED', message: /source belongs to cluster other/ });
+    await assert.rejects(other.asker(2).fetch([1]), { code: 'REFUSED', message: /but reached cluster other/ });
   });
 
   it('is refused in the name of another member, also to go on with its transfer', async () => {

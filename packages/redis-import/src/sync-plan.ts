@@ -112,7 +112,7 @@ export class SyncPlanner {
     }
     if (!isSuspicious(lost)) return;
     throw invalid(
-      `refusing to delete ${missing.length} of the ${total} keys imported from ${owner}, which database ${database} no longer has`,
+      `refusing to delete ${missing.length} of the ${total} keys imported from ${owner}; they have disappeared from Redis database ${database}`,
       'if Redis was emptied on purpose, add --allow-mass-delete; if this is a different Redis, give it a new name with --source',
     );
   }

@@ -220,14 +220,14 @@ interface Cursor {
  * that the frame does not have.
  */
 export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameHeader>; messages: readonly Message[] } {
-  if (frame.length < frameHeaderBytes) throw malformed('a frame shorter than its header');
+  if (frame.length < frameHeaderBytes) throw malformed('the frame is shorter than its header');
   const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
   if (view.getUint8(0) !== frameKind) throw malformed(`frame kind ${view.getUint8(0)}`);
   if (view.getUint8(1) !== frameVersion) throw malformed(`frame version ${view.getUint8(1)}`);
   const messageCount = view.getUint16(2);
   const headEnd = view.getUint32(24);
   if (messageCount > messagesPerFrameMax || headEnd > frame.length)
-    throw malformed('a count or length beyond the frame');
+    throw malformed('the message count or length is out of range');
   const header = {
     epoch: view.getUint32(4),
     logTimeMs: view.getFloat64(8),
@@ -265,7 +265,7 @@ function readMessage(cursor: Cursor): Message {
   const hasSnapshot = (flags & flagSnapshot) !== 0;
   const entryCount = view.getUint16(start + 2);
   if (hasSnapshot !== (type === 'MsgSnap')) throw malformed(`the snapshot field does not match message type ${type}`);
-  if (entryCount > 0 && type !== 'MsgApp' && type !== 'MsgProp') throw malformed(`${type} with entries`);
+  if (entryCount > 0 && type !== 'MsgApp' && type !== 'MsgProp') throw malformed(`${type} must not contain entries`);
   // In the order of the core's own messages, so that all have one shape.
   return {
     type,

@@ -154,6 +154,6 @@ describe('the first epoch, revision and term after a recovery', () => {
   });
 
   it('are refused before revisions overflow', () => {
-    assert.throws(() => successorOf(last, 1, Date.UTC(2100, 0, 1)), /exhaust the revisions/);
+    assert.throws(() => successorOf(last, 1, Date.UTC(2100, 0, 1)), /revision above its maximum/);
   });
 });

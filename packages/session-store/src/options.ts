@@ -174,7 +174,7 @@ function serializerOf(serializer: unknown): Serializer | undefined {
   const { parse, stringify } = Object(serializer) as Partial<Serializer>;
   if (typeof parse === 'function' && typeof stringify === 'function') return serializer as Serializer;
   throw invalid(
-    `serializer is ${told(serializer)} without the functions parse and stringify`,
+    `serializer is ${told(serializer)} and lacks a parse or stringify function`,
     'pass an object with both functions, such as JSON, or omit the option',
   );
 }

@@ -88,7 +88,7 @@ function printPlan(output: Output, report: Report): void {
   ]);
   output.hint(`
 - Writes after the last entry are lost. Of several survivors, recover only the one with the highest term, then index.
-- ${report.dropSessions ? 'Every user is logged out.' : 'Lost logouts are undone. --drop-sessions logs every user out instead.'}
+- ${report.dropSessions ? 'Every user is logged out.' : 'Sessions whose deletion was lost become valid again. To log out every user, add --drop-sessions.'}
 - Lost token revocations are undone: revoke those tokens again.
 - Fence the retired members: if they start with their old data, they can form a second cluster.
 `);

@@ -91,9 +91,10 @@ function printOutcome(
       "the backup is from another cluster: restart that cluster's applications, or they will fail with WRONG_CLUSTER",
     );
   const others = skipped - skippedDeleted;
-  if (others > 0) output.hint(`skipped, as expired${replace ? '' : ' or in the cluster already'}: ${others}`);
+  if (others > 0)
+    output.hint(`sessions skipped because they have expired${replace ? '' : ' or already exist'}: ${others}`);
   if (skippedDeleted === 0) return;
-  const which = `skipped, as deleted after revision ${backupRevision}: ${skippedDeleted}`;
+  const which = `sessions skipped because they were deleted after revision ${backupRevision}: ${skippedDeleted}`;
   output.hint(`${which}; use --include-deleted to restore them`);
 }
 
@@ -102,5 +103,5 @@ async function refuseUnasked(client: BackupClient): Promise<void> {
   const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
   if (totalSessions === 0) return;
   const problem = `the cluster holds ${totalSessions} ${totalSessions === 1 ? 'session' : 'sessions'}`;
-  throw usageError(`${problem}, which --replace removes`, 'add --yes to confirm');
+  throw usageError(`${problem}; --replace deletes all existing sessions`, 'add --yes to confirm');
 }

@@ -93,12 +93,12 @@ export class Admission {
     if (original !== undefined) throw keyInUse(original.address);
     const owner = directory.byPeerId(peerId);
     if (owner !== undefined && owner.name !== name && othersOfName(machine(), name, peerId).length > 0) {
-      const problem = `this node has the name of ${name} but the peer.key of ${owner.name}`;
+      const problem = `this node is named ${name}, but its peer.key belongs to member ${owner.name}`;
       throw new RequestError({ code: 'VALIDATION', problem, hint: 'use the name and the key of the same member' });
     }
     const occupant = running.find((member) => member.address === address);
     if (occupant !== undefined) {
-      const problem = `${occupant.name} is running at ${address}, which this node advertises`;
+      const problem = `this node advertises ${address}, but member ${occupant.name} is already running at that address`;
       throw new RequestError({ code: 'VALIDATION', problem, hint: "specify this node's own address with --advertise" });
     }
   }

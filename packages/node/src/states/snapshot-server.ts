@@ -89,10 +89,17 @@ export class SnapshotServer {
     const { self, directory } = this.#options;
     const member = directory.get(ask.from);
     if (ask.clusterId !== self.clusterId)
-      throw new PeerError('REFUSED', `the snapshot source belongs to cluster ${self.clusterId}`);
+      throw new PeerError(
+        'REFUSED',
+        `the snapshot request is for cluster ${ask.clusterId}, but reached cluster ${self.clusterId}`,
+      );
     if (ask.epoch !== self.epoch)
-      throw new PeerError('REFUSED', `the snapshot source is at recovery epoch ${self.epoch}`);
-    if (ask.to !== self.nodeId) throw new PeerError('REFUSED', `the snapshot source is node ${self.nodeId}`);
+      throw new PeerError(
+        'REFUSED',
+        `the snapshot request is for recovery epoch ${ask.epoch}, but reached a node at epoch ${self.epoch}`,
+      );
+    if (ask.to !== self.nodeId)
+      throw new PeerError('REFUSED', `the snapshot request is for node ${ask.to}, but reached node ${self.nodeId}`);
     if (member === undefined || member.peerId !== peerId || directory.isRemoved(ask.from)) {
       throw new PeerError('NOT_A_MEMBER', `node ${ask.from} is not a known member`);
     }

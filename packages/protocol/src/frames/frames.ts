@@ -150,7 +150,7 @@ export function decodeReplyFrame(frame: Uint8Array): WireReply[] {
 }
 
 function openItems(frame: Uint8Array, kind: FrameKind): DataView {
-  if (frameKind(frame) !== kind) throw malformed('the frame', `it is not one of ${kind}`);
+  if (frameKind(frame) !== kind) throw malformed('the frame', `expected a ${kind} frame`);
   if (frame.length < frameHeadBytes) throw malformed('the frame', 'it ends too early');
   return new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
 }

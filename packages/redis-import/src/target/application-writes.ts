@@ -141,7 +141,7 @@ async function currentPosition(client: ImportClient): Promise<EventPlace> {
 function alreadyInUse(change: string): Error {
   return invalid(
     `an application already uses these keys in Holdfast: ${change}`,
-    'Redis is out of date after the cutover; --again imports anyway, and restores keys that were deleted in Holdfast',
+    'the data in Redis is now out of date; --again imports anyway, and restores keys that were deleted in Holdfast',
   );
 }
 

@@ -37,7 +37,7 @@ export function checkPlan(plan: Plan, units: number): Plan {
   const max = plan.onlyDeleted !== undefined && units === 1 ? limits.idsPerCommandMax : limits.txnOperationsMax;
   if (plan.operations.length > 0 && keyCount(plan) > max) {
     throw new Abort(
-      `ERR nothing was written: at most ${max} keys are possible until every member of the cluster is upgraded`,
+      `ERR nothing was written: an atomic write is limited to ${max} keys until every member of the cluster is upgraded`,
     );
   }
   for (const operation of plan.operations) checkCommand(operation);

@@ -76,7 +76,7 @@ class Subscriptions {
     if (all.length <= subscriptionsMax && all.reduce((sum, { length }) => sum + length, 0) <= subscriptionBytesMax)
       return;
     throw new ReplyError(
-      `ERR a connection has at most ${subscriptionsMax} subscriptions, with ${subscriptionBytesMax} bytes of names: open another one`,
+      `ERR a connection is limited to ${subscriptionsMax} subscriptions and ${subscriptionBytesMax} bytes of channel names: open another connection`,
     );
   }
 

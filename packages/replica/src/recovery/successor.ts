@@ -28,7 +28,7 @@ export function successorOf(last: HistoryPosition, nodeId: number, wallMs: numbe
   const revision = last.revision + recoveryRevisionGap + (epoch - last.epoch) * REVISIONS_PER_SECOND;
   if (revision > REVISION_MAX) {
     throw invalid(
-      'a recovery would exhaust the revisions of this cluster',
+      'recovery would raise the cluster revision above its maximum',
       "check this machine's clock; if it is right, use holdfast backup create --data and restore into a new cluster",
     );
   }

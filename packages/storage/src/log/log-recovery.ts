@@ -247,7 +247,9 @@ class Replay {
 
   #expectEnd(last: LogPosition): void {
     if (last.index !== this.index.lastIndex || last.term !== this.index.lastTerm) {
-      throw new RangeError(`the log should end at entry ${last.index} here, but ends at ${this.index.lastIndex}`);
+      throw new RangeError(
+        `this record must follow entry ${last.index} (term ${last.term}), but follows entry ${this.index.lastIndex} (term ${this.index.lastTerm})`,
+      );
     }
   }
 
