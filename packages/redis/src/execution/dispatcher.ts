@@ -5,7 +5,7 @@ import { decodeOutput, encodeInput } from './codec.ts';
 import { attemptGuarded } from './guarded-writes.ts';
 import { ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
-import { getString, plainStores, setString } from './plain-strings.ts';
+import { getString, plainGets, plainStores, setString } from './plain-strings.ts';
 import { isOwnFault, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { executeOnLeader, readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
@@ -58,10 +58,9 @@ export class Dispatcher {
     readView(
       requester,
       (view) =>
-        mustPause(clock, units) ? [] : executeRun(units, { view, clock, environment }, (outcomes) => outcomes),
-      {
-        commands: units.length,
-      },
+        plainGets(units, view) ??
+        (mustPause(clock, units) ? [] : executeRun(units, { view, clock, environment }, (outcomes) => outcomes)),
+      { commands: units.length },
     ).then(
       (result) => {
         if (result instanceof ListingNeeded) this.#writes.add(run);
@@ -86,7 +85,7 @@ export class Dispatcher {
         : attemptGuarded(requester, units, this.#environment, attempts));
       if (outcomes !== undefined) return outcomes;
     }
-    throw new ReplyError('LOADING too many writes compete with this one: nothing was written');
+    throw new ReplyError('LOADING write aborted after repeated conflicts, and nothing was written: retry');
   }
 }
 

@@ -1,11 +1,12 @@
 /** GET and unconditional SET, the most frequent commands: each is one request, and needs no `Keyspace`. */
 import type { Requester } from '@holdfast/frontend';
-import { type Effect, passingCopy, RequestError, type Session, storeCommand } from '@holdfast/protocol';
+import { type Effect, passingCopy, RequestError, type Session, type StateView, storeCommand } from '@holdfast/protocol';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { decodeText, encodeText, textIn } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
 import { replyErrorOf, wrongType } from './problems.ts';
-import { soleCall, type Unit } from './unit.ts';
+import { sliceBytes } from './run.ts';
+import { type Outcome, soleCall, type Unit } from './unit.ts';
 
 /** Undefined unless all units are unconditional SETs. */
 export function plainStores(units: readonly Unit[]): Effect[] | undefined {
@@ -30,19 +31,33 @@ export function getString(requester: Requester, id: string, done: (reply: Reply)
   requester.send(
     { type: 'get', id, stale: false },
     {
-      reply: (_, __, session) => done(replyOf(session as Session)),
+      reply: (_, __, session) => done(replyOf((session as Session).data, passingCopy)),
       fail: (_, failure) => done(failure.code === 'NOT_FOUND' ? null : replyErrorOf(new RequestError(failure), true)),
     },
   );
 }
 
-function replyOf(session: Session): Reply {
-  const text = textIn(session.data);
-  // The node may use its memory for something else later.
-  if (text !== undefined) return passingCopy(text);
+/** Reads the first units, at least one. Undefined unless all are GETs. */
+export function plainGets(units: readonly Unit[], view: StateView): Outcome[] | undefined {
+  if (!units.every((unit) => soleCall(unit)?.isGet === true)) return undefined;
+  const outcomes: Outcome[] = [];
+  let sizeBytes = 0;
+  for (const { calls } of units) {
+    const data = view.read(calls[0]?.key ?? '', true)?.data;
+    outcomes.push({ reply: data === undefined ? null : replyOf(data) });
+    sizeBytes += data?.length ?? 0;
+    if (sizeBytes > sliceBytes) break;
+  }
+  return outcomes;
+}
+
+/** @param copy needed if `data` is the node's own memory, which it may reuse */
+function replyOf(data: Uint8Array, copy?: (bytes: Uint8Array) => Uint8Array): Reply {
+  const text = textIn(data);
+  if (text !== undefined) return copy?.(text) ?? text;
   // A hash, a set, or what another program has stored.
   try {
-    return typeOf(session.data) === 'string' ? decodeText(session.data) : new ReplyError(wrongType);
+    return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(wrongType);
   } catch (error) {
     return replyErrorOf(error, true);
   }

@@ -11,7 +11,7 @@ import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /** A run starts no further unit after this long, or after this many bytes beyond those of its first. */
 const sliceMs = 20;
-const sliceBytes = 524_288;
+export const sliceBytes = 524_288;
 /** A transaction that outlasted the election timeout of 10 ticks would be resent, and depose the next leader too. */
 const leaderTicksMax = 8;
 const tickMsMin = 50;
