@@ -23,16 +23,24 @@ const alone = 'client|transport';
 const others = [`packages/!(simulation|cli|${pure}|${alone})`];
 /** The scenarios with such nodes. The rest start processes on ports from `bench/src/free-port.ts`. */
 const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/test/${name}.test.ts`);
-const inParallel = ['--parallel', '--jobs', '2'];
+const inParallel = ['--parallel', '--jobs', '2', '--timeout', '60000'];
+/** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
+const integration = [
+  'packages/replica/test/{backups,engine-damage,full-disk,hung-disk,known-changes,recovery,replacement}.test.ts',
+  'packages/replica/test/{replica-*,rollback,rolling-upgrade,storage-boot,transfer}.test.ts',
+  'packages/storage/test/{batch-resumption,directory-lock,disk-database,engine,engine-sealed,log-crash,replacement}.test.ts',
+  'packages/sessions/test/{determinism,engines,known-ids}.test.ts',
+  'packages/raft/test/save-load.test.ts',
+];
 
 /**
  * Steps run in sequence, the lanes of a step concurrently, and the mocha runs of a lane in sequence. A patient run has
  * long timeouts and a lower priority.
  */
-const unitStep = [[{ args: [...inParallel, ...testsOf([`packages/@(${pure})`])] }]];
+const unitStep = [[{ args: [...inParallel, ...testsOf([`packages/@(${pure})`]), ...without(integration)] }]];
 const steps = [
   unitStep,
-  [[{ args: [...inParallel, ...testsOf(['bench', 'packages/cli'])] }]],
+  [[{ args: [...inParallel, ...integration, ...testsOf(['bench', 'packages/cli'])] }]],
   [[{ args: testsOf([`packages/@(${alone})`]) }]],
   [
     [
@@ -40,12 +48,16 @@ const steps = [
       { args: [...embedded, ...testsOf(['examples/*'])] },
       { args: testsOf(['packages/simulation']), isPatient: true },
     ],
-    [{ args: [...testsOf(['e2e']), ...embedded.flatMap((file) => ['--ignore', file])], isPatient: true }],
+    [{ args: [...testsOf(['e2e']), ...without(embedded)], isPatient: true }],
   ],
 ];
 const PATIENT_TIMEOUT_MS = 60_000;
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
 const PATIENT_NICENESS = 5;
+
+function without(files) {
+  return files.flatMap((file) => ['--ignore', file]);
+}
 
 function testsOf(folders) {
   return folders.map((folder) => `${folder}/test/**/*.test.ts`);

@@ -204,6 +204,8 @@ describe('the state keeper', () => {
   it('writes no state while restored sessions move to their places, takes that for no failure, and makes up for it', async () => {
     let isMoving = false;
     Object.defineProperty(machine.restores, 'isMoving', { get: () => isMoving });
+    const refusal = { code: 'NOT_READY', problem: 'a restore is being applied' };
+    Object.defineProperty(machine.restores, 'refusal', { get: () => (isMoving ? refusal : undefined) });
     await fill(8 * MEBIBYTE);
     isMoving = true;
     await clock.pass(2_000);

@@ -38,7 +38,7 @@ describe('a large batch that broke off behind a note of its progress', function 
 
   it('goes on with the very next part, though a power cut took all that was written since', async () => {
     const broken = await openHere();
-    await assert.rejects(broken.write(breaking()), /BATCH is wrong/);
+    await assert.rejects(broken.write(breaking()), /BATCH is invalid/);
     await broken.close();
     flipBit();
     for (const name of await readdir(directory)) if (name.endsWith('.log')) await truncate(join(directory, name));
