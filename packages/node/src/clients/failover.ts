@@ -4,19 +4,22 @@ import {
   type Failure,
   isQuick,
   type Operation,
+  operationCodes,
   type Query,
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
 } from '@holdfast/protocol';
 import { isUnavailable } from '../peers/forwarding-connection.ts';
+import { HedgedExecution } from './hedged-execution.ts';
 
 /** A local attempt ends after this long, so that a peer can still answer before the caller's deadline. */
 const LOCAL_ATTEMPT_MS = 2_000;
-/** A larger write may need all of its time on a healthy node, and a long reply is not kept for a retry. */
+/** A larger write may need all of its time on a healthy node. */
 const SMALL_WRITE_BYTES = 16_384;
 const PROBE_TIMEOUT_MS = 1_000;
 const PROBE_INTERVAL_MS = 200;
+const slow: Failure = { code: 'NOT_READY', problem: 'the local replica did not answer in time' };
 
 export interface FailoverPorts {
   readonly clock: Clock;
@@ -33,7 +36,7 @@ export interface FailoverPorts {
 /**
  * Directs the requests of HTTP and Redis callers to a peer while the local replica cannot serve them: it lags, installs a
  * snapshot, has a hung disk or cannot reach the leader. Native clients change nodes themselves.
- * It never repeats a request. The request service does, under the same identity.
+ * The request service repeats failed requests under the same identity. Only a slow `execute` request is repeated here.
  */
 export class Failover implements RequestSink {
   readonly #ports: FailoverPorts;
@@ -60,7 +63,9 @@ export class Failover implements RequestSink {
     if (remote !== undefined) remote.submitWrite(identity, operationCode, body, timeoutMs, target, number);
     else {
       const attemptMs = body.length > SMALL_WRITE_BYTES ? timeoutMs : this.attemptMs(timeoutMs);
-      this.#ports.local.submitWrite(identity, operationCode, body, attemptMs, this.observe(target), number);
+      if (operationCode === operationCodes.execute && attemptMs < timeoutMs) {
+        this.#submitHedged(identity, body, timeoutMs, target, number);
+      } else this.#ports.local.submitWrite(identity, operationCode, body, attemptMs, this.observe(target), number);
     }
   }
 
@@ -90,6 +95,27 @@ export class Failover implements RequestSink {
 
   close(): void {
     this.#timer?.cancel();
+  }
+
+  /** The local attempt keeps its whole timeout, and a peer is asked as well when it is slow. */
+  #submitHedged(
+    identity: RequestIdentity,
+    body: Uint8Array,
+    timeoutMs: number,
+    target: ReplyTarget,
+    number: number,
+  ): void {
+    const { clock, local } = this.#ports;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    const askPeer = (): void => {
+      const remote = this.#remote;
+      const leftMs = deadlineMs - clock.monotonicMs();
+      if (remote === undefined || leftMs < 1 || !execution.addAttempt()) return;
+      remote.submitWrite(identity, operationCodes.execute, body, leftMs, execution, number);
+    };
+    const timer = clock.after(LOCAL_ATTEMPT_MS, () => this.#onFailure(slow, askPeer));
+    const execution = new HedgedExecution(target, timer);
+    local.submitWrite(identity, operationCodes.execute, body, timeoutMs, this.observe(execution), number);
   }
 
   get #remote(): RequestSink | undefined {

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { type Failure, operationCodes, type ReplyTarget, type RequestSink } from '@holdfast/protocol';
+import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
+import { Failover } from '../src/clients/failover.ts';
+
+const identity = { clientId: new Uint8Array(16), bornMs: 0, sequence: 1, lowestUnanswered: 1 };
+const complete = { outcome: 'applied', output: new Uint8Array(1_000) };
+const duplicate = { outcome: 'applied', output: null };
+const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
+const notProposed: Failure = { code: 'NO_QUORUM', problem: 'no leader' };
+
+type Step = readonly [from: 'local' | 'peer', result: Failure | { outcome: string }];
+
+/** What the caller gets if the attempts end in this order, after 2.5 of its 3 seconds. */
+async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object[]> {
+  const clock = new ManualClock();
+  const attempts = new Map<Step[0], ReplyTarget>();
+  const sink = (name: Step[0]): RequestSink => ({
+    submitQuery: () => assert.fail('no query was sent'),
+    submitWrite(given, _code, _body, timeoutMs, target) {
+      assert.equal(given, identity);
+      attempts.set(name, target);
+      clock.after(timeoutMs, () => attempts.delete(name) && target.fail(0, unknown));
+    },
+  });
+  const failover = new Failover({
+    clock,
+    log: () => {},
+    local: sink('local'),
+    remote: { sink: hasPeer ? sink('peer') : undefined, connect: () => Promise.resolve() },
+    isEnabled: () => true,
+    probe: () => new Promise(() => {}),
+  });
+  const results: object[] = [];
+  const caller: ReplyTarget = {
+    reply: (_number, _operation, answer) => results.push(answer),
+    fail: (_number, failure) => results.push(failure),
+  };
+  failover.submitWrite(identity, operationCodes.execute, new Uint8Array(100), 3_000, caller, 0);
+  await clock.pass(2_500);
+  for (const [from, result] of steps) {
+    if ('code' in result) attempts.get(from)?.fail(0, result);
+    else attempts.get(from)?.reply(0, 'txn', result);
+    await settled();
+  }
+  return results;
+}
+
+const local = (result: Step[1]): Step => ['local', result];
+const peer = (result: Step[1]): Step => ['peer', result];
+
+describe('a slow Redis write', () => {
+  it('gets its replies once, from whichever attempt was applied first', async () => {
+    assert.deepEqual(await resultsOf([local(complete)], false), [complete]);
+    for (const steps of [
+      [peer(complete)],
+      [peer(duplicate), local(complete)],
+      [peer(unknown), local(complete)],
+      [local(duplicate), peer(complete)],
+      [local(complete), peer(complete)],
+    ]) {
+      assert.deepEqual(await resultsOf(steps), [complete]);
+    }
+  });
+
+  it('is reported as not written only if that holds for both attempts', async () => {
+    assert.deepEqual(await resultsOf([local(notProposed), peer(notProposed)]), [notProposed]);
+    assert.deepEqual(await resultsOf([local(notProposed), peer(unknown)]), [unknown]);
+    assert.deepEqual(await resultsOf([local(unknown), peer(notProposed)]), [unknown]);
+    assert.deepEqual(await resultsOf([peer(duplicate), local(notProposed)]), [unknown]);
+  });
+});
