@@ -3,12 +3,15 @@ import { createHash } from 'node:crypto';
 /** V8 hashes a longer string by its length alone, so a Map compares it with every key of that length. */
 const hashedLengthMax = 16_383;
 
-type Key = string | { readonly id: string };
+type LongKey = { readonly id: string };
+type Key = string | LongKey;
 
 /** A map by session id whose lookups stay fast with many very long ids. */
 export class IdMap<V> {
   readonly #values = new Map<Key, V>();
-  #keysByDigest: Map<string, Key> | undefined;
+  #keysByDigest: Map<string, LongKey> | undefined;
+  /** Callers look up one id several times in a row. */
+  #lastKey: LongKey | undefined;
 
   get size(): number {
     return this.#values.size;
@@ -36,10 +39,12 @@ export class IdMap<V> {
 
   #keyOf(id: string): Key {
     if (id.length <= hashedLengthMax) return id;
+    if (id === this.#lastKey?.id) return this.#lastKey;
     const digest = createHash('sha256').update(id).digest('base64');
     this.#keysByDigest ??= new Map();
     const key = this.#keysByDigest.get(digest) ?? { id };
     this.#keysByDigest.set(digest, key);
+    this.#lastKey = key;
     return key;
   }
 }

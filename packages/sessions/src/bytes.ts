@@ -2,6 +2,9 @@
 
 import { setText, textAt } from '@holdfast/protocol';
 
+/** Longer text is copied by native calls, which cost more than a loop to start. */
+export const shortTextMax = 512;
+
 /** The UTF-8 of the text that was asked for last. */
 class LastText {
   /** It grows for longer text. */

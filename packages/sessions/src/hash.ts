@@ -1,5 +1,5 @@
 /** Hashes that are part of the replicated state: none of them may ever change. */
-import { utf8, utf8OfId } from './bytes.ts';
+import { shortTextMax, utf8, utf8OfId } from './bytes.ts';
 import type { FieldRevision } from './types.ts';
 
 /** A checksum of bytes that goes on from another, the seed; see `SessionMachineOptions.hashBytes`. */
@@ -20,6 +20,10 @@ export function murmur3(bytes: Uint8Array, length: number, seed: number): number
 
 /** Hash of an id. Its shard is this modulo the number of shards. */
 export function hashId(id: string): number {
+  if (id.length > shortTextMax) {
+    const { view, length } = utf8OfId(id);
+    return hashIdAt(view, 0, length);
+  }
   // As `murmur3`, without a copy: most ids are ASCII.
   let hash = 0;
   let word = 0;

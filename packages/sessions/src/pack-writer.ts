@@ -2,7 +2,7 @@
  * msgpack by hand, for what is kept as bytes: values go one after the other into one buffer that is used again and again,
  * so nothing is allocated for any of them. `decodeArray` reads them, and so does `PackReader`.
  */
-import { viewOf } from './bytes.ts';
+import { shortTextMax, viewOf } from './bytes.ts';
 
 const encoder = new TextEncoder();
 
@@ -74,7 +74,7 @@ export class PackWriter {
     let end = start;
     for (let i = 0; i < characters; i++) {
       const code = value.charCodeAt(i);
-      if (code >= 0x80) {
+      if (code >= 0x80 || characters > shortTextMax) {
         end = start + encoder.encodeInto(value, bytes.subarray(start)).written;
         break;
       }

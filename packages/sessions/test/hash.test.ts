@@ -5,7 +5,7 @@ import { hashId, hashIdAt, murmur3 } from '../src/hash.ts';
 
 describe('the hash of an id', () => {
   it('is the same of its text, of its bytes, and of those among others', () => {
-    const ids = fc.oneof(fc.string({ maxLength: 40 }), fc.string({ unit: 'binary' }));
+    const ids = fc.oneof(fc.string({ maxLength: 40 }), fc.string({ minLength: 510 }), fc.string({ unit: 'binary' }));
     fc.assert(
       fc.property(ids, fc.nat(7), (id, from) => {
         const bytes = Buffer.from(id);

@@ -4,6 +4,7 @@
  * the value, u16 bytes of the key, u8 marks, u8 zero, key, value. The moment is that of its birth; once it is retired, that
  * of its retirement, below zero; and 0 in a free slot.
  */
+import { shortTextMax } from '../bytes.ts';
 import { Heap, type Place, type Slab } from './heap.ts';
 import { PlaceList } from './place-list.ts';
 import { PlaceTable } from './place-table.ts';
@@ -145,7 +146,8 @@ export class Entries {
     view.setUint16(start + at.marks, marks.used << 8);
     this.#made += 1;
     this.#currentBytes += this.sizeOf(place);
-    for (let i = 0; i < keyBytes; i += 1) bytes[start + headBytes + i] = key[i] as number;
+    if (keyBytes > shortTextMax) bytes.set(key.subarray(0, keyBytes), start + headBytes);
+    else for (let i = 0; i < keyBytes; i += 1) bytes[start + headBytes + i] = key[i] as number;
     return place;
   }
 
