@@ -2,6 +2,7 @@ import { encodeConfChange } from './conf-change.ts';
 import { checkConfig, type RaftConfig } from './config.ts';
 import { Core, type SavedCore, type StepProblem } from './core.ts';
 import { entriesSizeBytes } from './entry-size.ts';
+import { broadcastHeartbeat } from './heartbeat.ts';
 import { applyConfChange } from './membership.ts';
 import { createMessage, isLocal, isResponse } from './message.ts';
 import type { Progress } from './progress.ts';
@@ -101,6 +102,11 @@ export class RawNode {
 
   tick(): void {
     tick(this.#core);
+  }
+
+  /** On a leader, sends heartbeats without waiting for a tick. */
+  heartbeat(): void {
+    if (this.isLeader) broadcastHeartbeat(this.#core);
   }
 
   /** Processes a message from a peer or a response from a storage thread. */

@@ -39,6 +39,7 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
   });
   const applier = new Applier({
     clock,
+    heartbeats: { pauseFor: (sizeBytes): Promise<void> | undefined => driver.heartbeats.pauseFor(sizeBytes) },
     isBehind: () => false,
     finishRestore: () => Promise.resolve(),
     onRestored: () => {},
@@ -59,7 +60,7 @@ async function startDriver(nodeId: NodeId, voters: NodeId[]) {
       return { index, header: undefined, replies: [] };
     },
   });
-  const driver = new Driver({
+  const driver: Driver = new Driver({
     environment: {
       clock,
       random: () => 0.5,
@@ -253,6 +254,28 @@ describe('the driver', () => {
       sentOf(sent, 'MsgVoteResp').map(({ reject }) => reject),
       [false],
     );
+  });
+
+  it('sends heartbeats before it applies a large entry as leader, but not before a small one', async () => {
+    const { driver, clock, sent, events } = await startDriver(1, [1, 2]);
+    const receive = async (type: Message['type'], index = 0): Promise<void> => {
+      await clock.pass(0);
+      driver.onMessages(2, [message({ type, from: 2, to: 1, term: 2, index })], times);
+      await settled();
+      await settled();
+    };
+    const progress = () => [sentOf(sent, 'MsgHeartbeat').length, events.filter((e) => e.startsWith('applied')).length];
+    driver.campaign();
+    await receive('MsgPreVoteResp');
+    await receive('MsgVoteResp');
+    await receive('MsgAppResp', 2);
+    assert.deepEqual(progress(), [0, 1]);
+    const command = { identity: undefined, operationCode: 1, body: new Uint8Array(200_000) };
+    driver.appendHeld(encodeBatch(decodeBatch(batch()).header, [command]), 0);
+    await receive('MsgAppResp', 3);
+    assert.deepEqual(progress(), [1, 1]);
+    await clock.pass(0);
+    assert.deepEqual(progress(), [1, 2]);
   });
 
   it('ticks every 50 ms, until it is stopped', async () => {

@@ -23,6 +23,7 @@ import { admitForwarded } from '../writes/forwarded-proposals.ts';
 import type { ProposeOutcome } from '../writes/proposals.ts';
 import { CommitNotes } from './commit-notes.ts';
 import { DiskWatchdog } from './disk-watchdog.ts';
+import { HeartbeatPauses } from './heartbeat-pauses.ts';
 
 /** One Raft tick, unless told otherwise; elections and heartbeats count in it. */
 const TICK_MS = 50;
@@ -73,6 +74,7 @@ export interface DriverPorts {
  * peer and one write of the log serve all that happened meanwhile.
  */
 export class Driver {
+  readonly heartbeats: HeartbeatPauses;
   readonly #ports: DriverPorts;
   #scheduled = false;
   #stopped = false;
@@ -96,6 +98,7 @@ export class Driver {
     const { clock, report } = environment;
     this.#tickMs = settings.tickMs ?? TICK_MS;
     this.#tickedAtMs = clock.monotonicMs();
+    this.heartbeats = new HeartbeatPauses(environment, raft, () => this.wake());
     this.#notes = new CommitNotes(clock, send);
     this.#watchdog = new DiskWatchdog({
       clock,

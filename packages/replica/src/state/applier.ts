@@ -1,5 +1,6 @@
 import { type ConfChange, type ConfState, decodeConfChange, type Entry } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
+import type { HeartbeatPauses } from '../driver/heartbeat-pauses.ts';
 import type { Clock } from '../time/clock.ts';
 
 /** Applying may hold the event loop this long; what is left goes on in a later turn. */
@@ -12,6 +13,7 @@ export interface ApplierPorts {
   readonly nowMs: () => number;
   readonly clock: Clock;
   readonly soon: (run: () => void) => void;
+  readonly heartbeats?: Pick<HeartbeatPauses, 'pauseFor'>;
   /** The engine takes changes more slowly than they come: applying must wait. */
   readonly isBehind: () => boolean;
   /** Takes a committed configuration change into force. */
@@ -72,7 +74,7 @@ export class Applier {
   }
 
   #slice(): void {
-    const { machine, nowMs, soon, onFatal, clock, isBehind } = this.#ports;
+    const { machine, nowMs, soon, onFatal, clock, isBehind, heartbeats } = this.#ports;
     this.#running = true;
     if (machine().restores.isMoving) {
       void this.#finishRestore();
@@ -88,7 +90,15 @@ export class Applier {
       for (let work = this.#queue[0]; work !== undefined && !this.#stopped; work = this.#queue[0]) {
         while (this.#position < work.entries.length) {
           const entry = work.entries[this.#position];
+          const sizeBytes = entry?.data.length ?? 0;
+          const pause = heartbeats?.pauseFor(sizeBytes);
+          if (pause !== undefined) {
+            pause.then(() => this.#slice()).catch(onFatal);
+            return;
+          }
           if (entry !== undefined) this.#applyEntry(entry);
+          // If that took long, heartbeats are due again.
+          void heartbeats?.pauseFor(sizeBytes);
           this.#position += 1;
           if (nowMs() >= untilMs || machine().restores.isMoving) {
             soon(() => this.#slice());

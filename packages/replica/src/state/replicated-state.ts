@@ -44,6 +44,7 @@ export class ReplicatedState {
       ...environment,
       machine,
       nowMs: () => clock.monotonicMs(),
+      heartbeats: driver.heartbeats,
       isBehind: () => this.#keeper.isBehind,
       applyConfChange: (change) => raft.applyConfChange(change),
       onApplied: (applied) => {

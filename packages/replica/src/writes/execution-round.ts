@@ -85,7 +85,8 @@ export class ExecutionRound {
         const encoded = encodeCommandBody({ type: 'effects', revision: this.#overlay.revision, ...effects });
         this.#sizeBytes += encoded.length;
         if (encoded.length <= freeBytes) {
-          this.#overlay.apply(effects.operations);
+          // Only later requests of this round read the overlay.
+          if (!this.isOver) this.#overlay.apply(effects.operations);
           freeBytes -= encoded.length;
           body = encoded;
         }

@@ -55,7 +55,16 @@ export class Sequencer {
       this.#others.clear();
       this.#heldBytes = 0;
     } else if (this.#requests.size === 0) this.#appendOthers();
-    else if (machine().appliedIndex === raft.lastIndex && isReady()) this.#runRound().catch(onFatal);
+    else if (machine().appliedIndex === raft.lastIndex && isReady()) this.#pauseOrRun().catch(onFatal);
+  }
+
+  async #pauseOrRun(): Promise<void> {
+    const pause = this.#ports.driver.heartbeats.pauseFor(this.#heldBytes);
+    if (pause === undefined) return this.#runRound();
+    this.#isExecuting = true;
+    await pause;
+    this.#isExecuting = false;
+    this.flush();
   }
 
   #mustHold(payload: Uint8Array): boolean {
@@ -76,7 +85,7 @@ export class Sequencer {
     held.delete(key);
   }
 
-  /** Synchronous, unless a request has to wait, as for a scan. */
+  /** Synchronous, unless a request has to wait, as for a scan, or the effects are large. */
   async #runRound(): Promise<void> {
     const { raft, driver, report } = this.#ports;
     const { term } = raft;
@@ -98,6 +107,8 @@ export class Sequencer {
         this.#release(this.#requests, key);
       }
     }
+    const pause = driver.heartbeats.pauseFor(entries.reduce((sum, { length }) => sum + length, 0));
+    if (pause !== undefined) await pause;
     this.#isExecuting = false;
     // Effects are valid only at this position of this leader's log.
     if (raft.term === term) for (const entry of entries) if (!driver.appendHeld(entry, round.timeMs)) break;

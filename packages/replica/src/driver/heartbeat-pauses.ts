@@ -1,0 +1,40 @@
+import type { RawNode } from '@holdfast/raft';
+import type { Environment } from '../environment.ts';
+
+/** A batch of this size can hold over 10,000 keys. */
+const LARGE_BYTES = 131_072;
+/** A pause takes about a millisecond, so this bounds the cost to a stream of large writes. */
+const INTERVAL_MS = 50;
+
+/**
+ * Lets a leader send heartbeats between the steps of a large write. Ticks are not enough: a stall of any length counts as
+ * one tick, and messages leave only at the end of a turn, so consecutive steps would add up to one silence.
+ */
+export class HeartbeatPauses {
+  readonly #environment: Pick<Environment, 'clock' | 'soon'>;
+  readonly #raft: RawNode;
+  readonly #wake: () => void;
+  #pausedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(environment: Pick<Environment, 'clock' | 'soon'>, raft: RawNode, wake: () => void) {
+    this.#environment = environment;
+    this.#raft = raft;
+    this.#wake = wake;
+  }
+
+  /** Resolves after the turn in which the heartbeats leave. Undefined if a batch of this size needs no pause now. */
+  pauseFor(sizeBytes: number): Promise<void> | undefined {
+    if (sizeBytes < LARGE_BYTES || !this.#raft.isLeader) return undefined;
+    const { clock, soon } = this.#environment;
+    if (clock.monotonicMs() - this.#pausedAtMs < INTERVAL_MS) return undefined;
+    this.#raft.heartbeat();
+    this.#wake();
+    return new Promise((resolve) => {
+      const resume = (): void => {
+        this.#pausedAtMs = clock.monotonicMs();
+        resolve();
+      };
+      soon(() => clock.after(0, resume));
+    });
+  }
+}
