@@ -89,7 +89,7 @@ describe('a node', function () {
     for (const join of [[], ['127.0.0.1:1']]) {
       await assert.rejects(
         start('one', { join }),
-        refusal('VALIDATION', /node\.json.*gone.*engine, log/, /Restore this/),
+        refusal('VALIDATION', /node\.json.*missing.*engine, log/, /Restore this/),
       );
     }
     await rename(join(directory, 'copy'), file);

@@ -123,7 +123,7 @@ describe('import: copying', () => {
         .hset('hash', 'a', '1')
         .rpush('fixed', '1')
         .exec();
-      const large = Buffer.alloc(1_100_000);
+      const large = Buffer.alloc(8_400_000);
       const { skipped } = await importAround(() =>
         t.source
           .multi()

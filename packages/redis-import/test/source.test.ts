@@ -37,7 +37,7 @@ describe('import: the source server', () => {
     await redis.config('SET', 'maxmemory', usedBytes + 2_500_000);
     const { outcomes, skipped } = await t.run(from(server));
     assert.match(await redis.info('stats'), /evicted_keys:0\b/);
-    assert.deepEqual([outcomes.created, skipped[0]?.count], [215, 30]);
+    assert.deepEqual([outcomes.created, skipped], [245, []]);
   });
 
   it('warns about a connected replica, and refuses a disconnected one', async () => {
