@@ -120,8 +120,10 @@ describe('clients of a Redis Sentinel go on with another node', function () {
   });
 
   it('which the other sentinels tell too, since a node that is killed cannot', async () => {
-    const text = `mymaster 127.0.0.1 ${stoppedPort} 127.0.0.1 ${nodes[1]?.server.port}\r\n`;
-    assert.ok((await farListener.ask('', text)).endsWith(text));
+    // During the election either survivor may be the one in service, and further announcements may follow.
+    const ports = nodes.map(({ server }) => server.port).join('|');
+    const announcement = new RegExp(`mymaster 127.0.0.1 ${stoppedPort} 127.0.0.1 (${ports})\r\n`);
+    await until('the switch is announced', async () => announcement.test(farListener.received), 20_000);
   });
 
   it('a drained node reports a peer that is in service', async () => {

@@ -29,6 +29,11 @@ export class Wire {
     return received;
   }
 
+  /** Everything that has arrived since the last `ask`. */
+  get received(): string {
+    return this.#received;
+  }
+
   /** Closes this half, and resolves to all that still comes. */
   async end(text = ''): Promise<string> {
     this.#socket.end(text);
