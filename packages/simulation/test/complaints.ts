@@ -78,7 +78,7 @@ export const complaints: readonly Complaint[] = [
     answeredBy: [
       ['express-session/express', 'fails, goes on without sessions, or reads old ones while there is no majority'],
       ['express-session/express', 'is told when the cluster is back'],
-      ['client/failover', 'is kept to within a few tens of milliseconds'],
+      ['client/failover', 'a request fails, and not a millisecond earlier'],
       ['express-session/unknown-outcomes', 'ends by its own deadline, not by that of the save and another one'],
       ['session-store/deadlines', 'end by the deadline of one call'],
     ],
