@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { legacyLimits, limits } from '../../packages/protocol/src/index.ts';
-import { keyBytesMax, messageBytesMax, requestBytesMax } from '../../packages/redis/src/protocol/limits.ts';
+import {
+  keyBytesMax,
+  messageBytesMax,
+  requestBytesMax,
+  writtenKeysMax,
+} from '../../packages/redis/src/protocol/limits.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const count = (value: number) => value.toLocaleString('en-US');
@@ -54,6 +59,7 @@ function limitsInCode(): Record<string, string> {
     'Pub/sub message': size(messageBytesMax),
     'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
     'Lua execution': `${luaMs('baseTicks')} to ${luaMs('ticksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
+    'Keys changed by one atomic write': count(writtenKeysMax),
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
     'Connections per node': [
       `${count(constant('node/clients/client-handler', 'connectionsMax'))} native`,

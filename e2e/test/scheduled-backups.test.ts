@@ -25,7 +25,7 @@ async function assertAlert({ name, dashboard }: NodeProcess): Promise<void> {
   const page = await (await fetch(new URL('metrics', dashboard))).text();
   const ofBackups = page.match(/^holdfast_backup_.*/gm)?.join('\n');
   const scrapes = new Scrapes(60);
-  for (let minute = 0; minute <= 5; minute += 1) scrapes.add({ [name]: ofBackups });
+  for (let minute = 0; minute <= 5; minute += 1) scrapes.add({ [name]: `${ofBackups}\nholdfast_has_leader 1` });
   assert.equal(scrapes.difference([['HoldfastBackupFailed', { instance: name }]]), undefined);
 }
 

@@ -1,40 +1,44 @@
 /** MSET and DEL with too many keys for one atomic write run in steps. Before state machine version 3 that limit is low. */
-import { limits, storeCommand } from '@holdfast/protocol';
-import { ok } from '../protocol/reply.ts';
+import { isRequestError, limits, storeCommand } from '@holdfast/protocol';
+import { ok, ReplyError } from '../protocol/reply.ts';
 import { encodeText } from '../values/text-value.ts';
 import type { KeyCommand } from './call.ts';
 
 type InParts = NonNullable<KeyCommand['inParts']>;
+type Store = ReturnType<typeof storeCommand>;
 
-/** Data of one step, about: a command must fit with all that belongs to it. */
+/** Approximate size of the values in one step. */
 const stepBytesMax = 524_288;
 
 export const deleteMany: InParts = {
-  // In a transaction every key would be an operation; alone it takes more, and tells how many were there.
+  // A guarded write needs an operation for each key; a plain delete takes many keys, and counts them.
   isNeeded: ({ keys }) => keys.length > 1,
   run: async ({ requester, keys: ids }) => {
     let deleted = 0;
     for (let from = 0; from < ids.length; from += limits.idsPerCommandMax) {
-      deleted += await requester.delete(ids.slice(from, from + limits.idsPerCommandMax));
+      deleted += await requester.delete(ids.slice(from, from + limits.idsPerCommandMax)).catch(failAfter(from));
     }
     return deleted;
   },
 };
 
 export const setMany: InParts = {
-  // A key without a value is refused on the usual way.
+  // The normal path rejects a key without a value.
   isNeeded: ({ keys, args }) =>
     args.length % 2 === 1 &&
     (keys.length > limits.txnOperationsMax || args.reduce((sum, { length }) => sum + length, 0) > stepBytesMax),
   run: async (call) => {
-    let step: ReturnType<typeof storeCommand>[] = [];
+    let step: Store[] = [];
     let stepBytes = 0;
-    // Of a key that is named twice the last value counts.
+    let written = 0;
+    // For a repeated key, the last value wins.
     const values = new Map(call.keys.map((key, i) => [key, call.bytes(2 + i * 2)]));
-    const write = () => call.requester.execute<'txn'>({ type: 'txn', guards: [], thenDo: step, elseDo: [] });
+    const write = () =>
+      call.requester.execute<'txn'>({ type: 'txn', guards: [], thenDo: step, elseDo: [] }).catch(failAfter(written));
     for (const [id, bytes] of values) {
       if (step.length === limits.txnOperationsMax || (step.length > 0 && stepBytes + bytes.length > stepBytesMax)) {
         await write();
+        written += step.length;
         step = [];
         stepBytes = 0;
       }
@@ -45,3 +49,11 @@ export const setMany: InParts = {
     return ok;
   },
 };
+
+/** The error of a later step would otherwise tell the client that nothing was written. */
+function failAfter(keys: number): (error: unknown) => never {
+  return (error) => {
+    if (keys === 0 || !isRequestError(error) || error.code === 'OUTCOME_UNKNOWN') throw error;
+    throw new ReplyError(`ERR only the first ${keys} keys were processed (${error.code}): repeat the command`);
+  };
+}
