@@ -7,8 +7,7 @@
 
 name: holdfast
 
-x-node: &node
-  # No shared image name: parallel builds would race for the tag.
+x-node: &node # No shared image name: parallel builds would race for the tag.
   build:
     context: ..
     dockerfile: deploy/Dockerfile

@@ -44,19 +44,17 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   },
   name.map((prefix) => scoped(prefix, logout)),
   fc.record({ type: fc.constant('revoke-token'), name }),
-  fc
-    .tuple(name, fc.constantFrom(null, 3))
-    .map(
-      ([prefix, validMs]): Command => ({
-        type: 'create-token',
-        name: prefix,
-        role: 'app',
-        prefix,
-        db: null,
-        validMs,
-        ...verifierOf(Buffer.from(prefix)),
-      }),
-    ),
+  fc.tuple(name, fc.constantFrom(null, 3)).map(
+    ([prefix, validMs]): Command => ({
+      type: 'create-token',
+      name: prefix,
+      role: 'app',
+      prefix,
+      db: null,
+      validMs,
+      ...verifierOf(Buffer.from(prefix)),
+    }),
+  ),
 );
 
 describe('scoped commands and tokens', () => {

@@ -55,7 +55,8 @@ function overdue({ atMs, nodes }: JudgedCluster): Found[] {
 function unscheduled({ nodes }: JudgedCluster): Found[] {
   const maySchedule = (node: JudgedNode) => !isUp(node) || node.backup !== null || node.backupEveryMs !== null;
   if (nodes.length === 0 || nodes.some(maySchedule)) return [];
-  const text = 'No node takes scheduled backups. Set --backup-dir and --backup-every, unless you run "holdfast backup create" yourself.';
+  const text =
+    'No node takes scheduled backups. Set --backup-dir and --backup-every, unless you run "holdfast backup create" yourself.';
   return [notice('backup-unscheduled', text)];
 }
 
