@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import { redisVersion } from '../protocol/version.ts';
 import { keyOf } from '../values/ids.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { checkFlush } from './databases.ts';
@@ -14,7 +15,6 @@ import { checkPublish } from './messages.ts';
 import { audit, requireDatabase } from './permissions.ts';
 import { optionsIn } from './scan.ts';
 import { timeReply } from './server.ts';
-import { redisVersion } from './server-info.ts';
 
 function idsMatching(
   keyspace: Keyspace,

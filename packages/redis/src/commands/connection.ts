@@ -5,12 +5,12 @@ import type { ClientSession } from '../connection/client-session.ts';
 import { defaultUser } from '../connection/login.ts';
 import { isOnlyListening } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import { redisVersion } from '../protocol/version.ts';
 import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 import { requireDatabase } from './permissions.ts';
-import { redisVersion } from './server-info.ts';
 
 const pong = new Status('PONG');
 

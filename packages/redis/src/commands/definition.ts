@@ -46,7 +46,7 @@ export interface Database {
 }
 
 /** A command on keys that depends on something that the executing node may lack, such as the text of a script. */
-export interface BoundCommand extends KeyCommand {
+interface BoundCommand extends KeyCommand {
   /** Runs on the receiving node, in the order of the connection. Returns the request to execute instead. */
   readonly bind?: (args: readonly Buffer[], session: ClientSession) => readonly Buffer[] | Promise<readonly Buffer[]>;
 }

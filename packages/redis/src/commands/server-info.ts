@@ -4,14 +4,9 @@ import { release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Principal } from '@holdfast/frontend';
 import type { PortFacts } from '../connection/client-session.ts';
+import { redisVersion } from '../protocol/version.ts';
 import type { DatabaseTotals } from '../statistics.ts';
 import { databasesMax } from '../values/ids.ts';
-
-/**
- * The protocol's version, by which clients decide what they may ask: new enough for all that is here, too old for what
- * came later.
- */
-export const redisVersion = '7.2.4';
 
 /**
  * A node counts its keys once after loading a state. Clients send a plain INFO when they connect, so that form omits

@@ -5,9 +5,9 @@
 
 import { createHash } from 'node:crypto';
 import { BoundedCache } from '../bounded-cache.ts';
-import { redisVersion } from '../commands/server-info.ts';
 import { Abort } from '../execution/interruptions.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
+import { redisVersion } from '../protocol/version.ts';
 import { exceed, type Host, type Image, Machine } from './machine.ts';
 import { prelude } from './prelude.ts';
 import { errorOf, replyOf } from './results.ts';

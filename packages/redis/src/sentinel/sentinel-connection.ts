@@ -3,13 +3,13 @@ import { joinHostPort } from '@holdfast/base';
 import type { Authenticator } from '@holdfast/frontend';
 import { greetingIn, loginIn } from '../commands/connection.ts';
 import { matches } from '../commands/glob.ts';
-import { redisVersion } from '../commands/server-info.ts';
 import { Login } from '../connection/login.ts';
 import { noAuth } from '../connection/refusal.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
 import { MapReply, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
+import { redisVersion } from '../protocol/version.ts';
 import { hostAndPort, masterName, runIdOf, sentinelReply, type Topology } from './topology.ts';
 
 /** How long a closing connection may take to read its last messages. */

@@ -5,7 +5,8 @@
  */
 import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
 
-const CLOCK_ORIGIN_MS = Date.UTC(2025, 0, 1);
+/** The start of 2025, UTC. */
+const CLOCK_ORIGIN_MS = 1_735_689_600_000;
 /** An epoch is a time in seconds whose low bits are those of the node id, so that simultaneous recoveries differ. */
 const EPOCH_STEP = 16;
 /** More than a cluster sustains. */

@@ -3,7 +3,7 @@ import type { Random } from '../world/random.ts';
 import { Recorder, type Step } from './recorder.ts';
 import type { Resp, RespClient } from './resp-client.ts';
 
-export type NativeClient = Pick<Requester, 'get' | 'store'>;
+type NativeClient = Pick<Requester, 'get' | 'store'>;
 
 /** A simulated cluster, or one of real processes. */
 export interface RedisTarget {
