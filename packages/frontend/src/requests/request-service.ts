@@ -197,6 +197,7 @@ export class RequestService {
     const operations = command.type === 'effects' ? command.operations : [];
     const submission = new Submission(this.#recorder, principal, operationCodes[operations[0]?.type ?? 'txn'], target);
     submission.commands = command.type === 'execute' ? command.commands : operations.length;
+    if (command.type === 'execute') submission.reads = command.reads;
     try {
       for (const operation of operations)
         admit(submission, definitionOf(operation.type) as ClientDefinition, operation);

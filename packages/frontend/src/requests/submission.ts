@@ -1,6 +1,6 @@
 import type { Clock } from '@holdfast/base';
 import type { RequestMeter } from '@holdfast/monitoring';
-import type { Failure, Operation, ReplyTarget, Request } from '@holdfast/protocol';
+import { type Failure, type Operation, operationCodes, type ReplyTarget, type Request } from '@holdfast/protocol';
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
 import type { AuditLog } from './audit-log.ts';
@@ -22,6 +22,8 @@ export class Submission implements ReplyTarget {
   failure: Failure | undefined;
   /** The number of client commands that it carries. */
   commands = 1;
+  /** How many of them are reads that were pipelined with writes. */
+  reads = 0;
   readonly #recorder: Recorder;
   readonly #target: ReplyTarget;
 
@@ -71,10 +73,11 @@ export class Recorder {
   readonly #measure = (): void => {
     const { meter } = this.#ports;
     const nowMs = this.nowMs();
-    for (const { principal, operationCode, startedAtMs, failure, commands } of this.#completed) {
+    for (const { principal, operationCode, startedAtMs, failure, commands, reads } of this.#completed) {
       for (let i = 0; i < commands; i += 1) {
-        if (failure === undefined) meter.served(operationCode, nowMs - startedAtMs);
-        else meter.failed(operationCode, failure.code, nowMs - startedAtMs);
+        const code = i < reads ? operationCodes.get : operationCode;
+        if (failure === undefined) meter.served(code, nowMs - startedAtMs);
+        else meter.failed(code, failure.code, nowMs - startedAtMs);
         meter.countForToken(principal.name, failure?.code);
       }
     }

@@ -95,7 +95,7 @@ export async function attemptOnLeader(
   units: readonly Unit[],
 ): Promise<readonly Outcome[] | undefined> {
   try {
-    const { outcome, output } = await executeOnLeader(requester, encodeInput(requester.principal, units), units.length);
+    const { outcome, output } = await executeOnLeader(requester, encodeInput(requester.principal, units), units);
     if (outcome === 'retry') return undefined;
     if (output === null) throw new OutcomeUnknown();
     return decodeOutput(output);

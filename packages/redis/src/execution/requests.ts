@@ -1,6 +1,7 @@
 /** The in-process requests of the Redis listener, as promises. */
 import type { Requester } from '@holdfast/frontend';
 import { type Effects, type EffectsAnswer, RequestError, type StateView } from '@holdfast/protocol';
+import { isRead, type Unit } from './unit.ts';
 
 /** Of one request. Elections end within it. */
 export const timeoutMs = 3_000;
@@ -20,8 +21,12 @@ export function canExecute(requester: Requester): Promise<boolean> {
   return readView(requester, () => ({}), { stale: true, commands: 0 }).then(() => requester.service.state.canExecute());
 }
 
-export function executeOnLeader(requester: Requester, input: Uint8Array, commands: number): Promise<EffectsAnswer> {
-  return send(requester, { type: 'execute', commands, input });
+export function executeOnLeader(
+  requester: Requester,
+  input: Uint8Array,
+  units: readonly Unit[],
+): Promise<EffectsAnswer> {
+  return send(requester, { type: 'execute', commands: units.length, reads: units.filter(isRead).length, input });
 }
 
 /** For writes that depend on no state. */

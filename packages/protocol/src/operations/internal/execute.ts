@@ -21,6 +21,8 @@ export interface ExecuteCommand {
   readonly type: 'execute';
   /** The number of client commands in it, for metrics. */
   readonly commands: number;
+  /** How many of them only read. */
+  readonly reads: number;
   /** Only the executor interprets it. */
   readonly input: Uint8Array;
 }
@@ -81,6 +83,6 @@ export const execute = systemWrite({
   type: 'execute',
   code: 142,
   since: 3,
-  request: request<ExecuteCommand>('execute', { commands: integer, input: bytes }),
+  request: request<ExecuteCommand>('execute', { commands: integer, reads: integer, input: bytes }),
   answer: effects.answer,
 });

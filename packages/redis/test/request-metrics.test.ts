@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { until } from '../../../e2e/src/waiting.ts';
+import { startRedisNode } from './redis-node.ts';
+import { Wire } from './wire.ts';
+
+describe('request metrics of the Redis port', function () {
+  this.timeout(30_000);
+
+  it('count reads that are pipelined with a write as reads', async () => {
+    await using server = await startRedisNode({ http: { listen: '127.0.0.1:0' } });
+    await new Wire(server.port).end(`INCR n\r\n${'GET n\r\n'.repeat(20)}`);
+    const page = await until('the write is counted', async () => {
+      const text = await (await fetch(`http://${server.node.http}/metrics`)).text();
+      return /operation="txn",outcome="ok"\} [1-9]/.test(text) ? text : undefined;
+    });
+    assert.match(page, /^holdfast_requests_total\{operation="txn",outcome="ok"\} 1$/m);
+  });
+});
