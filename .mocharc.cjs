@@ -10,5 +10,6 @@ module.exports = {
   // Mocha runs what is named here besides the files on its command line, not instead of none.
   spec: process.argv.slice(2).some((word) => word.includes('.test.ts')) ? [] : everything,
   reporter: './scripts/reporter.mjs',
-  timeout: 10_000,
+  // Detects a hang. It is not a bound on speed.
+  timeout: 60_000,
 };

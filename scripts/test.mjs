@@ -23,7 +23,7 @@ const alone = 'client|transport';
 const others = [`packages/!(simulation|cli|${pure}|${alone})`];
 /** The scenarios with such nodes. The rest start processes on ports from `bench/src/free-port.ts`. */
 const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/test/${name}.test.ts`);
-const inParallel = ['--parallel', '--jobs', '2', '--timeout', '60000'];
+const inParallel = ['--parallel', '--jobs', '2'];
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [
   'packages/replica/test/{backups,engine-damage,full-disk,hung-disk,known-changes,recovery,replacement}.test.ts',
@@ -35,7 +35,7 @@ const integration = [
 
 /**
  * Steps run in sequence, the lanes of a step concurrently, and the mocha runs of a lane in sequence. A patient run has
- * long timeouts and a lower priority.
+ * a lower priority.
  */
 const unitStep = [[{ args: [...inParallel, ...testsOf([`packages/@(${pure})`]), ...without(integration)] }]];
 const steps = [
@@ -51,7 +51,6 @@ const steps = [
     [{ args: [...testsOf(['e2e']), ...without(embedded)], isPatient: true }],
   ],
 ];
-const PATIENT_TIMEOUT_MS = 60_000;
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
 const PATIENT_NICENESS = 5;
 
@@ -106,8 +105,7 @@ for (const lanes of areFilesNamed ? [[[{ args: [] }]]] : selected) {
 async function runLane(lane, isShownAtOnce) {
   const runs = [];
   for (const { args, isPatient } of lane) {
-    const timeout = isPatient ? ['--timeout', `${PATIENT_TIMEOUT_MS}`] : [];
-    runs.push(await run('mocha', [...timeout, ...asked, ...args], { isShownAtOnce, isPatient }));
+    runs.push(await run('mocha', [...asked, ...args], { isShownAtOnce, isPatient }));
   }
   return runs;
 }

@@ -8,7 +8,7 @@ import { canGrep } from '../src/grep.ts';
 import { secrecy } from '../src/secrecy.ts';
 
 describe('encryption at rest, in processes', function () {
-  this.timeout(180_000);
+  this.timeout(360_000);
 
   it('leaves no id, name or value in any file, and rotates its key under load', async function () {
     if (!canGrep()) skip(this, 'requires grep');

@@ -6,8 +6,7 @@ import { ClusterClients } from '../../packages/node/test/cluster-clients.ts';
 import { driverSuite } from '../../packages/unstorage/test/driver-suite.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
 
-describe('over three node processes', function () {
-  this.timeout(30_000);
+describe('over three node processes', () => {
   let cluster: ClusterProcess;
   let client: Client;
   const clients = new ClusterClients(() => cluster.addresses);

@@ -4,9 +4,7 @@ import session from 'express-session';
 import { LocalCluster } from '../../../packages/node/test/local-cluster.ts';
 import { races } from '../src/races.js';
 
-describe('the races of the shop', function () {
-  this.timeout(30_000);
-
+describe('the races of the shop', () => {
   it('are lost over MemoryStore, and won over three nodes, with the same code', async () => {
     const lost = await races(new session.MemoryStore());
     assert.match(lost.cart, /^(book|lamp) × 1$/);

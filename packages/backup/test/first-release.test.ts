@@ -14,8 +14,7 @@ import { restoreBackup } from '../src/index.ts';
  */
 const archive = new URL('fixtures/first-release.json.br', import.meta.url);
 
-describe('what the first release wrote', function () {
-  this.timeout(20_000);
+describe('what the first release wrote', () => {
   let directory: string;
   let node: EmbeddedNode | undefined;
 

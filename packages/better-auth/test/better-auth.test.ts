@@ -11,8 +11,7 @@ import { throughOutage } from '../../key-store/test/outage.ts';
 import { useLocalCluster } from '../../node/test/local-cluster.ts';
 import { secondaryStorage } from '../src/index.ts';
 
-describe('Better Auth over three nodes', function () {
-  this.timeout(30_000);
+describe('Better Auth over three nodes', () => {
   const nodes = useLocalCluster();
 
   it('sets, gets, takes once and deletes', async () => {

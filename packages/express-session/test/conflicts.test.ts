@@ -6,8 +6,7 @@ import { storesOf } from '../../session-store/test/stores.ts';
 import { HoldfastStore } from '../src/index.ts';
 import { code, data, read } from './session-data.ts';
 
-describe('saves of one session at the same time', function () {
-  this.timeout(30_000);
+describe('saves of one session at the same time', () => {
   const nodes = useLocalCluster();
   const open = storesOf(HoldfastStore, nodes);
 

@@ -1,8 +1,7 @@
 import { useLocalCluster } from '../../node/test/local-cluster.ts';
 import { storeSuite } from './store-suite.ts';
 
-describe('HoldfastStore', function () {
-  this.timeout(30_000);
+describe('HoldfastStore', () => {
   const nodes = useLocalCluster();
   storeSuite(() => nodes.cluster);
 });

@@ -21,8 +21,7 @@ declare module 'express-session' {
   }
 }
 
-describe('an Express application', function () {
-  this.timeout(30_000);
+describe('an Express application', () => {
   const nodes = useLocalCluster();
   const listen = useServers();
 

@@ -8,8 +8,7 @@ import { storesOf } from '../../session-store/test/stores.ts';
 import { HoldfastStore, type HoldfastStoreOptions } from '../src/index.ts';
 import { code, data, read } from './session-data.ts';
 
-describe('HoldfastStore', function () {
-  this.timeout(30_000);
+describe('HoldfastStore', () => {
   const nodes = useLocalCluster();
   const open = storesOf(HoldfastStore, nodes);
 

@@ -7,8 +7,7 @@ import { storesOf } from '../../session-store/test/stores.ts';
 import { HoldfastStore, type HoldfastStoreOptions } from '../src/index.ts';
 import { data, read } from './session-data.ts';
 
-describe('the time to live of sessions in Express', function () {
-  this.timeout(30_000);
+describe('the time to live of sessions in Express', () => {
   const nodes = useLocalCluster();
   const open = storesOf(HoldfastStore, nodes);
 

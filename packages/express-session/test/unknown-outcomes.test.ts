@@ -51,8 +51,7 @@ function unreliable(client: Client, prefix: string) {
   return { fates, sent, open };
 }
 
-describe('a save whose outcome is not known', function () {
-  this.timeout(30_000);
+describe('a save whose outcome is not known', () => {
   const nodes = useLocalCluster();
   let count = 0;
   const setUp = (options: object = {}) => {
@@ -122,8 +121,7 @@ describe('a save whose outcome is not known', function () {
   });
 });
 
-describe('a new session that is destroyed while its saves are under way', function () {
-  this.timeout(30_000);
+describe('a new session that is destroyed while its saves are under way', () => {
   const nodes = useLocalCluster();
 
   it('stays destroyed, though the first of them failed', async () => {
@@ -145,9 +143,7 @@ describe('a new session that is destroyed while its saves are under way', functi
   });
 });
 
-describe('a touch behind a save', function () {
-  this.timeout(30_000);
-
+describe('a touch behind a save', () => {
   it('ends by its own deadline, not by that of the save and another one', async () => {
     await using cluster = await LocalCluster.start();
     const timeoutMs = 2_000;

@@ -4,8 +4,7 @@ import { storesOf } from '../../session-store/test/stores.ts';
 import { HoldfastStore } from '../src/index.ts';
 import { code, data, read } from './session-data.ts';
 
-describe('the sessions of a user in Express', function () {
-  this.timeout(30_000);
+describe('the sessions of a user in Express', () => {
   const nodes = useLocalCluster();
   const open = storesOf(HoldfastStore, nodes);
   const user = (fields: object) => (fields as { user?: string | number }).user;

@@ -23,8 +23,7 @@ declare module 'fastify' {
   }
 }
 
-describe('a Fastify application', function () {
-  this.timeout(30_000);
+describe('a Fastify application', () => {
   const nodes = useLocalCluster();
   const open = storesOf(HoldfastStore, nodes);
   const listen = useServers();

@@ -10,8 +10,7 @@ import { changeAtOnce, changeDuringLogout, HeldRequests } from '../../session-st
 import { storesOf } from '../../session-store/test/stores.ts';
 import { HoldfastSessions } from '../src/index.ts';
 
-describe('a Hono application', function () {
-  this.timeout(30_000);
+describe('a Hono application', () => {
   const nodes = useLocalCluster();
   const open = storesOf(HoldfastSessions, nodes);
 

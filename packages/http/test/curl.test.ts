@@ -9,8 +9,7 @@ import { sessionRoutes } from '../src/sessions/routes.ts';
 import { useHttpNode } from './http-node.ts';
 import { startingNode } from './starting-node.ts';
 
-describe('plain curl', function () {
-  this.timeout(30_000);
+describe('plain curl', () => {
   const http = useHttpNode();
   const asked = new Set<string>();
 

@@ -14,8 +14,7 @@ const areThere = [
   ['openssl', 'version'],
 ].every(([tool = '', ...args]) => spawnSync(tool, args).error === undefined);
 
-describe('the manual of the HTTP API', function () {
-  this.timeout(30_000);
+describe('the manual of the HTTP API', () => {
   const http = useHttpNode();
 
   it('has the status of every error that a request can meet', () => {

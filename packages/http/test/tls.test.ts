@@ -108,7 +108,7 @@ describe('the HTTP port with a certificate', () => {
     const silent = connect(Number(port?.address.split(':')[1]), '127.0.0.1');
     await once(silent, 'connect');
     await Promise.all([once(silent.resume(), 'close'), port?.close()]);
-  }).timeout(5_000);
+  });
 
   it('says what is wrong with a certificate', async () => {
     const [one, other] = [ownCertificate(name), ownCertificate(name)];

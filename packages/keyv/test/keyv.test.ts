@@ -8,8 +8,7 @@ import { EndlessClient } from '../../session-store/test/endless-client.ts';
 import { Keyv5Holdfast, Keyv6Holdfast } from '../src/index.ts';
 import { keyvSuite } from './keyv-suite.ts';
 
-describe('Keyv over three nodes', function () {
-  this.timeout(30_000);
+describe('Keyv over three nodes', () => {
   const nodes = useLocalCluster();
   keyvSuite(() => nodes.client);
 

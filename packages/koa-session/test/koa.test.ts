@@ -16,8 +16,7 @@ import { clientOfSlowCluster } from '../../session-store/test/slow-clock.ts';
 import { storesOf } from '../../session-store/test/stores.ts';
 import { HoldfastStore } from '../src/index.ts';
 
-describe('a Koa application', function () {
-  this.timeout(30_000);
+describe('a Koa application', () => {
   const nodes = useLocalCluster();
   const open = storesOf(HoldfastStore, nodes);
   const listen = useServers();

@@ -12,8 +12,7 @@ import { localChannel } from '../src/clients/local-channel.ts';
 import { startNode } from '../src/node.ts';
 import type { EmbeddedNode } from '../src/running-node.ts';
 
-describe('an embedded client', function () {
-  this.timeout(30_000);
+describe('an embedded client', () => {
   let directory = '';
   let node: EmbeddedNode;
 

@@ -9,8 +9,7 @@ import { numberIn, scrape } from './metrics/scraped-nodes.ts';
 
 const faulty = fileURLToPath(new URL('../../storage/test/faulty-engine.ts', import.meta.url));
 
-describe('a node whose engine fails', function () {
-  this.timeout(30_000);
+describe('a node whose engine fails', () => {
   let dataDirectory: string;
   let told: { readonly message: string; readonly problem: string }[];
   let onTold: () => void;

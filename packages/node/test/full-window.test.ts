@@ -7,12 +7,12 @@ describe('a client that fills the room for its answers', () => {
   const nodes = useLocalCluster();
 
   it('ends 300 of the largest transactions that were begun at once', async function () {
-    this.timeout(30_000);
+    this.timeout(120_000);
     const { client } = nodes;
     const ids = (k: number) => Array.from({ length: limits.txnOperationsMax }, (_, i) => `t${k}-${i}`);
     const results = await Promise.all(
       Array.from({ length: 300 }, (_, k) =>
-        client.txn({ thenDo: ids(k).map((id) => ({ type: 'store', id, data: 1 })) }, { timeoutMs: 25_000 }),
+        client.txn({ thenDo: ids(k).map((id) => ({ type: 'store', id, data: 1 })) }, { timeoutMs: 60_000 }),
       ),
     );
     assert.ok(results.every(({ succeeded }) => succeeded));

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startNode } from '../src/index.ts';
 
-describe('a node whose lock is removed', function () {
-  this.timeout(20_000);
+describe('a node whose lock is removed', () => {
   let dataDirectory: string;
   beforeEach(async () => {
     dataDirectory = await mkdtemp(join(tmpdir(), 'holdfast-lock-watch-'));

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { MemberCluster } from './member-cluster.ts';
 
-describe('a node without a majority', function () {
-  this.timeout(30_000);
-
+describe('a node without a majority', () => {
   describe('faults met in use', () => {
     it('two of three nodes die: the third says once who is missing, and once that there is a majority again', async () => {
       const cluster = await MemberCluster.start(3);

@@ -4,9 +4,7 @@ import { MemberCluster } from './member-cluster.ts';
 
 type Start = readonly [name: string, address: string, ...join: string[]];
 
-describe('members that moved', function () {
-  this.timeout(30_000);
-
+describe('members that moved', () => {
   describe('faults met in use', () => {
     let cluster: MemberCluster;
     afterEach(() => cluster.stop());

@@ -8,8 +8,7 @@ import type { NodeConfig } from '../src/config.ts';
 import { startNode } from '../src/node.ts';
 import type { RunningNode } from '../src/running-node.ts';
 
-describe('a node', function () {
-  this.timeout(30_000);
+describe('a node', () => {
   const token = new TextEncoder().encode('a secret');
   const running: RunningNode[] = [];
   let directory = '';

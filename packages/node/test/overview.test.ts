@@ -5,8 +5,7 @@ import type { Overview } from '@holdfast/protocol';
 import { MemberCluster } from './member-cluster.ts';
 import { MemoryNetwork } from './memory-network.ts';
 
-describe('the overview of a cluster', function () {
-  this.timeout(30_000);
+describe('the overview of a cluster', () => {
   let cluster: MemberCluster;
 
   beforeEach(async () => {

@@ -7,9 +7,7 @@ import { MemberCluster } from './member-cluster.ts';
 
 const bytes = (length: number) => encodeValue(new Uint8Array(length));
 
-describe('size limits', function () {
-  this.timeout(30_000);
-
+describe('size limits', () => {
   it('are those of earlier releases until the switch to version 3', async () => {
     const cluster = new MemberCluster();
     const long = 'k'.repeat(513);

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { builtInVersions } from '@holdfast/sessions';
 import { MemberCluster, type StartOptions } from './member-cluster.ts';
 
-describe('a held upgrade', function () {
-  this.timeout(30_000);
+describe('a held upgrade', () => {
   const names = ['n1', 'n2', 'n3'];
   const next = builtInVersions.max;
   const previous = next - 1;

@@ -5,8 +5,7 @@ import { AgeHistogram } from '../src/caches/age-histogram.ts';
 import { prefixOf } from '../src/values/ids.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
-describe('a database that is a cache', function () {
-  this.timeout(20_000);
+describe('a database that is a cache', () => {
   let server: RedisNode;
   let cache: Redis;
   let sessions: Redis;

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
-describe('clients of Redis at several nodes', function () {
-  this.timeout(30_000);
+describe('clients of Redis at several nodes', () => {
   const servers: RedisNode[] = [];
 
   before(async () => {

@@ -56,8 +56,7 @@ describe('a run of Redis commands on the leader', () => {
   });
 });
 
-describe('the limits of Redis execution', function () {
-  this.timeout(20_000);
+describe('the limits of Redis execution', () => {
   let server: RedisNode;
   let redis: Redis;
 

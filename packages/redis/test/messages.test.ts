@@ -12,8 +12,7 @@ import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, startRedisServer } from './redis-server.ts';
 import { Wire } from './wire.ts';
 
-describe('subscribers of the Redis port', function () {
-  this.timeout(30_000);
+describe('subscribers of the Redis port', () => {
   let here: RedisNode;
   let there: RedisNode;
   const clients: Redis[] = [];

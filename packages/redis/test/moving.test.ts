@@ -14,9 +14,7 @@ async function connected({ port }: RedisNode, ...lines: string[]): Promise<Wire>
   return wire;
 }
 
-describe('a node that is stopped', function () {
-  this.timeout(30_000);
-
+describe('a node that is stopped', () => {
   it('moves clients that know only its address to a node that advertises one, and no request fails', async () => {
     const address = `127.0.0.1:${await freePort()}`;
     await using unadvertised = await startRedisNode();

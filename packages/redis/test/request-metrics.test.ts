@@ -3,9 +3,7 @@ import { until } from '../../../e2e/src/waiting.ts';
 import { startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
-describe('request metrics of the Redis port', function () {
-  this.timeout(30_000);
-
+describe('request metrics of the Redis port', () => {
   it('count reads that are pipelined with a write as reads', async () => {
     await using server = await startRedisNode({ http: { listen: '127.0.0.1:0' } });
     await new Wire(server.port).end(`INCR n\r\n${'GET n\r\n'.repeat(20)}`);

@@ -79,9 +79,7 @@ describe('the Sentinel port', () => {
   });
 });
 
-describe('the Sentinel port with a certificate', function () {
-  this.timeout(30_000);
-
+describe('the Sentinel port with a certificate', () => {
   it('accepts TLS and plaintext, and follows a renewal', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-sentinel-'));
     await using _ = { [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) };

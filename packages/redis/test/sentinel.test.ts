@@ -38,8 +38,7 @@ interface SentinelNode {
 }
 
 /** Unmodified clients that know the Sentinel ports of three nodes. The node that they use is stopped. */
-describe('clients of a Redis Sentinel go on with another node', function () {
-  this.timeout(30_000);
+describe('clients of a Redis Sentinel go on with another node', () => {
   const nodes: SentinelNode[] = [];
   let io: Redis;
   let nodeRedis: ReturnType<typeof createSentinel>;

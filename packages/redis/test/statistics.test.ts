@@ -5,8 +5,7 @@ import { numberIn, scrape } from '../../node/test/metrics/scraped-nodes.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
-describe('statistics of the Redis port', function () {
-  this.timeout(30_000);
+describe('statistics of the Redis port', () => {
   let server: RedisNode;
   const metric = async (series: string): Promise<number> => numberIn(await scrape(server.node.http), series);
 

@@ -5,8 +5,7 @@ import { SessionStore, type SessionStoreOptions } from '../src/index.ts';
 const fieldsOf = (count: number, value: unknown) =>
   Object.fromEntries(Array.from({ length: count }, (_, i) => [`f${i}`, value]));
 
-describe('sessions of web frameworks', function () {
-  this.timeout(30_000);
+describe('sessions of web frameworks', () => {
   const nodes = useLocalCluster();
   let count = 0;
   const open = (options: Partial<SessionStoreOptions> = {}) => {

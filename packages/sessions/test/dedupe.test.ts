@@ -171,8 +171,7 @@ describe('exactly once (Raft thesis §6.3)', () => {
     assert.deepEqual(copy.shardHashes(), node.machine.shardHashes());
   });
 
-  it('a full table refuses new clients, and takes them when old ones are idle', async function () {
-    this.timeout(10_000);
+  it('a full table refuses new clients, and takes them when old ones are idle', async () => {
     const node = await Driven.open();
     const client = (number: number, bornMs: number) => {
       const clientId = new Uint8Array(16);

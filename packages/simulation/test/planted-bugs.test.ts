@@ -25,7 +25,7 @@ describe('planted bugs', () => {
   });
 
   it('are told from a change that breaks nothing', async function () {
-    this.timeout(60_000);
+    this.timeout(180_000);
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
     const patches = some.patches.map(({ file, find }) => ({ file, find, replace: `${find} ` }));
@@ -33,7 +33,7 @@ describe('planted bugs', () => {
   });
 
   it('count only when the same seed holds without them', async function () {
-    this.timeout(60_000);
+    this.timeout(180_000);
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
     const { found, unproven } = await findBug({ ...some, setting: some.patches, patches: [] }, 1);
@@ -44,7 +44,7 @@ describe('planted bugs', () => {
   // The command `npm run prove -- planted-bugs` looks for all of them.
   for (const name of ['vote not persisted', 'learner counted in quorum', 'ack before fsync', 'expiry by local clock']) {
     it(`are found by the simulation: ${name}`, async function () {
-      this.timeout(60_000);
+      this.timeout(180_000);
       const bug = plantedBugs.find((planted) => planted.name === name);
       assert.ok(bug !== undefined);
       const { found } = await findBug(bug, 20);

@@ -87,8 +87,7 @@ describe('the engine on disk', () => {
 
   describe('of a process that was killed in the middle of a large batch', () => {
     let file: string;
-    beforeEach(async function () {
-      this.timeout(30_000);
+    beforeEach(async () => {
       file = join(directory, 'BATCH');
       await engine.write(everyKey(manyKeys, 1));
       await engine.close();

@@ -226,13 +226,11 @@ async function stuck(): Promise<undefined> {
 }
 
 describeLog('log after crashes at any disk operation', () => {
-  it('holds all that was acknowledged, and of the rest a state it was really in', async function () {
-    this.timeout(20_000);
+  it('holds all that was acknowledged, and of the rest a state it was really in', async () => {
     await fc.assert(fc.asyncProperty(fc.array(life, { minLength: 1, maxLength: 4 }), live), { numRuns: 250 });
   });
 
-  it('does so when the power goes at each operation of one run in turn', async function () {
-    this.timeout(20_000);
+  it('does so when the power goes at each operation of one run in turn', async () => {
     const steps: Step[] = [
       { type: 'append', count: 3, sizeBytes: 700, raise: true },
       { type: 'wait' },

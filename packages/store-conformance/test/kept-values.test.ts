@@ -35,8 +35,7 @@ const values: readonly (readonly [string, unknown])[] = [
 /** Stores a session with a value, and reads it. */
 type RoundTrip = (id: string, session: { readonly value: unknown }) => Promise<unknown>;
 
-describe('values in sessions', function () {
-  this.timeout(30_000);
+describe('values in sessions', () => {
   const nodes = useLocalCluster();
 
   it('come back as the table for applications says, from each store', async () => {

@@ -23,8 +23,7 @@ async function startPeer() {
 }
 
 describe('gossip', () => {
-  it('resumes when its connection breaks while another one to the same peer stays open', async function () {
-    this.timeout(30_000);
+  it('resumes when its connection breaks while another one to the same peer stays open', async () => {
     const peers = [await startPeer(), await startPeer()] as const;
     const exchange = async (byte: number) => {
       for (let attempt = 0; !peers.every(({ received }) => received.has(byte)); attempt += 1) {

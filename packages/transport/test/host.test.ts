@@ -185,7 +185,7 @@ describe('a host', () => {
     } finally {
       child.kill('SIGKILL');
     }
-  }).timeout(15_000);
+  });
 
   it('gives up a connection on which a peer does not answer, and dials it anew', async () => {
     const file = fileURLToPath(new URL('./doomed-peer.ts', import.meta.url));
@@ -218,7 +218,7 @@ describe('a host', () => {
     } finally {
       child.kill('SIGKILL');
     }
-  }).timeout(15_000);
+  });
 
   it('lets a peer in beside 300 silent sockets', async () => {
     const server = await listening();

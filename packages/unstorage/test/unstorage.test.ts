@@ -7,8 +7,7 @@ import { EndlessClient } from '../../session-store/test/endless-client.ts';
 import { holdfastDriver } from '../src/index.ts';
 import { driverSuite } from './driver-suite.ts';
 
-describe('unstorage over three nodes', function () {
-  this.timeout(30_000);
+describe('unstorage over three nodes', () => {
   const nodes = useLocalCluster();
   driverSuite(() => nodes.client);
 

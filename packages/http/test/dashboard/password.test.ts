@@ -3,9 +3,7 @@ import { authenticatorOf } from '../../../frontend/test/authenticators.ts';
 import { HttpPort } from '../../src/http-port.ts';
 import { startingNode } from '../starting-node.ts';
 
-describeInBrowser('the dashboard, from another machine', function (browser) {
-  this.timeout(30_000);
-
+describeInBrowser('the dashboard, from another machine', (browser) => {
   it('has the browser ask for a password, which is the token of the cluster', async () => {
     const token = 'a tökén of the cluster';
     const port = await HttpPort.open(

@@ -53,9 +53,7 @@ function assertFiring(series: readonly Series[][], firing: Readonly<Record<strin
   assert.equal(promtoolRules('test', { rule_files: [rulesFile], tests: [test] }), undefined);
 }
 
-describe('alerts with service discovery', function () {
-  this.timeout(30_000);
-
+describe('alerts with service discovery', () => {
   before(function () {
     if (!hasPromtool()) skip(this, 'requires promtool');
   });

@@ -11,9 +11,7 @@ import { ownCertificate } from '../../../http/test/own-certificate.ts';
 import { startNode } from '../../src/index.ts';
 import { numberIn } from './scraped-nodes.ts';
 
-describe('an expired certificate', function () {
-  this.timeout(30_000);
-
+describe('an expired certificate', () => {
   it('is a finding and a metric for each listener, until it is renewed', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-certificates-'));
     const files = { certificateFile: join(directory, 'cert'), keyFile: join(directory, 'key') };

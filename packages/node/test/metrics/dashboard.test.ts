@@ -12,9 +12,7 @@ interface Panel {
   readonly targets?: readonly { readonly expr: string }[];
 }
 
-describe('the Grafana dashboard', function () {
-  this.timeout(30_000);
-
+describe('the Grafana dashboard', () => {
   const { panels } = JSON.parse(readFileSync(file, 'utf8')) as { readonly panels: readonly Panel[] };
   const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
 

@@ -4,9 +4,7 @@ import { skip } from '../../../base/test/skip.ts';
 import { hasPromtool, promtool } from './promtool.ts';
 import { numberIn, ScrapedNodes, scrape } from './scraped-nodes.ts';
 
-describe('/metrics', function () {
-  this.timeout(30_000);
-
+describe('/metrics', () => {
   let nodes: ScrapedNodes;
   before(async () => {
     nodes = await ScrapedNodes.start();
