@@ -64,7 +64,7 @@ describe('the pages of this repository', () => {
 
   it('list every client operation with its code', () => {
     const page = readFileSync(new URL('../../docs/reference/client-protocol.md', import.meta.url), 'utf8');
-    const documented = [...page.matchAll(/^\| (\d+) \| `([\w-]+)` /gm)].map(([, code, type]) => `${code} ${type}`);
+    const documented = [...page.matchAll(/^\| +(\d+) +\| +`([\w-]+)` /gm)].map(([, code, type]) => `${code} ${type}`);
     const defined = [...writes, ...queries].map(({ code, type }) => `${code} ${type}`);
     assert.deepEqual(documented.sort(), defined.sort());
   });
