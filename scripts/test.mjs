@@ -26,10 +26,10 @@ const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/
 const inParallel = ['--parallel', '--jobs', '2'];
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [
-  'packages/replica/test/{backups,engine-damage,full-disk,hung-disk,known-changes,recovery,replacement}.test.ts',
-  'packages/replica/test/{replica-*,rollback,rolling-upgrade,storage-boot,transfer}.test.ts',
-  'packages/storage/test/{batch-resumption,directory-lock,disk-database,engine,engine-sealed,log-crash,replacement}.test.ts',
-  'packages/sessions/test/{determinism,engines,known-ids}.test.ts',
+  'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|recovery|replacement).test.ts',
+  'packages/replica/test/@(replica-*|rollback|rolling-upgrade|storage-boot|transfer).test.ts',
+  'packages/storage/test/@(batch-resumption|directory-lock|disk-database|engine|engine-sealed|log-crash|replacement).test.ts',
+  'packages/sessions/test/@(determinism|engines|known-ids).test.ts',
   'packages/raft/test/save-load.test.ts',
 ];
 
