@@ -10,6 +10,7 @@ export * from './bytes/pack.ts';
 export * from './bytes/passing-bytes.ts';
 export * from './bytes/text.ts';
 export * from './client-birth.ts';
+export * from './collection.ts';
 export * from './deadline.ts';
 export * from './errors.ts';
 export type * from './execution.ts';

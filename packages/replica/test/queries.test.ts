@@ -33,6 +33,7 @@ function recordOf(expiresAt: number | null): SessionRecord {
     dataHash: 0,
     labelsHash: 0,
     fieldsHash: 0,
+    collectionBytes: 0,
     fieldsRevision: 0,
     fields: [],
   };

@@ -11,6 +11,8 @@ export interface SessionRecord {
   readonly data: Uint8Array;
   /** Of `data`. */
   readonly sizeBytes: number;
+  /** If `data` is the head of a collection, the size of that collection. Otherwise 0. */
+  readonly collectionBytes: number;
   readonly createdAt: number;
   readonly lastAccessedAt: number;
   /** Gone from this log time on; null: never. A record may be read after that until a sweep removes it. */

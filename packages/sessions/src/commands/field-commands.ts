@@ -116,6 +116,7 @@ function createCounter(context: Context, { id, field, by, ttlMs }: RequestOf<'in
     shard: idHash % state.counters.shards,
     data,
     sizeBytes: data.length,
+    collectionBytes: 0,
     createdAt: timeMs,
     lastAccessedAt: timeMs,
     expiresAt: expiryFrom(timeMs, ttlMs, timeMs, null),

@@ -34,6 +34,7 @@ export function runStore(context: Context, command: RequestOf<'store'>): Reply {
     shard: idHash % state.counters.shards,
     data,
     sizeBytes: data.length,
+    collectionBytes: 0,
     createdAt,
     lastAccessedAt: Math.max(live?.lastAccessedAt ?? 0, timeMs),
     expiresAt: keepsLabels ? live.expiresAt : expiryFrom(timeMs, ttlMs, createdAt, lifetimeMs),

@@ -27,6 +27,11 @@ export function expiryAfterTouch(record: SessionRecord, ttlMs: number | null, ti
   return sliding === null ? record.expiresAt : expiryFrom(timeMs, sliding, record.createdAt, record.lifetimeMs);
 }
 
+/** The size that clients see: for a collection, that of all its members. */
+export function logicalBytes(record: Pick<SessionHead, 'sizeBytes' | 'collectionBytes'>): number {
+  return record.collectionBytes || record.sizeBytes;
+}
+
 /** What a caller is told of a session. */
 export function metadataOf(record: SessionHead): SessionMetadata {
   return {
@@ -35,7 +40,7 @@ export function metadataOf(record: SessionHead): SessionMetadata {
     expiresAt: record.expiresAt,
     ttlMs: record.ttlMs,
     lifetimeMs: record.lifetimeMs,
-    sizeBytes: record.sizeBytes,
+    sizeBytes: logicalBytes(record),
     accessCount: record.accessCount,
     revision: record.revision,
     user: record.user,
@@ -61,6 +66,7 @@ export function plain(record: SessionRecord): SessionRecord {
     shard: record.shard,
     data: record.data,
     sizeBytes: record.sizeBytes,
+    collectionBytes: record.collectionBytes,
     createdAt: record.createdAt,
     lastAccessedAt: record.lastAccessedAt,
     expiresAt: record.expiresAt,

@@ -76,6 +76,10 @@ export class StoredRecord implements SessionRecord {
     return this.#slab.view.getUint32(this.#head + headAt.sizeBytes);
   }
 
+  get collectionBytes(): number {
+    return this.#has(headFlags.collection) ? this.#slab.view.getUint32(this.#head + this.#headBytes() - 4) : 0;
+  }
+
   get dataHash(): number {
     return this.#slab.view.getUint32(this.#head + headAt.dataHash);
   }

@@ -1,0 +1,59 @@
+/** The hidden records of collections: pages, and the jobs that free them. */
+import { copyOf, hiddenIdPrefix, viewOf } from '../bytes.ts';
+import { type HashBytes, hashId } from '../hash.ts';
+import { plain } from '../records/session-record.ts';
+import type { SessionRecord } from '../types.ts';
+
+const pagePrefix = `${hiddenIdPrefix}p`;
+const jobPrefix = `${hiddenIdPrefix}j`;
+const radix = 36;
+
+/** Replicated. Jobs form a queue, from `firstJob` up to but excluding `nextJob`. */
+export interface CollectionCounters {
+  nextId: number;
+  firstJob: number;
+  nextJob: number;
+}
+
+export function newCollectionCounters(): CollectionCounters {
+  return { nextId: 0, firstJob: 0, nextJob: 0 };
+}
+
+export function pageId(collectionId: number, page: number): string {
+  return `${pagePrefix}${collectionId.toString(radix)}.${page.toString(radix)}`;
+}
+
+export function jobId(job: number): string {
+  return jobPrefix + job.toString(radix);
+}
+
+export function isPageId(id: string): boolean {
+  return id.startsWith(pagePrefix);
+}
+
+/** Of a head, a page or a job. The data of heads and jobs begins with it. */
+export function collectionIdOf({ id, data }: Pick<SessionRecord, 'id' | 'data'>): number {
+  return isPageId(id) ? Number.parseInt(id.slice(pagePrefix.length), radix) : viewOf(data).getFloat64(0);
+}
+
+/** Extends the counters to cover a head or hidden record. */
+export function noteRecord(counters: CollectionCounters, record: Pick<SessionRecord, 'id' | 'data'>): void {
+  counters.nextId = Math.max(counters.nextId, collectionIdOf(record) + 1);
+  if (!record.id.startsWith(jobPrefix)) return;
+  const job = Number.parseInt(record.id.slice(jobPrefix.length), radix);
+  counters.firstJob = counters.nextJob === 0 ? job : Math.min(counters.firstJob, job);
+  counters.nextJob = Math.max(counters.nextJob, job + 1);
+}
+
+/** A head or hidden record with `offset` added to its collection ID. */
+export function renumbered(record: SessionRecord, offset: number, shards: number, hashBytes: HashBytes): SessionRecord {
+  const collectionId = collectionIdOf(record) + offset;
+  if (isPageId(record.id)) {
+    const id = pageId(collectionId, Number.parseInt(record.id.slice(record.id.indexOf('.') + 1), radix));
+    const idHash = hashId(id);
+    return { ...plain(record), id, idHash, shard: idHash % shards };
+  }
+  const data = copyOf(record.data);
+  viewOf(data).setFloat64(0, collectionId);
+  return { ...plain(record), data, dataHash: hashBytes(data, 0) >>> 0 };
+}
