@@ -26,8 +26,8 @@ function constant(module: string, name: string): number {
 }
 
 function limitsInCode(): Record<string, string> {
-  const luaMs = (ticks: string) =>
-    constant('redis/lua/time-limit', ticks) * constant('redis/lua/time-limit', 'defaultTickMs');
+  const luaMs = (file: string, ticks: string) =>
+    constant(file, ticks) * constant('redis/lua/time-limit', 'defaultTickMs');
   const tokens = 'protocol/operations/cluster/tokens';
   return {
     'Session ID': size(limits.idBytesMax),
@@ -58,7 +58,7 @@ function limitsInCode(): Record<string, string> {
     Reply: size(constant('redis/protocol/reply-writer', 'replyBytesMax')),
     'Pub/sub message': size(messageBytesMax),
     'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
-    'Lua execution': `${luaMs('baseTicks')} to ${luaMs('ticksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
+    'Lua execution': `${luaMs('redis/lua/time-limit', 'baseTicks')} to ${luaMs('redis/execution/stalls', 'stallTicksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
     'Keys changed by one atomic write': count(writtenKeysMax),
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
     'Connections per node': [

@@ -30,6 +30,11 @@ export interface LeaderView {
   readonly isFull: boolean;
   /** In pages, in no particular order. */
   listIds(prefix: string): AsyncIterable<readonly string[]>;
+  /**
+   * Whether the leader may block for longer than the election timeout. A promise means that it is warning its followers:
+   * ask again after it resolves.
+   */
+  requestStall(): boolean | Promise<void>;
   /** The number of other members that have stored the log up to this index. */
   replicasAt(index: number): number;
 }

@@ -52,6 +52,8 @@ describe('Redis commands before state machine version 3', function () {
   });
 
   it('refuse long keys, and listings in scripts', async () => {
+    await assert.rejects(redis.get('k'.repeat(513)), /key is too long/);
+    await assert.rejects(redis.set('k'.repeat(513), 1), /key is too long/);
     await assert.rejects(redis.exists('k'.repeat(513)), /key is too long/);
     await assert.rejects(redis.eval("return redis.call('keys', '*')", 0), /upgrade every member/);
   });

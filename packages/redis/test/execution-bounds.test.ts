@@ -15,7 +15,7 @@ describe('a run of Redis commands on the leader', () => {
   let nowMs = 0;
   const context = {
     clock: Object.assign(new ManualClock(), { monotonicMs: () => nowMs }),
-    view: { nowMs: 0, leader: {} } as StateView,
+    view: { nowMs: 0, leader: { requestStall: () => true } } as StateView,
     environment: { random: () => 0, subscriberCount: () => 0 },
   };
 
@@ -26,7 +26,7 @@ describe('a run of Redis commands on the leader', () => {
         nowMs += durationMs;
         return reply;
       };
-      return { run, isRead: false } as Call;
+      return { run, args: [large] as readonly Buffer[], isRead: false } as Call;
     });
     return { calls, watched: calls.length > 1 ? [] : undefined, version: 2 };
   }
@@ -46,6 +46,11 @@ describe('a run of Redis commands on the leader', () => {
     const [reply] = repliesOf(unit(large, new Array(100).fill(1)));
     assert.ok(reply instanceof Error);
     assert.equal(nowMs, 3);
+  });
+
+  it('gives a bulk transaction more time', () => {
+    assert.deepEqual(repliesOf(unit(1, new Array(10_000).fill(0.1))), [new Array(10_000).fill(1)]);
+    assert.match(String(repliesOf(unit(1, new Array(10_000).fill(1)))), /ran longer than 1500 ms/);
   });
 
   it('aborts a slow transaction before the election timeout, but not after one pause of the process', () => {

@@ -44,6 +44,8 @@ export const firstKey: KeyPlaces = [1, 1, 1];
 export const readsKey = { kind: 'keys', access: 'read', keys: firstKey } as const;
 export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as const;
 
+/** Such a key fits the ID limit of every state machine version, even if it is binary. */
+const alwaysValidKeyBytes = 250;
 const nothing = Buffer.alloc(0);
 
 /** One command that somebody asked for, with its arguments and keys. */
@@ -79,7 +81,7 @@ export class Call {
   }
 
   get isGet(): boolean {
-    return this.command.name === 'get';
+    return this.command.name === 'get' && this.#hasValidKey;
   }
 
   /** For one atomic write. */
@@ -88,7 +90,12 @@ export class Call {
   }
 
   get plainSet(): PlainSet | undefined {
-    return this.command.plainSet?.(this);
+    return this.#hasValidKey ? this.command.plainSet?.(this) : undefined;
+  }
+
+  /** If not, the fast paths leave it to `run` to report the error. */
+  get #hasValidKey(): boolean {
+    return this.bytes(1).length <= alwaysValidKeyBytes || this.requester.service.state.canExecute();
   }
 
   /** The first key, which every command on keys has. */

@@ -4,6 +4,7 @@ import { hasAccess, mayUseKey } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { timeScripts, whenScriptsMayRun } from '../execution/script-pacing.ts';
+import { requestStall } from '../execution/stalls.ts';
 import { lua, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
 import { flagsOf } from '../lua/shebang.ts';
 import { TimeLimit } from '../lua/time-limit.ts';
@@ -127,7 +128,8 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
   }
   const caller = scriptCaller(keyspace, call, commandOf);
   const { clock } = call.requester.service;
-  const limit = timeLimits.get(keyspace) ?? new TimeLimit(clock, keyspace.environment.tickMs);
+  const limit =
+    timeLimits.get(keyspace) ?? new TimeLimit(clock, keyspace.environment.tickMs, () => requestStall(keyspace.view));
   timeLimits.set(keyspace, limit);
   const environment: ScriptEnvironment = {
     limit,

@@ -17,6 +17,7 @@ import type { ExecutionEnvironment } from './keyspace.ts';
 import { pastByteLimit, pastKeyLimit } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
 import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
+import { StallNoticePending } from './stalls.ts';
 import type { Unit } from './unit.ts';
 
 /** All writes of the cluster wait while a unit lists keys. */
@@ -30,11 +31,21 @@ export function redisExecutor(service: RequestService, environment: ExecutionEnv
     const units = decodeInput(input, service, executableOf);
     const context = { view, clock: service.clock, environment };
     const execute = (): Effects | Promise<Effects> => {
-      const result = effectsOf(units, context);
+      const result = attempt(units, context);
+      if (result instanceof StallNoticePending) return result.sent.then(execute);
       return result instanceof ListingNeeded ? withListings(units, context, result) : result;
     };
     return mustPause(service.clock, units) ? whenScriptsMayRun(service.clock, execute) : execute();
   };
+}
+
+function attempt(units: readonly Unit[], context: RunContext): Effects | ListingNeeded | StallNoticePending {
+  try {
+    return effectsOf(units, context);
+  } catch (error) {
+    if (error instanceof StallNoticePending) return error;
+    throw error;
+  }
 }
 
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
@@ -72,14 +83,18 @@ async function withListings(units: readonly Unit[], context: RunContext, first: 
   // A script may ask for a different pattern in each execution.
   const listings = (name: string) => listed.get(name) ?? (deadline.signal.aborted ? tooWide() : undefined);
   const draws: number[] = [];
+  const execute = async (): Promise<Effects | ListingNeeded> => {
+    const environment = { ...context.environment, random: repeating(draws, context.environment.random) };
+    const attempted = attempt(units, { ...context, environment, listings });
+    return attempted instanceof StallNoticePending ? attempted.sent.then(execute) : attempted;
+  };
   let result: Effects | ListingNeeded = first;
   while (result instanceof ListingNeeded) {
     if (view.leader === undefined) throw new Error('only the leader lists keys');
     listed.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
     // A listing from memory does not yield to the event loop by itself.
     await new Promise<void>((resolve) => clock.after(0, resolve));
-    const environment = { ...context.environment, random: repeating(draws, context.environment.random) };
-    result = await whenScriptsMayRun(clock, () => effectsOf(units, { ...context, environment, listings }));
+    result = await whenScriptsMayRun(clock, execute);
   }
   timer.cancel();
   return result;

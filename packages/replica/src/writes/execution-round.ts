@@ -61,6 +61,7 @@ export class ExecutionRound {
     this.#view.leader = {
       isFull: ports.isFull(),
       listIds: (prefix) => this.#listIds(prefix),
+      requestStall: () => ports.driver.stalls.request(),
       replicasAt: (index) =>
         [...raft.status().progress].filter(([id, { match }]) => id !== raft.id && match >= index).length,
     };
