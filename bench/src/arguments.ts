@@ -135,13 +135,13 @@ function number(option: string, value: string, min: number, max: number): number
   return parsed;
 }
 
-function integer(option: string, value: string, min: number, max: number): number {
+export function integer(option: string, value: string, min: number, max: number): number {
   const parsed = number(option, value, min, max);
   if (!Number.isInteger(parsed)) throw new UsageError(`${option} takes whole numbers, not "${value}"`);
   return parsed;
 }
 
-function names<T extends string>(option: string, value: string, known: readonly T[]): readonly T[] {
+export function names<T extends string>(option: string, value: string, known: readonly T[]): readonly T[] {
   return value.split(',').map((part) => {
     const found = known.find((name) => name === part);
     if (found === undefined) throw new UsageError(`${option} takes ${known.join(', ')}, not "${part}"`);

@@ -1,14 +1,13 @@
 /** `npm run bench`: a real three-node cluster, measured beside the peers that are installed. */
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { cpus, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Options, parseArguments, UsageError, usage } from './arguments.ts';
 import { buildClient } from './client-pool.ts';
 import { measureSystem } from './measure.ts';
 import type { Measurement, SystemName } from './model.ts';
 import { findProgram, Scene } from './processes.ts';
-import { mediansOf, ratioLine, ratiosOf, tableHead, tableRow } from './report.ts';
+import { machineLine, mediansOf, ratioLine, ratiosOf, tableHead, tableRow } from './report.ts';
 import type { System } from './systems/system.ts';
 import { type Contender, measureInTurns } from './turns.ts';
 
@@ -90,7 +89,7 @@ async function main(): Promise<number> {
     process.stdout.write(usage);
     return 0;
   }
-  const machine = `${cpus().length} x ${cpus()[0]?.model ?? 'CPU'}, ${(totalmem() / 2 ** 30).toFixed(0)} GiB, Node ${process.version}`;
+  const machine = machineLine();
   print(`${machine}; ${options.keys} sessions of 36-byte ids and 512-byte values`);
   print(`warm-up ${options.warmUpSeconds} s, then ${options.seconds} s each; servers and clients share this machine`);
   print(tableHead);

@@ -1,4 +1,5 @@
 /** Prints measurements and ratios. */
+import { cpus, totalmem } from 'node:os';
 import type { Measurement, SystemName } from './model.ts';
 
 const columns = [
@@ -106,4 +107,9 @@ export function ratioLine(ratio: Ratio): string {
   // CPU comes first: drivers share the cores with the servers, so a slow driver lowers a peer's throughput.
   const figures = `${serverCpu.toFixed(2)} x server CPU, ${throughput.toFixed(2)} x ops/s, ${p99.toFixed(2)} x p99, ${p999.toFixed(2)} x p99.9`;
   return `holdfast / ${peer.padEnd(5)} ${mode.padEnd(10)} ${workload.padEnd(6)} ${`${inFlight}`.padStart(4)}   ${figures}`;
+}
+
+export function machineLine(): string {
+  const memory = `${(totalmem() / 2 ** 30).toFixed(0)} GiB`;
+  return `${cpus().length} x ${cpus()[0]?.model ?? 'CPU'}, ${memory}, Node ${process.version}`;
 }

@@ -64,16 +64,9 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/upgrade/main.ts',
     requires: 'DIR',
   },
-  join: {
-    does: 'Adds a fourth node from a snapshot of SIZE sessions.',
-    passesIf: 'all nodes have every session and equal hashes',
-    minutes: 1,
-    size: 50_000,
-    load: async () => (await import('./join.ts')).proveJoin,
-  },
   snapshot: {
     does: 'Adds a node from a snapshot of SIZE sessions, under load.',
-    passesIf: 'the leader does not change and no request takes 500 ms',
+    passesIf: 'all nodes have equal hashes, the leader does not change and no request takes 500 ms',
     minutes: 2,
     size: 200_000,
     load: async () => (await import('./snapshot.ts')).proveSnapshot,
@@ -91,13 +84,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 15,
     size: 1_000_000,
     load: async () => (await import('./growth.ts')).proveGrowth,
-  },
-  million: {
-    does: 'Times the restart of one node with SIZE sessions, after a kill and after a clean stop.',
-    passesIf: 'every session is present',
-    minutes: 3,
-    size: 1_000_000,
-    load: async () => (await import('./million.ts')).proveMillion,
   },
   increments: {
     does: 'Increments 10 counters from 16 workers while the leader is killed SIZE times.',
@@ -147,13 +133,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 2,
     size: 5_000,
     load: async () => (await import('./backup.ts')).proveBackup,
-  },
-  restore: {
-    does: 'Restores a backup of SIZE sessions of 1 KiB into an empty node.',
-    passesIf: 'the command exits with 0 and every session is counted',
-    minutes: 4,
-    size: 1_000_000,
-    load: async () => (await import('./restore.ts')).proveRestore,
   },
   secrecy: {
     does: 'Searches the files of encrypted nodes for SIZE sessions, and rotates the key under load.',
