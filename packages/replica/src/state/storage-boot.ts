@@ -100,6 +100,7 @@ export async function openStorage(ports: StorageBootPorts, record: NodeRecord): 
       founding: base,
       ...(versions === undefined ? {} : { versions }),
       ...(sessionMemoryBytes === undefined ? {} : { memoryBytes: sessionMemoryBytes }),
+      ...ports.machineOptions,
     };
     const { engine, machine, isKept } = await openState(ports, record, log, snapshotFiles, machineOptions);
     const peerMemory = await PeerMemoryFile.open({ disk, directory: directory.path, hashBytes });
@@ -142,7 +143,7 @@ async function rebuild(
   if (isOnDisk) await setEngineAside(directory);
   let engine: Engine | undefined;
   try {
-    engine = await openEngine(engineOptions);
+    engine = await (ports.openEngine ?? openEngine)(engineOptions);
     const machine = await fill(engine, ports, log, snapshotFiles, options);
     if (isOnDisk && isEngineAside(directory)) {
       await dropEngineAside(directory);
@@ -240,11 +241,12 @@ function coveredByLog(snapshotFiles: SnapshotFiles, log: Log): SnapshotMeta[] {
 
 /** What the last life left. Undefined when it cannot be read, or the log does not go on from there: then it is closed. */
 async function openKept(
-  { directory, report = () => {} }: StorageBootPorts,
+  ports: StorageBootPorts,
   engineOptions: EngineOptions,
   log: Log,
   options: SessionMachineOptions,
 ): Promise<{ engine: Engine; machine: SessionMachine } | undefined> {
+  const { directory, report = () => {} } = ports;
   // Found to be damaged while it was read: it may look sound now.
   if (isStored(engineOptions) && isEngineAside(directory.engineDirectory)) {
     report('warn', 'moved the unusable storage engine aside; rebuilding it');
@@ -252,7 +254,7 @@ async function openKept(
   }
   let engine: Engine | undefined;
   try {
-    engine = await openEngine(engineOptions);
+    engine = await (ports.openEngine ?? openEngine)(engineOptions);
     const machine = await SessionMachine.open(engine, { ...options, verifies: true });
     if (isCovered(machine, log)) return { engine, machine };
     refuseShortLog(machine, log, directory.logDirectory);
