@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
-import { encodeRestoreChunk, SessionMachine, sessionItems } from '../src/index.ts';
+import { SessionMachine, sessionBatches } from '../src/index.ts';
+import { encodeRestoreChunk } from '../src/restore/restore-chunk.ts';
 import { audit, Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
 import type { TinyEngine } from './tiny-engine.ts';
 
@@ -9,7 +10,7 @@ import type { TinyEngine } from './tiny-engine.ts';
 async function chunksOf(machine: SessionMachine, perChunk = 3): Promise<Uint8Array[]> {
   const { chunks } = await takeSnapshot(machine);
   const items: Uint8Array[] = [];
-  for await (const item of sessionItems(each(chunks), options.hashBytes)) items.push(item);
+  for await (const batch of sessionBatches(each(chunks), options.hashBytes)) items.push(...batch);
   const result: Uint8Array[] = [];
   for (let i = 0; i < items.length; i += perChunk) result.push(encodeRestoreChunk(items.slice(i, i + perChunk)));
   return result;
@@ -328,7 +329,7 @@ describe('the sessions of a snapshot', () => {
       const flipped = Buffer.from(bytes);
       flipped[at] = (flipped[at] ?? 0) ^ 1;
       const read = async () => {
-        for await (const _item of sessionItems(each([flipped]), options.hashBytes)) {
+        for await (const _item of sessionBatches(each([flipped]), options.hashBytes)) {
           // Only read.
         }
       };

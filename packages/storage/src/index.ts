@@ -46,6 +46,7 @@ export * from './errors.ts';
 export { Log } from './log/log.ts';
 export { type AppendWork, type LogOptions, logSegmentSizeBytes } from './log/log-options.ts';
 export type { Checkpoint, LogPosition } from './log/log-payload.ts';
+export { awaitedLater } from './promises.ts';
 export type { SnapshotWriter } from './snapshots/snapshot-file.ts';
 export { SnapshotFiles } from './snapshots/snapshot-files.ts';
 export { CHUNK_BYTES_MAX, FrameChecker, FrameWriter, type SnapshotTotals } from './snapshots/snapshot-frames.ts';

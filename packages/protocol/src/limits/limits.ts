@@ -74,6 +74,8 @@ export const limits = {
   restoreChunkBytesMax: 9 * 1_048_576,
   /** Backups that hold the log at once; a further one takes the place of the oldest. */
   backupHoldsMax: 8,
+  /** Concurrent reads of one backup, from state machine version 3 on. */
+  backupReadsMax: 8,
   /** How long the log is kept for the next link of a backup (log time). */
   backupHoldMs: 24 * 3_600_000,
 } as const;

@@ -12,9 +12,10 @@ const lengthBytes = 4;
 /** Puts session items of a snapshot into one chunk. */
 export function encodeRestoreChunk(items: readonly Uint8Array[]): Uint8Array {
   const chunk = new Uint8Array(items.reduce((sum, item) => sum + restoreItemBytes(item), 0));
+  const view = viewOf(chunk);
   let at = 0;
   for (const item of items) {
-    viewOf(chunk).setUint32(at, item.length);
+    view.setUint32(at, item.length);
     chunk.set(item, at + lengthBytes);
     at += lengthBytes + item.length;
   }
