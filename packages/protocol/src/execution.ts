@@ -1,12 +1,17 @@
 /** The interfaces between a replica and code that executes commands on its state, in the same process. */
+import type { Collection, CollectionKind } from './collection.ts';
 import type { ChangeCause, Effects } from './operations/internal/execute.ts';
 import type { SessionMetadata } from './operations/shared/session.ts';
 import type { ReplyTarget } from './request-sink.ts';
 
 export interface ViewedSession {
   readonly metadata: SessionMetadata;
-  /** A copy; undefined unless requested. */
+  /** A copy; undefined unless requested, and for a collection. */
   readonly data: Uint8Array | undefined;
+  /** Set if it is stored as a tree. */
+  readonly collectionKind?: CollectionKind;
+  /** Takes the place of `data`. */
+  readonly collection?: Collection;
 }
 
 /** All sessions at one moment. */
@@ -19,6 +24,8 @@ export interface StateView {
    * @throws {RequestError} NOT_READY if the storage engine fails
    */
   read(id: string, withData: boolean): ViewedSession | null;
+  /** An empty one, which is not part of the state. */
+  newCollection(kind: CollectionKind): Collection;
   /** Also true if the session has been removed since, or if this node can no longer rule that out. */
   wasWrittenAfter(id: string, revision: number): boolean;
   /** Present on the leader while it executes a request. Only then does the view outlast a turn of the event loop. */

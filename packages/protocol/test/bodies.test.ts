@@ -217,7 +217,7 @@ describe('bodies', () => {
 
   it('keep the number of every operation', () => {
     // These numbers are in logs and on wires: they may be added to, never changed.
-    assert.deepEqual([142, 143].map(operationOf), ['execute', 'effects']);
+    assert.deepEqual([142, 143, 144].map(operationOf), ['execute', 'effects', 'reclaim']);
     assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);
     assert.deepEqual(
       [

@@ -1,11 +1,14 @@
 /** The replicated state machine of Holdfast: what a session is and what each command does. */
 
+export { collectionKindOf } from './collections/head.ts';
+export { requireNativeData } from './collections/native-data.ts';
+export { newCollection, openCollection } from './collections/paged-collection.ts';
 export type { Overlay } from './commands/overlay.ts';
 export { secretParts } from './engine/keys.ts';
 export type { EventLogOptions, EventPageBounds } from './events/event-log.ts';
 export { shardOf } from './hash.ts';
 export type { StateFacts } from './machine-state.ts';
-export { expiryAfterTouch, isLive, metadataOf } from './records/session-record.ts';
+export { expiryAfterTouch, isLive, logicalBytes, metadataOf } from './records/session-record.ts';
 export { type RestoreChunk, restoreChunks } from './restore/restore-source.ts';
 export { tombstoneKeptMs } from './restore/tombstones.ts';
 export { SessionMachine } from './session-machine.ts';

@@ -1,4 +1,5 @@
 /** The replicated state machine: the door. */
+
 import {
   type Answers,
   type EventFilter,
@@ -10,7 +11,11 @@ import {
 } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { Engine } from '@holdfast/storage';
+import { isHiddenId } from './bytes.ts';
 import type { ClientTable } from './clients/client-table.ts';
+import { HiddenRecords } from './collections/hidden-records.ts';
+import type { ReadPage } from './collections/pager.ts';
+import { Reclaimer } from './collections/reclaimer.ts';
 import { CommandRunner } from './commands/command-runner.ts';
 import type { Context } from './commands/context.ts';
 import { Overlay } from './commands/overlay.ts';
@@ -110,10 +115,12 @@ export class SessionMachine {
     const times = { timeMs: state.logTimeMs, earliestExpiryMs: Number.POSITIVE_INFINITY };
     const recent = new RecentChanges(state.revision);
     this.recent = recent;
-    const changes = new AppliedChanges({ ...kept, times, recent });
+    const pages = new HiddenRecords(state, records, hashBytes);
+    const trees = { pages, reclaimer: new Reclaimer(pages) };
+    const changes = new AppliedChanges({ ...kept, ...trees, times, recent });
     this.#reading = { hashBytes, yieldTurn, versions };
     const endedBytesMax = limits.endedBytesPerCommandMax;
-    const context = { versions, state, records, changes, staging, times, hashBytes, endedBytesMax, recent };
+    const context = { versions, state, records, changes, staging, times, hashBytes, endedBytesMax, recent, ...trees };
     this.#context = context;
     const flush = () => this.flush();
     const mover = new RestoreMover({ ...kept, ...this.#reading, engine, staging, times, flush });
@@ -275,7 +282,15 @@ export class SessionMachine {
    * with its time. Good until the next call of `get` or `apply`; who keeps its data makes a copy.
    */
   get(id: string): SessionRecord | undefined {
-    return this.#records.look(id, hashId(id));
+    return isHiddenId(id) ? undefined : this.#records.look(id, hashId(id));
+  }
+
+  /** Like `get`, it invalidates the records returned before. */
+  readonly readPage: ReadPage = (id) => this.#records.look(id, hashId(id))?.data;
+
+  /** Pages of collections are waiting for a `reclaim` command. */
+  get hasGarbage(): boolean {
+    return this.#context.reclaimer.hasJobs;
   }
 
   overlay(timeMs: number): Overlay {

@@ -11,8 +11,7 @@ import {
   type ReplyTarget,
   type Request,
   RequestError,
-  transferMs,
-} from '@holdfast/protocol';
+  transferMs, sessionEffect } from '@holdfast/protocol';
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
 import type { RequestService } from './request-service.ts';
@@ -114,6 +113,6 @@ function payloadBytes(request: ListenerRequest): number {
   if (request.type === 'store') return request.data.length;
   if (request.type === 'execute') return request.input.length;
   if (request.type !== 'effects' && request.type !== 'txn') return 0;
-  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations;
+  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations.map(sessionEffect);
   return parts.reduce((sum, part) => sum + payloadBytes(part), 0);
 }

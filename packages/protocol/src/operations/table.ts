@@ -18,6 +18,7 @@ import { effects, execute } from './internal/execute.ts';
 import { expire } from './internal/expire.ts';
 import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
+import { reclaim } from './internal/reclaim.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
 import { count } from './sessions/count.ts';
@@ -96,6 +97,7 @@ export const systemWrites = [
   scopedDelete,
   execute,
   effects,
+  reclaim,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

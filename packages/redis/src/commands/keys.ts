@@ -2,7 +2,6 @@
 
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import { encodeValue } from '../values/value.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey } from './call.ts';
 import { syntaxError } from './expiry-options.ts';
@@ -38,19 +37,15 @@ function copy(keyspace: Keyspace, call: Call): Reply {
   const isReplace = call.args.length === 4 && call.word(3) === 'REPLACE';
   if (call.args.length > 3 && !isReplace) throw new ReplyError(syntaxError);
   if (from === to) throw new ReplyError('ERR source and destination objects are the same');
-  const value = keyspace.get(from);
-  if (value === undefined || (!isReplace && keyspace.has(to))) return 0;
-  // What one of them becomes later must not reach the other.
-  const copied = value instanceof Map ? new Map(value) : value instanceof Set ? new Set(value) : value;
-  keyspace.set(to, copied, keyspace.expiresAt(from));
+  if (!keyspace.has(from) || (!isReplace && keyspace.has(to))) return 0;
+  keyspace.copy(from, to);
   return 1;
 }
 
 /** MEMORY USAGE: the data as it is stored; what stands around it is not counted. */
 function memory(keyspace: Keyspace, call: Call): Reply {
   if (call.word(1) !== 'USAGE' || call.args.length < 3) throw unknownSubcommand('memory', call.args);
-  const value = keyspace.get(call.key);
-  return value === undefined ? null : encodeValue(value).length;
+  return keyspace.valueBytes(call.key) ?? null;
 }
 
 const type: KeyCommand['run'] = (keyspace, { key }) => new Status(keyspace.typeOf(key) ?? 'none');

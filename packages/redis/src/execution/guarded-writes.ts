@@ -29,7 +29,8 @@ export async function attemptGuarded(
     readView(
       requester,
       (view) =>
-        mustPause(clock, units)
+        // If the version has switched meanwhile, the next attempt goes to the leader.
+        requester.service.state.canExecute() || mustPause(clock, units)
           ? { isPaused: true }
           : executeRun(attempted, { view, clock, environment }, (outcomes, keyspace) => ({
               outcomes,

@@ -2,6 +2,7 @@
 import type { RequestService } from '@holdfast/frontend';
 import {
   checkCommand,
+  decodeMemberChanges,
   type Effect,
   type Effects,
   type Executor,
@@ -25,6 +26,8 @@ const listingMsMax = 1_500;
 const listedKeysMax = 100_000;
 /** What an operation, a cause or the command itself takes besides ids, data and labels, at most. */
 const overheadBytes = 48;
+/** Stands in for member changes, to which the limits of one value do not apply. */
+const nil = Uint8Array.of(0xc0);
 
 export function redisExecutor(service: RequestService, environment: ExecutionEnvironment): Executor {
   return (input, view) => {
@@ -56,8 +59,8 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     let sizeBytes = overheadBytes + output.length;
     for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);
     for (const operation of operations) {
-      checkCommand(operation);
-      if (operation.type === 'store' && context.view.leader?.isFull === true) {
+      checkCommand(operation.type === 'collection' ? { ...operation.store, data: nil } : operation);
+      if (context.view.leader?.isFull === true && grows(operation)) {
         throw new Abort('OOM too few nodes have free disk space: only reads and deletions are served');
       }
       sizeBytes += overheadBytes + bytesOf(operation);
@@ -67,7 +70,14 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
   });
 }
 
+function grows(operation: Effect): boolean {
+  if (operation.type !== 'collection') return operation.type === 'store';
+  return [...decodeMemberChanges(operation.store.data)].some(({ type }) => type === 'put' || type === 'insert');
+}
+
 function bytesOf(operation: Effect): number {
+  if (operation.type === 'collection')
+    return overheadBytes + utf8Bytes(operation.source ?? '') + bytesOf(operation.store);
   if (operation.type === 'delete') return utf8Bytes(operation.ids.join(''));
   if (operation.type !== 'store') return utf8Bytes(operation.id);
   const { id, data, user, tags } = operation;

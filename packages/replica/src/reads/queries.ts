@@ -1,10 +1,25 @@
-import type { Answers, Failure, Operation, RequestOf, Session, SessionMetadata, StateQuery } from '@holdfast/protocol';
-import { expiryAfterTouch, type SessionMachine, type SessionRecord } from '@holdfast/sessions';
+import {
+  type Answers,
+  type Failure,
+  isRequestError,
+  type Operation,
+  type RequestOf,
+  type Session,
+  type SessionMetadata,
+  type StateQuery,
+} from '@holdfast/protocol';
+import {
+  expiryAfterTouch,
+  logicalBytes,
+  requireNativeData,
+  type SessionMachine,
+  type SessionRecord,
+} from '@holdfast/sessions';
 import type { Backups } from '../state/backups.ts';
 import type { AccessCounter, UncountedReads } from '../upkeep/access-counter.ts';
 import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
-import { asFailure, isEngineFailure, withoutEngine } from './read-failures.ts';
+import { asFailure, isEngineFailure } from './read-failures.ts';
 import type { WaitingRead } from './read-rounds.ts';
 import type { ViewReads } from './view-reads.ts';
 import type { Watches } from './watches.ts';
@@ -81,8 +96,8 @@ export class Queries {
     try {
       serve();
     } catch (error) {
-      if (!isEngineFailure(error)) throw error;
-      read.target.fail(read.number, withoutEngine);
+      if (!isEngineFailure(error) && !isRequestError(error)) throw error;
+      read.target.fail(read.number, asFailure(error));
     }
   }
 
@@ -149,7 +164,7 @@ export class Queries {
       return;
     }
     const metadata = metadataOf(record, accesses.count(record, nowMs));
-    const session: Session = { id, data: record.data, metadata };
+    const session: Session = { id, data: requireNativeData(record, machine().readPage), metadata };
     read.target.reply(read.number, 'get', session);
   }
 
@@ -231,7 +246,7 @@ function metadataOf(record: SessionRecord, uncounted: UncountedReads): SessionMe
     expiresAt: record.expiresAt,
     ttlMs: record.ttlMs,
     lifetimeMs: record.lifetimeMs,
-    sizeBytes: record.sizeBytes,
+    sizeBytes: logicalBytes(record),
     accessCount: record.accessCount + uncounted.count,
     revision: record.revision,
     user: record.user,

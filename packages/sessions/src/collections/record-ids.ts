@@ -31,6 +31,10 @@ export function isPageId(id: string): boolean {
   return id.startsWith(pagePrefix);
 }
 
+export function pageNumberOf(id: string): number {
+  return Number.parseInt(id.slice(id.indexOf('.') + 1), radix);
+}
+
 /** Of a head, a page or a job. The data of heads and jobs begins with it. */
 export function collectionIdOf({ id, data }: Pick<SessionRecord, 'id' | 'data'>): number {
   return isPageId(id) ? Number.parseInt(id.slice(pagePrefix.length), radix) : viewOf(data).getFloat64(0);
@@ -49,7 +53,7 @@ export function noteRecord(counters: CollectionCounters, record: Pick<SessionRec
 export function renumbered(record: SessionRecord, offset: number, shards: number, hashBytes: HashBytes): SessionRecord {
   const collectionId = collectionIdOf(record) + offset;
   if (isPageId(record.id)) {
-    const id = pageId(collectionId, Number.parseInt(record.id.slice(record.id.indexOf('.') + 1), radix));
+    const id = pageId(collectionId, pageNumberOf(record.id));
     const idHash = hashId(id);
     return { ...plain(record), id, idHash, shard: idHash % shards };
   }

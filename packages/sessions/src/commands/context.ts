@@ -1,4 +1,6 @@
 import type { Failure, ScopedCommand } from '@holdfast/protocol';
+import type { PageStore } from '../collections/hidden-records.ts';
+import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { RecordStore } from '../records/record-store.ts';
@@ -15,6 +17,8 @@ export interface Context {
   /** Only for counted reads. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
+  readonly pages: PageStore;
+  readonly reclaimer: Reclaimer;
   readonly recent: RecentChanges;
   /** Only for restores. */
   readonly staging: RestoreStaging;

@@ -13,6 +13,7 @@ import {
   type SaveAnswer,
   spliceFields,
 } from '@holdfast/protocol';
+import { requireNativeData } from '../collections/native-data.ts';
 import { hashId, hashLabels } from '../hash.ts';
 import { expiryFrom, isLive, plain } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
@@ -24,14 +25,19 @@ import { makeRoom } from './user-commands.ts';
 /** By field: its new value, undefined where it is removed. */
 type FieldChanges = ReadonlyMap<string, Uint8Array | undefined>;
 
+interface Fields {
+  readonly data: Uint8Array;
+  readonly places: ReadonlyMap<string, MapField>;
+}
+
 export function runPatch(context: Context, command: RequestOf<'patch'>): Reply {
   const { changes, times } = context;
   const { id, ifRevision } = command;
   const record = liveRecord(context, id);
   if (record === undefined) return ifRevision === null ? notFound(id) : conflict(id, null);
   if (ifRevision !== null && record.revision !== ifRevision) return conflict(id, record.revision);
-  const fields = readFields(record.data);
-  const changed = differing(record, fields, wantedBy(command.set, command.unset));
+  const fields = fieldsOf(context, record);
+  const changed = differing(fields, wantedBy(command.set, command.unset));
   const patched: SessionRecord = {
     ...record,
     ...dataChanges(context, record, fields, changed),
@@ -48,10 +54,11 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   // Logout wins: what the base was read from is gone, whatever came after it.
   if (record === undefined || record.createdRevision > baseRevision) return saved({ metadata: null, conflicts: 0 });
 
-  const fields = readFields(record.data);
+  const fields = fieldsOf(context, record);
   const wanted = new Map(wantedBy(command.set, command.unset));
-  if (policy === 'last-write') for (const name of fields.keys()) if (!wanted.has(name)) wanted.set(name, undefined);
-  const changed = differing(record, fields, wanted);
+  if (policy === 'last-write')
+    for (const name of fields.places.keys()) if (!wanted.has(name)) wanted.set(name, undefined);
+  const changed = differing(fields, wanted);
   const seen = new Map(ownChanges.map(({ field, revision }) => [field, revision]));
   let conflicts = 0;
   for (const name of changed.keys()) {
@@ -89,12 +96,12 @@ export function runIncrement(context: Context, command: RequestOf<'increment'>):
   const { id, field, by } = command;
   const record = liveRecord(context, id);
   if (record === undefined) return command.create ? createCounter(context, command) : notFound(id);
-  const fields = readFields(record.data);
-  const place = fields.get(field);
-  const current = place === undefined ? 0 : decodeNumber(record.data.subarray(place.valueStart, place.end));
+  const fields = fieldsOf(context, record);
+  const place = fields.places.get(field);
+  const current = place === undefined ? 0 : decodeNumber(fields.data.subarray(place.valueStart, place.end));
   const value = current === undefined ? Number.NaN : current + by;
   if (!isCountable(value)) return refused(notCountable(field));
-  const changed = differing(record, fields, new Map([[field, encodeNumber(value)]]));
+  const changed = differing(fields, new Map([[field, encodeNumber(value)]]));
   const after: SessionRecord = {
     ...record,
     ...dataChanges(context, record, fields, changed),
@@ -146,6 +153,11 @@ function liveRecord({ changes, times }: Context, id: string): SessionRecord | un
   return record !== undefined && isLive(record, times.timeMs) ? plain(record) : undefined;
 }
 
+function fieldsOf({ pages }: Context, record: SessionRecord): Fields {
+  const data = requireNativeData(record, pages.read);
+  return { data, places: readFields(data) };
+}
+
 function wantedBy(set: readonly FieldValue[], unset: readonly string[]): FieldChanges {
   const wanted = new Map<string, Uint8Array | undefined>();
   for (const { field, value } of set) wanted.set(field, value);
@@ -154,11 +166,11 @@ function wantedBy(set: readonly FieldValue[], unset: readonly string[]): FieldCh
 }
 
 /** Those of the wanted values that are not there already. */
-function differing(record: SessionRecord, fields: ReadonlyMap<string, MapField>, wanted: FieldChanges): FieldChanges {
+function differing({ data, places }: Fields, wanted: FieldChanges): FieldChanges {
   const changes = new Map<string, Uint8Array | undefined>();
   for (const [name, value] of wanted) {
-    const place = fields.get(name);
-    const current = place === undefined ? undefined : record.data.subarray(place.valueStart, place.end);
+    const place = places.get(name);
+    const current = place === undefined ? undefined : data.subarray(place.valueStart, place.end);
     const isSame = value === undefined || current === undefined ? value === current : isSameValue(current, value);
     if (!isSame) changes.set(name, value);
   }
@@ -169,15 +181,17 @@ function differing(record: SessionRecord, fields: ReadonlyMap<string, MapField>,
 function dataChanges(
   { state, hashBytes }: Context,
   record: SessionRecord,
-  fields: ReadonlyMap<string, MapField>,
+  fields: Fields,
   changed: FieldChanges,
 ): Partial<SessionRecord> {
   if (changed.size === 0) return {};
   const revision = state.revision + 1;
-  const data = spliceFields(record.data, fields, changed, limitsAt(state.version).valueBytesMax);
+  const data = spliceFields(fields.data, fields.places, changed, limitsAt(state.version).valueBytesMax);
   return {
     data,
     sizeBytes: data.length,
+    // A hash that was stored as a tree becomes one value again.
+    collectionBytes: 0,
     dataHash: hashBytes(data, 0) >>> 0,
     revision,
     ...withChanged(record, changed, revision),

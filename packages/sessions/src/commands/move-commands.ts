@@ -1,8 +1,10 @@
 /** Commands after which a session is no longer under its id. */
+
 import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
+import { requireNativeData } from '../collections/native-data.ts';
 import { hashId } from '../hash.ts';
-import { isLive, metadataOf, plain } from '../records/session-record.ts';
+import { isLive, logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, conflict, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
@@ -30,11 +32,12 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   return { ok: true, operation: 'regenerate', answer: changes.put(there, moved) };
 }
 
-export function runTake({ changes, times }: Context, { id }: RequestOf<'take'>): Reply {
+export function runTake({ changes, pages, times }: Context, { id }: RequestOf<'take'>): Reply {
   const record = changes.get(id, hashId(id));
   if (record === undefined || !isLive(record, times.timeMs)) return notFound(id);
-  if (record.sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', record.sizeBytes, limits.takeBytesMax);
-  const answer: Session = { id, data: copyOf(record.data), metadata: metadataOf(record) };
+  const sizeBytes = logicalBytes(record);
+  if (sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', sizeBytes, limits.takeBytesMax);
+  const answer: Session = { id, data: copyOf(requireNativeData(record, pages.read)), metadata: metadataOf(record) };
   changes.remove(record);
   return { ok: true, operation: 'take', answer };
 }

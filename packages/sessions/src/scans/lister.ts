@@ -2,7 +2,7 @@
 
 import { type Answers, type ListFilter, type ListItem, limits, type RequestOf } from '@holdfast/protocol';
 import type { Engine, EngineSnapshot } from '@holdfast/storage';
-import { copyOf, utf8Copy } from '../bytes.ts';
+import { copyOf, isHiddenId, utf8Copy } from '../bytes.ts';
 import { readFailure } from '../engine/engine-damage.ts';
 import { dataKey, sessionKey } from '../engine/keys.ts';
 import { type HashBytes, hashId } from '../hash.ts';
@@ -96,7 +96,7 @@ export class Lister {
     const { hidesKeys } = engine;
     const scan = scanFor(filter, shards, hidesKeys);
     const wanted = {
-      passes: (head: SessionHead) => matches(head, filter, nowMs),
+      passes: (head: SessionHead) => !isHiddenId(head.id) && matches(head, filter, nowMs),
       prefix: utf8Copy(filter.prefix ?? ''),
       order,
     };
