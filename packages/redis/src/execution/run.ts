@@ -7,6 +7,7 @@ import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
+import { timeScripts } from './script-pacing.ts';
 import { requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
@@ -84,7 +85,7 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
 function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock): Reply {
   const { view, environment } = keyspace;
   const mayStall = calls.reduce((sum, { args }) => sum + args.length, 0) >= bulkArguments && requestStall(view);
-  if (watched === undefined) return calls[0] === undefined ? null : executeCall(calls[0], keyspace);
+  if (watched === undefined) return calls[0] === undefined ? null : executeCall(calls[0], keyspace, clock);
   if (watched.some((key) => keyspace.hasChanged(key))) return nullList;
   const ticksMax = mayStall ? stallTicksMax : leaderTicksMax;
   const limitMs = view.leader === undefined ? localMsMax : ticksMax * Math.max(environment.tickMs ?? 0, tickMsMin);
@@ -98,7 +99,7 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
     if (nowMs - startMs - longestMs > limitMs) {
       throw new Abort(`ERR the transaction ran longer than ${limitMs} ms, and nothing was written: split it`);
     }
-    const reply = executeCall(call, keyspace);
+    const reply = executeCall(call, keyspace, clock);
     sizeBytes += replyBytes(reply);
     checkReplyBytes(sizeBytes, keyspace);
     return reply;
@@ -111,10 +112,10 @@ function checkReplyBytes(sizeBytes: number, { view }: Keyspace): void {
 }
 
 /** As in Redis, an error does not undo what went before it. */
-function executeCall(call: Call, keyspace: Keyspace): Reply {
+function executeCall(call: Call, keyspace: Keyspace, clock: Clock): Reply {
   if (keyspace.view.leader !== undefined && call.hasTooManyKeys) throw pastKeyLimit();
   try {
-    return call.run(keyspace);
+    return call.mayBeSlow ? timeScripts(clock, () => call.run(keyspace)) : call.run(keyspace);
   } catch (error) {
     if (error instanceof ReplyError && !(error instanceof Abort)) return error;
     throw error;

@@ -1,6 +1,6 @@
 /**
- * Leaves gaps between scripts. Each has a time limit, but many in one turn of the event loop would still hold back a
- * leader's heartbeats.
+ * Leaves gaps between scripts and commands on large collections. Each has a time limit, but many in one turn of the
+ * event loop would still hold back a leader's heartbeats.
  */
 import type { Clock } from '@holdfast/base';
 import { lua } from '../lua/engine.ts';
@@ -32,9 +32,10 @@ export function timeScripts<T>(clock: Clock, run: () => T): T {
 }
 
 export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
-  if (!units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))) return false;
-  // Loading the VM earns its own pause, so that it does not add to the first script's turn.
-  timeScripts(clock, () => lua.load());
+  if (units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))) {
+    // Loading the VM earns its own pause, so that it does not add to the first script's turn.
+    timeScripts(clock, () => lua.load());
+  } else if (!units.some(({ calls }) => calls.some((call) => call.mayBeSlow))) return false;
   return pauseMs(clock) >= pauseMsMin;
 }
 
