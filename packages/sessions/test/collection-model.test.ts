@@ -65,10 +65,11 @@ function assertMatches(node: Driven, id: string, model: Model, below: Below): vo
   if (kind === 'list') return;
   for (let probe = 0; probe < 20; probe++) {
     const text = model.randomName();
-    const [name, rank] = [nameIn(kind, text), rows.findIndex((row) => row[0] === text)];
+    const name = nameIn(kind, text);
+    const rank: number = rows.findIndex((row) => row[0] === text);
     assert.equal(collection.has(name), rank >= 0);
     if (kind !== 'zset') continue;
-    const score = collection.find(name)?.score;
+    const score: number | undefined = collection.find(name)?.score;
     assert.equal(score, rows[rank]?.[1]);
     if (score === undefined) continue;
     assert.equal(collection.countBelow(score, name, false), rank);

@@ -22,6 +22,7 @@ import {
   RequestError,
   type RequestIdentity,
   type RequestSink,
+  sessionEffect,
   type ViewQuery,
   type WireRequest,
 } from '@holdfast/protocol';
@@ -194,7 +195,7 @@ export class RequestService {
     timeoutMs: number,
     target: ReplyTarget,
   ): void {
-    const operations = command.type === 'effects' ? command.operations : [];
+    const operations = command.type === 'effects' ? command.operations.map(sessionEffect) : [];
     const submission = new Submission(this.#recorder, principal, operationCodes[operations[0]?.type ?? 'txn'], target);
     submission.commands = command.type === 'execute' ? command.commands : operations.length;
     if (command.type === 'execute') submission.reads = command.reads;

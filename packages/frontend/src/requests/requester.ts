@@ -11,7 +11,9 @@ import {
   type ReplyTarget,
   type Request,
   RequestError,
-  transferMs, sessionEffect } from '@holdfast/protocol';
+  sessionEffect,
+  transferMs,
+} from '@holdfast/protocol';
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
 import type { RequestService } from './request-service.ts';

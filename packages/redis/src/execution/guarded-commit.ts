@@ -3,8 +3,8 @@ import {
   checkCommand,
   isRequestError,
   limits,
-  sessionEffect,
   type StoreSettings,
+  sessionEffect,
   type TxnOperation,
 } from '@holdfast/protocol';
 import { Abort } from './interruptions.ts';
