@@ -30,7 +30,16 @@ export { type DiskCopy, type DiskOperation, MemoryDisk, type MemoryDiskOptions }
 export { NodeDisk } from './disk/node-disk.ts';
 export { reasonOf } from './disk/system-reason.ts';
 export * from './engine/engine.ts';
-export { dropEngineAside, isEngineAside, putEngineBack, setEngineAside } from './engine/engine-directory.ts';
+export {
+  commitStagedEngine,
+  discardEngine,
+  dropEngineAside,
+  isEngineAside,
+  putEngineBack,
+  setEngineAside,
+  settleStagedEngine,
+  stagedEnginePath,
+} from './engine/engine-directory.ts';
 export {
   type CreateEngine,
   type CreateEngineOptions,
