@@ -88,7 +88,7 @@ export class Call {
   }
 
   get isGet(): boolean {
-    return this.command.name === 'get' && this.#hasValidKey;
+    return this.command.name === 'get' && this.#hasValidKey();
   }
 
   /** Such commands are paced like scripts. */
@@ -102,11 +102,11 @@ export class Call {
   }
 
   get plainSet(): PlainSet | undefined {
-    return this.#hasValidKey ? this.command.plainSet?.(this) : undefined;
+    return this.#hasValidKey() ? this.command.plainSet?.(this) : undefined;
   }
 
   /** If not, the fast paths leave it to `run` to report the error. */
-  get #hasValidKey(): boolean {
+  #hasValidKey(): boolean {
     return this.bytes(1).length <= alwaysValidKeyBytes || this.requester.service.state.canExecute();
   }
 

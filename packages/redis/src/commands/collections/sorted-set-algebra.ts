@@ -21,11 +21,11 @@ import { workOf } from './work-limit.ts';
 
 type Output = 'members' | 'store' | 'count';
 
-/** Unlike `Math.min` and `Math.max`, these ignore the NaN of an infinite score with weight 0. */
+/** MIN and MAX ignore the NaN of an infinite score with weight 0. */
 const aggregates = new Map<string, typeof sum>([
   ['SUM', sum],
-  ['MIN', (total, score) => (score < total ? score : total)],
-  ['MAX', (total, score) => (score > total ? score : total)],
+  ['MIN', (total, score) => (Number.isNaN(score) ? total : Math.min(total, score))],
+  ['MAX', (total, score) => (Number.isNaN(score) ? total : Math.max(total, score))],
 ]);
 
 function optionsOf(
