@@ -11,10 +11,11 @@ const columns = [
   'p50 ms',
   'p99 ms',
   'p99.9 ms',
+  'max ms',
   'server µs/op',
   'client µs/op',
 ];
-const widths = [9, 10, 9, 9, 9, 9, 9, 9, 13, 13];
+const widths = [9, 10, 9, 9, 9, 9, 9, 9, 9, 13, 13];
 
 export const tableHead = row(columns);
 
@@ -29,6 +30,7 @@ export function tableRow(measurement: Measurement): string {
     p50Ms.toFixed(2),
     p99Ms.toFixed(2),
     p999Ms.toFixed(2),
+    measurement.maxMs.toFixed(0),
     measurement.serverCpuUs.toFixed(1),
     measurement.clientCpuUs.toFixed(1),
   ]);
@@ -42,7 +44,7 @@ function row(cells: readonly string[]): string {
     .join(' ');
 }
 
-const figureNames = ['operationsPerSecond', 'p50Ms', 'p99Ms', 'p999Ms', 'serverCpuUs', 'clientCpuUs'] as const;
+const figureNames = ['operationsPerSecond', 'p50Ms', 'p99Ms', 'p999Ms', 'maxMs', 'serverCpuUs', 'clientCpuUs'] as const;
 
 /** Of each system and point, the median of each figure over the rounds (the lower one of two). */
 export function mediansOf(measurements: readonly Measurement[]): Measurement[] {
