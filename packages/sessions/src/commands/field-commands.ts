@@ -15,7 +15,7 @@ import {
 } from '@holdfast/protocol';
 import { requireNativeData } from '../collections/native-data.ts';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryFrom, isLive, plain } from '../records/session-record.ts';
+import { expiryFrom, isLive, plain, type WritableRecord } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, notFound, refused } from './context.ts';
 import { allChanged, revisionOfField, withChanged } from './field-revisions.ts';
@@ -31,18 +31,14 @@ interface Fields {
 }
 
 export function runPatch(context: Context, command: RequestOf<'patch'>): Reply {
-  const { changes, times } = context;
+  const { changes } = context;
   const { id, ifRevision } = command;
   const record = liveRecord(context, id);
   if (record === undefined) return ifRevision === null ? notFound(id) : conflict(id, null);
   if (ifRevision !== null && record.revision !== ifRevision) return conflict(id, record.revision);
   const fields = fieldsOf(context, record);
   const changed = differing(fields, wantedBy(command.set, command.unset));
-  const patched: SessionRecord = {
-    ...record,
-    ...dataChanges(context, record, fields, changed),
-    lastAccessedAt: Math.max(record.lastAccessedAt, times.timeMs),
-  };
+  const patched = withFields(context, record, fields, changed);
   return { ok: true, operation: 'patch', answer: revise(changes, record, patched, changed.size === 0) };
 }
 
@@ -55,17 +51,18 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   if (record === undefined || record.createdRevision > baseRevision) return saved({ metadata: null, conflicts: 0 });
 
   const fields = fieldsOf(context, record);
-  const wanted = new Map(wantedBy(command.set, command.unset));
+  const wanted = wantedBy(command.set, command.unset);
   if (policy === 'last-write')
     for (const name of fields.places.keys()) if (!wanted.has(name)) wanted.set(name, undefined);
   const changed = differing(fields, wanted);
   const seen = new Map(ownChanges.map(({ field, revision }) => [field, revision]));
+  const history = { fields: record.fields, fieldsRevision: record.fieldsRevision, fieldsHash: record.fieldsHash };
   let conflicts = 0;
   for (const name of changed.keys()) {
-    if (revisionOfField(record, name) > Math.max(baseRevision, seen.get(name) ?? 0)) conflicts += 1;
+    if (revisionOfField(history, name) > Math.max(baseRevision, seen.get(name) ?? 0)) conflicts += 1;
   }
   if (policy === 'reject' && conflicts > 0) return conflict(id, record.revision);
-  const dataChange = dataChanges(context, record, fields, changed);
+  const after = withFields(context, record, fields, changed);
 
   const { user, tags, userLimit } = labels ?? { user: record.user, tags: record.tags, userLimit: null };
   const refusal = makeRoom(context, id, record.user, user, userLimit);
@@ -75,24 +72,19 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   const lifetimeMs = command.lifetimeMs ?? record.lifetimeMs;
   const isSameLife = ttlMs === record.ttlMs && lifetimeMs === record.lifetimeMs;
   const isTouch = changed.size === 0 && isSameLife && isSameLabels(record, user, tags);
-  const after: SessionRecord = {
-    ...record,
-    ...dataChange,
-    lastAccessedAt: Math.max(record.lastAccessedAt, timeMs),
-    expiresAt: expiryFrom(timeMs, ttlMs, record.createdAt, lifetimeMs),
-    ttlMs,
-    lifetimeMs,
-    user,
-    tags,
-    labelsHash,
-    revision: isTouch ? record.revision : state.revision + 1,
-  };
+  after.expiresAt = expiryFrom(timeMs, ttlMs, record.createdAt, lifetimeMs);
+  after.ttlMs = ttlMs;
+  after.lifetimeMs = lifetimeMs;
+  after.user = user;
+  after.tags = tags;
+  after.labelsHash = labelsHash;
+  if (!isTouch) after.revision = state.revision + 1;
   state.conflictsTotal += conflicts;
   return saved({ metadata: revise(changes, record, after, isTouch), conflicts });
 }
 
 export function runIncrement(context: Context, command: RequestOf<'increment'>): Reply {
-  const { changes, times } = context;
+  const { changes } = context;
   const { id, field, by } = command;
   const record = liveRecord(context, id);
   if (record === undefined) return command.create ? createCounter(context, command) : notFound(id);
@@ -102,11 +94,7 @@ export function runIncrement(context: Context, command: RequestOf<'increment'>):
   const value = current === undefined ? Number.NaN : current + by;
   if (!isCountable(value)) return refused(notCountable(field));
   const changed = differing(fields, new Map([[field, encodeNumber(value)]]));
-  const after: SessionRecord = {
-    ...record,
-    ...dataChanges(context, record, fields, changed),
-    lastAccessedAt: Math.max(record.lastAccessedAt, times.timeMs),
-  };
+  const after = withFields(context, record, fields, changed);
   const metadata = revise(changes, record, after, changed.size === 0);
   return { ok: true, operation: 'increment', answer: { value, metadata } };
 }
@@ -147,10 +135,9 @@ function saved(answer: SaveAnswer): Reply {
   return { ok: true, operation: 'save', answer };
 }
 
-/** As an object of its own: commands on fields look at the same parts of it again and again. */
 function liveRecord({ changes, times }: Context, id: string): SessionRecord | undefined {
   const record = changes.get(id, hashId(id));
-  return record !== undefined && isLive(record, times.timeMs) ? plain(record) : undefined;
+  return record !== undefined && isLive(record, times.timeMs) ? record : undefined;
 }
 
 function fieldsOf({ pages }: Context, record: SessionRecord): Fields {
@@ -158,7 +145,7 @@ function fieldsOf({ pages }: Context, record: SessionRecord): Fields {
   return { data, places: readFields(data) };
 }
 
-function wantedBy(set: readonly FieldValue[], unset: readonly string[]): FieldChanges {
+function wantedBy(set: readonly FieldValue[], unset: readonly string[]): Map<string, Uint8Array | undefined> {
   const wanted = new Map<string, Uint8Array | undefined>();
   for (const { field, value } of set) wanted.set(field, value);
   for (const field of unset) wanted.set(field, undefined);
@@ -177,25 +164,23 @@ function differing({ data, places }: Fields, wanted: FieldChanges): FieldChanges
   return changes;
 }
 
-/** What changes of a record with fields of its data; nothing, when none does. */
-function dataChanges(
-  { state, hashBytes }: Context,
+/** A copy of the record that was accessed now, with the changes applied. */
+function withFields(
+  { state, times, hashBytes }: Context,
   record: SessionRecord,
   fields: Fields,
   changed: FieldChanges,
-): Partial<SessionRecord> {
-  if (changed.size === 0) return {};
-  const revision = state.revision + 1;
-  const data = spliceFields(fields.data, fields.places, changed, limitsAt(state.version).valueBytesMax);
-  return {
-    data,
-    sizeBytes: data.length,
-    // A hash that was stored as a tree becomes one value again.
-    collectionBytes: 0,
-    dataHash: hashBytes(data, 0) >>> 0,
-    revision,
-    ...withChanged(record, changed, revision),
-  };
+): WritableRecord {
+  const after = plain(record);
+  after.lastAccessedAt = Math.max(after.lastAccessedAt, times.timeMs);
+  if (changed.size === 0) return after;
+  after.data = spliceFields(fields.data, fields.places, changed, limitsAt(state.version).valueBytesMax);
+  after.sizeBytes = after.data.length;
+  // A hash that was stored as a tree becomes one value again.
+  after.collectionBytes = 0;
+  after.dataHash = hashBytes(after.data, 0) >>> 0;
+  after.revision = state.revision + 1;
+  return Object.assign(after, withChanged(after, changed, after.revision));
 }
 
 function isSameLabels(record: SessionRecord, user: string | null, tags: readonly string[]): boolean {

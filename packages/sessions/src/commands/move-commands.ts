@@ -19,16 +19,14 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   if (there !== undefined && isLive(there, timeMs)) return conflict(newId, there.revision);
   const revision = state.revision + 1;
   changes.remove(record);
-  const moved = {
-    ...plain(record),
-    ...allChanged(revision),
-    id: newId,
-    idHash,
-    shard: idHash % state.counters.shards,
-    lastAccessedAt: Math.max(record.lastAccessedAt, timeMs),
-    createdRevision: revision,
-    revision,
-  };
+  const moved = plain(record);
+  Object.assign(moved, allChanged(revision));
+  moved.id = newId;
+  moved.idHash = idHash;
+  moved.shard = idHash % state.counters.shards;
+  moved.lastAccessedAt = Math.max(record.lastAccessedAt, timeMs);
+  moved.createdRevision = revision;
+  moved.revision = revision;
   return { ok: true, operation: 'regenerate', answer: changes.put(there, moved) };
 }
 

@@ -56,11 +56,18 @@ export function withTimes(
   ttlMs: number | null,
   revision: number,
 ): SessionRecord {
-  return { ...plain(record), lastAccessedAt, expiresAt, ttlMs, revision };
+  const touched = plain(record);
+  touched.lastAccessedAt = lastAccessedAt;
+  touched.expiresAt = expiresAt;
+  touched.ttlMs = ttlMs;
+  touched.revision = revision;
+  return touched;
 }
 
-/** The fields of a session as properties of an object, to be spread: one that lies in memory as bytes has getters. */
-export function plain(record: SessionRecord): SessionRecord {
+export type WritableRecord = { -readonly [Field in keyof SessionRecord]: SessionRecord[Field] };
+
+/** A copy with data properties instead of getters. Assigning to it is much cheaper than spreading it. */
+export function plain(record: SessionRecord): WritableRecord {
   return {
     id: record.id,
     shard: record.shard,
