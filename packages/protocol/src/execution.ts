@@ -60,6 +60,18 @@ export interface ViewQuery {
   readonly read: (view: StateView) => object;
 }
 
+export type SessionVisitor = (id: string, sizeBytes: number, lastAccessedAt: number) => void;
+
+export interface GroupTotals {
+  readonly count: number;
+  /** The sizes of the values, plus the lengths of the IDs. */
+  readonly sizeBytes: number;
+  /** Sessions with an expiry. */
+  readonly expiring: number;
+  /** 0 if no session expires. */
+  readonly meanExpiresAt: number;
+}
+
 /** Direct access to the local replica. */
 export interface LocalState {
   /** The local replica is unavailable. Everything but views is forwarded to a peer. */
@@ -68,7 +80,12 @@ export interface LocalState {
   canExecute(): boolean;
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
-  visitIds(prefix: string, nowMs: number, visit: (id: string) => void): Promise<void>;
+  visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;
+  /**
+   * Running totals of the non-empty groups, including expired sessions. Only the first call with a function scans.
+   * @param sweepUntilMs first removes the sessions that have expired by then, but does not wait for a mass expiry
+   */
+  totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>>;
   /** Of a recent event. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, and how many replicas besides the leader are certain to have it. */

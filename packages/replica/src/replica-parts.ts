@@ -52,6 +52,8 @@ export interface ReplicaSettings {
   readonly backupLogBytesMax: number;
   /** Time between sweeps by the leader; 0: only when asked. */
   readonly cleanupIntervalMs: number;
+  /** IDs per expire command. The sweeper's other sizes derive from it. Default 100. */
+  readonly sweepBatchSize?: number | undefined;
   /** Watches the room on the disk. Absent: there always is enough. */
   readonly diskSpace?: DiskSpaceOptions | undefined;
   /**

@@ -322,7 +322,11 @@ export class SessionMachine {
   }
 
   /** Without a filter it reads nothing, and includes expired sessions that are not yet swept: sweep first. */
-  async count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs, visit?: (id: string) => void): Promise<number> {
+  async count(
+    filter: ListFilter = {},
+    nowMs = this.#state.logTimeMs,
+    visit?: Parameters<Lister['count']>[2],
+  ): Promise<number> {
     const { counters } = this.#state;
     if (Object.values(filter).every((value) => value === undefined)) return counters.totalSessions();
     this.#refuseScans();

@@ -53,6 +53,7 @@ const noState: LocalState = {
   canExecute: () => false,
   submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
   visitIds: () => Promise.reject(new RequestError(starting)),
+  totals: () => Promise.reject(new RequestError(starting)),
   causeOf: () => undefined,
   committed: () => ({ index: 0, replicas: 0 }),
 };

@@ -1,8 +1,10 @@
 import {
   type Answers,
   type Failure,
+  type GroupTotals,
   isRequestError,
   type Operation,
+  RequestError,
   type RequestOf,
   type Session,
   type SessionMetadata,
@@ -89,6 +91,17 @@ export class Queries {
         notFound(read, query.id);
       else this.#answerSession(read, query, record, nowMs());
     });
+  }
+
+  /** See `LocalState.totals`. */
+  async totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>> {
+    const { sweeper, machine } = this.#ports;
+    try {
+      if (sweepUntilMs !== undefined) await sweeper.catchUp(sweepUntilMs);
+      return await machine().census.totals(groupOf);
+    } catch (error) {
+      throw new RequestError(asReadFailure(error));
+    }
   }
 
   /** Looking a session up may show that the engine is damaged: that ends the node by itself, and the read goes elsewhere. */
@@ -190,16 +203,28 @@ export class Queries {
       case 'restore-status':
         return machine().restores.outcome(query.restoreId);
       case 'list':
-        await sweeper.sweep(nowMs);
-        return machine().list(query);
-      case 'count':
-        await sweeper.sweep(nowMs);
-        return { count: await machine().count(query.filter) };
+        return this.#list(query, nowMs);
+      case 'count': {
+        // Any condition forces a scan, which skips the expired sessions that the counters still include.
+        const isSwept = await sweeper.catchUp(nowMs);
+        return {
+          count: await machine().count(isSwept ? query.filter : { ...query.filter, prefix: query.filter.prefix ?? '' }),
+        };
+      }
       case 'stats': {
         await sweeper.sweep(nowMs);
         return { ...machine().stats(), backendStats: await engineStats() };
       }
     }
+  }
+
+  /** As for a single session, an expiry becomes visible only after log time has passed it. */
+  async #list(query: RequestOf<'list'>, nowMs: number): Promise<Answers['list']> {
+    const { machine, commands } = this.#ports;
+    const page = await machine().list(query);
+    if (page.items.every(({ metadata: { expiresAt } }) => expiresAt === null || expiresAt > nowMs)) return page;
+    await commands.passTime(COMMAND_TIMEOUT_MS);
+    return machine().list(query);
   }
 
   async #cleanup(nowMs: number): Promise<Answers['cleanup']> {

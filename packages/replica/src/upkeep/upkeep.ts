@@ -33,6 +33,7 @@ export class Upkeep {
       isLeader,
       nowMs,
       intervalMs: settings.cleanupIntervalMs,
+      batchSize: settings.sweepBatchSize,
       onError: (error) => report('warn', 'cleanup of expired sessions failed', { problem: problemOf(error) }),
       meters,
     });

@@ -67,12 +67,12 @@ export class Lister {
     return read(Number.POSITIVE_INFINITY);
   }
 
-  async count(filter: ListFilter, nowMs: number, visit?: (id: string) => void): Promise<number> {
+  async count(filter: ListFilter, nowMs: number, visit?: (id: string, head: SessionHead) => void): Promise<number> {
     return this.#look(filter, nowMs, undefined, async (found) => {
       let count = 0;
       for await (const heads of found) {
         count += heads.length;
-        if (visit !== undefined) for (const { id } of heads) visit(id);
+        if (visit !== undefined) for (const head of heads) visit(head.id, head);
       }
       return count;
     });
