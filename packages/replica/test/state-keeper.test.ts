@@ -124,19 +124,6 @@ describe('the state keeper', () => {
     assert.deepEqual([await flushesAt(0.85 * MEBIBYTE), await flushesAt(0.86 * MEBIBYTE)], [false, true]);
   });
 
-  it('flushes for many changed lists of users, but not again and again', async () => {
-    Object.defineProperties(machine, { dirtyRosterBytes: { value: 16 * MEBIBYTE }, dirtyBytes: { value: 1 } });
-    for (const _round of [1, 2]) {
-      await write(100);
-      await clock.pass(29_000);
-      await keeper.exclusively(settled);
-      assert.ok(machine.flushedIndex < machine.appliedIndex);
-      await clock.pass(1_500);
-      await keeper.exclusively(settled);
-      assert.equal(machine.flushedIndex, machine.appliedIndex);
-    }
-  });
-
   it('lets many changes wait only while the disk is far from its reserve', async () => {
     Object.defineProperty(engine, 'kind', { value: 'disk' });
     Object.defineProperties(machine, {

@@ -14,10 +14,6 @@ const FLUSH_SHARE_OF_MEMORY = 0.85;
 const FLUSH_DIRTY_BYTES_MIN = 64 * 1_048_576;
 /** A list looks through the changes of a shard in one go. */
 const DIRTY_BYTES_PER_SHARD_MAX = 16 * 1_048_576;
-/** The lists of users' sessions lie outside the budget, and sessions cannot use the memory that they have taken once. */
-const DIRTY_ROSTER_BYTES_MAX = 16 * 1_048_576;
-/** Where users have hundreds of sessions, a few logins change that much. */
-const ROSTER_FLUSH_INTERVAL_MS = 30_000;
 /**
  * More changes than these wait only where the disk has ample room. What they are more counts like log that must be kept:
  * so about as many stores share the write of a session, however many sessions there are (Raft thesis §5.1.2).
@@ -188,9 +184,7 @@ export class StateKeeper {
     const { clock, machine, log, hasSpareRoomFor } = this.#ports;
     if (log.noSpace !== undefined) void log.makeSpare();
     this.onApplied();
-    const hasManyRosters = machine().dirtyRosterBytes >= this.#sooner * DIRTY_ROSTER_BYTES_MAX;
-    const intervalMs = hasManyRosters ? ROSTER_FLUSH_INTERVAL_MS : FLUSH_INTERVAL_MS;
-    if (machine().dirtyBytes > 0 && clock.monotonicMs() - this.#flushedAtMs >= intervalMs) this.#queueFlush();
+    if (machine().dirtyBytes > 0 && clock.monotonicMs() - this.#flushedAtMs >= FLUSH_INTERVAL_MS) this.#queueFlush();
     if (machine().dirtyBytes > MANY_DIRTY_BYTES && !hasSpareRoomFor(2 * this.owedBytes + AMPLE_ROOM_BYTES))
       this.#queueFlush();
     if (this.#isTrimDue()) this.#queueCheckpoint();

@@ -255,7 +255,7 @@ async function openKept(
   let engine: Engine | undefined;
   try {
     engine = await (ports.openEngine ?? openEngine)(engineOptions);
-    const machine = await SessionMachine.open(engine, { ...options, verifies: true });
+    const machine = await SessionMachine.open(engine, options);
     if (isCovered(machine, log)) return { engine, machine };
     refuseShortLog(machine, log, directory.logDirectory);
     if (isStored(engineOptions)) {

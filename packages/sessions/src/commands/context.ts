@@ -3,6 +3,7 @@ import type { PageStore } from '../collections/hidden-records.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
+import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
 import type { Reply } from '../types.ts';
@@ -22,6 +23,7 @@ export interface Context {
   readonly recent: RecentChanges;
   /** Only for restores. */
   readonly staging: RestoreStaging;
+  readonly contents: Contents;
   readonly times: EntryTimes;
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
   /** A command ends no further session once the data of those it ended is as much. */

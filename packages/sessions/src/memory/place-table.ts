@@ -14,6 +14,7 @@ interface Segment {
 
 /** Finds places by the hash of what lies there. */
 export class PlaceTable {
+  size = 0;
   readonly #isWanted: (place: Place) => boolean;
   readonly #segments: (Segment | undefined)[] = [];
 
@@ -32,6 +33,19 @@ export class PlaceTable {
       if (place === 0) return 0;
       if (slots[at] === hash && this.#isWanted(place)) return place;
     }
+  }
+
+  /** The place with this hash, or 0 unless there is exactly one. */
+  only(hash: number): Place {
+    const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
+    const mask = slots.length - 1;
+    let found = 0;
+    for (let at = (hash << 1) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
+      if (slots[at] !== hash) continue;
+      if (found !== 0) return 0;
+      found = slots[at + 1] as number;
+    }
+    return found;
   }
 
   /** Puts in the place of each hash the first place that has it, or 0. See `Entries.prefetch`. */
@@ -53,6 +67,7 @@ export class PlaceTable {
 
   add(hash: number, place: Place): void {
     const segment = this.#segmentOf(hash);
+    this.size += 1;
     segment.count += 1;
     if (segment.count * 8 > segment.slots.length * 3) grow(segment);
     insert(segment.slots, hash, place);
@@ -67,6 +82,7 @@ export class PlaceTable {
     const segment = this.#segmentOf(hash);
     const { slots } = segment;
     const mask = slots.length - 1;
+    this.size -= 1;
     segment.count -= 1;
     // Those behind move up, unless they stand where their hash wants them: no search ends too early.
     let hole = this.#slotOf(slots, hash, place);

@@ -9,7 +9,7 @@ import { textOf, utf8Length, viewOf } from '../bytes.ts';
 import { type HashBytes, hashFields, hashId, hashLabels } from '../hash.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
-const recordFormat = 1;
+export const recordFormat = 1;
 export const headFlags = { expires: 1, ttl: 2, user: 4, apart: 8, lifetime: 16, collection: 32 } as const;
 /** Where the head holds what. User, tags and fields follow in this order. */
 export const headAt = {

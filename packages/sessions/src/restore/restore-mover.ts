@@ -1,14 +1,13 @@
-import type { Engine, EngineWrite } from '@holdfast/storage';
+import type { Engine } from '@holdfast/storage';
 import type { EntryTimes } from '../commands/entry-times.ts';
 import { allChanged } from '../commands/field-revisions.ts';
-import { contentRanges } from '../engine/keys.ts';
 import type { HashBytes } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
+import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
-import { readSlices } from '../scans/range-reader.ts';
 import type { SessionRecord } from '../types.ts';
 import { readRestoreChunk } from './restore-chunk.ts';
 import type { RestoreStaging } from './restore-staging.ts';
@@ -21,6 +20,7 @@ const flushBytes = 16 * 1_048_576;
 export interface RestoreMoverPorts {
   readonly engine: Engine;
   readonly state: MachineState;
+  readonly contents: Contents;
   readonly records: RecordStore;
   readonly rosters: UserRosters;
   readonly tombstones: Tombstones;
@@ -48,7 +48,7 @@ export class RestoreMover {
     const { state, records, staging, flush, yieldTurn } = this.#ports;
     const { restore } = state;
     if (!isMoving(restore)) return;
-    if (restore.phase === 'clearing') await this.#clear(restore, isStopped);
+    if (restore.phase === 'clearing') this.#clear(restore);
     // Everybody waits meanwhile: a small restore is no reason to write all that changed before it.
     let flushAtBytes = flushBytes + 1.25 * records.dirtyBytes;
     while (restore.phase === 'moving' && !isStopped()) {
@@ -65,27 +65,11 @@ export class RestoreMover {
     }
   }
 
-  /** Removes every session. Done twice, it does no harm, so it begins anew after a crash. */
-  async #clear(restore: RestoreState, isStopped: () => boolean): Promise<void> {
-    const { engine, state, records, rosters, flush, yieldTurn } = this.#ports;
-    // Says that it is under way, before anything goes.
-    await flush();
-    const view = engine.snapshot();
-    try {
-      for (const range of contentRanges()) {
-        for await (const pairs of readSlices(view, range, yieldTurn)) {
-          if (isStopped()) return;
-          await engine.write(pairs.map(({ key }): EngineWrite => ({ type: 'del', key })));
-        }
-      }
-    } finally {
-      await view.release();
-    }
-    records.reset();
-    rosters.reset();
+  #clear(restore: RestoreState): void {
+    const { state, contents } = this.#ports;
+    contents.clearLive();
     state.counters = new ShardCounters(state.counters.shards);
     restore.phase = 'moving';
-    await flush();
   }
 
   #moveChunk(restore: RestoreState): void {

@@ -19,8 +19,8 @@ export const itemKinds = {
   tombstone: 8,
   entry: 9,
 } as const;
-const chunkBytesMax = 262_144;
-const itemHeadBytes = 5;
+export const chunkBytesMax = 262_144;
+export const itemHeadBytes = 5;
 /** The largest is a log entry in an incremental backup. */
 const itemBytesMax = limits.entryBytesMax + 1_024;
 
