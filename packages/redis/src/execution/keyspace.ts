@@ -231,7 +231,7 @@ export class Keyspace {
       return;
     }
     const { kind, size, sizeBytes } = value.collection;
-    if (size > changedMembersMax) throw pastMemberLimit();
+    if (size * treesOf(value) > changedMembersMax) throw pastMemberLimit();
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
     const copy = new PagedValue(this.view.newCollection(kind), null);
     this.set(to, copy, expiresAt);
@@ -274,7 +274,7 @@ export class Keyspace {
     if (this.view.leader === undefined) {
       throw new Abort('ERR lists and sorted sets are not available yet: upgrade every member of the cluster first');
     }
-    this.#treeChanges += 1;
+    this.#treeChanges += treesOf(value);
     if (this.#treeChanges > changedMembersMax) throw pastMemberLimit();
     value.apply(change);
     this.#changed(id, value, memberChangeBytes(change));
@@ -359,4 +359,8 @@ export class Keyspace {
 function sizeOf(value: Key['value']): number {
   if (value instanceof PagedValue) return 0;
   return value instanceof Uint8Array ? value.length : 64 * (value?.size ?? 0);
+}
+
+function treesOf({ collection }: PagedValue): number {
+  return collection.kind === 'zset' ? 2 : 1;
 }

@@ -16,7 +16,9 @@ export function pastKeyLimit(): Abort {
 }
 
 export function pastMemberLimit(): Abort {
-  return new Abort(`ERR an atomic write is limited to ${changedMembersMax} members, and nothing was written: split it`);
+  return new Abort(
+    `ERR an atomic write is limited to ${changedMembersMax} members (${changedMembersMax / 2} in sorted sets), and nothing was written: split it`,
+  );
 }
 
 export function pastByteLimit(): Abort {

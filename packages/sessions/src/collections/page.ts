@@ -73,15 +73,60 @@ export class Page {
   }
 
   next(at: number): number {
-    if (this.isBranch) return at + childBytes;
-    const lengths = this.#view.getInt32(at);
-    return at + this.#headerBytes + ((lengths >>> 16) & lengthMask) + (lengths & lengthMask);
+    return at + (this.isBranch ? childBytes : this.#headerBytes + contentBytes(this.#view, at));
   }
 
+  /** In a leaf. */
   skip(from: number, entries: number): number {
+    const view = this.#view;
+    const headerBytes = this.#headerBytes;
     let at = from;
-    for (let left = entries; left > 0; left--) at = this.next(at);
+    for (let left = entries; left > 0; left--) at += headerBytes + contentBytes(view, at);
     return at;
+  }
+
+  /** Writes the offsets of a leaf's entries, up to the last whose key is at most `keyMax`. Returns their number. */
+  offsetsUpTo(keyMax: number, offsets: Uint16Array): number {
+    const view = this.#view;
+    const headerBytes = this.#headerBytes;
+    const isHashed = this.type === pageTypes.hashed;
+    let count = 0;
+    for (let at = firstEntry, { end } = this; at < end; at += headerBytes + contentBytes(view, at)) {
+      if ((isHashed ? view.getUint32(at + 4) : view.getFloat64(at + 4)) > keyMax) break;
+      offsets[count++] = at;
+    }
+    return count;
+  }
+
+  /** The number of entries below the children of a branch that come before `to`. */
+  countBefore(to: number): number {
+    const view = this.#view;
+    let count = 0;
+    for (let at = firstEntry; at < to; at += childBytes) count += view.getInt32(at + 16);
+    return count;
+  }
+
+  /** The child of a branch that holds the entry with this rank, and the rank of its first entry. */
+  childWithRank(rank: number): { readonly at: number; readonly firstRank: number } {
+    const view = this.#view;
+    for (let at = firstEntry, firstRank = 0, { end } = this; at < end; at += childBytes) {
+      const count = view.getInt32(at + 16);
+      if (firstRank + count > rank) return { at, firstRank };
+      firstRank += count;
+    }
+    throw new Error('a branch has fewer entries than its parent counts');
+  }
+
+  /** Compares a name that is stored in this leaf with another. */
+  compareName(at: number, name: Uint8Array): number {
+    const { buffer } = this;
+    const start = at + this.#headerBytes;
+    const length = this.#view.getUint16(at);
+    for (let i = 0, shared = Math.min(length, name.length); i < shared; i++) {
+      const difference = (buffer[start + i] as number) - (name[i] as number);
+      if (difference !== 0) return difference;
+    }
+    return length - name.length;
   }
 
   /** The hash or score by which the entry is sorted. Names break ties. */
@@ -218,6 +263,11 @@ export class Page {
 
 export function overflowChild(page: number, bytes: number): Child {
   return { key: 0, page, count: 1, bytes };
+}
+
+function contentBytes(view: DataView, at: number): number {
+  const lengths = view.getInt32(at);
+  return ((lengths >>> 16) & lengthMask) + (lengths & lengthMask);
 }
 
 function storedBytes(content: Uint8Array | Child): number {

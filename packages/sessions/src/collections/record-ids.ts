@@ -40,15 +40,6 @@ export function collectionIdOf({ id, data }: Pick<SessionRecord, 'id' | 'data'>)
   return isPageId(id) ? Number.parseInt(id.slice(pagePrefix.length), radix) : viewOf(data).getFloat64(0);
 }
 
-/** Extends the counters to cover a head or hidden record. */
-export function noteRecord(counters: CollectionCounters, record: Pick<SessionRecord, 'id' | 'data'>): void {
-  counters.nextId = Math.max(counters.nextId, collectionIdOf(record) + 1);
-  if (!record.id.startsWith(jobPrefix)) return;
-  const job = Number.parseInt(record.id.slice(jobPrefix.length), radix);
-  counters.firstJob = counters.nextJob === 0 ? job : Math.min(counters.firstJob, job);
-  counters.nextJob = Math.max(counters.nextJob, job + 1);
-}
-
 /** A head or hidden record with `offset` added to its collection ID. */
 export function renumbered(record: SessionRecord, offset: number, shards: number, hashBytes: HashBytes): SessionRecord {
   const collectionId = collectionIdOf(record) + offset;

@@ -2,6 +2,7 @@
  * A counted B+tree: entries are found by key or rank, and changed by rank. Pages are part of the replicated state, so a
  * change to the rules for splitting and merging needs a new state machine version.
  */
+import { collectionPageBytes } from '@holdfast/protocol';
 import { compareBytes } from '../bytes.ts';
 import { type Child, childBytes, type Entry, firstEntry, Page, pageTypes, parts } from './page.ts';
 import type { Pager } from './pager.ts';
@@ -16,6 +17,9 @@ export interface Bound extends Position {
   readonly count: number;
   readonly isEqual: boolean;
 }
+
+/** Scratch space for searching a leaf. */
+const candidates = new Uint16Array(collectionPageBytes.max / 4);
 
 type Visit = (leaf: Page, at: number) => void;
 
@@ -56,19 +60,21 @@ export class Tree {
         else high = middle;
       }
       const chosen = firstEntry + low * childBytes;
-      for (let at = firstEntry; at < chosen; at += childBytes) count += page.countAt(at);
+      count += page.countBefore(chosen);
       page = this.#pager.get(page.pageAt(chosen));
     }
-    let last = 0;
+    let low = 0;
     let isEqual = false;
-    for (let at = firstEntry; at < page.end; at = page.next(at)) {
-      const order = key !== undefined && page.keyAt(at) < key ? -1 : this.#compare(page, at, key, name);
-      if (order >= limit) break;
-      last = at;
-      isEqual = order === 0;
-      count += 1;
+    for (let high = page.offsetsUpTo(key ?? Number.POSITIVE_INFINITY, candidates); low < high; ) {
+      const middle = (low + high) >>> 1;
+      const order = this.#compare(page, candidates[middle] as number, key, name);
+      if (order >= limit) high = middle;
+      else {
+        low = middle + 1;
+        isEqual = order === 0;
+      }
     }
-    return { leaf: page, at: last, count, isEqual };
+    return { leaf: page, at: low === 0 ? 0 : (candidates[low - 1] as number), count: count + low, isEqual };
   }
 
   /** Both bounds are clamped. */
@@ -84,6 +90,14 @@ export class Tree {
       if (isReverse) high -= offsets.length;
       else low += offsets.length;
       for (const at of isReverse ? offsets.reverse() : offsets) yield { leaf, at };
+    }
+  }
+
+  /** Visits all entries in order, much faster than `range`. */
+  visitAll(visit: Visit, page = this.#pager.head[this.#root]): void {
+    for (let at = firstEntry; at < page.end; at = page.next(at)) {
+      if (page.isBranch) this.visitAll(visit, this.#pager.get(page.pageAt(at)));
+      else visit(page, at);
     }
   }
 
@@ -135,6 +149,7 @@ export class Tree {
     if (key !== undefined && own !== key) return own < key ? -1 : 1;
     if (name === undefined) return 0;
     if (page.isBranch) return this.#compare(this.#pager.get(page.pageAt(at)), firstEntry, undefined, name);
+    if (page.overflowOf(at, parts.name) === undefined) return page.compareName(at, name);
     return compareBytes(this.#pager.content(page, at, parts.name), name);
   }
 
@@ -142,9 +157,9 @@ export class Tree {
     let page = this.#pager.head[this.#root];
     let firstRank = 0;
     while (page.isBranch) {
-      let at = firstEntry;
-      for (; firstRank + page.countAt(at) <= rank; at += childBytes) firstRank += page.countAt(at);
-      page = this.#pager.get(page.pageAt(at));
+      const child = page.childWithRank(rank - firstRank);
+      firstRank += child.firstRank;
+      page = this.#pager.get(page.pageAt(child.at));
     }
     return { leaf: page, firstRank };
   }
@@ -154,12 +169,10 @@ export class Tree {
     const pager = this.#pager;
     const isAppended = insertion.leftShare === 1;
     if (page.isBranch) {
-      let at = isAppended ? page.end - childBytes : firstEntry;
-      let below = isAppended ? page.countAt(at) : rank;
-      for (; below > page.countAt(at); at += childBytes) below -= page.countAt(at);
+      const { at, firstRank } = page.childWithRank(rank - 1);
       const number = page.pageAt(at);
       const child = pager.get(number);
-      const right = this.#insert(child, below, insertion);
+      const right = this.#insert(child, rank - firstRank, insertion);
       if (right === undefined) page.adjustChild(at, child, 1, insertion.bytes);
       else {
         page.setChild(at, child.summary(number));
@@ -175,9 +188,7 @@ export class Tree {
     const pager = this.#pager;
     const shrunk: number[] = [];
     let removedBytes = 0;
-    let at = firstEntry;
-    let rank = 0;
-    for (; rank + page.countAt(at) <= from; at += childBytes) rank += page.countAt(at);
+    let { at, firstRank: rank } = page.childWithRank(from);
     while (rank < to) {
       const reference = page.childAt(at);
       const [low, high] = [Math.max(0, from - rank), Math.min(reference.count, to - rank)];
