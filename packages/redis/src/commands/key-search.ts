@@ -10,21 +10,38 @@ const pageSize = 1_000;
 
 export interface Search {
   readonly pattern: Buffer;
-  /** `string`, `hash` or `set`; undefined: any. */
+  /** As TYPE reports it; undefined: any. */
   readonly type: string | undefined;
 }
 
 export const everything: Search = { pattern: Buffer.from('*'), type: undefined };
 
-/** The keys on a page of sessions. */
-export function keysIn(items: readonly ListItem[], { number }: Database, { pattern, type }: Search): Buffer[] {
+/** The keys on a page of sessions that match the pattern. */
+export function keysIn(items: readonly ListItem[], { number }: Database, { pattern }: Search): Buffer[] {
   const keys: Buffer[] = [];
-  for (const { id, data } of items) {
+  for (const { id } of items) {
     const key = keyOf(number, id);
-    if (key === undefined || (type !== undefined && (data === null || typeOf(data) !== type))) continue;
-    if (matches(pattern, key)) keys.push(key);
+    if (key !== undefined && matches(pattern, key)) keys.push(key);
   }
   return keys;
+}
+
+/** Listed data does not show the type of a tree: it may be omitted, and sets, lists and sorted sets are all arrays. */
+export async function ofType(
+  items: readonly ListItem[],
+  { requester }: Database,
+  { type }: Search,
+): Promise<readonly ListItem[]> {
+  if (type === undefined) return items;
+  return readView(
+    requester,
+    (view) =>
+      items.filter(({ id, data }) => {
+        const found = view.read(id, false);
+        return found !== null && (found.collectionKind ?? (data && typeOf(data))) === type;
+      }),
+    { commands: 0 },
+  );
 }
 
 /** What ids may begin with whose keys match and are in the caller's scope. No key is longer than an id. */
@@ -71,6 +88,7 @@ export async function allKeys(database: Database, search: Search): Promise<Buffe
   const isLocal = database.requester.service.state.isForwarding?.() !== true;
   if (search.type === undefined && isLocal) return keysMatching(database, search);
   const found: Buffer[][] = [];
-  for await (const items of pagesOf(database, search)) found.push(keysIn(items, database, search));
+  for await (const items of pagesOf(database, search))
+    found.push(keysIn(await ofType(items, database, search), database, search));
   return found.flat();
 }
