@@ -15,6 +15,7 @@ import type { ClientTable } from './clients/client-table.ts';
 import { HiddenRecords } from './collections/hidden-records.ts';
 import type { ReadPage } from './collections/pager.ts';
 import { Reclaimer } from './collections/reclaimer.ts';
+import { TreeCheck } from './collections/tree-check.ts';
 import { CommandRunner } from './commands/command-runner.ts';
 import type { Context } from './commands/context.ts';
 import { Overlay } from './commands/overlay.ts';
@@ -73,6 +74,7 @@ export class SessionMachine {
   readonly #flusher: Flusher;
   /** What comes back from backups. */
   readonly restores: Restores;
+  readonly treeCheck: TreeCheck;
   readonly census: Census;
   readonly recent: RecentChanges;
   #isClosed = false;
@@ -118,6 +120,7 @@ export class SessionMachine {
       memory: [store],
     });
     this.#lister = new Lister({ records, rosters, shards, cursorSecret, yieldTurn });
+    this.treeCheck = new TreeCheck(state, records, yieldTurn);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());
     this.#due = new DueFinder(records, yieldTurn);
   }

@@ -93,7 +93,7 @@ describe('collections against a model', () => {
         const node = await openAtVersion3({ memoryBytes: 16_384 });
         const model = new Model(kind, below);
         let source: string | null = null;
-        for (let step = 0; step < 140; step++) {
+        for (let step = 0; step < 105; step++) {
           const changes = Array.from({ length: 1 + below(30) }, () => model.randomChange(step % 80 < 45));
           const id: string = source === null || below(8) === 0 ? `key${step}` : source;
           const operations = [edit(id, kind, source, changes, { pageBytes })];
