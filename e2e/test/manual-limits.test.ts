@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { legacyLimits, limits } from '../../packages/protocol/src/index.ts';
 import {
+  changedMembersMax,
   keyBytesMax,
   messageBytesMax,
   requestBytesMax,
@@ -32,7 +33,7 @@ function limitsInCode(): Record<string, string> {
   return {
     'Session ID': size(limits.idBytesMax),
     'ID with a user, or regenerated': size(limits.userSessionIdBytesMax),
-    'Value, including a whole hash or set': size(limits.valueBytesMax),
+    'Value or member': size(limits.valueBytesMax),
     [`Fields or members of a value over ${size(legacyLimits.valueBytesMax)}`]: count(limits.largeValueMembersMax),
     'Items in a value, at all levels': count(limits.valueItemsMax),
     'Nesting, client': count(limits.valueLevelsMax),
@@ -60,6 +61,9 @@ function limitsInCode(): Record<string, string> {
     'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
     'Lua execution': `${luaMs('redis/lua/time-limit', 'baseTicks')} to ${luaMs('redis/execution/stalls', 'stallTicksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
     'Keys changed by one atomic write': count(writtenKeysMax),
+    'Members changed by one atomic write': count(changedMembersMax),
+    'Members of a collection': count(limits.collectionMembersMax),
+    'Size of a collection': size(limits.collectionBytesMax),
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
     'Connections per node': [
       `${count(constant('node/clients/client-handler', 'connectionsMax'))} native`,
