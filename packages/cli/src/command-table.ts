@@ -42,6 +42,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/get.ts')).metaCommand(io),
   },
   {
+    name: 'collection',
+    summary: 'page through a hash, set, list or sorted set',
+    elsewhere: ['hgetall', 'smembers', 'lrange', 'zrange'],
+    load: async (io) => (await import('./commands/collection.ts')).collectionCommand(io),
+  },
+  {
     name: 'touch',
     summary: 'reset the time to live of a session',
     elsewhere: ['refresh', 'renew', 'expire', 'extend', 'keepalive'],

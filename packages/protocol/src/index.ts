@@ -44,6 +44,7 @@ export type { ListedUser, ScopedCommand } from './operations/internal/scoped.ts'
 export * from './operations/lookup.ts';
 export { type IncrementSettings, incrementCommand } from './operations/sessions/increment.ts';
 export type { ListItem } from './operations/sessions/list.ts';
+export { loadedTag } from './operations/sessions/load-members.ts';
 export { patchCommand } from './operations/sessions/patch.ts';
 export { type ConflictPolicy, type SaveAnswer, type SaveSettings, saveCommand } from './operations/sessions/save.ts';
 export { type StoreSettings, storeCommand } from './operations/sessions/store.ts';

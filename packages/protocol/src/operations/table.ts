@@ -26,7 +26,9 @@ import { deleteByUser } from './sessions/delete-by-user.ts';
 import { deleteUnchanged } from './sessions/delete-unchanged.ts';
 import { get } from './sessions/get.ts';
 import { list } from './sessions/list.ts';
+import { loadMembers } from './sessions/load-members.ts';
 import { meta } from './sessions/meta.ts';
+import { readMembers } from './sessions/read-members.ts';
 import { save } from './sessions/save.ts';
 import { take } from './sessions/take.ts';
 import { touchDue } from './sessions/touch-due.ts';
@@ -42,6 +44,7 @@ export const writes = [
   deleteByUser,
   deleteUnchanged,
   txn,
+  loadMembers,
   restoreBegin,
   restoreChunk,
   restoreCommit,
@@ -57,6 +60,7 @@ const stateQueries = [
   get,
   meta,
   touchDue,
+  readMembers,
   list,
   count,
   watch,

@@ -21,6 +21,7 @@ import type { Backups } from '../state/backups.ts';
 import type { AccessCounter, UncountedReads } from '../upkeep/access-counter.ts';
 import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
+import { memberPage } from './member-page.ts';
 import { asFailure, isEngineFailure } from './read-failures.ts';
 import type { WaitingRead } from './read-rounds.ts';
 import type { ViewReads } from './view-reads.ts';
@@ -170,6 +171,10 @@ export class Queries {
       read.target.reply(read.number, 'meta', metadataOf(record, accesses.pending(record)));
       return;
     }
+    if (query.type === 'read-members') {
+      read.target.reply(read.number, 'read-members', memberPage(machine(), record, query));
+      return;
+    }
     if (query.type === 'touch-due') {
       const isDue = isTouchDue(record, query, nowMs);
       const uncounted = isDue ? accesses.pending(record) : accesses.see(record, nowMs);
@@ -243,10 +248,10 @@ export class Queries {
   }
 }
 
-type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' }>;
+type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' | 'read-members' }>;
 
 function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
-  return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due';
+  return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due' || query.type === 'read-members';
 }
 
 function expiresBetween(record: SessionRecord | undefined, afterMs: number, untilMs: number): boolean {

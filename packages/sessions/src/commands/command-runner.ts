@@ -20,6 +20,7 @@ import { runReclaim } from './collection-commands.ts';
 import { type Context, refused } from './context.ts';
 import { retryExecution, runEffects } from './effects-command.ts';
 import { runIncrement, runPatch, runSave } from './field-commands.ts';
+import { runLoadMembers } from './load-members-command.ts';
 import { runRegenerate, runTake } from './move-commands.ts';
 import { runPersist } from './persist-command.ts';
 import type { AppliedChanges } from './session-changes.ts';
@@ -44,6 +45,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   increment: runIncrement,
   regenerate: runRegenerate,
   take: runTake,
+  'load-members': runLoadMembers,
   'delete-by-user': runDeleteByUser,
   'delete-unchanged': runDeleteUnchanged,
   txn: (context, command) => runTxn(context, command, runCommand),
