@@ -206,10 +206,31 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   },
   'redis-scripts': {
     does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
-    passesIf: 'every script is aborted, nothing is written, and no election occurs',
+    passesIf: 'they are aborted and write nothing, a slow script of 10,000 writes succeeds, and no election occurs',
     minutes: 1,
     size: 3,
     load: async () => (await import('./redis-scripts.ts')).proveRedisScripts,
+  },
+  'redis-libraries': {
+    does: 'Runs session, lock and rate limit libraries while the leader is killed SIZE times. Lists the Debian packages it needs.',
+    passesIf: 'no session is lost, no lock has too many holders, and no limit is exceeded',
+    minutes: 1,
+    size: 3,
+    load: async () => (await import('./redis-libraries.ts')).proveRedisLibraries,
+  },
+  'spring-session': {
+    does: "Replays Spring Session's indexed repository with SIZE users at 500 requests a second.",
+    passesIf: 'the median round trip takes at most 5 times that of SET at the same command rate',
+    minutes: 2,
+    size: 50_000,
+    load: async () => (await import('./spring-session.ts')).proveSpringSession,
+  },
+  'large-collections': {
+    does: 'Adds, reads and removes one member among SIZE and among 100, for each type. Prints memory beside Redis.',
+    passesIf: 'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms',
+    minutes: 2,
+    size: 1_000_000,
+    load: async () => (await import('./large-collections.ts')).proveLargeCollections,
   },
   'power-cuts': {
     does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',
