@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout } from 'node:timers/promises';
 import { limits } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
@@ -59,6 +60,16 @@ describe('the storage of Redis collections', () => {
       await redis.watch('s');
       await redis.sadd('s', member);
       assert.deepEqual(await redis.multi().scard('s').exec(), expected);
+    }
+  });
+
+  it('frees all pages of a deleted tree without further writes', async () => {
+    await redis.sadd('s', ...names(2_000));
+    await redis.del('s');
+    const client = server.node.client();
+    // The shard hashes cover pages, so they are zero only when none is left.
+    for (let hashes = ''; !/^0+$/.test(hashes); await setTimeout(100)) {
+      hashes = (await client.execute<'check'>({ type: 'check' })).nodes[0]?.shardHashes?.join('') ?? '';
     }
   });
 
