@@ -9,7 +9,9 @@ import { TinyEngine } from './tiny-engine.ts';
 
 const shards = 3;
 const blocks = { blockBytes: 400, segmentBytes: 2_048, batchBytes: 1_024, mergeWidth: 3 };
+/** IDs with equal hashes. */
 const colliding = [
+  ['fwpscgeqxormjamb', 'fwpscgeqkmtyefwp', 'scxondmmxormjamb', 'scxondmmkmtyefwp'],
   ['id-3bl8rf', 'id-5x15kw'],
   ['id-4sv7lj', 'id-8w1dug'],
   ['id-1mzcci', 'id-9k6r06'],
@@ -117,7 +119,7 @@ async function compareWithMemory(seed: number): Promise<void> {
 
 describe('the block store', () => {
   it('matches a machine in memory through checkpoints, compactions, hash collisions and crashes', async () => {
-    for (const pair of colliding) assert.equal(new Set(pair.map(hashId)).size, 1);
+    for (const group of colliding) assert.equal(new Set(group.map(hashId)).size, 1);
     for (let seed = 1; seed <= 8; seed += 1) {
       await compareWithMemory(seed).catch((cause: unknown) => {
         throw new Error(`seed ${seed} failed`, { cause });

@@ -60,8 +60,7 @@ export class Compactor {
     budgetBytes: number,
     { pacer, isInterrupted }: CompactionStep,
   ): Promise<number> {
-    const views = inputs.map((run) => run.segments.map((segment) => ({ segment, live: segment.live })));
-    const cursor = new MergeCursor(views.map((view) => new RunCursor(view, pacer)));
+    const cursor = new MergeCursor(inputs.map((run) => new RunCursor(run.view, pacer)));
     const writer = new RunWriter(this.#set, pacer, output);
     for (let row = cursor.next(); row !== undefined && writer.writtenBytes < budgetBytes; row = cursor.next()) {
       if (!writer.add(row)) continue;

@@ -1,4 +1,3 @@
-import { finish } from '../hash.ts';
 import { invariant } from '../invariant.ts';
 import { endOfGroup } from '../memory/expiry-bounds.ts';
 import { PlaceTable } from '../memory/place-table.ts';
@@ -6,16 +5,23 @@ import type { Pacer } from '../pacer.ts';
 import type { BlockIo } from './block-io.ts';
 import { type Directory, ordinalBits, ordinalMask } from './directory.ts';
 import { noKey, type Row, type RowFormat } from './row.ts';
-import type { RunView } from './run-cursor.ts';
+import { findInRuns, type RunView } from './run-cursor.ts';
 import { Segment } from './segment.ts';
 
 const slotsMax = 2 ** (32 - ordinalBits);
+/** Each hash collision costs a read. After this many, a lookup searches the runs by key instead. */
+const collisionsMax = 2;
 
 /** Segments with ascending, disjoint key ranges. */
 export class Run {
   segments: Segment[] = [];
   /** It is an input or the output of a compaction. */
   isCompacting = false;
+
+  /** Not frozen. See `RunSet.pin`. */
+  get view(): RunView {
+    return this.segments.map((segment) => ({ segment, live: segment.live }));
+  }
 
   get liveBytes(): number {
     return this.segments.reduce((sum, segment) => sum + segment.liveBytes, 0);
@@ -37,11 +43,11 @@ export class RunSet {
   /** By slot. Slot 0 is unused, so that no location is 0. */
   readonly #segments: (Segment | undefined)[] = [undefined];
   readonly #freeSlots: number[] = [];
-  /** Hashes are mixed again: rows arrive by partition, so their low bits would collide. */
-  readonly #index = new PlaceTable((location) => this.#hasWantedKey(location));
+  readonly #index = new PlaceTable((location) => this.#endsSearch(location));
   #wantedKey = noKey;
   #wantedFrom = 0;
   #wantedTo = 0;
+  #collisions = 0;
   #found: Row | undefined;
 
   constructor(io: BlockIo, format: RowFormat) {
@@ -58,12 +64,16 @@ export class RunSet {
     this.#wantedKey = key;
     this.#wantedFrom = from;
     this.#wantedTo = to;
-    return this.#index.find(finish(hash)) === 0 ? undefined : this.#found;
+    this.#collisions = 0;
+    if (this.#index.find(hash) === 0) return undefined;
+    if (this.#collisions < collisionsMax) return this.#found;
+    const runs = this.runs.map((run) => run.view);
+    return findInRuns(runs, hash % this.format.partitions, hash, key.subarray(from, to));
   }
 
   /** The location of the live row with this hash, or 0 unless there is exactly one. */
   onlyLocation(hash: number): number {
-    return this.#index.only(finish(hash));
+    return this.#index.only(hash);
   }
 
   /** Removes the row with the same key, if any. @param isPresent it is known to exist, which usually saves a read */
@@ -100,7 +110,7 @@ export class RunSet {
 
   /** Makes a row live. @param source the location of the row that it is a copy of, or 0 */
   activate(segment: Segment, ordinal: number, source: number): void {
-    const hash = finish(segment.directory.hashOf(ordinal));
+    const hash = segment.directory.hashOf(ordinal);
     segment.setLive(ordinal, true);
     if (source === 0) {
       this.#index.add(hash, segment.locationOf(ordinal));
@@ -130,13 +140,15 @@ export class RunSet {
   }
 
   #remove(hash: number, location: number): void {
-    this.#index.remove(finish(hash), location);
+    this.#index.remove(hash, location);
     this.#segmentOf(location).setLive(location & ordinalMask, false);
   }
 
-  #hasWantedKey(location: number): boolean {
+  #endsSearch(location: number): boolean {
     this.#found = this.#segmentOf(location).rowAt(location & ordinalMask);
-    return this.#found.compareKey(this.#wantedKey, this.#wantedFrom, this.#wantedTo) === 0;
+    if (this.#found.compareKey(this.#wantedKey, this.#wantedFrom, this.#wantedTo) === 0) return true;
+    this.#collisions += 1;
+    return this.#collisions === collisionsMax;
   }
 
   #segmentOf(location: number): Segment {

@@ -28,7 +28,7 @@ export class PlaceTable {
     const slots = this.#segments[hash >>> segmentShift]?.slots;
     if (slots === undefined) return 0;
     const mask = slots.length - 1;
-    for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
+    for (let at = homeOf(hash) & mask; ; at = (at + 2) & mask) {
       const place = slots[at + 1] as number;
       if (place === 0) return 0;
       if (slots[at] === hash && this.#isWanted(place)) return place;
@@ -40,7 +40,7 @@ export class PlaceTable {
     const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
     const mask = slots.length - 1;
     let found = 0;
-    for (let at = (hash << 1) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
+    for (let at = homeOf(hash) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
       if (slots[at] !== hash) continue;
       if (found !== 0) return 0;
       found = slots[at + 1] as number;
@@ -54,12 +54,12 @@ export class PlaceTable {
     for (let i = 0; i < hashes.length; i += 1) {
       const hash = hashes[i] as number;
       const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
-      sum |= slots[((hash << 1) & (slots.length - 1)) + 1] as number;
+      sum |= slots[(homeOf(hash) & (slots.length - 1)) + 1] as number;
     }
     for (let i = 0; i < hashes.length; i += 1) {
       const hash = hashes[i] as number;
       const slots = sum === 0 ? noSlots : (this.#segments[hash >>> segmentShift]?.slots ?? noSlots);
-      let at = (hash << 1) & (slots.length - 1);
+      let at = homeOf(hash) & (slots.length - 1);
       while (slots[at + 1] !== 0 && slots[at] !== hash) at = (at + 2) & (slots.length - 1);
       hashes[i] = slots[at + 1] as number;
     }
@@ -87,7 +87,7 @@ export class PlaceTable {
     // Those behind move up, unless they stand where their hash wants them: no search ends too early.
     let hole = this.#slotOf(slots, hash, place);
     for (let at = (hole + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
-      const wanted = ((slots[at] as number) << 1) & mask;
+      const wanted = homeOf(slots[at] as number) & mask;
       if (((at - wanted) & mask) < ((at - hole) & mask)) continue;
       slots[hole] = slots[at] as number;
       slots[hole + 1] = slots[at + 1] as number;
@@ -125,7 +125,7 @@ export class PlaceTable {
 
   #slotOf(slots: Uint32Array, hash: number, place: Place): number {
     const mask = slots.length - 1;
-    let at = (hash << 1) & mask;
+    let at = homeOf(hash) & mask;
     while (slots[at + 1] !== place) {
       if (slots[at + 1] === 0) throw new Error(`place ${place} is not in the table`);
       at = (at + 2) & mask;
@@ -134,9 +134,14 @@ export class PlaceTable {
   }
 }
 
+/** The hash is mixed again: keys often arrive by shard, and the hashes of a shard share their low bits. */
+function homeOf(hash: number): number {
+  return (Math.imul(hash, 0x9e3779b1) >>> 12) << 1;
+}
+
 function insert(slots: Uint32Array, hash: number, place: Place): void {
   const mask = slots.length - 1;
-  let at = (hash << 1) & mask;
+  let at = homeOf(hash) & mask;
   while (slots[at + 1] !== 0) at = (at + 2) & mask;
   slots[at] = hash;
   slots[at + 1] = place;
