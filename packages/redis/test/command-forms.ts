@@ -20,18 +20,21 @@ export const keyForms = forms(`
   RPUSH k v v|LPOP k|LRANGE k 0 -1|ZADD k i v|ZPOPMIN k|MOVE k 1|MOVE k i|COPY k k DB 1|COPY k k REPLACE DB 0|COPY k k DB v
 `);
 
+/** Chosen more often than the others, most of which shrink a collection. */
+export const growingForms = forms('HSET h fields|SADD s members|RPUSH l members|ZADD z scored');
+
 /** These are also sent with a wrong, missing or extra argument. */
 export const collectionForms = forms(`
   HSET h fields|HSET h m m|HSET h m i|HSETNX h m v|HDEL h members|HDEL h m|HGET h m|HMGET h m m m|HEXISTS h m|HLEN h
   HSTRLEN h m|HINCRBY h m i|HGETALL h|HKEYS h|HVALS h|HRANDFIELD h|HRANDFIELD h r|HRANDFIELD h r WITHVALUES
-  SADD s members|SADD s members|SADD s m|SREM s members|SREM s m|SMOVE s s m|SCARD s|SISMEMBER s m|SMISMEMBER s m m|SMEMBERS s
+  SADD s members|SADD s m|SREM s members|SREM s m|SMOVE s s m|SCARD s|SISMEMBER s m|SMISMEMBER s m m|SMEMBERS s
   SRANDMEMBER s|SRANDMEMBER s r|SUNION s s|SINTER s s|SDIFF s s s|SINTERCARD 2 s s|SINTERCARD 2 s s LIMIT i
   SUNIONSTORE s s s|SINTERSTORE s s s|SDIFFSTORE s s s
-  LPUSH l members|RPUSH l members|RPUSH l members|LPUSH l i i|RPUSH l m|LPUSHX l m m|RPUSHX l m|LPOP l|RPOP l|LPOP l r|RPOP l r
+  LPUSH l members|RPUSH l members|LPUSH l i i|RPUSH l m|LPUSHX l m m|RPUSHX l m|LPOP l|RPOP l|LPOP l r|RPOP l r
   LLEN l|LINDEX l r|LSET l r m|LRANGE l r r|LRANGE l 0 -1|LTRIM l r r|LREM l i m|LINSERT l BEFORE m m|LINSERT l AFTER m m
   LPOS l m|LPOS l m RANK i|LPOS l m COUNT 0|LPOS l m RANK i COUNT 2 MAXLEN r|LMOVE l l side side|RPOPLPUSH l l
   LMPOP 2 l l side|LMPOP 2 l l side COUNT r
-  ZADD z scored|ZADD z scored|ZADD z flag scored|ZADD z flag CH scored|ZADD z d m|ZADD z flag flag d m|ZADD z flag INCR d m
+  ZADD z scored|ZADD z flag scored|ZADD z flag CH scored|ZADD z d m|ZADD z flag flag d m|ZADD z flag INCR d m
   ZINCRBY z d m|ZREM z members|ZREM z m|ZCARD z|ZSCORE z m|ZMSCORE z m m|ZRANK z m|ZREVRANK z m|ZCOUNT z b b
   ZRANGE z r r|ZRANGE z 0 -1 WITHSCORES|ZRANGE z r r REV|ZREVRANGE z r r WITHSCORES|ZRANGE z r r LIMIT i -1
   ZRANGE z b b BYSCORE LIMIT i r|ZRANGE z b b BYSCORE REV WITHSCORES|ZRANGEBYSCORE z b b|ZREVRANGEBYSCORE z b b LIMIT i r

@@ -1,5 +1,5 @@
 /** Seeded random commands, scripts and transactions. */
-import { collectionForms, exactCollectionForms, keyForms, redis72Forms } from './command-forms.ts';
+import { collectionForms, exactCollectionForms, growingForms, keyForms, redis72Forms } from './command-forms.ts';
 
 export interface Command {
   readonly args: readonly string[];
@@ -100,6 +100,7 @@ function placeholders(random: Random): Readonly<Record<string, () => string | st
 
 function randomForm(random: Random, { subject, isBefore72 }: Workload): readonly string[] {
   if (subject === 'keys') return pick(random, keyForms);
+  if (random(6) === 0) return pick(random, growingForms);
   if (random(5) === 0) return pick(random, exactCollectionForms);
   const form = pick(random, !isBefore72 && random(50) === 0 ? redis72Forms : collectionForms);
   // ZRANK has a different arity before 7.2, and SORT with a damaged BY pattern has no defined order.
