@@ -84,7 +84,7 @@ export const keys: readonly KeyCommand[] = [
   { ...readsKey, name: 'type', arity: 2, run: type },
   { ...two, name: 'rename', access: 'write', run: rename },
   { ...two, name: 'renamenx', access: 'write', run: renamenx },
-  { ...two, name: 'copy', arity: -3, access: 'write', isLinear: true, run: copy },
+  { ...two, name: 'copy', arity: -3, access: 'write', run: copy },
   { ...writesKey, name: 'move', arity: 3, run: move },
   object,
 ];

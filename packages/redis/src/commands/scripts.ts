@@ -3,7 +3,7 @@
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
-import { timeScripts, whenScriptsMayRun } from '../execution/script-pacing.ts';
+import { afterPause, paced } from '../execution/pacing.ts';
 import { requestStall } from '../execution/stalls.ts';
 import { lua, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
 import { flagsOf } from '../lua/shebang.ts';
@@ -107,9 +107,9 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
 
 function compile(source: Buffer, { requester }: ClientSession): Promise<unknown> {
   const { clock } = requester.service;
-  return whenScriptsMayRun(clock, () => {
+  return afterPause(clock, () => {
     check(source);
-    return timeScripts(clock, () => lua.compile(source, new TimeLimit(clock)));
+    return paced(clock, () => lua.compile(source, new TimeLimit(clock)));
   });
 }
 
@@ -146,7 +146,7 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
       return command && permits(call, command, args);
     },
   };
-  return timeScripts(clock, () => lua.run(source, call.args.slice(3), keyCount, environment));
+  return paced(clock, () => lua.run(source, call.args.slice(3), keyCount, environment));
 }
 
 function permits({ requester: { principal }, database }: Call, command: Command, args: readonly Buffer[]): boolean {

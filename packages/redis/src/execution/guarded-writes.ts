@@ -6,10 +6,10 @@ import type { Requester } from '@holdfast/frontend';
 import { checkPlan, commit } from './guarded-commit.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
+import { afterPause, mustPause } from './pacing.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
 import { readView } from './requests.ts';
 import { executeRun } from './run.ts';
-import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import type { Outcome, Unit } from './unit.ts';
 
 const conflictsBeforePause = 3;
@@ -47,7 +47,7 @@ export async function attemptGuarded(
   if (isStale && 'plan' in result && (result.plan.needsLatest || result.plan.operations.length === 0))
     result = await execute(false);
   if (result instanceof ListingNeeded) return [{ reply: new Abort(noListing) }];
-  if (!('plan' in result)) return whenScriptsMayRun(clock, () => undefined);
+  if (!('plan' in result)) return afterPause(clock, () => undefined);
   const { plan, outcomes } = result;
   try {
     return plan.operations.length === 0 || (await commit(requester, plan)) ? outcomes : undefined;

@@ -15,9 +15,9 @@ import { writtenKeysMax } from '../protocol/limits.ts';
 import { decodeInput, encodeOutput } from './codec.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
+import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
-import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import { StallNoticePending } from './stalls.ts';
 import type { Unit } from './unit.ts';
 
@@ -38,7 +38,7 @@ export function redisExecutor(service: RequestService, environment: ExecutionEnv
       if (result instanceof StallNoticePending) return result.sent.then(execute);
       return result instanceof ListingNeeded ? withListings(units, context, result) : result;
     };
-    return mustPause(service.clock, units) ? whenScriptsMayRun(service.clock, execute) : execute();
+    return mustPause(service.clock, units) ? afterPause(service.clock, execute) : execute();
   };
 }
 
@@ -104,7 +104,7 @@ async function withListings(units: readonly Unit[], context: RunContext, first: 
     listed.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
     // A listing from memory does not yield to the event loop by itself.
     await new Promise<void>((resolve) => clock.after(0, resolve));
-    result = await whenScriptsMayRun(clock, execute);
+    result = await afterPause(clock, execute);
   }
   timer.cancel();
   return result;

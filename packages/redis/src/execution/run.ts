@@ -2,12 +2,13 @@
 import type { Clock } from '@holdfast/base';
 import { limits, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
+import { workOf } from '../commands/collections/work-limit.ts';
 import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
+import { paced } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
-import { timeScripts } from './script-pacing.ts';
 import { requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
@@ -115,7 +116,12 @@ function checkReplyBytes(sizeBytes: number, { view }: Keyspace): void {
 function executeCall(call: Call, keyspace: Keyspace, clock: Clock): Reply {
   if (keyspace.view.leader !== undefined && call.hasTooManyKeys) throw pastKeyLimit();
   try {
-    return call.mayBeSlow ? timeScripts(clock, () => call.run(keyspace)) : call.run(keyspace);
+    if (!call.mayBeSlow) return call.run(keyspace);
+    return paced(
+      clock,
+      () => call.run(keyspace),
+      () => workOf(keyspace, call).isLarge,
+    );
   } catch (error) {
     if (error instanceof ReplyError && !(error instanceof Abort)) return error;
     throw error;

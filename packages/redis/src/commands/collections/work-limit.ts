@@ -1,6 +1,6 @@
 /** Bounds what a command, transaction or script does with collections, because it blocks the node's event loop. */
 import type { Clock } from '@holdfast/base';
-import { Abort } from '../../execution/interruptions.ts';
+import { Abort, WorkTimeExceeded } from '../../execution/interruptions.ts';
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { requestStall, stallTicksMax } from '../../execution/stalls.ts';
 import type { HashEntry, ScoredMember } from '../../values/collections.ts';
@@ -16,6 +16,8 @@ const ticksMax = 6;
 const tickMsMin = 50;
 /** The clock is read after this many steps. Each KiB counts as a further step. */
 const stepsPerCheck = 128;
+const largeSteps = 4_096;
+const advice = 'and nothing was written: use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN';
 
 export class WorkLimit {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -26,6 +28,7 @@ export class WorkLimit {
   #members = 0;
   #sizeBytes = 0;
   #steps = 0;
+  #checkedSteps = 0;
   #lastMs: number | undefined;
   #elapsedMs = 0;
   #longestGapMs = 0;
@@ -43,14 +46,19 @@ export class WorkLimit {
     this.#members = 0;
     this.#sizeBytes = 0;
     this.#steps = 0;
+    this.#checkedSteps = 0;
     this.#lastMs = undefined;
     return this;
   }
 
+  /** Whether the current command has done enough work to earn a pause. */
+  get isLarge(): boolean {
+    return this.#steps >= largeSteps;
+  }
+
   /** Refuses at once if that many more members would exceed the limit. */
   expect(members: number): void {
-    if (this.#members + members > visitedMembersMax)
-      throw exceeded(`a command may read at most ${visitedMembersMax} members`);
+    if (this.#members + members > visitedMembersMax) throw pastReadLimit(`${visitedMembersMax} members`);
   }
 
   /** Counts a member that was read. Null stands for a lookup that found nothing. */
@@ -59,8 +67,7 @@ export class WorkLimit {
     this.expect(1);
     this.#members += 1;
     this.#sizeBytes += sizeBytes;
-    if (this.#sizeBytes > visitedBytesMax)
-      throw exceeded(`a command may read at most ${visitedBytesMax} bytes of members`);
+    if (this.#sizeBytes > visitedBytesMax) throw pastReadLimit(`${visitedBytesMax} bytes of members`);
     this.step(sizeBytes);
     return item;
   }
@@ -75,8 +82,8 @@ export class WorkLimit {
   /** Enforces the time limit during other work, such as lookups, comparisons and writes. */
   step(sizeBytes = 0): void {
     this.#steps += 1 + (sizeBytes >>> 10);
-    if (this.#steps < stepsPerCheck) return;
-    this.#steps = 0;
+    if (this.#steps - this.#checkedSteps < stepsPerCheck) return;
+    this.#checkedSteps = this.#steps;
     const nowMs = this.#clock.monotonicMs();
     const gapMs = nowMs - (this.#lastMs ?? nowMs);
     this.#lastMs = nowMs;
@@ -87,7 +94,8 @@ export class WorkLimit {
     if (workedMs < this.#tickMs) return;
     this.#mayStall ??= this.#requestStall();
     const limitMs = this.#tickMs * (this.#mayStall ? stallTicksMax : ticksMax);
-    if (workedMs > limitMs) throw exceeded(`work on large collections ran longer than ${limitMs} ms`);
+    if (workedMs > limitMs)
+      throw new WorkTimeExceeded(`ERR work on large collections ran longer than ${limitMs} ms, ${advice}`);
   }
 
   /** `Array.map` under the time limit. */
@@ -122,6 +130,6 @@ export function sizeOf(item: Item): number {
   return 'member' in item ? item.member.length : item.field.length + item.value.length;
 }
 
-function exceeded(problem: string): Abort {
-  return new Abort(`ERR ${problem}, and nothing was written: use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN`);
+function pastReadLimit(limit: string): Abort {
+  return new Abort(`ERR a command may read at most ${limit}, ${advice}`);
 }
