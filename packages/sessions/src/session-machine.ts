@@ -97,7 +97,7 @@ export class SessionMachine {
     const isApplying = () => this.#applier.isApplying;
     this.#flusher = new Flusher({ ...kept, store, clients, staging, isApplying });
     this.versions = versions;
-    const times = { timeMs: state.logTimeMs, earliestExpiryMs: Number.POSITIVE_INFINITY };
+    const times = { timeMs: state.logTimeMs };
     const recent = new RecentChanges(state.revision);
     this.recent = recent;
     const pages = new HiddenRecords(state, records, hashBytes);
@@ -108,7 +108,7 @@ export class SessionMachine {
     const context = { ...kept, versions, changes, staging, times, hashBytes, endedBytesMax, recent, ...trees };
     this.#context = context;
     const flush = () => this.flush();
-    const mover = new RestoreMover({ ...kept, ...this.#reading, staging, times, flush });
+    const mover = new RestoreMover({ ...kept, ...this.#reading, staging, flush });
     this.restores = new Restores(state, mover);
     this.#runner = new CommandRunner(this.#context, changes);
     this.#applier = new EntryApplier({

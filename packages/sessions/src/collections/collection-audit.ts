@@ -27,6 +27,11 @@ export class CollectionAudit {
     else if (!namesLiveCollection(data)) this.#addHead(data, collectionBytes);
   }
 
+  /** Over all parts of a consistent state, the checksums add up to 0 modulo 2^32. */
+  get checksum(): number {
+    return this.#sum >>> 0;
+  }
+
   /** After the last record. */
   problem(): string | undefined {
     if (this.#balance > 0) return `pages of collections are missing (${this.#balance})`;

@@ -6,6 +6,7 @@ import type { MachineState } from '../machine-state.ts';
 import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
+import type { Tombstones } from '../restore/tombstones.ts';
 import type { Reply } from '../types.ts';
 import type { MachineVersions } from '../versions.ts';
 import type { EntryTimes } from './entry-times.ts';
@@ -23,6 +24,7 @@ export interface Context {
   readonly recent: RecentChanges;
   /** Only for restores. */
   readonly staging: RestoreStaging;
+  readonly tombstones: Tombstones;
   readonly contents: Contents;
   readonly times: EntryTimes;
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;

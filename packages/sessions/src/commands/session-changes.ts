@@ -88,7 +88,6 @@ export class AppliedChanges implements SessionChanges {
     if (before !== undefined) tombstones.changed(before, after, timeMs, state.version);
     if (before !== undefined) state.counters.remove(before);
     state.counters.add(after);
-    if (after.expiresAt !== null && after.expiresAt < times.earliestExpiryMs) times.earliestExpiryMs = after.expiresAt;
     this.#ports.reclaimer.replaced(before, after);
     records.put(after, before);
     rosters.move(after.id, before?.user ?? null, after.user);

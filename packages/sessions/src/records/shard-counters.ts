@@ -17,6 +17,8 @@ export class ShardCounters {
   readonly #lane2: Uint32Array;
   /** Called for every record that is added (1) or removed (-1). */
   onChange: ((record: SessionHead, sign: 1 | -1) => void) | undefined;
+  /** While set, collects the IDs of changed records, including hidden ones. */
+  changedIds: Set<string> | undefined;
 
   constructor(shards: number) {
     this.shards = shards;
@@ -43,6 +45,7 @@ export class ShardCounters {
 
   #count(record: SessionHead, sign: 1 | -1): void {
     const { shard, sizeBytes, collectionBytes } = record;
+    this.changedIds?.add(record.id);
     if (!isHiddenId(record.id)) {
       this.onChange?.(record, sign);
       this.sessions[shard] = (this.sessions[shard] ?? 0) + sign;

@@ -73,7 +73,7 @@ export class Tombstones {
   }
 
   /** Of the last deletion of a session, unless it is too old. */
-  get({ id, idHash }: SessionRecord, timeMs: number): Tombstone | undefined {
+  get({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, timeMs: number): Tombstone | undefined {
     const value = this.#table.get(utf8OfId(id), idHash);
     const found = value === undefined ? undefined : decodeTombstone(value);
     return found === undefined || found.untilMs <= timeMs ? undefined : found;

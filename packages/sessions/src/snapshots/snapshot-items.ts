@@ -18,6 +18,8 @@ export const itemKinds = {
   staged: 7,
   tombstone: 8,
   entry: 9,
+  stagedSession: 10,
+  stagedRoster: 11,
 } as const;
 export const chunkBytesMax = 262_144;
 export const itemHeadBytes = 5;

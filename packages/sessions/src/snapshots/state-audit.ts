@@ -21,10 +21,22 @@ interface AuditedGeneration {
 
 /** The generations that a state has, each with a new audit. */
 export function generationsOf({ counters, restore }: MachineState): AuditedGeneration[] {
-  const audit = new StateAudit(counters, !isMoving(restore));
-  return [
-    { sessions: 'sessions', rosters: 'rosters', sessionKind: itemKinds.session, rosterKind: itemKinds.roster, audit },
-  ];
+  const live: AuditedGeneration = {
+    sessions: 'sessions',
+    rosters: 'rosters',
+    sessionKind: itemKinds.session,
+    rosterKind: itemKinds.roster,
+    audit: new StateAudit(counters, !isMoving(restore)),
+  };
+  if (!restore?.generation) return [live];
+  const staged: AuditedGeneration = {
+    sessions: 'stagedSessions',
+    rosters: 'stagedRosters',
+    sessionKind: itemKinds.stagedSession,
+    rosterKind: itemKinds.stagedRoster,
+    audit: new StateAudit(restore.generation.counters, false),
+  };
+  return [live, staged];
 }
 
 /** Compares the rows of one generation with the counters and hashes that every change has maintained. */
