@@ -43,7 +43,7 @@ export const usage = `usage: npm run bench -- [options]
                      one operation each) or both (default pipelined)
   --workloads LIST   any of store,get,mix (mix = 90 % get, 10 % store; default all)
   --realistic        instead, run the life cycle of web sessions at a fixed arrival rate
-                     (Holdfast only; defaults: 300 seconds after a warm-up of 10)
+                     (Holdfast only; defaults: 300 seconds after a warm-up of 30)
   --rate N           its requests per second (default: half of the slowest system's peak)
   --keys N           number of sessions (default 100000)
   --rounds N         measure all systems N times in turn and compare the medians (default 1)
@@ -121,7 +121,7 @@ export function parseArguments(argv: readonly string[]): Options {
     isRealistic,
     rate: rate === undefined ? undefined : integer('--rate', rate, 1, 1_000_000),
     seconds: number('--seconds', text('seconds') ?? (isRealistic ? '300' : '10'), 0.1, 3600),
-    warmUpSeconds: number('--warm-up', text('warm-up') ?? (isRealistic ? '10' : '2'), 0, 600),
+    warmUpSeconds: number('--warm-up', text('warm-up') ?? (isRealistic ? '30' : '2'), 0, 600),
     inFlight: (text('in-flight') ?? '1,16,64,256').split(',').map((part) => integer('--in-flight', part, 1, 1024)),
     modes: modesOf(text('mode') ?? 'pipelined'),
     systems,

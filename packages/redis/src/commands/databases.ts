@@ -12,6 +12,9 @@ import { allKeys, everything, keysIn, pagesOf, prefixesFor } from './key-search.
 import { audit } from './permissions.ts';
 import { scan } from './scan.ts';
 
+/** Other requests wait while one batch of a flush is applied. */
+const flushBatchKeys = 500;
+
 function keys(database: Database, args: readonly Buffer[]): Promise<Reply> {
   return allKeys(database, { ...everything, ...(args[1] !== undefined && { pattern: args[1] }) });
 }
@@ -76,8 +79,7 @@ async function flushPage(requester: Requester, items: readonly ListItem[]): Prom
   for (const item of items) {
     ids.push(item.id);
     sizeBytes += item.metadata.sizeBytes;
-    if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < limits.idsPerCommandMax && item !== items.at(-1))
-      continue;
+    if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < flushBatchKeys && item !== items.at(-1)) continue;
     try {
       await writeEffects(
         requester,
