@@ -57,6 +57,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1,
     load: async () => (await import('./copies.ts')).proveCopies,
   },
+  'old-directories': {
+    does: 'Converts and downgrades the directories of the release built in DIR on every backend, and restores its backups.',
+    passesIf: 'every session survives, although nodes are killed during a flush and during the conversion',
+    minutes: 2,
+    program: 'e2e/src/upgrade/directories.ts',
+    requires: 'DIR',
+  },
   upgrade: {
     does: 'Upgrades from the release built in DIR with a hold, rolls back, upgrades and switches, under load.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { formatBytes } from '@holdfast/base';
 import { decodeBatchHeader, RequestError } from '@holdfast/protocol';
-import { type RestoreChunk, readLogRange, restoreChunks, SessionMachine, secretParts } from '@holdfast/sessions';
+import { type RestoreChunk, readLogRange, restoreChunks, SessionMachine } from '@holdfast/sessions';
 import {
   type BackupDirectory,
   type BackupLink,
@@ -71,7 +71,7 @@ async function replay(backup: BackupDirectory, point: RestorePoint, progress: Pr
       backend: 'disk',
       directory: join(directory.path, 'engine'),
       compression: noCompression,
-      sealing: { keyring, secretParts },
+      sealing: { keyring },
     });
     opened.push(() => engine.close());
     const yieldTurn = () => new Promise<void>((resolve) => setImmediate(resolve));

@@ -146,6 +146,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/recover.ts')).recoverCommand(io),
   },
   {
+    name: 'downgrade',
+    summary: 'prepare a stopped node for the previous release',
+    elsewhere: ['rollback'],
+    load: async (io) => (await import('./commands/downgrade.ts')).downgradeCommand(io),
+  },
+  {
     name: 'import',
     summary: 'copy a running Redis into the cluster',
     elsewhere: ['migrate', 'copy', 'sync'],

@@ -7,6 +7,7 @@ export type { Overlay } from './commands/overlay.ts';
 export type { EventLogOptions, EventPageBounds } from './events/event-log.ts';
 export { shardOf } from './hash.ts';
 export { secretParts } from './legacy/row-keys.ts';
+export { hasRowLayout, readEventRows, rowSnapshot } from './legacy/row-reader.ts';
 export type { StateFacts } from './machine-state.ts';
 export { expiryAfterTouch, isLive, logicalBytes, metadataOf } from './records/session-record.ts';
 export { type RestoreChunk, restoreChunks } from './restore/restore-source.ts';

@@ -5,7 +5,6 @@ const nameOf = (key: Uint8Array) => Buffer.from(key).toString('latin1');
 
 export class TinyEngine implements Engine {
   readonly kind = 'memory';
-  readonly hidesKeys = false;
   #fail: (error: StorageError) => void = () => {};
   readonly failed = new Promise<StorageError>((resolve) => {
     this.#fail = resolve;

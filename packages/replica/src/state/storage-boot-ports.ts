@@ -23,6 +23,10 @@ export interface StorageBootPorts {
   readonly machineOptions?: Partial<SessionMachineOptions>;
   /** Replaces the storage engine, for simulation. */
   readonly openEngine?: (options: EngineOptions) => Promise<Engine>;
+  /** Aborts the conversion of an old directory. */
+  readonly signal?: AbortSignal | undefined;
+  /** For offline commands: an engine in the row layout is converted into this directory, and is itself left as it is. */
+  readonly convertInto?: string;
   readonly logKeepBytes: number;
   /**
    * Has `take` take over the state of another member, with every entry up to `indexMin`, for a node that has lost its

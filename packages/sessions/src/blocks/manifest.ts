@@ -1,5 +1,6 @@
 /**
- * The root value commits a checkpoint: `[format, machine version, machine state, next block, obsolete ranges, run sets]`.
+ * The root value commits a checkpoint: `[format, machine version, machine state, layout]`. The layout is
+ * `[next block, obsolete ranges, run sets]`, encoded as bytes so that older releases can read the format and refuse it.
  * A run set is a list of runs, a run is a list of segments, and a segment is `[its directory's block, live rows]`.
  */
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
@@ -37,7 +38,8 @@ export function readRoot(engine: Engine): Root | undefined {
   if (format !== rootFormat) {
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state has unknown format ${format}` });
   }
-  return { state: { version: fields.integer('machine version'), bytes: fields.bytes('state') }, layout: fields };
+  const state = { version: fields.integer('machine version'), bytes: fields.bytes('state') };
+  return { state, layout: new Fields(decodeArray(fields.bytes('layout'), 'the layout', packLimits), 'the layout') };
 }
 
 /** Records which segments make up the state, and deletes the blocks of all others. */
@@ -95,7 +97,7 @@ export class Manifest {
     }
     const obsolete = this.#obsolete.flatMap(({ firstBlock, lastBlock }) => [firstBlock, lastBlock]);
     const layout = sets.map(({ runs }) => runs.map((run) => run.segments.map((one) => [one.lastBlock, one.liveRows])));
-    const value = encodeArray([rootFormat, state.version, state.bytes, io.nextNumber, obsolete, layout]);
+    const value = encodeArray([rootFormat, state.version, state.bytes, encodeArray([io.nextNumber, obsolete, layout])]);
     io.add({ type: 'put', key: rootKey, value });
     await this.#deleteObsolete();
   }

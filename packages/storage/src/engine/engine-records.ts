@@ -23,7 +23,6 @@ export async function openRecords(
 
 /** Keys as they are, values with a checksum. */
 class PlainRecords implements RecordFormat {
-  readonly hidesKeys = false;
   readonly book = undefined;
   readonly #compression: Compression;
 

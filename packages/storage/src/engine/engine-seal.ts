@@ -17,7 +17,6 @@ const KEY_LENGTH_BYTES = 2;
  * back; the place of a record is the key it is stored under.
  */
 export class SealedRecords implements RecordFormat {
-  readonly hidesKeys = true;
   readonly book: EngineBook;
   readonly #secretParts: SecretParts;
   readonly #compression: Compression;

@@ -14,11 +14,6 @@ import type { StorageError } from '../errors.ts';
 export interface Engine {
   readonly kind: 'memory' | 'disk' | 'external';
   /**
-   * The secret parts of keys (see {@link KeyPart}) are not stored as they are: keys that are equal up to a secret part
-   * come in an order of this engine's own there. Else all keys come in byte order.
-   */
-  readonly hidesKeys: boolean;
-  /**
    * Resolves with what ended this engine, never otherwise: the first `ENGINE_DAMAGED` that is found (nothing read since
    * is to be trusted), or a write that failed. Another one after each `clear`.
    */

@@ -64,10 +64,6 @@ export class LevelEngine implements Engine {
     }
   }
 
-  get hidesKeys(): boolean {
-    return this.#records.hidesKeys;
-  }
-
   get(key: Uint8Array): Uint8Array | undefined {
     this.#check();
     const storedKey = this.#records.storedKey(key);
@@ -202,7 +198,7 @@ export class LevelEngine implements Engine {
       const chained = this.#database.batch();
       const { encoding } = this.#options;
       const records = this.#records;
-      const perTurn = records.hidesKeys ? SEALED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
+      const perTurn = records.book !== undefined ? SEALED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
       // A marker would make every table of blocks overlap all later ones.
       let needsMarker = !ordersBlocks;

@@ -5,8 +5,6 @@ import type { EngineBook } from './engine-book.ts';
 
 /** How a record becomes what an engine stores, and back. */
 export interface RecordFormat {
-  /** As `Engine.hidesKeys`. */
-  readonly hidesKeys: boolean;
   /** Undefined when nothing is sealed. */
   readonly book: EngineBook | undefined;
   /** Also of the bounds of a range. */
