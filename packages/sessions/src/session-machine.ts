@@ -103,7 +103,7 @@ export class SessionMachine {
     const pages = new HiddenRecords(state, records, hashBytes);
     const trees = { pages, reclaimer: new Reclaimer(pages) };
     const changes = new AppliedChanges({ ...kept, ...trees, times, recent });
-    this.#reading = { engine, hashBytes, yieldTurn, versions };
+    this.#reading = { engine, hashBytes, yieldTurn, versions, sliceBytes: options.blocks?.batchBytes };
     const endedBytesMax = limits.endedBytesPerCommandMax;
     const context = { ...kept, versions, changes, staging, times, hashBytes, endedBytesMax, recent, ...trees };
     this.#context = context;

@@ -36,6 +36,8 @@ export interface ReadingPorts {
   readonly engine: Engine;
   readonly hashBytes: HashBytes;
   readonly yieldTurn: () => Promise<void>;
+  /** The work between two yields. */
+  readonly sliceBytes?: number | undefined;
   readonly versions: MachineVersions;
 }
 
@@ -82,7 +84,7 @@ async function* readRows(
   ports: ReadingPorts,
   writer?: ItemWriter,
 ): AsyncGenerator<unknown> {
-  const pacer = new Pacer(ports.yieldTurn);
+  const pacer = new Pacer(ports.yieldTurn, ports.sliceBytes);
   const generations = generationsOf(state);
   const emit = (kind: number, write: typeof writeSessionItem, row: Row, overflow?: Uint8Array): void => {
     if (writer === undefined) return;
