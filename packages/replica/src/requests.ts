@@ -1,12 +1,4 @@
-import type {
-  ChangeCause,
-  GroupTotals,
-  LocalState,
-  ReplyTarget,
-  RequestSink,
-  SessionVisitor,
-  ViewQuery,
-} from '@holdfast/protocol';
+import type { ChangeCause, LocalState, ReplyTarget, RequestSink, ViewQuery } from '@holdfast/protocol';
 import {
   type Failure,
   isAlwaysAnswered,
@@ -16,7 +8,7 @@ import {
   type RequestIdentity,
   type StateQuery,
 } from '@holdfast/protocol';
-import { logicalBytes, type SessionMachine } from '@holdfast/sessions';
+import type { SessionMachine } from '@holdfast/sessions';
 import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import type { Proposals } from './writes/proposals.ts';
@@ -84,14 +76,8 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     return version >= versions.ofCommand(operationCodes.execute, noBody);
   }
 
-  async visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void> {
-    await this.#ports
-      .machine()
-      .count({ prefix }, nowMs, (id, head) => visit(id, logicalBytes(head), head.lastAccessedAt));
-  }
-
-  totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>> {
-    return this.#ports.queries.totals(groupOf, sweepUntilMs);
+  async visitIds(prefix: string, nowMs: number, visit: (id: string) => void): Promise<void> {
+    await this.#ports.machine().count({ prefix }, nowMs, visit);
   }
 
   causeOf(id: string, revision: number): ChangeCause | undefined {

@@ -1,11 +1,10 @@
 import { limits } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import { readRoot } from './blocks/manifest.ts';
 import { ClientTable } from './clients/client-table.ts';
-import { clientRange, keyPrefixBytes } from './engine/keys.ts';
+import { clientKeyId, clientRange, stateKey } from './engine/keys.ts';
 import { type LoadedEvents, loadEvents } from './events/event-codec.ts';
 import { decodeState, foundingState, type MachineState } from './machine-state.ts';
-import { TableStore } from './tables/table-store.ts';
+import { readRange } from './scans/range-reader.ts';
 import type { SessionMachineOptions } from './types.ts';
 
 const defaultShards = 64;
@@ -18,41 +17,31 @@ const defaultFounding = {
 /** What a machine holds in memory from its first moment on. */
 export interface Loaded {
   readonly state: MachineState;
-  readonly store: TableStore;
   readonly clients: ClientTable;
   readonly events: LoadedEvents | undefined;
 }
 
 /**
- * Loads the last checkpoint of an engine, or starts a new state if it has none.
+ * Takes up what an engine holds, or empties it for a new state.
  * @throws {RequestError} UPGRADE_REQUIRED, or CORRUPT
  */
 export async function loadMachine(engine: Engine, options: SessionMachineOptions): Promise<Loaded> {
-  const root = readRoot(engine);
-  if (root === undefined) {
+  const value = engine.get(stateKey());
+  const clients = new ClientTable();
+  if (value === undefined) {
     const { shards = defaultShards, founding = defaultFounding } = options;
     if (!Number.isInteger(shards) || shards < 1 || shards > limits.shardsMax) throw new Error(`${shards} shards`);
-    // Blocks without a root are left by an interrupted install or first checkpoint.
+    // Keys without a state are what an install left that did not come to its end.
     await engine.clear();
-    return loadSystem(foundingState(shards, founding), new TableStore(engine, shards, options));
+    return { state: foundingState(shards, founding), clients, events: undefined };
   }
-  const state = decodeState(root.state.bytes, options.versions);
-  const store = new TableStore(engine, state.counters.shards, options);
-  await store.load(root);
-  return loadSystem(state, store);
-}
-
-/** Reads the clients and events. */
-export async function loadSystem(state: MachineState, store: TableStore): Promise<Loaded> {
-  const clients = new ClientTable();
-  const system = store.tables.system.openView();
+  const state = decodeState(value, options.versions);
+  const view = engine.snapshot();
   try {
-    for await (const rows of system.scan(clientRange, store.pacer, ({ key, value }) => ({ key, value }))) {
-      for (const { key, value } of rows) clients.load(key.subarray(keyPrefixBytes), value.slice());
-    }
-    clients.sortLoaded();
-    return { state, store, clients, events: await loadEvents(system, store.pacer) };
+    for await (const { key, value: client } of readRange(view, clientRange())) clients.load(clientKeyId(key), client);
   } finally {
-    system.close();
+    await view.release();
   }
+  clients.sortLoaded();
+  return { state, clients, events: await loadEvents(engine) };
 }

@@ -250,7 +250,6 @@ function recordShown(record: ReturnType<SessionMachine['get']>) {
     dataHash,
     labelsHash,
     fieldsHash,
-    collectionBytes,
     id: name,
     shard,
     fields,

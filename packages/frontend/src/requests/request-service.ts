@@ -22,7 +22,6 @@ import {
   RequestError,
   type RequestIdentity,
   type RequestSink,
-  sessionEffect,
   type ViewQuery,
   type WireRequest,
 } from '@holdfast/protocol';
@@ -53,7 +52,6 @@ const noState: LocalState = {
   canExecute: () => false,
   submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
   visitIds: () => Promise.reject(new RequestError(starting)),
-  totals: () => Promise.reject(new RequestError(starting)),
   causeOf: () => undefined,
   committed: () => ({ index: 0, replicas: 0 }),
 };
@@ -196,7 +194,7 @@ export class RequestService {
     timeoutMs: number,
     target: ReplyTarget,
   ): void {
-    const operations = command.type === 'effects' ? command.operations.map(sessionEffect) : [];
+    const operations = command.type === 'effects' ? command.operations : [];
     const submission = new Submission(this.#recorder, principal, operationCodes[operations[0]?.type ?? 'txn'], target);
     submission.commands = command.type === 'execute' ? command.commands : operations.length;
     if (command.type === 'execute') submission.reads = command.reads;

@@ -18,7 +18,6 @@ import { effects, execute } from './internal/execute.ts';
 import { expire } from './internal/expire.ts';
 import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
-import { reclaim } from './internal/reclaim.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
 import { count } from './sessions/count.ts';
@@ -26,9 +25,7 @@ import { deleteByUser } from './sessions/delete-by-user.ts';
 import { deleteUnchanged } from './sessions/delete-unchanged.ts';
 import { get } from './sessions/get.ts';
 import { list } from './sessions/list.ts';
-import { loadMembers } from './sessions/load-members.ts';
 import { meta } from './sessions/meta.ts';
-import { readMembers } from './sessions/read-members.ts';
 import { save } from './sessions/save.ts';
 import { take } from './sessions/take.ts';
 import { touchDue } from './sessions/touch-due.ts';
@@ -44,7 +41,6 @@ export const writes = [
   deleteByUser,
   deleteUnchanged,
   txn,
-  loadMembers,
   restoreBegin,
   restoreChunk,
   restoreCommit,
@@ -60,7 +56,6 @@ const stateQueries = [
   get,
   meta,
   touchDue,
-  readMembers,
   list,
   count,
   watch,
@@ -101,7 +96,6 @@ export const systemWrites = [
   scopedDelete,
   execute,
   effects,
-  reclaim,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

@@ -1,5 +1,5 @@
 /** Measures keys before their values are requested. */
-import { type CollectionKind, limits } from '@holdfast/protocol';
+import { legacyLimits, limits } from '@holdfast/protocol';
 import type { SourceConnection } from './connection.ts';
 
 export interface SizedKey {
@@ -12,17 +12,14 @@ export interface SizedKey {
   isTooLarge: boolean;
 }
 
-const countCommands: Readonly<Record<CollectionKind, string>> = {
-  hash: 'HLEN',
-  set: 'SCARD',
-  list: 'LLEN',
-  zset: 'ZCARD',
-};
-/** Measuring every member of a large collection would block the source. */
-const samplesMax = 20_000;
+/** A collection with more distinct elements than this cannot fit into a session. */
+const elementsMax = legacyLimits.valueBytesMax / 3;
+/** Generous bounds on Redis's memory overhead, so that a collection that fits is not ruled out. */
+const elementOverheadBytes = 256;
+const allocationFactor = 4;
 
-export function isCollection(entry: SizedKey): entry is SizedKey & { readonly type: CollectionKind } {
-  return Object.hasOwn(countCommands, entry.type);
+export function isCollection({ type }: SizedKey): boolean {
+  return type === 'hash' || type === 'set';
 }
 
 export async function measureKeys(connection: SourceConnection, keys: readonly Buffer[]): Promise<SizedKey[]> {
@@ -37,19 +34,21 @@ export async function measureKeys(connection: SourceConnection, keys: readonly B
   for (const [i, entry] of others.entries()) entry.type = String(types[i]);
 
   const collections = others.filter(isCollection);
-  const counts = await connection.callAll(collections.map(({ key, type }) => [countCommands[type], key]));
+  const counts = await connection.callAll(
+    collections.map(({ key, type }) => [type === 'hash' ? 'HLEN' : 'SCARD', key]),
+  );
   for (const [i, entry] of collections.entries()) {
     entry.elements = Number(counts[i]) || 0;
-    entry.isTooLarge = entry.elements > limits.collectionMembersMax;
+    entry.isTooLarge = entry.elements > elementsMax;
   }
 
   const candidates = collections.filter(({ isTooLarge }) => !isTooLarge);
-  const usages = await connection.pipeline(
-    candidates.map(({ key }) => ['MEMORY', 'USAGE', key, 'SAMPLES', samplesMax]),
-  );
+  const usages = await connection.pipeline(candidates.map(({ key }) => ['MEMORY', 'USAGE', key, 'SAMPLES', 0]));
   for (const [i, entry] of candidates.entries()) {
     const usage = usages[i];
+    const usageMax = allocationFactor * limits.valueBytesMax + elementOverheadBytes * entry.elements;
     entry.bytes = typeof usage === 'number' ? usage : Number.POSITIVE_INFINITY;
+    entry.isTooLarge = typeof usage === 'number' && usage > usageMax;
   }
   return sized;
 }

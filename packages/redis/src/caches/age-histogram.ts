@@ -1,15 +1,8 @@
-/** Each bucket is this much wider than the previous one. */
+/** Steps by which ages grow: the end of a cache is found to some percent. */
 const growth = 1.1;
 const stepMs = 100;
 
-/** Everything from `oldestMs` on must be evicted, and `excessBytes` of what is between the two ages. */
-interface Cutoff {
-  readonly youngestMs: number;
-  readonly oldestMs: number;
-  readonly excessBytes: number;
-}
-
-/** Bytes by the time since their last use, in logarithmic buckets. */
+/** How many bytes were used how long ago, in little memory whatever there is. */
 export class AgeHistogram {
   readonly #bytes: number[] = [];
   totalBytes = 0;
@@ -20,18 +13,13 @@ export class AgeHistogram {
     this.totalBytes += sizeBytes;
   }
 
-  /** The bucket in which the most recently used `keptBytes` end. */
-  cutoff(keptBytes: number): Cutoff {
+  /** The greatest age up to which there are at most so many bytes. */
+  ageWithin(bytesMax: number): number {
     let bytes = 0;
-    let step = 0;
-    for (; step < this.#bytes.length; step += 1) {
+    for (let step = 0; step < this.#bytes.length; step += 1) {
       bytes += this.#bytes[step] ?? 0;
-      if (bytes > keptBytes) break;
+      if (bytes > bytesMax) return stepMs * (growth ** step - 1);
     }
-    return { youngestMs: startOf(step), oldestMs: startOf(step + 1), excessBytes: Math.max(0, bytes - keptBytes) };
+    return Number.POSITIVE_INFINITY;
   }
-}
-
-function startOf(step: number): number {
-  return stepMs * (growth ** step - 1);
 }

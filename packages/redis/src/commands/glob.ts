@@ -39,7 +39,7 @@ export function literalStart(pattern: Buffer): Buffer {
 }
 
 /** Takes no more steps than pattern and key are long, multiplied: only the last star is tried again. */
-export function matches(pattern: Buffer, key: Buffer, onRetry?: () => void): boolean {
+export function matches(pattern: Buffer, key: Buffer): boolean {
   let at = 0;
   let keyAt = 0;
   let starAt = -1;
@@ -55,7 +55,6 @@ export function matches(pattern: Buffer, key: Buffer, onRetry?: () => void): boo
       at = end;
       keyAt += 1;
     } else if (starAt >= 0) {
-      onRetry?.();
       at = starAt + 1;
       keyAt = ++starKeyAt;
     } else return false;

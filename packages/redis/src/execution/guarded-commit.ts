@@ -1,12 +1,5 @@
 import type { Requester } from '@holdfast/frontend';
-import {
-  checkCommand,
-  isRequestError,
-  limits,
-  type StoreSettings,
-  sessionEffect,
-  type TxnOperation,
-} from '@holdfast/protocol';
+import { checkCommand, isRequestError, limits, type StoreSettings, type TxnOperation } from '@holdfast/protocol';
 import { Abort } from './interruptions.ts';
 import type { Plan } from './plan.ts';
 
@@ -15,8 +8,7 @@ import type { Plan } from './plan.ts';
  * @throws {RequestError}
  */
 export async function commit(requester: Requester, plan: Plan): Promise<boolean> {
-  const { guards } = plan;
-  const operations = plan.operations.map(sessionEffect);
+  const { guards, operations } = plan;
   if (plan.onlyDeleted !== undefined && keyCount(plan) > limits.txnOperationsMax) {
     await requester.delete(plan.onlyDeleted);
     return true;
@@ -48,7 +40,7 @@ export function checkPlan(plan: Plan, units: number): Plan {
       `ERR nothing was written: an atomic write is limited to ${max} keys until every member of the cluster is upgraded`,
     );
   }
-  for (const operation of plan.operations) checkCommand(sessionEffect(operation));
+  for (const operation of plan.operations) checkCommand(operation);
   return plan;
 }
 

@@ -24,7 +24,6 @@ import type { ProposeOutcome } from '../writes/proposals.ts';
 import { CommitNotes } from './commit-notes.ts';
 import { DiskWatchdog } from './disk-watchdog.ts';
 import { HeartbeatPauses } from './heartbeat-pauses.ts';
-import { StallNotices } from './stall-notices.ts';
 
 /** One Raft tick, unless told otherwise; elections and heartbeats count in it. */
 const TICK_MS = 50;
@@ -76,7 +75,6 @@ export interface DriverPorts {
  */
 export class Driver {
   readonly heartbeats: HeartbeatPauses;
-  readonly stalls: StallNotices;
   readonly #ports: DriverPorts;
   #scheduled = false;
   #stopped = false;
@@ -101,7 +99,6 @@ export class Driver {
     this.#tickMs = settings.tickMs ?? TICK_MS;
     this.#tickedAtMs = clock.monotonicMs();
     this.heartbeats = new HeartbeatPauses(environment, raft, () => this.wake());
-    this.stalls = new StallNotices(raft, this.heartbeats, settings.leaseReads === true);
     this.#notes = new CommitNotes(clock, send);
     this.#watchdog = new DiskWatchdog({
       clock,
@@ -153,7 +150,6 @@ export class Driver {
           this.#hasForeignProposal = true;
         }
         raft.step(message);
-        this.stalls.receive(message);
       }
       if (from === raft.lead) clusterClock.observeLeader(times.logTimeMs);
     });
@@ -250,10 +246,9 @@ export class Driver {
     this.#input(({ environment: { clock }, raft, work, settings: { leaseReads = false } }) => {
       this.#ticker = clock.after(this.#tickMs, () => this.#tick());
       this.#watchdog.onTick();
-      const isLeaderBusy = this.stalls.tick();
       // Without ticks no election timeout runs out; what this node would say to candidates waits for the disk anyway.
       if (!(leaseReads && raft.isLeader)) {
-        if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) raft.tick();
+        if (raft.isLeader || !this.#watchdog.isHung) raft.tick();
         this.#tickedAtMs = clock.monotonicMs();
       }
       work.onTick();
@@ -302,7 +297,7 @@ export class Driver {
     for (const message of ready.messages) {
       if (message.to === APPEND_THREAD) this.#append(message);
       else if (message.to === APPLY_THREAD) this.#apply(message);
-      else outgoing.push(this.stalls.attachTo(message));
+      else outgoing.push(message);
       if (message.type === 'MsgSnap') this.#ports.work.onStateNeeded(message.to);
     }
     if (this.#hasForeignProposal) {

@@ -1,9 +1,8 @@
 /** Opening what a node keeps: log, engine, snapshot files, and the state machine that fits them. */
 import { RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
-import { hasRowLayout, SessionMachine, type SessionMachineOptions, secretParts } from '@holdfast/sessions';
+import { SessionMachine, type SessionMachineOptions, secretParts } from '@holdfast/sessions';
 import {
-  commitStagedEngine,
   dropEngineAside,
   type Engine,
   type EngineOptions,
@@ -17,11 +16,8 @@ import {
   SnapshotFiles,
   StorageError,
   setEngineAside,
-  settleStagedEngine,
-  stagedEnginePath,
 } from '@holdfast/storage';
 import { PeerMemoryFile } from '../members/peer-memory-file.ts';
-import { convertEngine } from './conversion.ts';
 import { keepFoundingState } from './founding-state.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
@@ -46,13 +42,14 @@ export interface Stored {
   readonly machine: SessionMachine;
   readonly machineOptions: SessionMachineOptions;
   readonly peerMemory: PeerMemoryFile;
-  /** The engine was found in the row layout of version 0.1.0. */
-  readonly isConverted?: boolean;
+  /**
+   * Reads all that the engine has kept over the start: records of it may be missing without a sign until this resolves.
+   * @throws {StorageError} `ENGINE_DAMAGED`
+   */
+  readonly verify: (machine: SessionMachine) => Promise<void>;
   /** Of this start. */
   readonly bootCounter: number;
 }
-
-type OpenedState = Pick<Stored, 'engine' | 'machine' | 'isConverted'>;
 
 /**
  * Makes the log of a node that has none yet. One that a start made which was cut off before it noted so is kept.
@@ -103,12 +100,13 @@ export async function openStorage(ports: StorageBootPorts, record: NodeRecord): 
       founding: base,
       ...(versions === undefined ? {} : { versions }),
       ...(sessionMemoryBytes === undefined ? {} : { memoryBytes: sessionMemoryBytes }),
-      ...ports.machineOptions,
     };
-    const state = await openState(ports, record, log, snapshotFiles, machineOptions);
+    const { engine, machine, isKept } = await openState(ports, record, log, snapshotFiles, machineOptions);
     const peerMemory = await PeerMemoryFile.open({ disk, directory: directory.path, hashBytes });
     const { bootCounter } = record;
-    return { ...state, log, snapshotFiles, machineOptions, peerMemory, bootCounter };
+    // What was put there at this start was checked on its way.
+    const verify = (current: SessionMachine) => (isKept ? current.verify() : Promise.resolve());
+    return { log, engine, snapshotFiles, machine, machineOptions, peerMemory, verify, bootCounter };
   } catch (error) {
     await log.close();
     throw error;
@@ -121,14 +119,14 @@ async function openState(
   log: Log,
   snapshotFiles: SnapshotFiles,
   options: SessionMachineOptions,
-): Promise<OpenedState> {
+): Promise<{ engine: Engine; machine: SessionMachine; isKept: boolean }> {
   const { directory, compression = noCompression, keyring, yieldTurn } = ports;
   const sealing = keyring === undefined ? undefined : { keyring, secretParts };
   const { backend } = record;
   const engineOptions = { backend, directory: directory.engineDirectory, compression, sealing, yieldTurn };
-  if (isStored(engineOptions)) await settleStagedEngine(engineOptions.directory);
   const kept = await openKept(ports, engineOptions, log, options);
-  return kept ?? rebuild(ports, engineOptions, log, snapshotFiles, options);
+  if (kept !== undefined) return { ...kept, isKept: true };
+  return { ...(await rebuild(ports, engineOptions, log, snapshotFiles, options)), isKept: false };
 }
 
 /** A new engine. The old one, of which it is not known yet whether anything can replace it, is kept aside meanwhile. */
@@ -138,13 +136,13 @@ async function rebuild(
   log: Log,
   snapshotFiles: SnapshotFiles,
   options: SessionMachineOptions,
-): Promise<OpenedState> {
+): Promise<{ engine: Engine; machine: SessionMachine }> {
   const { directory } = engineOptions;
   const isOnDisk = isStored(engineOptions);
   if (isOnDisk) await setEngineAside(directory);
   let engine: Engine | undefined;
   try {
-    engine = await (ports.openEngine ?? openEngine)(engineOptions);
+    engine = await openEngine(engineOptions);
     const machine = await fill(engine, ports, log, snapshotFiles, options);
     if (isOnDisk && isEngineAside(directory)) {
       await dropEngineAside(directory);
@@ -242,12 +240,11 @@ function coveredByLog(snapshotFiles: SnapshotFiles, log: Log): SnapshotMeta[] {
 
 /** What the last life left. Undefined when it cannot be read, or the log does not go on from there: then it is closed. */
 async function openKept(
-  ports: StorageBootPorts,
+  { directory, report = () => {} }: StorageBootPorts,
   engineOptions: EngineOptions,
   log: Log,
   options: SessionMachineOptions,
-): Promise<OpenedState | undefined> {
-  const { directory, report = () => {} } = ports;
+): Promise<{ engine: Engine; machine: SessionMachine } | undefined> {
   // Found to be damaged while it was read: it may look sound now.
   if (isStored(engineOptions) && isEngineAside(directory.engineDirectory)) {
     report('warn', 'moved the unusable storage engine aside; rebuilding it');
@@ -255,11 +252,9 @@ async function openKept(
   }
   let engine: Engine | undefined;
   try {
-    engine = await (ports.openEngine ?? openEngine)(engineOptions);
-    const isConverted = hasRowLayout(engine);
-    if (isConverted) engine = await openConverted(ports, engine, engineOptions, options);
-    const machine = await SessionMachine.open(engine, options);
-    if (isCovered(machine, log)) return { engine, machine, isConverted };
+    engine = await openEngine(engineOptions);
+    const machine = await SessionMachine.open(engine, { ...options, verifies: true });
+    if (isCovered(machine, log)) return { engine, machine };
     refuseShortLog(machine, log, directory.logDirectory);
     if (isStored(engineOptions)) {
       const { appliedIndex } = machine;
@@ -282,25 +277,6 @@ async function openKept(
   }
   await engine?.close();
   return undefined;
-}
-
-/** Converts and closes an engine in the row layout, and opens the result. */
-async function openConverted(
-  ports: StorageBootPorts,
-  source: Engine,
-  engineOptions: EngineOptions,
-  options: SessionMachineOptions,
-): Promise<Engine> {
-  const { convertInto, report } = ports;
-  const { directory } = engineOptions;
-  const target = { ...engineOptions, directory: convertInto ?? stagedEnginePath(directory) };
-  if (convertInto === undefined) report?.('warn', 'converting the storage engine from the format of version 0.1.0');
-  await convertEngine(ports, source, target, options);
-  await source.close();
-  if (convertInto !== undefined) return openEngine(target);
-  await commitStagedEngine(directory);
-  report?.('warn', 'converted the storage engine; to return to version 0.1.0, first run holdfast downgrade');
-  return openEngine(engineOptions);
 }
 
 /**

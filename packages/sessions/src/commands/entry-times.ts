@@ -2,4 +2,6 @@
 export interface EntryTimes {
   /** Of the entry. */
   timeMs: number;
+  /** The earliest expiry that was set since it was last looked at. */
+  earliestExpiryMs: number;
 }

@@ -2,7 +2,7 @@
 
 import type { ExpireCommand, RequestOf, SystemAnswers } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
+import { expiryAfterTouch, expiryFrom, isLive, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, notFound } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
@@ -10,8 +10,7 @@ import { allChanged } from './field-revisions.ts';
 import { revise } from './session-changes.ts';
 import { makeRoom } from './user-commands.ts';
 
-/** @param collectionBytes if the data is the head of a collection, its size */
-export function runStore(context: Context, command: RequestOf<'store'>, collectionBytes = 0): Reply {
+export function runStore(context: Context, command: RequestOf<'store'>): Reply {
   const { state, changes } = context;
   const { timeMs } = context.times;
   const { id, ifRevision } = command;
@@ -35,7 +34,6 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
     shard: idHash % state.counters.shards,
     data,
     sizeBytes: data.length,
-    collectionBytes,
     createdAt,
     lastAccessedAt: Math.max(live?.lastAccessedAt ?? 0, timeMs),
     expiresAt: keepsLabels ? live.expiresAt : expiryFrom(timeMs, ttlMs, createdAt, lifetimeMs),
@@ -82,7 +80,7 @@ export function runExpire({ state, changes, times, endedBytesMax }: Context, com
     if (record === undefined || isLive(record, times.timeMs)) return 0;
     changes.remove(record);
     removed += 1;
-    return logicalBytes(record);
+    return record.sizeBytes;
   });
   state.expiredTotal += removed;
   const removedSinceLastCleanup = state.expiredTotal - state.expiredAtCleanup;

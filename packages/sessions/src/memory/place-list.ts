@@ -1,4 +1,3 @@
-import { invariant } from '../invariant.ts';
 import type { Place } from './heap.ts';
 
 const placesMin = 32;
@@ -34,7 +33,6 @@ export class PlaceList {
   }
 
   set(position: number, place: Place): void {
-    invariant(position < this.#length, 'a position lies within its list');
     this.#places[position] = place;
   }
 

@@ -25,7 +25,7 @@ export const redisBugs: readonly PlantedBug[] = [
     this.#queue.push(unit);`,
       },
     ],
-    options: { workload: 'strings', faults: ['delay'] },
+    options: { redis: true, faults: ['delay'] },
     foundBy,
   },
   {
@@ -44,7 +44,7 @@ export const redisBugs: readonly PlantedBug[] = [
     };`,
       },
     ],
-    options: { workload: 'strings', faults: [] },
+    options: { redis: true, faults: [] },
     foundBy,
   },
   {
@@ -58,7 +58,7 @@ export const redisBugs: readonly PlantedBug[] = [
         replace: 'replaced.push({ identity: undefined,',
       },
     ],
-    options: { workload: 'strings', faults: ['loss', 'kill', 'transfer'] },
+    options: { redis: true, faults: ['loss', 'kill', 'transfer'] },
     foundBy,
   },
   {
@@ -79,7 +79,7 @@ export const redisBugs: readonly PlantedBug[] = [
       },
       noRevisionCheck,
     ],
-    options: { workload: 'strings', faults: ['isolation', 'pause', 'transfer'] },
+    options: { redis: true, faults: ['isolation', 'pause', 'transfer'] },
     foundBy,
   },
   {
@@ -94,7 +94,7 @@ export const redisBugs: readonly PlantedBug[] = [
       },
     ],
     patches: [noRevisionCheck],
-    options: { workload: 'strings', faults: ['duplication', 'delay', 'transfer'] },
+    options: { redis: true, faults: ['duplication', 'delay', 'transfer'] },
     foundBy,
   },
 ];

@@ -17,15 +17,11 @@ export class SimulatedListener {
   readonly #life: Life;
   #port: RedisPort | undefined;
 
-  constructor(environment: Environment, life: Life, collectionPageBytes: number) {
+  constructor(environment: Environment, life: Life) {
     this.#environment = environment;
     this.#life = life;
     this.requests = new RequestService({ ...environment, meter: environment.meters.requests, log: environment.report });
-    this.executor = redisExecutor(this.requests, {
-      random: environment.random,
-      subscriberCount: () => 0,
-      collectionPageBytes,
-    });
+    this.executor = redisExecutor(this.requests, { random: environment.random, subscriberCount: () => 0 });
   }
 
   attach(replica: Replica): void {

@@ -32,11 +32,9 @@ export class FieldReader {
     this.#at += sizeBytes;
   }
 
-  /** A length-prefixed string. */
-  bytes(): Uint8Array {
-    const length = this.number();
-    this.skip(length);
-    return this.#bytes.subarray(this.#at - length, this.#at);
+  /** A length, and so many bytes. */
+  skipText(): void {
+    this.skip(this.number());
   }
 }
 
