@@ -12,6 +12,10 @@ export interface Options {
   readonly modes: readonly Mode[];
   readonly systems: readonly SystemName[];
   readonly workloads: readonly Workload[];
+  /** Measures the realistic workload instead of `workloads`. */
+  readonly isRealistic: boolean;
+  /** Its requests per second. */
+  readonly rate: number | undefined;
   /** Sessions loaded before gets, and the ids stores are spread over. */
   readonly keys: number;
   /** How often all systems are measured, in turn. */
@@ -38,6 +42,9 @@ export const usage = `usage: npm run bench -- [options]
   --mode M           pipelined (one client process), separate (64 clients in 4 processes,
                      one operation each) or both (default pipelined)
   --workloads LIST   any of store,get,mix (mix = 90 % get, 10 % store; default all)
+  --realistic        instead, run the life cycle of web sessions at a fixed arrival rate
+                     (Holdfast only; defaults: 300 seconds after a warm-up of 30)
+  --rate N           its requests per second (default: half of the slowest system's peak)
   --keys N           number of sessions (default 100000)
   --rounds N         measure all systems N times in turn and compare the medians (default 1)
   --in-turns         run all systems of a round together, alternating the load every second
@@ -64,6 +71,8 @@ export function parseArguments(argv: readonly string[]): Options {
         'in-flight': { type: 'string' },
         mode: { type: 'string' },
         workloads: { type: 'string' },
+        realistic: { type: 'boolean' },
+        rate: { type: 'string' },
         keys: { type: 'string' },
         rounds: { type: 'string' },
         'in-turns': { type: 'boolean' },
@@ -98,12 +107,24 @@ export function parseArguments(argv: readonly string[]): Options {
     ...(beside === undefined ? [] : (['other'] as const)),
     ...(values.peers === true ? peerNames : []),
   ];
+  const systems =
+    text('systems') === undefined ? defaultSystems : names('--systems', text('systems') ?? '', systemNames);
+  const isRealistic = values.realistic === true;
+  const rate = text('rate');
+  if (rate !== undefined && !isRealistic) throw new UsageError('--rate needs --realistic');
+  if (isRealistic) {
+    const option = ['in-flight', 'mode', 'workloads', 'in-turns'].find((name) => values[name] !== undefined);
+    if (option !== undefined) throw new UsageError(`--realistic and --${option} are mutually exclusive`);
+    if (peerNames.some((name) => systems.includes(name))) throw new UsageError('--realistic runs only on Holdfast');
+  }
   return {
-    seconds: number('--seconds', text('seconds') ?? '10', 0.1, 3600),
-    warmUpSeconds: number('--warm-up', text('warm-up') ?? '2', 0, 600),
+    isRealistic,
+    rate: rate === undefined ? undefined : integer('--rate', rate, 1, 1_000_000),
+    seconds: number('--seconds', text('seconds') ?? (isRealistic ? '300' : '10'), 0.1, 3600),
+    warmUpSeconds: number('--warm-up', text('warm-up') ?? (isRealistic ? '30' : '2'), 0, 600),
     inFlight: (text('in-flight') ?? '1,16,64,256').split(',').map((part) => integer('--in-flight', part, 1, 1024)),
     modes: modesOf(text('mode') ?? 'pipelined'),
-    systems: text('systems') === undefined ? defaultSystems : names('--systems', text('systems') ?? '', systemNames),
+    systems,
     workloads: names('--workloads', text('workloads') ?? workloads.join(','), workloads),
     keys: integer('--keys', text('keys') ?? '100000', 1, 10_000_000),
     rounds: integer('--rounds', text('rounds') ?? '1', 1, 100),
@@ -135,13 +156,13 @@ function number(option: string, value: string, min: number, max: number): number
   return parsed;
 }
 
-function integer(option: string, value: string, min: number, max: number): number {
+export function integer(option: string, value: string, min: number, max: number): number {
   const parsed = number(option, value, min, max);
   if (!Number.isInteger(parsed)) throw new UsageError(`${option} takes whole numbers, not "${value}"`);
   return parsed;
 }
 
-function names<T extends string>(option: string, value: string, known: readonly T[]): readonly T[] {
+export function names<T extends string>(option: string, value: string, known: readonly T[]): readonly T[] {
   return value.split(',').map((part) => {
     const found = known.find((name) => name === part);
     if (found === undefined) throw new UsageError(`${option} takes ${known.join(', ')}, not "${part}"`);

@@ -1,9 +1,12 @@
 /** A client process: connects, then runs what the parent orders. Talks to the parent over the IPC channel. */
 import { loadAll, runClosedLoop } from './closed-loop.ts';
 import type { Answer, Driver, Order, RunReport, SystemName } from './model.ts';
+import { runArrivals } from './realistic/arrivals.ts';
+import { Visitors } from './realistic/visitors.ts';
 import { idsOf } from './workload.ts';
 
 const drivers: Driver[] = [];
+let visitors: Visitors | undefined;
 let ids: string[] = [];
 
 /** Only the driver in use is loaded. */
@@ -42,6 +45,15 @@ async function carryOut(order: Order): Promise<RunReport | undefined> {
     }
     case 'run':
       return runClosedLoop(drivers, order, idsFor(order.keys));
+    case 'load-visitors': {
+      const { Client } = await import('@holdfast/client');
+      visitors = new Visitors(new Client({ nodes: [order.address], timeoutMs: 60_000 }), order.keys);
+      await visitors.load(order.inFlight);
+      return undefined;
+    }
+    case 'run-visitors':
+      if (visitors === undefined) throw new Error('no visitors were loaded');
+      return runArrivals(visitors.request.bind(visitors), order);
     case 'close':
       await Promise.allSettled(drivers.map((driver) => driver.close()));
       return undefined;

@@ -13,8 +13,24 @@ export function cpuUsOf(processIds: readonly number[]): number | undefined {
   }
 }
 
-/** utime + stime of one /proc/PID/stat line. The program's name may hold spaces and brackets: count from the last `)`. */
+/** CPU time in microseconds of all descendants of this process so far, given the children that still run. */
+export function descendantsCpuUs(runningIds: readonly number[]): number {
+  let ticks = 0;
+  for (const id of [process.pid, ...runningIds]) {
+    const fields = fieldsOf(readFileSync(`/proc/${id}/stat`, 'utf8'));
+    // cutime and cstime: children that have exited.
+    ticks += Number(fields[13]) + Number(fields[14]);
+  }
+  return ticks * tickUs + (cpuUsOf(runningIds) ?? Number.NaN);
+}
+
+/** utime + stime of one /proc/PID/stat line. */
 export function ticksOf(stat: string): number {
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const fields = fieldsOf(stat);
   return Number(fields[11]) + Number(fields[12]);
+}
+
+/** The fields after the program's name, which may contain spaces and parentheses. */
+function fieldsOf(stat: string): string[] {
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }

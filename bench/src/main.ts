@@ -1,14 +1,14 @@
 /** `npm run bench`: a real three-node cluster, measured beside the peers that are installed. */
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { cpus, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Options, parseArguments, UsageError, usage } from './arguments.ts';
 import { buildClient } from './client-pool.ts';
 import { measureSystem } from './measure.ts';
 import type { Measurement, SystemName } from './model.ts';
 import { findProgram, Scene } from './processes.ts';
-import { mediansOf, ratioLine, ratiosOf, tableHead, tableRow } from './report.ts';
+import { measureRealistic } from './realistic/measure.ts';
+import { machineLine, mediansOf, ratioLine, ratiosOf, tableHead, tableRow } from './report.ts';
 import type { System } from './systems/system.ts';
 import { type Contender, measureInTurns } from './turns.ts';
 
@@ -77,7 +77,8 @@ async function measure(contenders: readonly Contender[], options: Options): Prom
     measurements.push(measurement);
     print(tableRow(measurement));
   };
-  if (options.inTurns) for await (const measurement of measureInTurns(contenders, options)) note(measurement);
+  if (options.isRealistic) for (const contender of contenders) note(await measureRealistic(contender, options));
+  else if (options.inTurns) for await (const measurement of measureInTurns(contenders, options)) note(measurement);
   else
     for (const { system, scene, clientFile } of contenders)
       await measureSystem(system, scene, options, clientFile, note);
@@ -90,24 +91,34 @@ async function main(): Promise<number> {
     process.stdout.write(usage);
     return 0;
   }
-  const machine = `${cpus().length} x ${cpus()[0]?.model ?? 'CPU'}, ${(totalmem() / 2 ** 30).toFixed(0)} GiB, Node ${process.version}`;
+  const machine = machineLine();
   print(`${machine}; ${options.keys} sessions of 36-byte ids and 512-byte values`);
   print(`warm-up ${options.warmUpSeconds} s, then ${options.seconds} s each; servers and clients share this machine`);
   print(tableHead);
   const measurements: Measurement[] = [];
   const failures: { readonly system: SystemName; readonly problem: string }[] = [];
-  // In turn, not one after the other: the speed of a shared machine changes within minutes.
-  for (let round = 1; round <= options.rounds; round += 1) {
-    if (options.rounds > 1) print(`round ${round} of ${options.rounds}`);
+  const measureAll = async (rate: number | undefined): Promise<void> => {
     for (const names of options.inTurns ? [options.systems] : options.systems.map((name) => [name])) {
       try {
-        measurements.push(...(await run(names, options)));
+        measurements.push(...(await run(names, { ...options, rate })));
       } catch (error) {
         const problem = error instanceof Error ? error.message : String(error);
         for (const system of names) failures.push({ system, problem });
         process.stderr.write(`error: ${names.join(', ')}: ${problem}\n`);
       }
     }
+  };
+  let { rate } = options;
+  if (options.isRealistic && rate === undefined) {
+    await measureAll(undefined);
+    if (failures.length > 0) return 1;
+    rate = Math.ceil(Math.min(...measurements.map(({ operationsPerSecond }) => operationsPerSecond)) / 2);
+    print(`half of the lowest peak: ${rate} requests per second`);
+  }
+  // Systems alternate, because the speed of a shared machine changes within minutes.
+  for (let round = 1; round <= options.rounds; round += 1) {
+    if (options.rounds > 1) print(`round ${round} of ${options.rounds}`);
+    await measureAll(rate);
   }
   const medians = mediansOf(measurements);
   if (options.rounds > 1) {

@@ -111,6 +111,7 @@ export function summarise(reports: readonly RunReport[], frame: Frame): Measurem
     p50Ms: histogram.percentileUs(0.5) / 1000,
     p99Ms: histogram.percentileUs(0.99) / 1000,
     p999Ms: histogram.percentileUs(0.999) / 1000,
+    maxMs: histogram.percentileUs(1) / 1000,
     errors: reports.reduce((sum, report) => sum + report.errors, 0),
     firstError: reports.find(({ firstError }) => firstError !== undefined)?.firstError,
     serverCpuUs: operations === 0 ? 0 : frame.serverCpuUs / operations,

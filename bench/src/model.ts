@@ -30,7 +30,16 @@ export type Order =
   | { readonly type: 'connect'; readonly system: SystemName; readonly addresses: readonly (readonly string[])[] }
   | { readonly type: 'load'; readonly keys: number; readonly inFlight: number }
   | ({ readonly type: 'run' } & RunOrder)
+  | { readonly type: 'load-visitors'; readonly address: string; readonly keys: number; readonly inFlight: number }
+  | ({ readonly type: 'run-visitors' } & Arrivals)
   | { readonly type: 'close' };
+
+export interface Arrivals {
+  /** Undefined: as fast as `inFlightMax` allows. */
+  readonly perSecond: number | undefined;
+  readonly seconds: number;
+  readonly inFlightMax: number;
+}
 
 export interface RunOrder {
   readonly workload: Workload;
@@ -61,15 +70,16 @@ export type Answer =
 /** One line of the result table. */
 export interface Measurement {
   readonly system: SystemName;
-  readonly mode: Mode;
-  readonly workload: Workload;
-  /** Operations in flight in all. */
+  readonly mode: Mode | 'open-loop';
+  readonly workload: Workload | 'realistic';
+  /** Operations in flight over all clients; in an open loop, their limit. */
   readonly inFlight: number;
   readonly seconds: number;
   readonly operationsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly p999Ms: number;
+  readonly maxMs: number;
   readonly errors: number;
   readonly firstError: string | undefined;
   /** CPU of all server processes, per operation. */

@@ -1,4 +1,5 @@
 /** Prints measurements and ratios. */
+import { cpus, totalmem } from 'node:os';
 import type { Measurement, SystemName } from './model.ts';
 
 const columns = [
@@ -10,10 +11,11 @@ const columns = [
   'p50 ms',
   'p99 ms',
   'p99.9 ms',
+  'max ms',
   'server µs/op',
   'client µs/op',
 ];
-const widths = [9, 10, 9, 9, 9, 9, 9, 9, 13, 13];
+const widths = [9, 10, 9, 9, 9, 9, 9, 9, 9, 13, 13];
 
 export const tableHead = row(columns);
 
@@ -28,6 +30,7 @@ export function tableRow(measurement: Measurement): string {
     p50Ms.toFixed(2),
     p99Ms.toFixed(2),
     p999Ms.toFixed(2),
+    measurement.maxMs.toFixed(0),
     measurement.serverCpuUs.toFixed(1),
     measurement.clientCpuUs.toFixed(1),
   ]);
@@ -41,7 +44,7 @@ function row(cells: readonly string[]): string {
     .join(' ');
 }
 
-const figureNames = ['operationsPerSecond', 'p50Ms', 'p99Ms', 'p999Ms', 'serverCpuUs', 'clientCpuUs'] as const;
+const figureNames = ['operationsPerSecond', 'p50Ms', 'p99Ms', 'p999Ms', 'maxMs', 'serverCpuUs', 'clientCpuUs'] as const;
 
 /** Of each system and point, the median of each figure over the rounds (the lower one of two). */
 export function mediansOf(measurements: readonly Measurement[]): Measurement[] {
@@ -106,4 +109,9 @@ export function ratioLine(ratio: Ratio): string {
   // CPU comes first: drivers share the cores with the servers, so a slow driver lowers a peer's throughput.
   const figures = `${serverCpu.toFixed(2)} x server CPU, ${throughput.toFixed(2)} x ops/s, ${p99.toFixed(2)} x p99, ${p999.toFixed(2)} x p99.9`;
   return `holdfast / ${peer.padEnd(5)} ${mode.padEnd(10)} ${workload.padEnd(6)} ${`${inFlight}`.padStart(4)}   ${figures}`;
+}
+
+export function machineLine(): string {
+  const memory = `${(totalmem() / 2 ** 30).toFixed(0)} GiB`;
+  return `${cpus().length} x ${cpus()[0]?.model ?? 'CPU'}, ${memory}, Node ${process.version}`;
 }

@@ -3,7 +3,14 @@ import type { Options } from './arguments.ts';
 import type { ClientPool } from './client-pool.ts';
 import { cpuUsOf } from './cpu.ts';
 import { connectPool, loadInFlight, summarise } from './measure.ts';
-import { type Measurement, type RunReport, separateClients, separateProcesses } from './model.ts';
+import {
+  type Measurement,
+  type Mode,
+  type RunReport,
+  separateClients,
+  separateProcesses,
+  type Workload,
+} from './model.ts';
 import type { Scene } from './processes.ts';
 import type { RunningSystem } from './systems/system.ts';
 
@@ -14,7 +21,7 @@ export interface Contender {
 }
 
 type Connected = Contender & { readonly pool: ClientPool };
-type Point = Pick<Measurement, 'mode' | 'workload' | 'inFlight'>;
+type Point = { readonly mode: Mode; readonly workload: Workload; readonly inFlight: number };
 
 export async function* measureInTurns(contenders: readonly Contender[], options: Options): AsyncGenerator<Measurement> {
   for (const mode of options.modes) {

@@ -48,7 +48,7 @@ export class Choice {
 }
 
 /** A bijective scramble of 32 bits. */
-function mix(value: number): number {
+export function mix(value: number): number {
   let word = value >>> 0;
   word = Math.imul(word ^ (word >>> 16), 0x21f0aaad);
   word = Math.imul(word ^ (word >>> 15), 0x735a2d97);

@@ -32,6 +32,8 @@ describe('benchmark arguments', () => {
     ['an empty number', ['--seconds', '']],
     ['zero in flight', ['--in-flight', '0,1']],
     ['a fraction in flight', ['--in-flight', '1.5']],
+    ['a rate for a closed loop', ['--rate', '100']],
+    ['the realistic workload on a peer', ['--realistic', '--peers']],
     ['an unknown mode', ['--mode', 'fast']],
     ['an unknown system', ['--systems', 'mysql']],
     ['two ways to choose systems', ['--peers', '--systems', 'etcd']],

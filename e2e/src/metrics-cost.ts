@@ -101,7 +101,7 @@ export async function costOfMeters(rounds: number, print: (line: string) => void
 class Contender implements AsyncDisposable {
   readonly #scene: Scene;
   readonly #system: RunningSystem;
-  readonly #costsUs = new Map<Workload, number[]>();
+  readonly #costsUs = new Map<string, number[]>();
 
   private constructor(scene: Scene, system: RunningSystem) {
     this.#scene = scene;

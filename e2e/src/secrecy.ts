@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
+import { addToCollections } from '../../packages/redis/test/sample-collections.ts';
 import { AcknowledgedWriter, missingSessions } from './acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from './cluster-process.ts';
 import { grep } from './grep.ts';
+import { addNode, type RedisNode, redisOf } from './large-data/samples.ts';
 
 /** Sessions that are searched for. */
 const KNOWN = 200;
@@ -73,7 +75,8 @@ export async function secrecy(filling: number, report: (search: Search) => void)
     const keyFile = join(directory, 'keys');
     const oldId = await makeKey('create', keyFile);
     const flags = ['--log-keep-size', '1M', '--encryption-key-file', keyFile];
-    await using cluster = await ClusterProcess.start(1, flags, directory);
+    await using cluster = await ClusterProcess.start(0, [], directory);
+    await storeCollections(await addNode(cluster, flags), known);
     for (const backend of ['memory', external]) await cluster.add([...flags, '--backend', backend]);
     const [first] = cluster.nodes;
     const node = first?.address ?? '';
@@ -184,6 +187,14 @@ async function store(client: Client, known: readonly Known[]): Promise<void> {
   await Promise.all(taken.map(({ id }) => client.take(id)));
   await storeAll([...deleted, ...taken]);
   await Promise.all(patched.map(({ id, secret }) => client.patch(id, { set: { again: secret } })));
+}
+
+/** The values again, as members of collections that fit in one record and of those that need pages. */
+async function storeCollections(node: RedisNode, known: readonly Known[]): Promise<void> {
+  using redis = redisOf(node);
+  const members = known.map(({ secret }) => secret);
+  await addToCollections(redis, 'small:', members.slice(0, 3));
+  await addToCollections(redis, 'large:', [...members, members.join()]);
 }
 
 async function fill(client: Client, count: number): Promise<void> {

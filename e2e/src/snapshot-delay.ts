@@ -19,6 +19,8 @@ export interface SnapshotDelayReport {
   readonly during: Delays;
   readonly isLeaderSame: boolean;
   readonly counted: number;
+  /** All four nodes have the same state hashes. */
+  readonly isEqual: boolean;
 }
 
 /** Joins a fourth node to three that hold `sessions`, which takes a snapshot, while stores and reads go on. */
@@ -39,7 +41,15 @@ export async function snapshotDelay(sessions: number, sizeBytes: number): Promis
   const fourth = cluster.nodes.at(-1);
   await using atFourth = new Client({ nodes: [fourth?.address ?? ''], timeoutMs: 60_000 });
   const isLeaderSame = leader !== undefined && (await cluster.leader()) === leader;
-  return { joinedInMs, before, during, isLeaderSame, counted: await atFourth.count() };
+  const { equal, nodes } = await atFourth.check();
+  return {
+    joinedInMs,
+    before,
+    during,
+    isLeaderSame,
+    isEqual: equal && nodes.length === 4,
+    counted: await atFourth.count(),
+  };
 }
 
 async function delaysDuring(nodes: readonly NodeProcess[], work: () => Promise<void>): Promise<Delays> {

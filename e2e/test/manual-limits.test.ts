@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { legacyLimits, limits } from '../../packages/protocol/src/index.ts';
 import {
+  changedMembersMax,
   keyBytesMax,
   messageBytesMax,
   requestBytesMax,
@@ -26,13 +27,13 @@ function constant(module: string, name: string): number {
 }
 
 function limitsInCode(): Record<string, string> {
-  const luaMs = (ticks: string) =>
-    constant('redis/lua/time-limit', ticks) * constant('redis/lua/time-limit', 'defaultTickMs');
+  const luaMs = (file: string, ticks: string) =>
+    constant(file, ticks) * constant('redis/lua/time-limit', 'defaultTickMs');
   const tokens = 'protocol/operations/cluster/tokens';
   return {
     'Session ID': size(limits.idBytesMax),
     'ID with a user, or regenerated': size(limits.userSessionIdBytesMax),
-    'Value, including a whole hash or set': size(limits.valueBytesMax),
+    'Value or member': size(limits.valueBytesMax),
     [`Fields or members of a value over ${size(legacyLimits.valueBytesMax)}`]: count(limits.largeValueMembersMax),
     'Items in a value, at all levels': count(limits.valueItemsMax),
     'Nesting, client': count(limits.valueLevelsMax),
@@ -58,8 +59,11 @@ function limitsInCode(): Record<string, string> {
     Reply: size(constant('redis/protocol/reply-writer', 'replyBytesMax')),
     'Pub/sub message': size(messageBytesMax),
     'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
-    'Lua execution': `${luaMs('baseTicks')} to ${luaMs('ticksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
+    'Lua execution': `${luaMs('redis/lua/time-limit', 'baseTicks')} to ${luaMs('redis/execution/stalls', 'stallTicksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
     'Keys changed by one atomic write': count(writtenKeysMax),
+    'Members changed by one atomic write': count(changedMembersMax),
+    'Members of a collection': count(limits.collectionMembersMax),
+    'Size of a collection': size(limits.collectionBytesMax),
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
     'Connections per node': [
       `${count(constant('node/clients/client-handler', 'connectionsMax'))} native`,

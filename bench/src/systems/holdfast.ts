@@ -10,7 +10,7 @@ export function commandIn(clone: string): string {
   return join(clone, 'packages', 'cli', 'bin', 'holdfast.js');
 }
 
-const command = commandIn(join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..'));
+export const command = commandIn(join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..'));
 
 /**
  * @param flagsOf further flags of every node, given a directory that goes with them

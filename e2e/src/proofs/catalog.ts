@@ -57,6 +57,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1,
     load: async () => (await import('./copies.ts')).proveCopies,
   },
+  'old-directories': {
+    does: 'Converts and downgrades the directories of the release built in DIR on every backend, and restores its backups.',
+    passesIf: 'every session survives, although nodes are killed during a flush and during the conversion',
+    minutes: 2,
+    program: 'e2e/src/upgrade/directories.ts',
+    requires: 'DIR',
+  },
   upgrade: {
     does: 'Upgrades from the release built in DIR with a hold, rolls back, upgrades and switches, under load.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
@@ -64,16 +71,9 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/upgrade/main.ts',
     requires: 'DIR',
   },
-  join: {
-    does: 'Adds a fourth node from a snapshot of SIZE sessions.',
-    passesIf: 'all nodes have every session and equal hashes',
-    minutes: 1,
-    size: 50_000,
-    load: async () => (await import('./join.ts')).proveJoin,
-  },
   snapshot: {
     does: 'Adds a node from a snapshot of SIZE sessions, under load.',
-    passesIf: 'the leader does not change and no request takes 500 ms',
+    passesIf: 'all nodes have equal hashes, the leader does not change and no request takes 500 ms',
     minutes: 2,
     size: 200_000,
     load: async () => (await import('./snapshot.ts')).proveSnapshot,
@@ -91,13 +91,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 15,
     size: 1_000_000,
     load: async () => (await import('./growth.ts')).proveGrowth,
-  },
-  million: {
-    does: 'Times the restart of one node with SIZE sessions, after a kill and after a clean stop.',
-    passesIf: 'every session is present',
-    minutes: 3,
-    size: 1_000_000,
-    load: async () => (await import('./million.ts')).proveMillion,
   },
   increments: {
     does: 'Increments 10 counters from 16 workers while the leader is killed SIZE times.',
@@ -147,13 +140,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 2,
     size: 5_000,
     load: async () => (await import('./backup.ts')).proveBackup,
-  },
-  restore: {
-    does: 'Restores a backup of SIZE sessions of 1 KiB into an empty node.',
-    passesIf: 'the command exits with 0 and every session is counted',
-    minutes: 4,
-    size: 1_000_000,
-    load: async () => (await import('./restore.ts')).proveRestore,
   },
   secrecy: {
     does: 'Searches the files of encrypted nodes for SIZE sessions, and rotates the key under load.',
@@ -227,10 +213,31 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   },
   'redis-scripts': {
     does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
-    passesIf: 'every script is aborted, nothing is written, and no election occurs',
+    passesIf: 'they are aborted and write nothing, a slow script of 10,000 writes succeeds, and no election occurs',
     minutes: 1,
     size: 3,
     load: async () => (await import('./redis-scripts.ts')).proveRedisScripts,
+  },
+  'redis-libraries': {
+    does: 'Runs session, lock and rate limit libraries while the leader is killed SIZE times. Lists the Debian packages it needs.',
+    passesIf: 'no session is lost, no lock has too many holders, and no limit is exceeded',
+    minutes: 1,
+    size: 3,
+    load: async () => (await import('./redis-libraries.ts')).proveRedisLibraries,
+  },
+  'spring-session': {
+    does: "Replays Spring Session's indexed repository with SIZE users at 500 requests a second.",
+    passesIf: 'the median round trip takes at most 5 times that of SET at the same command rate',
+    minutes: 2,
+    size: 50_000,
+    load: async () => (await import('./spring-session.ts')).proveSpringSession,
+  },
+  'large-collections': {
+    does: 'Adds, reads and removes one member among SIZE and among 100, for each type. Prints memory beside Redis.',
+    passesIf: 'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms',
+    minutes: 2,
+    size: 1_000_000,
+    load: async () => (await import('./large-collections.ts')).proveLargeCollections,
   },
   'power-cuts': {
     does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',

@@ -9,9 +9,14 @@ const endless = [
   'local s = "x" while true do s = s .. s end',
   'local t = {} while true do t = {t} end',
   'local t = {} t[1], t[2] = t, t return t',
-  'while true do redis.pcall("set", math.random(), 1) end',
 ];
+const endlessWrites = 'while true do redis.pcall("set", math.random(), 1) end';
 const slow = 'local start = os.clock() while os.clock() - start < 0.1 do end';
+/** Takes at least 1.2 s, as on a slow machine. That is longer than any election timeout. */
+const bulk = `for i = 1, 10000 do
+  redis.call('set', 'script:' .. i, i)
+  while os.clock() < i * 0.00012 do end
+end`;
 
 export async function proveRedisScripts(rounds: number): Promise<boolean> {
   await using cluster = await ClusterProcess.start(0);
@@ -30,8 +35,10 @@ export async function proveRedisScripts(rounds: number): Promise<boolean> {
   const replies: string[] = [];
   for (let round = 0; round < rounds; round += 1) {
     // All are executed by the first node, which leads.
-    for (const script of endless) {
-      const burst = ['EVAL_RO', 'EVAL_RO', 'EVAL', 'EVAL'].map((command, i) =>
+    for (const script of [...endless, endlessWrites]) {
+      // A script that calls many commands can take half of the request timeout, so a second one would time out.
+      const commands = script === endlessWrites ? ['EVAL_RO', 'EVAL'] : ['EVAL_RO', 'EVAL_RO', 'EVAL', 'EVAL'];
+      const burst = commands.map((command, i) =>
         through(Math.max(0, i - 1), (redis) => redis.call(command, script, 0)).then(String, String),
       );
       replies.push(...(await Promise.all(burst)));
@@ -41,8 +48,14 @@ export async function proveRedisScripts(rounds: number): Promise<boolean> {
   }
   const unexpected = replies.filter((reply) => !/wrote nothing/.test(reply));
   const keys = await through(2, (redis) => redis.eval('return redis.call("dbsize")', 0));
+  const bulkKeys = await through(1, async (redis) => {
+    await redis.eval(bulk, 0);
+    await redis.multi(Array.from({ length: 10_000 }, (_, i) => ['set', `multi:${i}`, i])).exec();
+    return redis.dbsize();
+  });
+  print(`a slow script and a transaction wrote ${bulkKeys} of 20000 keys`);
   const after = await term();
   for (const reply of unexpected) print(`unexpected reply: ${reply}`);
   print(`${replies.length - unexpected.length} aborted; ${keys} keys written; term ${before} before, ${after} after`);
-  return unexpected.length === 0 && keys === 0 && before > 0 && after === before;
+  return unexpected.length === 0 && keys === 0 && bulkKeys === 20_000 && before > 0 && after === before;
 }

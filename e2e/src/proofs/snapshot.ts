@@ -5,7 +5,7 @@ import { print, seconds } from './telling.ts';
 const ELECTION_TIMEOUT_MS = 500;
 
 export async function proveSnapshot(sessions: number): Promise<boolean> {
-  const { joinedInMs, before, during, isLeaderSame, counted } = await snapshotDelay(sessions, 512);
+  const { joinedInMs, before, during, isLeaderSame, isEqual, counted } = await snapshotDelay(sessions, 512);
   print(
     `${sessions} sessions of 512 bytes; a fourth node was filled by snapshot and voted after ${seconds(joinedInMs)}`,
   );
@@ -18,5 +18,6 @@ export async function proveSnapshot(sessions: number): Promise<boolean> {
   }
   print(`the leader ${isLeaderSame ? 'is the same' : 'HAS CHANGED'}; the fourth counts ${counted}`);
   const worstMs = Math.max(during.storeMs, ...Object.values(during.answerMs));
-  return isLeaderSame && worstMs < ELECTION_TIMEOUT_MS;
+  print(`state hashes ${isEqual ? 'are equal' : 'DIFFER'}`);
+  return isEqual && counted >= sessions && isLeaderSame && worstMs < ELECTION_TIMEOUT_MS;
 }

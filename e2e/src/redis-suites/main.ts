@@ -7,7 +7,7 @@ import { ClusterProcess } from '../cluster-process.ts';
 import { connectRedis } from './connect-redis.ts';
 import { ioredis } from './ioredis.ts';
 import { redisPy } from './redis-py.ts';
-import type { Suite, SuiteRun } from './suite.ts';
+import { type Suite, type SuiteRun, summaryOf } from './suite.ts';
 import { valkey } from './valkey.ts';
 
 const suites = [connectRedis, ioredis, redisPy, valkey];
@@ -26,8 +26,7 @@ if (directory === undefined || asked.length < names.length) {
     if (run === undefined) continue;
     passed += run.passed;
     failed += run.failed.length;
-    const counts = `${run.passed} passed, ${run.failed.length} failed, ${run.leftOut} left out`;
-    console.log(`${suite.name}: ${counts}, ${run.skipped} skipped by the suite`);
+    console.log(`${suite.name}: ${summaryOf(run)}`);
     for (const test of run.failed) console.log(`  FAILED ${test}`);
   }
   // Where no suite is there, nothing is shown.

@@ -22,6 +22,10 @@ export interface Suite {
   readonly run: (folder: string, port: number) => Promise<SuiteRun>;
 }
 
+export function summaryOf({ passed, failed, leftOut, skipped }: SuiteRun): string {
+  return `${passed} passed, ${failed.length} failed, ${leftOut} left out, ${skipped} skipped by the suite`;
+}
+
 /** Each line names tests that are left out of a suite. Lines that begin with `#` say why. */
 export function listOf(suite: string): string {
   return fileURLToPath(new URL(`left-out/${suite}.txt`, import.meta.url));

@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../adoption/run.ts';
-import { listOf, type Suite } from './suite.ts';
+import { listOf, type Suite, type SuiteRun, summaryOf } from './suite.ts';
 
-const units = ['string', 'incr', 'hash', 'set'].map((unit) => `unit/type/${unit}`);
-units.push(...['expire', 'keyspace', 'scan', 'multi', 'protocol', 'pubsub', 'quit'].map((unit) => `unit/${unit}`));
+const typeUnits = ['string', 'incr', 'hash', 'set', 'list', 'list-2', 'list-3', 'zset'];
+const otherUnits = ['sort', 'expire', 'keyspace', 'scan', 'multi', 'protocol', 'pubsub', 'quit', 'scripting'];
 
 /** The scripting unit runs its tests twice under the same names, with FUNCTION and with EVAL. This copy keeps EVAL. */
 function scriptingUnit(folder: string): string {
@@ -15,27 +15,39 @@ function scriptingUnit(folder: string): string {
   return unit;
 }
 
+async function runUnit(name: string, folder: string, port: number): Promise<SuiteRun> {
+  const unit = name === 'scripting' ? scriptingUnit(folder) : `unit/${typeUnits.includes(name) ? 'type/' : ''}${name}`;
+  const words = ['./runtest', '--host', '127.0.0.1', '--port', `${port}`, '--clients', '1', '--durable'];
+  words.push('--single', unit, '--skipfile', listOf('valkey'));
+  // These inspect Redis's memory layout, or need DEBUG, its replication stream, RDB files or values of gigabytes.
+  words.push('--ignore-encoding', '--ignore-digest');
+  words.push('--tags', '-needs:debug -needs:repl -needs:save -needs:config-maxmemory -large-memory');
+  const { code, stdout, stderr } = await run(words, folder, { isAllowedToFail: true });
+  const reported = (kind: string) => [
+    ...stdout.matchAll(new RegExp(`^\\S*\\[\\S*${kind}\\S*\\]: (.*(?:\\n\\w.*)?)`, 'gm')),
+  ];
+  const failed = [...reported('err'), ...reported('exception')].map(([, test = '']) => test);
+  if (code !== 0 && failed.length === 0) failed.push(`${stdout.slice(-1_000)}${stderr}`);
+  return {
+    passed: reported('ok').length,
+    failed,
+    leftOut: reported('skip').length,
+    skipped: reported('ignore').length,
+  };
+}
+
 export const valkey: Suite = {
   name: 'valkey',
   program: 'runtest',
   async run(folder, port) {
-    const words = ['./runtest', '--host', '127.0.0.1', '--port', `${port}`, '--clients', '1', '--durable'];
-    words.push(
-      ...[...units, scriptingUnit(folder)].flatMap((unit) => ['--single', unit]),
-      '--skipfile',
-      listOf('valkey'),
-    );
-    // How values are laid out in memory, and what only servers have that the suite starts itself.
-    words.push(
-      '--ignore-encoding',
-      '--ignore-digest',
-      '--tags',
-      '-needs:debug -needs:repl -needs:save -needs:config-maxmemory -large-memory',
-    );
-    const { code, stdout, stderr } = await run(words, folder, { isAllowedToFail: true });
-    const said = (kind: string) => [...stdout.matchAll(new RegExp(`^\\S*\\[\\S*${kind}\\S*\\]: (.*)`, 'gm'))];
-    const failed = [...said('err'), ...said('exception')].map(([, test = '']) => test);
-    if (code !== 0 && failed.length === 0) failed.push(`${stdout.slice(-1_000)}${stderr}`);
-    return { passed: said('ok').length, failed, leftOut: said('skip').length, skipped: said('ignore').length };
+    const runs: SuiteRun[] = [];
+    for (const name of process.env.VALKEY_UNITS?.split(',') ?? [...typeUnits, ...otherUnits]) {
+      const result = await runUnit(name, folder, port);
+      console.log(`valkey ${name}: ${summaryOf(result)}`);
+      runs.push(result);
+    }
+    const total = (count: Exclude<keyof SuiteRun, 'failed'>) => runs.reduce((sum, each) => sum + each[count], 0);
+    const failed = runs.flatMap((each) => each.failed);
+    return { passed: total('passed'), failed, leftOut: total('leftOut'), skipped: total('skipped') };
   },
 };

@@ -1,21 +1,15 @@
 /** A held rolling upgrade from the last release, a rollback, a second upgrade and the switch, all under load. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { freePort } from '../../../bench/src/free-port.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../proofs/telling.ts';
 import { until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
+import { hasListeners, released } from './release.ts';
 
 const TIMEOUT_MS = 60_000;
-const clone = process.argv[2];
-const released = resolve(process.env.INIT_CWD ?? '.', clone ?? '', 'packages/cli/bin/holdfast.js');
-if (clone === undefined || !existsSync(released)) {
-  console.error('usage: npm run prove -- upgrade DIR, where DIR is a built clone of the last release');
-  process.exit(2);
-}
 
 await using cluster = await ClusterProcess.start(0);
 const redisAddresses = new Map<NodeProcess, string>();
@@ -28,7 +22,7 @@ for (const name of ['n1', 'n2', 'n3']) {
 }
 const members = await run('members', '--json');
 const native = new AcknowledgedWriter(cluster.addresses, 'native');
-const redis = new RedisWriter([...redisAddresses.values()]);
+const redis = hasListeners ? new RedisWriter([...redisAddresses.values()]) : undefined;
 native.start();
 try {
   await progress();
@@ -41,10 +35,11 @@ try {
   assert.equal(await isHeld(), false);
   await refusesRollback();
 } finally {
-  await Promise.all([native.stop(), redis.stop()]);
+  await Promise.all([native.stop(), redis?.stop()]);
 }
 
 function start(node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> {
+  if (executable === released && !hasListeners) return node.start(flags, executable);
   return node.start(['--http', 'none', '--redis', redisAddresses.get(node) ?? '', ...flags], executable);
 }
 
@@ -59,8 +54,9 @@ async function isHeld(): Promise<boolean> {
 }
 
 async function progress(): Promise<void> {
-  redis.streak = 0;
   await native.acknowledge(50, TIMEOUT_MS);
+  if (redis === undefined) return;
+  redis.streak = 0;
   await until('every node accepts every kind of Redis write', async () => redis.streak >= 50, TIMEOUT_MS);
 }
 
@@ -68,6 +64,10 @@ async function progress(): Promise<void> {
 async function roll(phase: string, flags: readonly string[], executable?: string): Promise<void> {
   for (const node of cluster.nodes) {
     await (node.name === 'n2' ? node.kill() : node.stop());
+    if (executable === released) {
+      const { code, stderr } = await holdfast(['downgrade', '--data', node.dataDirectory]);
+      assert.equal(code, 0, stderr);
+    }
     await start(node, flags, executable);
     await progress();
     // Both releases lead a mixed cluster, and compute the same state.
@@ -85,14 +85,17 @@ async function verify(phase: string): Promise<void> {
   // A node that could not read its directory would have rejoined under a new id.
   assert.equal(await run('members', '--json'), members);
   for (const { stderr } of cluster.nodes) assert.doesNotMatch(stderr, /damaged/);
-  print(`${phase}: ${ids.length} native and ${await redis.verify()} Redis writes acknowledged, all on every node`);
+  print(
+    `${phase}: ${ids.length} native and ${(await redis?.verify()) ?? 0} Redis writes acknowledged, all on every node`,
+  );
 }
 
 async function refusesRollback(): Promise<void> {
   const [node] = cluster.nodes;
   assert.ok(node);
   await node.stop();
-  await assert.rejects(start(node, [], released), /ended with 1 .*version/s);
+  assert.match((await holdfast(['downgrade', '--data', node.dataDirectory])).stderr, /has switched/);
+  await assert.rejects(start(node, [], released), /ended with 1 .*format.* 2/s);
   await start(node, []);
   await progress();
   await verify('rollback refused after the switch');

@@ -27,9 +27,9 @@ const rightsOfRoles = {
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
   monitor: 'status members overview stats check keys',
-  read: 'get meta list count watch',
+  read: 'get meta read-members list count watch',
   write:
-    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged txn cleanup',
+    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged txn load-members cleanup',
 };
 const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/openapi.json'];
 const adminCommands = [

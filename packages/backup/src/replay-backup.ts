@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { formatBytes } from '@holdfast/base';
 import { decodeBatchHeader, RequestError } from '@holdfast/protocol';
-import { readLogRange, SessionMachine, secretParts, sessionItems } from '@holdfast/sessions';
+import { type RestoreChunk, readLogRange, restoreChunks, SessionMachine } from '@holdfast/sessions';
 import {
   type BackupDirectory,
   type BackupLink,
@@ -16,9 +16,12 @@ import {
 import type { ProgressSink } from './ports.ts';
 import type { RestorePoint } from './restore-point.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
+import { wrongCount } from './verify-backup.ts';
 
 /** Changes are written out at so many bytes. */
 const flushBytes = 64 * 1_048_576;
+/** Large enough for few log entries, and small enough not to delay other requests. */
+const chunkBytes = 393_216;
 const keyBytes = 32;
 
 /** What is to be restored. */
@@ -27,8 +30,8 @@ export interface StateAtPoint {
   /** Log time, ms since 1970. */
   readonly logTimeMs: number;
   readonly sessions: number;
-  /** What a snapshot holds of each session. */
-  readonly items: AsyncIterable<Uint8Array>;
+  /** Verified only once the iteration has ended. */
+  readonly chunks: AsyncIterable<RestoreChunk>;
   readonly close: () => Promise<void>;
 }
 
@@ -44,8 +47,16 @@ export async function stateAt(
 ): Promise<StateAtPoint> {
   if (point.replayed.length > 0) return replay(backup, point, progress);
   const { revision, logTimeMs, sessions } = point.full;
-  const items = sessionItems(backup.read(point.full), checksum);
-  return { revision, logTimeMs, sessions, items, close: () => Promise.resolve() };
+  return { revision, logTimeMs, sessions, chunks: chunksOfFull(backup, point.full), close: () => Promise.resolve() };
+}
+
+async function* chunksOfFull(backup: BackupDirectory, full: BackupLink): AsyncGenerator<RestoreChunk> {
+  let found = 0;
+  for await (const chunk of restoreChunks(backup.read(full), checksum, chunkBytes)) {
+    found += chunk.sessions;
+    yield chunk;
+  }
+  if (found !== full.sessions) throw wrongCount(full, found, full.sessions);
 }
 
 async function replay(backup: BackupDirectory, point: RestorePoint, progress: ProgressSink): Promise<StateAtPoint> {
@@ -60,7 +71,7 @@ async function replay(backup: BackupDirectory, point: RestorePoint, progress: Pr
       backend: 'disk',
       directory: join(directory.path, 'engine'),
       compression: noCompression,
-      sealing: { keyring, secretParts },
+      sealing: { keyring },
     });
     opened.push(() => engine.close());
     const yieldTurn = () => new Promise<void>((resolve) => setImmediate(resolve));
@@ -70,7 +81,7 @@ async function replay(backup: BackupDirectory, point: RestorePoint, progress: Pr
     const { revision, logTimeMs, sessions } = machine.facts;
     const { chunks, release } = await machine.snapshotChunks({ withoutMembers: true });
     opened.push(release);
-    return { revision, logTimeMs, sessions, items: sessionItems(chunks, checksum), close };
+    return { revision, logTimeMs, sessions, chunks: restoreChunks(chunks, checksum, chunkBytes), close };
   } catch (error) {
     await close();
     throw error;

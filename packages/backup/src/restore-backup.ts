@@ -7,7 +7,11 @@ import { stateAt } from './replay-backup.ts';
 import { requireQuorum } from './require-quorum.ts';
 import { type PointOptions, restorePoint } from './restore-point.ts';
 import { restoreSessions } from './restore-sessions.ts';
-import { verifyBackup } from './verify-backup.ts';
+import { verifyLinks } from './verify-backup.ts';
+
+/** The approximate cost of a merge, per session and per byte of the backup. */
+const mergeSessionsPerSecond = 100_000;
+const mergeBytesPerSecond = 200_000_000;
 
 export interface RestoreBackupOptions extends KeyOptions, PointOptions {
   /**
@@ -43,7 +47,10 @@ export async function restoreBackup(
   const backup = await openBackup(directory, options);
   const links = linksOf(backup, directory);
   const point = restorePoint(links, options);
-  await verifyBackup(backup, links, progressOf('verify', bytesOf(links)));
+  const [full, ...incremental] = links;
+  await backup.checkSizes();
+  // The full backup is verified while it is staged or replayed, which is still before the commit.
+  await verifyLinks(backup, incremental, full, progressOf('verify', bytesOf(incremental)));
   await requireQuorum(client);
   if (mode === undefined) await refuseOverwrite(client);
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
@@ -53,8 +60,9 @@ export async function restoreBackup(
     // Deleted in this same cluster after that moment: that counts, unless it is not to.
     const deletedAfter = clusterId === point.full.clusterId && !includeDeleted ? state.revision : null;
     if (!includeDeleted) warnOfUndoneLogouts(state.logTimeMs, clusterId !== point.full.clusterId, options);
-    const plan = { mode: mode ?? 'merge', deletedAfter };
-    const outcome = await restoreSessions(client, state.items, plan, progressOf('restore', state.sessions));
+    const onBlocking = () => options.warn?.(blockingWarning(state.sessions, bytesOf(links)));
+    const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking };
+    const outcome = await restoreSessions(client, state.chunks, plan, progressOf('restore', state.sessions));
     return {
       ...outcome,
       backupRevision: state.revision,
@@ -64,6 +72,12 @@ export async function restoreBackup(
   } finally {
     await state.close();
   }
+}
+
+function blockingWarning(sessions: number, bytes: number): string {
+  const seconds = sessions / mergeSessionsPerSecond + bytes / mergeBytesPerSecond;
+  const duration = seconds < 0.5 ? 'less than a second' : `about ${Math.ceil(seconds)} s`;
+  return `after the upload, the cluster will serve no requests for ${duration} while it applies the restore`;
 }
 
 /** Before anything is staged, so that the operator can still interrupt. */

@@ -1,67 +1,91 @@
 import { randomBytes } from 'node:crypto';
 import { formatBytes } from '@holdfast/base';
-import type { RestoreOutcome } from '@holdfast/protocol';
-import { encodeRestoreChunk, restoreItemBytes } from '@holdfast/sessions';
+import { isRequestError, type RestoreOutcome } from '@holdfast/protocol';
+import type { RestoreChunk } from '@holdfast/sessions';
+import { awaitedLater } from '@holdfast/storage';
 import { commitRestore } from './commit-restore.ts';
 import type { BackupClient, ProgressSink } from './ports.ts';
 
-/** Sessions sent at once: few log entries, and none that holds up others for long. One session may be larger. */
-const chunkBytes = 393_216;
-const stepTimeoutMs = 60_000;
+/** Enough to keep the cluster busy. Other writes queue behind these bytes. */
+const inFlightBytesMax = 1_500_000;
+const timeout = { timeoutMs: 60_000 };
 
 export interface RestorePlan {
   readonly mode: 'replace' | 'merge';
   /** As of `restore-begin`. */
   readonly deletedAfter: number | null;
+  /** Called before the upload if the commit will block the cluster. */
+  readonly onBlocking: () => void;
 }
 
 /**
  * Brings sessions into a cluster: all of them take effect at one moment, or none.
- * @param items what a snapshot holds of each session
  * @throws {RequestError} nothing was changed then, unless it is OUTCOME_UNKNOWN
  */
 export async function restoreSessions(
   client: BackupClient,
-  items: AsyncIterable<Uint8Array>,
-  plan: RestorePlan,
+  chunks: AsyncIterable<RestoreChunk>,
+  { onBlocking, ...plan }: RestorePlan,
   progress: ProgressSink,
 ): Promise<RestoreOutcome> {
   const restoreId = randomBytes(16).toString('hex');
-  const timeout = { timeoutMs: stepTimeoutMs };
   await client.execute<'restore-begin'>({ type: 'restore-begin', restoreId, ...plan }, timeout);
-  let number = 0;
+  const upload = new Upload(client, restoreId);
   try {
+    const { revision } = await client.execute<'restore-status'>({ type: 'restore-status', restoreId }, timeout);
+    if (revision === 0) onBlocking();
     let bytes = 0;
     let sessions = 0;
-    for await (const group of groupsOf(items)) {
-      const chunk = encodeRestoreChunk(group);
-      await client.execute<'restore-chunk'>({ type: 'restore-chunk', restoreId, number, chunk }, timeout);
-      number += 1;
+    for await (const { chunk, sessions: count } of chunks) {
+      await upload.add(chunk);
       bytes += chunk.length;
-      sessions += group.length;
+      sessions += count;
       progress.at(sessions, `${formatBytes(bytes)}  ${sessions} sessions`);
     }
+    await upload.drain(0);
   } catch (error) {
     await client.execute<'restore-drop'>({ type: 'restore-drop', restoreId }, timeout).catch(() => undefined);
     throw error;
   } finally {
     progress.end();
   }
-  return commitRestore(client, { restoreId, chunks: number }, progress);
+  return commitRestore(client, { restoreId, chunks: upload.count }, progress);
 }
 
-async function* groupsOf(items: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array[]> {
-  let group: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const item of items) {
-    const size = restoreItemBytes(item);
-    if (group.length > 0 && bytes + size > chunkBytes) {
-      yield group;
-      group = [];
-      bytes = 0;
-    }
-    group.push(item);
-    bytes += size;
+/** Sends the chunks of a restore, several at a time. */
+class Upload {
+  count = 0;
+  readonly #client: BackupClient;
+  readonly #restoreId: string;
+  readonly #inFlight: { readonly number: number; readonly chunk: Uint8Array; readonly reply: Promise<unknown> }[] = [];
+
+  constructor(client: BackupClient, restoreId: string) {
+    this.#client = client;
+    this.#restoreId = restoreId;
   }
-  if (group.length > 0) yield group;
+
+  async add(chunk: Uint8Array): Promise<void> {
+    this.#inFlight.push({ number: this.count, chunk, reply: awaitedLater(this.#send(this.count, chunk)) });
+    this.count += 1;
+    await this.drain(inFlightBytesMax);
+  }
+
+  /** Waits until at most `bytesMax` are unacknowledged. */
+  async drain(bytesMax: number): Promise<void> {
+    while (this.#inFlight.reduce((sum, { chunk }) => sum + chunk.length, 0) > bytesMax) {
+      try {
+        await this.#inFlight[0]?.reply;
+        this.#inFlight.shift();
+      } catch (error) {
+        if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
+        // Retries can reorder chunks, and the cluster rejects one that arrives early. It ignores duplicates.
+        for (const { number, chunk } of this.#inFlight.splice(0)) await this.#send(number, chunk);
+      }
+    }
+  }
+
+  #send(number: number, chunk: Uint8Array): Promise<unknown> {
+    const command = { type: 'restore-chunk', restoreId: this.#restoreId, number, chunk } as const;
+    return this.#client.execute<'restore-chunk'>(command, timeout);
+  }
 }

@@ -1,7 +1,7 @@
 import { formatBytes } from '@holdfast/base';
-import { type BackupBegun, RequestError } from '@holdfast/protocol';
-import { readLogRange, sessionItems } from '@holdfast/sessions';
-import { type BackupDirectory, type BackupLink, type BackupWriter, checksum } from '@holdfast/storage';
+import { type BackupBegun, limits, RequestError } from '@holdfast/protocol';
+import { countSessions, readLogRange, sessionBatches } from '@holdfast/sessions';
+import { awaitedLater, type BackupDirectory, type BackupLink, type BackupWriter, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';
 
 /** A node first writes what is only in memory: that may take a while. */
@@ -38,7 +38,7 @@ export async function takeLink(
     if (before === undefined) await hold(client, chainId, begun.index);
     const progress = progressOf(before === undefined ? begun.sizeBytes : begun.index - before.index);
     try {
-      const link = await writeLink(download(client, backupId), backup, begun, { chainId, before, progress });
+      const link = await writeLink(download(client, begun), backup, begun, { chainId, before, progress });
       return { link, holdProblem: await hold(client, chainId, link.index) };
     } catch (error) {
       if (before === undefined) await releaseHold(client, chainId);
@@ -96,8 +96,8 @@ export async function writeLink(
     });
     // Whoever counts also proves that all of it came, and nothing else.
     if (before === undefined) {
-      for await (const _item of sessionItems(chunks, checksum)) {
-        count += 1;
+      for await (const items of sessionBatches(chunks, checksum)) {
+        count += countSessions(items);
         progress.at(bytes, `${formatBytes(bytes)}  ${count} sessions`);
       }
     } else {
@@ -114,9 +114,14 @@ export async function writeLink(
   }
 }
 
-async function* download(client: BackupClient, backupId: string): AsyncGenerator<Uint8Array> {
+async function* download(client: BackupClient, { backupId, machineVersion }: BackupBegun): AsyncGenerator<Uint8Array> {
+  // Before version 3, the node may run a release that rejects concurrent reads.
+  const readsMax = machineVersion >= 3 ? limits.backupReadsMax : 1;
+  const reads: Promise<{ readonly chunk: Uint8Array | null }>[] = [];
   for (let number = 0; ; number += 1) {
-    const { chunk } = await client.execute<'backup-read'>({ type: 'backup-read', backupId, number }, timeout);
+    reads.push(awaitedLater(client.execute<'backup-read'>({ type: 'backup-read', backupId, number }, timeout)));
+    if (reads.length < readsMax) continue;
+    const chunk = (await reads.shift())?.chunk ?? null;
     if (chunk === null) return;
     yield chunk;
   }

@@ -42,6 +42,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/get.ts')).metaCommand(io),
   },
   {
+    name: 'collection',
+    summary: 'page through a hash, set, list or sorted set',
+    elsewhere: ['hgetall', 'smembers', 'lrange', 'zrange'],
+    load: async (io) => (await import('./commands/collection.ts')).collectionCommand(io),
+  },
+  {
     name: 'touch',
     summary: 'reset the time to live of a session',
     elsewhere: ['refresh', 'renew', 'expire', 'extend', 'keepalive'],
@@ -138,6 +144,12 @@ export const commandTable: readonly CommandEntry[] = [
     summary: 'rebuild a cluster from one node after quorum loss',
     elsewhere: ['force-new-cluster'],
     load: async (io) => (await import('./commands/recover.ts')).recoverCommand(io),
+  },
+  {
+    name: 'downgrade',
+    summary: 'prepare a stopped node for the previous release',
+    elsewhere: ['rollback'],
+    load: async (io) => (await import('./commands/downgrade.ts')).downgradeCommand(io),
   },
   {
     name: 'import',

@@ -81,6 +81,7 @@ async function doEverything(api: Any): Promise<void> {
   );
   assert.deepEqual((await api.getSession('s1')).data.data, { visits: 1 });
   assert.deepEqual((await metadata(api.getMetadata('s1'))).tags, ['web', 'beta']);
+  assert.deepEqual((await api.getMembers('s1')).data.items, [{ field: 'visits', value: 1 }]);
   await api.patchSession('s1', { set: { theme: 'dark' }, unset: ['draft'] }, { ifRevision: revision });
   await assert.rejects(api.patchSession('s1', { set: { theme: 'light' } }, { ifRevision: revision }), { status: 409 });
   await api.saveSession('s1', { baseRevision: revision, set: { cart: ['book'] } });

@@ -71,7 +71,7 @@ export interface NodeConfig {
   readonly backupStatus?: () => BackupStatus | null;
   /** Expected interval between backups, used to warn when one is overdue. */
   readonly backupEveryMs?: number;
-  /** Bandwidth limit for snapshots sent to other members; 0 means unlimited. Default 32 MiB per second. */
+  /** Bandwidth limit for snapshots sent to other members; 0 means unlimited. Default 256 MiB per second. */
   readonly snapshotBytesPerSecond?: number;
   /**
    * Free disk space to reserve. Below it, writes that add data are rejected. 0 disables the reserve. Default: 64 MiB
@@ -110,7 +110,7 @@ export const defaults = {
   sessionMemoryBytes: 1_024 * 1_048_576,
   logKeepBytes: 64 * 1_048_576,
   backupLogBytesMax: 1_024 * 1_048_576,
-  snapshotBytesPerSecond: 32 * 1_048_576,
+  snapshotBytesPerSecond: 256 * 1_048_576,
   diskReserveBytes: 64 * 1_048_576,
   cleanupIntervalMs: 10_000,
 } as const;

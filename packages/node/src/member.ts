@@ -113,7 +113,6 @@ export class Member {
       onLong: () => this.#cluster.majority.tellStart(),
     };
     await untilServing(ports, AbortSignal.any([this.#stopping.signal, ...(signal === undefined ? [] : [signal])]));
-    await this.#replica.verification.done;
     await this.#replica.settleVersion();
     this.#isServing = true;
     this.#cluster.serve();

@@ -8,6 +8,7 @@ import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './members/known-members.ts';
+import { reportingSlowSyncs } from './meters/slow-syncs.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { createMember } from './start/create-member.ts';
 import { isEngineDamage, startRepairing } from './start/engine-repair.ts';
@@ -98,7 +99,8 @@ async function start(
   opened.push(async () => {
     if (isDamaged) await setEngineAside(directory.engineDirectory);
   });
-  const ports = { ...storagePorts(config, directory, keyring), logSyncs: gateways.meters.logSyncs };
+  const logSyncs = reportingSlowSyncs(gateways.meters.logSyncs, () => systemClock.monotonicMs(), config.log);
+  const ports = { ...storagePorts(config, directory, keyring), logSyncs };
   if (await settleRecovery(ports.disk, directory.path)) config.log('warn', 'completed an interrupted recovery');
   const copyGuard = new CopyGuard({
     disk: ports.disk,

@@ -8,15 +8,18 @@ import type { PeerQueries } from '../src/peers/peer-query.ts';
 
 describe('the consistency check', () => {
   let answers: Record<number, string[] | Error>;
+  let treeCheck: { problem?: string; run: () => Promise<void> };
   let marks: Map<number, string[]>;
   let check: ConsistencyCheck;
 
   beforeEach(() => {
     marks = new Map([[9, ['a', 'b']]]);
     answers = { 2: ['a', 'b'], 3: ['a', 'b'] };
-    const machine = { appliedIndex: 9, markAt: (index: number) => marks.get(index) };
+    treeCheck = { run: async () => {} };
+    const machine = { treeCheck, appliedIndex: 9, markAt: (index: number) => marks.get(index) };
     check = new ConsistencyCheck({
       selfNodeId: 1,
+      clock: new ManualClock(),
       machine: () => machine as unknown as SessionMachine,
       commands: { run: async () => ({ index: 9 }) } as unknown as SystemCommands,
       waiters: new AppliedWaiters(new ManualClock(), () => machine.appliedIndex),
@@ -30,6 +33,11 @@ describe('the consistency check', () => {
       } as unknown as PeerQueries,
       members: () => [1, 2, 3].map((nodeId) => ({ nodeId, name: `n${nodeId}` })),
     });
+  });
+
+  it('fails if a collection is damaged, although all hashes are equal', async () => {
+    treeCheck.problem = 'pages are missing';
+    await assert.rejects(check.run(), { code: 'CORRUPT', message: /node 1, pages are missing/ });
   });
 
   it('shows the hashes of all nodes as of one entry', async () => {

@@ -1,12 +1,17 @@
 /** The interfaces between a replica and code that executes commands on its state, in the same process. */
+import type { Collection, CollectionKind } from './collection.ts';
 import type { ChangeCause, Effects } from './operations/internal/execute.ts';
 import type { SessionMetadata } from './operations/shared/session.ts';
 import type { ReplyTarget } from './request-sink.ts';
 
 export interface ViewedSession {
   readonly metadata: SessionMetadata;
-  /** A copy; undefined unless requested. */
+  /** A copy; undefined unless requested, and for a collection. */
   readonly data: Uint8Array | undefined;
+  /** Set if it is stored as a tree. */
+  readonly collectionKind?: CollectionKind;
+  /** Takes the place of `data`. */
+  readonly collection?: Collection;
 }
 
 /** All sessions at one moment. */
@@ -19,6 +24,8 @@ export interface StateView {
    * @throws {RequestError} NOT_READY if the storage engine fails
    */
   read(id: string, withData: boolean): ViewedSession | null;
+  /** An empty one, which is not part of the state. */
+  newCollection(kind: CollectionKind): Collection;
   /** Also true if the session has been removed since, or if this node can no longer rule that out. */
   wasWrittenAfter(id: string, revision: number): boolean;
   /** Present on the leader while it executes a request. Only then does the view outlast a turn of the event loop. */
@@ -30,6 +37,11 @@ export interface LeaderView {
   readonly isFull: boolean;
   /** In pages, in no particular order. */
   listIds(prefix: string): AsyncIterable<readonly string[]>;
+  /**
+   * Whether the leader may block for longer than the election timeout. A promise means that it is warning its followers:
+   * ask again after it resolves.
+   */
+  requestStall(): boolean | Promise<void>;
   /** The number of other members that have stored the log up to this index. */
   replicasAt(index: number): number;
 }
@@ -48,6 +60,18 @@ export interface ViewQuery {
   readonly read: (view: StateView) => object;
 }
 
+export type SessionVisitor = (id: string, sizeBytes: number, lastAccessedAt: number) => void;
+
+export interface GroupTotals {
+  readonly count: number;
+  /** The sizes of the values, plus the lengths of the IDs. */
+  readonly sizeBytes: number;
+  /** Sessions with an expiry. */
+  readonly expiring: number;
+  /** 0 if no session expires. */
+  readonly meanExpiresAt: number;
+}
+
 /** Direct access to the local replica. */
 export interface LocalState {
   /** The local replica is unavailable. Everything but views is forwarded to a peer. */
@@ -56,7 +80,12 @@ export interface LocalState {
   canExecute(): boolean;
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
-  visitIds(prefix: string, nowMs: number, visit: (id: string) => void): Promise<void>;
+  visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;
+  /**
+   * Running totals of the non-empty groups, including expired sessions. Only the first call with a function scans.
+   * @param sweepUntilMs first removes the sessions that have expired by then, but does not wait for a mass expiry
+   */
+  totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>>;
   /** Of a recent event. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, and how many replicas besides the leader are certain to have it. */

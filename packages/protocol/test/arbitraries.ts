@@ -90,6 +90,19 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     })
     .map(({ changes, ...save }) => ({ type: 'save' as const, ...save, ...changes })),
   fc.record({ type: fc.constant('take' as const), id }),
+  fc.record({
+    type: fc.constant('load-members' as const),
+    id,
+    ifRevision: fc.option(count),
+    kind: fc.constant('zset' as const),
+    base: fc.option(fc.record({ id, revision: count })),
+    ttlMs,
+    tags: fc.constant(['imported']),
+    members: fc.array(
+      fc.record({ name: fc.uint8Array(), value: fc.constant(new Uint8Array(0)), score: fc.double({ noNaN: true }) }),
+      { minLength: 1 },
+    ),
+  }),
   fc.record({ type: fc.constant('delete-by-user' as const), user: id }),
   fc.record({
     type: fc.constant('delete-unchanged' as const),
@@ -173,6 +186,13 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
       'members' as const,
       'overview' as const,
     ),
+  }),
+  fc.record({
+    type: fc.constant('read-members' as const),
+    id,
+    offset: count,
+    limit: fc.integer({ min: 1, max: 100 }),
+    stale: fc.boolean(),
   }),
   fc.record({ type: fc.constant('drain' as const), nodeId: count, forMs: count }),
   fc.record({

@@ -97,6 +97,13 @@ describe('bodies', () => {
       shardDistribution: { 0: 1, 63: 1 },
       backendStats: { kind: 'disk', files: 3 },
     },
+    'load-members': someMetadata,
+    'read-members': {
+      kind: 'zset',
+      size: 2,
+      revision: 3,
+      items: [{ name: Uint8Array.of(1), value: new Uint8Array(0), score: -0.5 }],
+    },
     'touch-due': { isDue: true, metadata: someMetadata },
     watch: {
       next: { revision: 9, order: 1 },
@@ -217,7 +224,8 @@ describe('bodies', () => {
 
   it('keep the number of every operation', () => {
     // These numbers are in logs and on wires: they may be added to, never changed.
-    assert.deepEqual([142, 143].map(operationOf), ['execute', 'effects']);
+    assert.deepEqual([33, 97].map(operationOf), ['load-members', 'read-members']);
+    assert.deepEqual([142, 143, 144].map(operationOf), ['execute', 'effects', 'reclaim']);
     assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);
     assert.deepEqual(
       [

@@ -1,8 +1,10 @@
 /** The pipeline from source to cluster: sequential reads feed concurrent writes. */
 
+import { isRequestError } from '@holdfast/protocol';
 import { idOf, ReplyError } from '@holdfast/redis/values';
 import type { ImportContext } from './context.ts';
-import type { SourceKey } from './source/key-reader.ts';
+import { SourceCollection } from './source/collection.ts';
+import { collectionTooLarge, type SourceKey } from './source/key-reader.ts';
 import type { Source } from './source/source.ts';
 import { ignoring } from './target/client.ts';
 import type { SessionWriter } from './target/session-writer.ts';
@@ -13,6 +15,7 @@ type Pages = AsyncIterable<readonly Buffer[]> | Iterable<readonly Buffer[]>;
 export const pageSize = 1_000;
 const concurrentGroups = 8;
 const groupSize = 64;
+const largeBytes = 1_048_576;
 
 export class KeyCopier {
   readonly #context: ImportContext;
@@ -43,11 +46,20 @@ export class KeyCopier {
   }
 
   #copy(database: number, pages: Pages, isFirstCopy: boolean, isPlanned: boolean): Promise<void> {
-    return forEachConcurrently(this.#read(database, pages, isPlanned), concurrentGroups, async (group) => {
+    const write = async (group: readonly SourceKey[]): Promise<void> => {
       const results = await Promise.allSettled(group.map((key) => this.#write(database, key, isFirstCopy)));
       for (const result of results) if (result.status === 'rejected') throw result.reason;
       this.#onCopied(group.length);
-    });
+    };
+    // Reading pauses while a large collection is written, so that they do not accumulate in memory.
+    async function* smallGroups(groups: AsyncIterable<SourceKey[]>): AsyncGenerator<SourceKey[]> {
+      for await (const group of groups) {
+        if (group.some(({ data }) => data instanceof SourceCollection && data.sizeBytes > largeBytes))
+          await write(group);
+        else yield group;
+      }
+    }
+    return forEachConcurrently(smallGroups(this.#read(database, pages, isPlanned)), concurrentGroups, write);
   }
 
   async *#scan(): AsyncGenerator<readonly Buffer[]> {
@@ -97,18 +109,27 @@ export class KeyCopier {
     }
     const result = applicationWrites.has(id)
       ? 'kept'
-      : await ignoring('TOO_LARGE', this.#writer.write(id, found, isFirstCopy));
-    if (result === undefined) {
+      : await this.#writer.write(id, found, isFirstCopy).catch((error) => refusalOf(error, found));
+    if (typeof result === 'object') {
       await ignoring('TOO_LARGE', this.#writer.write(id, { key, expiresAt: null }, false));
-      return tally.setSkipped(
-        database,
-        key,
-        isPresent(found) ? 'too large until the cluster upgrade is complete' : undefined,
-      );
+      return tally.setSkipped(database, key, isPresent(found) ? result.reason : undefined);
     }
     tally.setSkipped(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
     if (result !== 'foreign' && result !== 'absent') tally.outcomes[result] += 1;
   }
+}
+
+/** Rethrows the error unless the cluster refused only this key. */
+function refusalOf(error: unknown, { data }: SourceKey): { readonly reason: string | undefined } {
+  const code = isRequestError(error) ? error.code : undefined;
+  if (code === 'NOT_SUPPORTED') return { reason: 'unsupported until the cluster upgrade is complete' };
+  if (code !== 'TOO_LARGE') throw error;
+  return {
+    reason:
+      data instanceof SourceCollection
+        ? collectionTooLarge.skipReason
+        : 'too large until the cluster upgrade is complete',
+  };
 }
 
 function isPresent({ data, skipReason }: SourceKey): boolean {

@@ -14,8 +14,7 @@ describe('import: copying', () => {
     await t.source.hset('a:hash', { name: 'Ada', visits: '3' });
     await t.source.sadd('a:set', 'x', 'y');
     await t.source.set('a:large', Buffer.alloc(8 * 1_048_576 + 1, 'x'));
-    await t.source.rpush('a:list', '1');
-    await t.source.zadd('a:[sorted]', 1, 'x');
+    await t.source.xadd('a:[stream]', '*', 'x', '1');
     await t.source.set('b:other', '1');
     await t.source.multi().select(3).set('a:third', '3').select(0).exec();
 
@@ -23,8 +22,7 @@ describe('import: copying', () => {
     assert.deepEqual(outcomes, { created: 5, updated: 0, deleted: 0, unchanged: 0, kept: 0 });
     assert.deepEqual(skipped.map(({ reason, keys }) => [reason, ...keys]).sort(), [
       ['larger than 8 MiB', 'a:large'],
-      ['list', 'a:list'],
-      ['sorted set', 'a:[sorted]'],
+      ['stream', 'a:[stream]'],
     ]);
     assert.ok(isExact);
     assert.equal(await t.target.get('a:text'), 'Ada');
@@ -119,9 +117,9 @@ describe('import: copying', () => {
     it(`deletes and reports the copy of a key that outgrows the limit or changes type, ${mode}`, async () => {
       await t.source
         .multi()
-        .mset('grows', '1', 'list', '1', 'set', '1')
+        .mset('grows', '1', 'stream', '1', 'set', '1')
         .hset('hash', 'a', '1')
-        .rpush('fixed', '1')
+        .xadd('fixed', '*', 'x', '1')
         .exec();
       const large = Buffer.alloc(8_400_000);
       const { skipped } = await importAround(() =>
@@ -129,13 +127,13 @@ describe('import: copying', () => {
           .multi()
           .append('grows', large)
           .hset('hash', 'b', large)
-          .del('list', 'set')
-          .rpush('list', '1')
+          .del('stream', 'set')
+          .xadd('stream', '*', 'x', '1')
           .sadd('set', 'x')
           .set('fixed', '1')
           .exec(),
       );
-      assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['grows', 'hash', 'list']);
+      assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['grows', 'hash', 'stream']);
       assert.deepEqual((await t.target.keys('*')).sort(), ['fixed', 'set']);
       assert.deepEqual(await t.target.smembers('set'), ['x']);
     });

@@ -51,7 +51,16 @@ describe('Redis commands before state machine version 3', function () {
     assert.deepEqual(await redis.multi().del(keys).exec(), [[null, 300]]);
   });
 
+  it('keep a large set in one value, and refuse lists and sorted sets', async () => {
+    assert.equal(await redis.sadd('s', keys), 300);
+    assert.deepEqual(await redis.sscan('s', 0), ['0', keys]);
+    await assert.rejects(redis.rpush('l', 'a'), /upgrade every member/);
+    await assert.rejects(redis.zadd('z', 1, 'a'), /upgrade every member/);
+  });
+
   it('refuse long keys, and listings in scripts', async () => {
+    await assert.rejects(redis.get('k'.repeat(513)), /key is too long/);
+    await assert.rejects(redis.set('k'.repeat(513), 1), /key is too long/);
     await assert.rejects(redis.exists('k'.repeat(513)), /key is too long/);
     await assert.rejects(redis.eval("return redis.call('keys', '*')", 0), /upgrade every member/);
   });

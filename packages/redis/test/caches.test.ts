@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { AgeHistogram } from '../src/caches/age-histogram.ts';
 import { prefixOf } from '../src/values/ids.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
@@ -49,6 +48,17 @@ describe('a database that is a cache', () => {
     assert.equal((await sessions.keys('sess:*')).length, 150);
   });
 
+  it('counts a large collection with all its members', async () => {
+    const other = new Redis(server.port, server.host, { db: 2 });
+    const replies = await other
+      .multi()
+      .rpush('list', ...Array<string>(200).fill('x'.repeat(1_000)))
+      .expire('list', 100)
+      .exec();
+    await until(async () => (await other.exists('list')) === 0).finally(() => other.disconnect());
+    assert.deepEqual(replies?.[0], [null, 200]);
+  });
+
   it('loses what nobody has used for its time, unless that has an expiry of its own', async () => {
     const timed = new Redis(server.port, server.host, { db: 2 });
     await timed.set('unused', '1');
@@ -57,16 +67,5 @@ describe('a database that is a cache', () => {
     assert.equal(await timed.exists('own'), 1);
     assert.ok((await cache.dbsize()) > 0);
     timed.disconnect();
-  });
-});
-
-describe('the histogram of ages', () => {
-  it('tells up to which age there are so many bytes', () => {
-    const ages = new AgeHistogram();
-    for (let second = 1; second <= 1_000; second += 1) ages.add(second * 1_000, 10);
-    assert.equal(ages.totalBytes, 10_000);
-    const ageMs = ages.ageWithin(5_000);
-    assert.ok(ageMs <= 500_000 && ageMs >= 450_000, `${ageMs}`);
-    assert.equal(ages.ageWithin(10_000), Number.POSITIVE_INFINITY);
   });
 });

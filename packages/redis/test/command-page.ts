@@ -17,6 +17,18 @@ Administrative commands support only some subcommands. \`CLUSTER\`, \`READONLY\`
 is disabled. \`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions can be loaded.
 `;
 
+const collections = `## Collections
+
+- One command can read a [limited](limits.md) number of members, and fails after 1.5 s (300 ms with lease reads or during
+  an upgrade). A failed command writes nothing. Read larger collections in ranges, or with \`HSCAN\`, \`SSCAN\` or
+  \`ZSCAN\`, whose cursors work on every node.
+- Counting, trimming, renaming and deleting work at any size.
+- Small sets of integers are returned in insertion order, whereas Redis sorts them.
+- Scores are printed with the fewest digits that identify them. Redis occasionally prints more.
+- \`SORT ... ALPHA\` compares bytes. Every key that a \`BY\` or \`GET\` pattern names must be in the token's scope.
+- \`MOVE\` emits \`rename_from\` and \`rename_to\`. \`OBJECT\` supports \`ENCODING\`, which is approximate, and \`REFCOUNT\`.
+`;
+
 const permissions = ['none', 'monitor', 'read', 'write', 'admin'] as const;
 type Entry = readonly [name: string, permission: (typeof permissions)[number]];
 
@@ -29,7 +41,7 @@ export function renderCommandPage(): string {
     });
     return `## ${title}\n\n${items.join('')}`;
   });
-  return [introduction, ...sections].join('\n');
+  return [introduction, ...sections, collections].join('\n');
 }
 
 /** A command, and its subcommands that need a different permission. */

@@ -1,72 +1,54 @@
 import assert from 'node:assert/strict';
-import { Redis } from 'ioredis';
 import { skip } from '../../base/test/skip.ts';
+import { comparable } from './comparable-reply.ts';
 import { commandsBy } from './random-commands.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
+import { RespClient } from './resp-client.ts';
 
-/** What redis-server answers is right: random commands are given to both. */
+/** Sends the same random commands to both servers. HOLDFAST_SEEDS selects other seeds. */
 describe('the replies of the Redis port of a follower', function () {
   this.timeout(40_000);
   let leader: RedisNode;
-  let server: RedisNode;
-  let theirs: RedisServer;
-  let clients: readonly Redis[] = [];
+  let follower: RedisNode;
+  let reference: RedisServer;
+  let isBefore72: boolean;
 
   before(async function () {
     if (!isRedisInstalled) skip(this, 'requires redis-server');
     leader = await startRedisNode();
-    server = await startRedisNode({ join: [leader.node.address] });
-    theirs = await startRedisServer();
-    clients = [new Redis(server.port, server.host), theirs.redis];
+    follower = await startRedisNode({ join: [leader.node.address] });
+    reference = await startRedisServer();
+    isBefore72 = /redis_version:7\.0/.test(await reference.redis.info('server'));
   });
 
   after(async () => {
-    for (const client of clients) client.disconnect();
-    await theirs?.[Symbol.asyncDispose]();
-    await server?.[Symbol.asyncDispose]();
+    await reference?.[Symbol.asyncDispose]();
+    await follower?.[Symbol.asyncDispose]();
     await leader?.[Symbol.asyncDispose]();
   });
 
   for (const seed of process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [1, 2, 3, 4]) {
-    it(`are those of redis-server, seed ${seed}`, async () => {
-      await Promise.all(clients.map((client) => client.flushall()));
-      const commands = commandsBy(seed, 1_000);
-      const length = [50, 7, 200, 20][seed % 4] ?? 1;
-      for (let from = 0; from < commands.length; from += length) {
-        const piece = commands.slice(from, from + length);
-        const [ours = [], expected = []] = await Promise.all(clients.map((client) => replies(client, piece)));
-        for (const [i, command] of piece.entries()) {
-          const told = (reply: unknown) => [command, timeless(reply, commands, from + i)];
-          assert.deepEqual(told(ours[i]), told(expected[i]));
+    const version = 2 + (seed % 2);
+    for (const subject of ['keys', 'collections'] as const) {
+      it(`are those of redis-server for ${subject} in RESP${version}, seed ${seed}`, async () => {
+        using ours = new RespClient(follower.port);
+        using theirs = new RespClient(reference.port);
+        const send = (commands: readonly (readonly string[])[]) =>
+          Promise.all([ours.send(commands), theirs.send(commands)]);
+        await send([['HELLO', String(version)], ['FLUSHALL']]);
+        const commands = commandsBy({ seed, count: 1_000, subject, isBefore72 });
+        const length = [50, 7, 200, 20, 3][seed % 5] ?? 1;
+        for (let from = 0; from < commands.length; from += length) {
+          const pipeline = commands.slice(from, from + length);
+          const replies = await send(pipeline.map(({ args }) => args));
+          for (const [i, command] of pipeline.entries()) {
+            const [actual, expected] = replies.map((all) => comparable(all[i] ?? '', command));
+            const sent = (command.parts ?? [command]).map(({ args }) => args.join(' ').slice(0, 80));
+            assert.deepEqual(actual, expected, `command ${from + i}: ${sent.join('; ')}`);
+          }
         }
-      }
-    });
+      });
+    }
   }
 });
-
-async function replies(client: Redis, commands: readonly (readonly string[])[]): Promise<unknown[]> {
-  return Promise.all(
-    commands.map(([name = '', ...args]) =>
-      client.callBuffer(name, ...args).then(plain, (error: Error) => ({ error: error.message })),
-    ),
-  );
-}
-
-function plain(reply: unknown): unknown {
-  if (reply instanceof Error) return { error: reply.message };
-  if (Array.isArray(reply)) return reply.map(plain);
-  return reply instanceof Uint8Array ? Buffer.from(reply).toString('latin1') : reply;
-}
-
-/**
- * The reply to the command at a place, with the time to live as it was given: the two servers are not asked at the same
- * moment. Times are given in hundreds of seconds, and a test ends long before one hundred has passed.
- */
-function timeless(reply: unknown, commands: readonly (readonly string[])[], at: number): unknown {
-  const name = commands[at]?.[0];
-  if (name === 'EXEC' && Array.isArray(reply)) {
-    return reply.map((each, i) => timeless(each, commands, at - reply.length + i));
-  }
-  return name === 'TTL' && typeof reply === 'number' && reply > 0 ? Math.ceil(reply / 100) * 100 : reply;
-}

@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
+import type { Requester } from '@holdfast/frontend';
 import { limits, type StateView } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import type { Call } from '../src/commands/call.ts';
+import { encodeOutput } from '../src/execution/codec.ts';
+import { Dispatcher } from '../src/execution/dispatcher.ts';
+import { WorkTimeExceeded } from '../src/execution/interruptions.ts';
 import { executeRun } from '../src/execution/run.ts';
 import type { Unit } from '../src/execution/unit.ts';
 import { writtenKeysMax } from '../src/protocol/limits.ts';
-import { MapReply, type Reply } from '../src/protocol/reply.ts';
+import { EncodedReply, MapReply, type Reply } from '../src/protocol/reply.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
 const large = Buffer.alloc(limits.valueBytesMax, 0xff);
@@ -15,7 +19,7 @@ describe('a run of Redis commands on the leader', () => {
   let nowMs = 0;
   const context = {
     clock: Object.assign(new ManualClock(), { monotonicMs: () => nowMs }),
-    view: { nowMs: 0, leader: {} } as StateView,
+    view: { nowMs: 0, leader: { requestStall: () => true } } as StateView,
     environment: { random: () => 0, subscriberCount: () => 0 },
   };
 
@@ -26,7 +30,7 @@ describe('a run of Redis commands on the leader', () => {
         nowMs += durationMs;
         return reply;
       };
-      return { run, isRead: false } as Call;
+      return { run, args: [large] as readonly Buffer[], isRead: false } as Call;
     });
     return { calls, watched: calls.length > 1 ? [] : undefined, version: 2 };
   }
@@ -34,6 +38,23 @@ describe('a run of Redis commands on the leader', () => {
   function repliesOf(...units: Unit[]): Reply[] {
     return executeRun(units, context, (outcomes) => outcomes.map(({ reply }) => reply)) as Reply[];
   }
+
+  it('repeats a read that took too long on the receiving node', async () => {
+    const run = (): Reply => {
+      throw new WorkTimeExceeded('ERR');
+    };
+    const call = { run, isRead: true, args: [], database: 0, command: { name: 'smembers' } } as unknown as Call;
+    const units = [{ calls: [call], watched: undefined, version: 2 as const }];
+    const fromLeader = { outcome: 'applied', output: encodeOutput([{ reply: 7 }], units) };
+    const send: Requester['send'] = (request, target) =>
+      target.reply(0, 'get', request.type === 'view' ? request.read({ nowMs: 0 } as StateView) : fromLeader);
+    const service = { clock: context.clock, state: { canExecute: () => true } };
+    const requester = { send, service, principal: { name: '', role: 'root', address: '' } } as unknown as Requester;
+    const outcomes = await new Promise((done) =>
+      new Dispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),
+    );
+    assert.deepEqual(outcomes, [{ reply: new EncodedReply(Buffer.from(':7\r\n')), publications: [] }]);
+  });
 
   it('ends after a large reply of any shape', () => {
     for (const reply of [large, [large], [new MapReply(['field', large])]]) {
@@ -46,6 +67,11 @@ describe('a run of Redis commands on the leader', () => {
     const [reply] = repliesOf(unit(large, new Array(100).fill(1)));
     assert.ok(reply instanceof Error);
     assert.equal(nowMs, 3);
+  });
+
+  it('gives a bulk transaction more time', () => {
+    assert.deepEqual(repliesOf(unit(1, new Array(10_000).fill(0.1))), [new Array(10_000).fill(1)]);
+    assert.match(String(repliesOf(unit(1, new Array(10_000).fill(1)))), /ran longer than 1500 ms/);
   });
 
   it('aborts a slow transaction before the election timeout, but not after one pause of the process', () => {

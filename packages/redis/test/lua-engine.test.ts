@@ -6,6 +6,7 @@ import type { Reply } from '../src/protocol/reply.ts';
 describe('the Lua sandbox', () => {
   let nowMs = 0;
   let stepMs = 0;
+  let mayStall = false;
   const monotonicMs = (): number => {
     nowMs += stepMs;
     return nowMs;
@@ -13,13 +14,14 @@ describe('the Lua sandbox', () => {
   const run = (source: string, call: ScriptEnvironment['call'] = () => null, args: Buffer[] = []): Reply =>
     lua.run(Buffer.from(source), args, 0, {
       call,
-      limit: new TimeLimit({ monotonicMs }),
+      limit: new TimeLimit({ monotonicMs }, 50, () => mayStall),
       permits: () => true,
       random: () => 0.5,
     });
 
   afterEach('runs the next script', () => {
     stepMs = 0;
+    mayStall = false;
     assert.equal(run('return cjson.decode("[7]")[1]'), 7n);
   });
 
@@ -47,6 +49,15 @@ describe('the Lua sandbox', () => {
   it('allows more time for many commands, up to a cap', () => {
     stepMs = 0.1;
     assert.throws(() => run('while true do pcall(error) end'), /time limit of 250 ms/);
+    assert.throws(() => run('while true do redis.call("ping") end'), /time limit of 350 ms/);
+  });
+
+  it('finishes 10,000 commands on a slow leader, and still ends endless loops', () => {
+    [stepMs, mayStall] = [0.1, true];
+    assert.equal(run('for i = 1, 10000 do redis.call("ping") end return 1'), 1n);
+    assert.throws(() => run('while true do redis.call("ping") end'), /time limit of 1500 ms/);
+    assert.throws(() => run('while true do pcall(error) end'), /time limit of 250 ms/);
+    stepMs = 0.01;
     assert.throws(() => run('while true do redis.call("ping") end'), /time limit of 350 ms/);
   });
 

@@ -43,8 +43,8 @@ describe('the protocol of Redis', () => {
 
   it('refuses what there is not with the words that libraries look for', async () => {
     assert.equal(
-      await wire.ask('LPUSH list a\r\n', '\r\n'),
-      "-ERR unknown command 'LPUSH', with args beginning with: 'list' 'a' \r\n",
+      await wire.ask('PUSH list a\r\n', '\r\n'),
+      "-ERR unknown command 'PUSH', with args beginning with: 'list' 'a' \r\n",
     );
     assert.match(await wire.ask('GET\r\n', '\r\n'), /^-ERR wrong number of arguments for 'get' command/);
     assert.match(await wire.ask('CLUSTER NODES\r\n', '\r\n'), /^-ERR This instance has cluster support disabled/);

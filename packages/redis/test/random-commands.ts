@@ -1,4 +1,18 @@
-/** Random commands whose replies do not depend on the time, but for TTL, nor on an order that Redis does not promise. */
+/** Seeded random commands, scripts and transactions. */
+import { collectionForms, exactCollectionForms, growingForms, keyForms, redis72Forms } from './command-forms.ts';
+
+export interface Command {
+  readonly args: readonly string[];
+  /** The commands whose replies EVAL or EXEC returns. */
+  readonly parts?: readonly Command[];
+}
+
+interface Workload {
+  readonly seed: number;
+  readonly count: number;
+  readonly subject: 'keys' | 'collections';
+  readonly isBefore72: boolean;
+}
 
 type Random = (below: number) => number;
 
@@ -11,23 +25,28 @@ function randomBy(seed: number): Random {
   };
 }
 
-/** `k` a key, `v` a value, `i` a whole number, `f` a field, `t` seconds that do not end here. */
-const forms = `
-  GET k|SET k v|SET k v|SET k i|SET k v NX|SET k v XX|SET k v GET|SET k v NX GET|SET k v EX t|SET k v KEEPTTL|SET k v PX 0
-  SET k v EX x|SET k v NX XX|SETEX k t v|SETEX k 0 v|PSETEX k 900000 v|SETNX k v|GETSET k v|GETDEL k|GETEX k
-  GETEX k EX t|GETEX k PERSIST|MGET k k k|MSET k v k v|MSET k v k|MSETNX k v k v|APPEND k v|STRLEN k|GETRANGE k i i
-  SETRANGE k 3 v|SETRANGE k -1 v|INCR k|DECR k|INCRBY k i|DECRBY k i|INCRBY k 9223372036854775807|INCRBYFLOAT number 0.5
-  DEL k|DEL k k|UNLINK k|EXISTS k k|TYPE k|TOUCH k k|RENAME k k|RENAMENX k k|COPY k k|COPY k k REPLACE
-  EXPIRE k t|EXPIRE k -1|EXPIRE k t NX|EXPIRE k t XX|EXPIRE k 500 GT|EXPIRE k 9000 LT|EXPIRE k t NX XX|EXPIRE k t WHAT
-  PEXPIREAT k 1|PERSIST k|TTL k|HSET k f v|HSET k f v f i|HSET k f|HSETNX k f v|HMSET k f v|HGET k f|HMGET k f f|HDEL k f f
-  HEXISTS k f|HLEN k|HINCRBY k f i|HINCRBYFLOAT k f 1.5|HSTRLEN k f|SADD k v v|SREM k v|SISMEMBER k v|SMISMEMBER k v v
-  SCARD k|SMOVE k k v|SINTERSTORE k k k|SUNIONSTORE k k k|SDIFFSTORE k k k|DBSIZE|KEYS k|PUBLISH k v|ECHO v
-`
-  .trim()
-  .split(/[|\n]/)
-  .map((form) => form.trim().split(' '));
-
-const values = ['', 'a', 'text', '10', '-7', '007', '3.5', ' 1', 'ü€🎉', '9223372036854775807', '{"cookie":{}}'];
+const unicode = Buffer.from('ü€🎉').toString('latin1');
+const values = ['', 'a', 'text', '10', '-7', '007', '3.5', ' 1', unicode, '9223372036854775807', '{"cookie":{}}'];
+/** Binary members, and members that do not fit in a page. */
+const rareMembers = [...values, '\xff\xfe', '\x11a', 'x'.repeat(1_500), 'x'.repeat(9_000)];
+const rareScores = ['inf', '-inf', '+Infinity', '1e3', '0x10', '.5', '1700000000000'];
+const wrongArguments = [
+  '',
+  'x',
+  '0',
+  '1',
+  '-1',
+  '3',
+  '1.5',
+  'nan',
+  '(',
+  '1e999',
+  'LIMIT',
+  'COUNT',
+  'WITHSCORES',
+  'REV',
+];
+const types = ['hash', 'list', 'set', 'zset'];
 
 /** Its arguments are commands, each behind its length. Errors are cut to their codes, which Redis keeps stable. */
 const script = `local out, at = {}, 1
@@ -35,34 +54,83 @@ while at <= #ARGV do
   local last = at + tonumber(ARGV[at])
   local reply = redis.pcall(unpack(ARGV, at + 1, last))
   if type(reply) == 'table' and reply.err then reply = string.sub(reply.err, 1, 3) end
-  out[#out + 1] = reply
+  out[#out + 1] = reply or 'null'
   at = last + 1
 end
 return out`;
 
-/** Single commands, scripts, and transactions of both, some behind a WATCH. */
-export function commandsBy(seed: number, count: number): readonly (readonly string[])[] {
-  const random = randomBy(seed);
-  const fillers: Readonly<Record<string, () => string>> = {
+function pick<T>(random: Random, items: readonly T[]): T {
+  return items[random(items.length)] as T;
+}
+
+/** Collections grow and shrink by up to 400 members, so they keep crossing the boundary between small and large. */
+function placeholders(random: Random): Readonly<Record<string, () => string | string[]>> {
+  const anyKey = () => `${pick(random, types)}:${random(3)}`;
+  const key = (type: string) => () => (random(40) === 0 ? anyKey() : `${type}:${random(3)}`);
+  const member = () => (random(60) === 0 ? pick(random, rareMembers) : String(random(pick(random, [8, 100, 600]))));
+  const score = () => (random(30) === 0 ? pick(random, rareScores) : String((random(81) - 40) / 4));
+  const many = (one: () => string | string[]) => () =>
+    Array.from({ length: 1 + random(pick(random, [5, 60, 400])) }, one).flat();
+  return {
     k: () => `key:${random(6)}`,
-    v: () => values[random(values.length)] ?? '',
+    v: () => pick(random, values),
     i: () => String(random(21) - 10),
     f: () => `field${random(4)}`,
     t: () => String(1_000 * (1 + random(5))),
+    c: anyKey,
+    h: key('hash'),
+    l: key('list'),
+    s: key('set'),
+    z: key('zset'),
+    m: member,
+    d: score,
+    // A rank or count, a score bound, and a lexicographic bound.
+    r: () => String(pick(random, [1, 1, -1]) * random(pick(random, [3, 20, 400]))),
+    b: () => pick(random, ['', '(']) + score(),
+    e: () => (random(4) === 0 ? pick(random, ['-', '+', '-', '+', 'x']) : pick(random, ['[', '(']) + member()),
+    side: () => pick(random, ['LEFT', 'right']),
+    flag: () => pick(random, ['NX', 'XX', 'GT', 'lt', 'CH']),
+    how: () => pick(random, ['SUM', 'MIN', 'max']),
+    members: many(member),
+    fields: many(() => [member(), member()]),
+    scored: many(() => [score(), member()]),
+    unscored: many(() => ['0', member()]),
   };
-  const plain = () => (forms[random(forms.length)] ?? []).map((word) => fillers[word]?.() ?? word);
-  const scripted = () => {
-    const calls = Array.from({ length: 1 + random(5) }, () =>
-      random(10) === 0 ? ['SELECT', String(random(2))] : plain(),
+}
+
+function randomForm(random: Random, { subject, isBefore72 }: Workload): readonly string[] {
+  if (subject === 'keys') return pick(random, keyForms);
+  if (random(6) === 0) return pick(random, growingForms);
+  if (random(5) === 0) return pick(random, exactCollectionForms);
+  const form = pick(random, !isBefore72 && random(50) === 0 ? redis72Forms : collectionForms);
+  // ZRANK has a different arity before 7.2, and SORT with a damaged BY pattern has no defined order.
+  if (random(6) > 0 || form.includes('BY') || (isBefore72 && /^Z(REV)?RANK/.test(form[0] ?? ''))) return form;
+  const wrong = Array.from({ length: random(3) }, () => pick(random, wrongArguments));
+  return form.toSpliced(1 + random(form.length), random(3), ...wrong);
+}
+
+/** Single commands, scripts, and transactions of both, some after a WATCH. */
+export function commandsBy(workload: Workload): readonly Command[] {
+  const random = randomBy(workload.seed);
+  const fillers = placeholders(random);
+  const fill = (form: readonly string[]): Command => ({ args: form.flatMap((word) => fillers[word]?.() ?? word) });
+  const plain = () => fill(randomForm(random, workload));
+  const scripted = (): Command => {
+    const parts = Array.from({ length: 1 + random(5) }, () =>
+      random(10) === 0 ? fill(['SELECT', String(random(2))]) : plain(),
     );
-    return ['EVAL', script, '0', ...calls.flatMap((call) => (call[0] === 'TTL' ? [] : [String(call.length), ...call]))];
+    const calls = parts.flatMap(({ args }) => [String(args.length), ...args]);
+    return { args: ['EVAL', `redis.setresp(${2 + random(2)}) ${script}`, '0', ...calls], parts };
   };
   const one = () => (random(10) === 0 ? scripted() : plain());
-  const commands: string[][] = [];
-  while (commands.length < count) {
-    if (random(20) === 0) commands.push(['WATCH', `key:${random(6)}`]);
+  const commands: Command[] = [];
+  while (commands.length < workload.count) {
+    if (random(20) === 0) commands.push(fill(['WATCH', workload.subject === 'keys' ? 'k' : 'c']));
     else if (random(8) > 0) commands.push(one());
-    else commands.push(['MULTI'], ...Array.from({ length: random(6) }, one), [random(8) === 0 ? 'DISCARD' : 'EXEC']);
+    else {
+      const parts = Array.from({ length: random(6) }, one);
+      commands.push({ args: ['MULTI'] }, ...parts, { args: [random(8) === 0 ? 'DISCARD' : 'EXEC'], parts });
+    }
   }
   return commands;
 }

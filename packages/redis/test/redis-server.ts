@@ -14,7 +14,7 @@ export interface RedisServer extends AsyncDisposable {
 export async function startRedisServer(...flags: readonly string[]): Promise<RedisServer> {
   const port = await freePort();
   const all = ['--port', String(port), '--save', '', '--bind', '127.0.0.1', ...flags];
-  const server: ChildProcess = spawn('redis-server', all, { stdio: 'ignore' });
+  const server: ChildProcess = spawn('redis-server', all, { stdio: 'ignore', env: { ...process.env, LC_ALL: 'C' } });
   // It is waited for as long as it lives, however slowly it starts.
   const retryStrategy = () => (server.exitCode === null && server.signalCode === null ? 20 : null);
   const redis = new Redis(port, '127.0.0.1', { retryStrategy, maxRetriesPerRequest: null });

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '@holdfast/base';
 import { localPrincipal, type Principal } from '@holdfast/frontend';
 import { SharedState } from '../src/cluster/shared-state.ts';
-import { timeScripts, whenScriptsMayRun } from '../src/execution/script-pacing.ts';
+import { afterPause, paced } from '../src/execution/pacing.ts';
 
 const stoppedClock: Clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) };
 const root = localPrincipal('test');
@@ -84,7 +84,7 @@ describe('script pacing', () => {
     const script = (): void => {
       nowMs += 10;
     };
-    const all = Array.from({ length: 6 }, () => whenScriptsMayRun(clock, () => timeScripts(clock, script)));
+    const all = Array.from({ length: 6 }, () => afterPause(clock, () => paced(clock, script)));
     await setImmediate();
     assert.equal(nowMs, 40);
     nowMs = 100;

@@ -16,6 +16,7 @@ export {
   PeerError,
   type PeerFrameHeader,
 } from './peer-codec.ts';
+export { type DowngradeOutcome, downgrade } from './recovery/downgrade.ts';
 export { planRecovery, type RecoveryPlan, recover } from './recovery/recover.ts';
 export { openSurvivor, type Survivor } from './recovery/survivor.ts';
 export { Replica } from './replica.ts';

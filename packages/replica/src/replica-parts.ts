@@ -50,8 +50,12 @@ export interface ReplicaSettings {
   readonly logKeepBytes: number;
   /** Of log kept for backups that go on, at most; beyond it the log is trimmed, and they must begin anew. */
   readonly backupLogBytesMax: number;
+  /** Changes that trigger a checkpoint. Default 128 MiB. */
+  readonly checkpointBytes?: number | undefined;
   /** Time between sweeps by the leader; 0: only when asked. */
   readonly cleanupIntervalMs: number;
+  /** IDs per expire command. The sweeper's other sizes derive from it. Default 100. */
+  readonly sweepBatchSize?: number | undefined;
   /** Watches the room on the disk. Absent: there always is enough. */
   readonly diskSpace?: DiskSpaceOptions | undefined;
   /**

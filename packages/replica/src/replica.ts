@@ -17,7 +17,6 @@ import type { AppliedWaiters } from './state/applied-waiters.ts';
 import type { Backups } from './state/backups.ts';
 import { ReplicatedState } from './state/replicated-state.ts';
 import type { ServedState } from './state/state-snapshots.ts';
-import type { StateVerification } from './state/state-verification.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { Upkeep } from './upkeep/upkeep.ts';
 import { changesMembers, type SystemCommands } from './writes/system-commands.ts';
@@ -104,10 +103,6 @@ export class Replica {
 
   get waiters(): AppliedWaiters {
     return this.#state.waiters;
-  }
-
-  get verification(): StateVerification {
-    return this.#state.verification;
   }
 
   get backups(): Backups {

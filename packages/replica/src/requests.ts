@@ -1,4 +1,12 @@
-import type { ChangeCause, LocalState, ReplyTarget, RequestSink, ViewQuery } from '@holdfast/protocol';
+import type {
+  ChangeCause,
+  GroupTotals,
+  LocalState,
+  ReplyTarget,
+  RequestSink,
+  SessionVisitor,
+  ViewQuery,
+} from '@holdfast/protocol';
 import {
   type Failure,
   isAlwaysAnswered,
@@ -8,7 +16,7 @@ import {
   type RequestIdentity,
   type StateQuery,
 } from '@holdfast/protocol';
-import type { SessionMachine } from '@holdfast/sessions';
+import { logicalBytes, type SessionMachine } from '@holdfast/sessions';
 import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import type { Proposals } from './writes/proposals.ts';
@@ -76,8 +84,14 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     return version >= versions.ofCommand(operationCodes.execute, noBody);
   }
 
-  async visitIds(prefix: string, nowMs: number, visit: (id: string) => void): Promise<void> {
-    await this.#ports.machine().count({ prefix }, nowMs, visit);
+  async visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void> {
+    await this.#ports
+      .machine()
+      .count({ prefix }, nowMs, (id, head) => visit(id, logicalBytes(head), head.lastAccessedAt));
+  }
+
+  totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>> {
+    return this.#ports.queries.totals(groupOf, sweepUntilMs);
   }
 
   causeOf(id: string, revision: number): ChangeCause | undefined {

@@ -86,6 +86,24 @@ describe('a backup of a replica', () => {
     return machine;
   }
 
+  it('serves concurrent, reordered and repeated reads within a window', async () => {
+    await start(1);
+    await fill(2 * MEBIBYTE);
+    const { chunks } = await take(1, null);
+    const begun = await begin(1, null);
+    assert.ok(begun.ok);
+    const { backupId } = begun.answer as Answers['backup-begin'];
+    const read = (number: number) => cluster.query(1, { type: 'backup-read', backupId, number });
+    const numbers = [3, 1, 2, 1];
+    const reads = await cluster.complete(Promise.all(numbers.map(read)), 'the chunks');
+    assert.deepEqual(
+      reads.map((outcome) => outcome.ok && outcome.answer),
+      numbers.map((number) => ({ chunk: chunks[number] })),
+    );
+    const codes = await cluster.complete(Promise.all([12, 11, 4, 3].map(read)), 'the chunks');
+    assert.deepEqual(codes.map(codeOf), ['VALIDATION', 'ok', 'ok', 'VALIDATION']);
+  });
+
   it('goes on where it ended, from any node, and comes to the same state', async () => {
     await start(3);
     await write(1, store('a', 1));

@@ -118,6 +118,26 @@ describe('the driver', () => {
     commit: 10,
   });
 
+  for (const [name, hints, isDisconnected, fromTicks] of [
+    ['waits longer for a leader that has announced a stall', [40], false, 50],
+    ['returns to the normal timeout after the stall', [40, 0], false, 10],
+    ['does not wait for a stalled leader whose connection breaks', [40], true, 10],
+  ] as const) {
+    it(name, async () => {
+      const { driver, clock, sent } = await startDriver(2, [1, 2, 3]);
+      driver.start();
+      const heartbeat = { type: 'MsgHeartbeat', from: 1, to: 2, term: 2 } as const;
+      for (const rejectHint of hints) driver.onMessages(1, [message({ ...heartbeat, rejectHint })], times);
+      if (isDisconnected) driver.forgetLeader();
+      let ticks = 0;
+      for (; ticks < 100 && sentOf(sent, 'MsgPreVote').length === 0; ticks += 1) {
+        await clock.pass(50);
+        await settled();
+      }
+      assert.ok(ticks >= fromTicks && ticks <= fromTicks + 10, `campaigned after ${ticks} ticks`);
+    });
+  }
+
   it('acknowledges no entry behind a snapshot before the snapshot is installed', async () => {
     const { driver, sent, installs, events } = await startDriver(2, [1, 2, 3]);
     driver.onSnapshot(announcement);

@@ -3,11 +3,10 @@ import { ReplicaCluster } from './replica-cluster.ts';
 import { get, revisionOf, store, TestClient } from './test-client.ts';
 
 const MEBIBYTE = 1_048_576;
-/** Keys of data that is kept apart from its session. */
-const apart = { from: Uint8Array.of(0x80), to: Uint8Array.of(0xff), limit: 100, sizeBytesMax: 64 * MEBIBYTE };
+const blocks = { from: Uint8Array.of(0xff, 0xfe), to: Uint8Array.of(0xff, 0xff), limit: 1_000, sizeBytesMax: 1e9 };
 
 describe('a replica whose engine has lost data while it runs', () => {
-  /** Node 3 has taken over a state, and holds nothing of it in memory. Its engine then loses all data kept apart. */
+  /** Node 3 has taken over a state, and holds nothing of it in memory. Its engine then loses all blocks. */
   async function begin() {
     const cluster = await ReplicaCluster.start(3, { seed: 4, logKeepBytes: MEBIBYTE });
     const client = new TestClient(cluster);
@@ -28,9 +27,9 @@ describe('a replica whose engine has lost data while it runs', () => {
     assert.deepEqual(cluster.statesSent.at(-1)?.to, 3);
     const { engine } = lagging.stored;
     const view = engine.snapshot();
-    const pairs = await view.read(apart);
+    const pairs = await view.read(blocks);
     await view.release();
-    assert.equal(pairs.length, 10);
+    assert.ok(pairs.length >= 10);
     await engine.write(pairs.map(({ key }) => ({ type: 'del', key })));
     return { cluster, client };
   }

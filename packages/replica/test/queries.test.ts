@@ -33,6 +33,7 @@ function recordOf(expiresAt: number | null): SessionRecord {
     dataHash: 0,
     labelsHash: 0,
     fieldsHash: 0,
+    collectionBytes: 0,
     fieldsRevision: 0,
     fields: [],
   };
@@ -48,6 +49,7 @@ describe('queries', () => {
   let times: { resolve: () => void; reject: (error: Error) => void }[];
   let sweeps: number[];
   let sweep: () => Promise<number>;
+  let isMassExpiry: boolean;
   let queries: Queries;
 
   beforeEach(() => {
@@ -59,14 +61,15 @@ describe('queries', () => {
     seen = [];
     times = [];
     sweeps = [];
+    isMassExpiry = false;
     sweep = async () => 0;
     const machine = {
       get: (id: string) => (id === 's' ? record : undefined),
       get logTimeMs() {
         return logTimeMs;
       },
-      list: async () => ({ items: [], cursor: null }),
-      count: async () => 3,
+      list: async () => ({ items: (record?.expiresAt ?? 0) > logTimeMs ? [{ metadata: record }] : [], cursor: null }),
+      count: async ({ prefix }: { prefix?: string }) => (prefix === undefined ? 3 : 2),
       stats: () => ({ totalSessions: 3, totalSizeBytes: 9, conflictsTotal: 2, shardDistribution: { 0: 3 } }),
     };
     const commands = {
@@ -74,6 +77,10 @@ describe('queries', () => {
       run: async () => ({ removed: 0, removedSinceLastCleanup: 5 }),
     };
     const sweeper = {
+      catchUp: async (nowMs: number) => {
+        sweeps.push(nowMs);
+        return !isMassExpiry;
+      },
       sweep: (nowMs: number) => {
         sweeps.push(nowMs);
         return sweep();
@@ -242,7 +249,7 @@ describe('queries', () => {
     serve(2, { type: 'stats' }, 106);
     serve(3, { type: 'list', filter: {}, limit: 10, cursor: null }, 107);
     await settled();
-    assert.deepEqual(sweeps, [105, 106, 107]);
+    assert.deepEqual(sweeps, [105, 106]);
     assert.deepEqual(target.answers.get(1), { count: 3 });
     assert.deepEqual(target.answers.get(2), {
       totalSessions: 3,
@@ -252,6 +259,27 @@ describe('queries', () => {
       backendStats: { backend: 'memory' },
     });
     assert.deepEqual(target.answers.get(3), { items: [], cursor: null });
+  });
+
+  it('count by a scan during a mass expiry', async () => {
+    isMassExpiry = true;
+    serve(1, { type: 'count', filter: {} }, 105);
+    await settled();
+    assert.deepEqual(target.answers.get(1), { count: 2 });
+  });
+
+  it('omit an expired session from a list only after log time has passed its expiry', async () => {
+    record = recordOf(110);
+    const list: StateQuery = { type: 'list', filter: {}, limit: 10, cursor: null };
+    serve(1, list, 109);
+    serve(2, list, 110);
+    await settled();
+    assert.equal((target.answers.get(1) as Answers['list']).items.length, 1);
+    assert.deepEqual([target.answers.has(2), times.length], [false, 1]);
+    logTimeMs = 110;
+    times[0]?.resolve();
+    await settled();
+    assert.deepEqual(target.answers.get(2), { items: [], cursor: null });
   });
 
   it('clean up, and tell how many this and all since the last cleanup have removed', async () => {

@@ -20,9 +20,8 @@ describe('the state keeper', () => {
   let keeper: StateKeeper;
   let created: number;
   let hasRoom: boolean;
-  let isNearReserve: boolean;
   let draw: number;
-  let isWhole: boolean;
+  let followerIndex: number;
   let fatal: unknown[];
 
   beforeEach(async () => {
@@ -39,10 +38,9 @@ describe('the state keeper', () => {
       return create(meta, metaBytes);
     };
     fatal = [];
-    isNearReserve = false;
     draw = 0.5;
     hasRoom = true;
-    isWhole = true;
+    followerIndex = Number.POSITIVE_INFINITY;
     keeper = new StateKeeper({
       clock,
       random: () => draw,
@@ -53,8 +51,7 @@ describe('the state keeper', () => {
       logKeepBytes: MEBIBYTE,
       backupLogBytesMax: 32 * MEBIBYTE,
       hasRoomFor: () => hasRoom,
-      hasSpareRoomFor: () => hasRoom && !isNearReserve,
-      isStateWhole: () => isWhole,
+      followerIndex: () => followerIndex,
       report: () => {},
       meters: new Meters(() => clock.monotonicMs()),
       onFatal: (error) => fatal.push(error),
@@ -79,7 +76,7 @@ describe('the state keeper', () => {
       log.append({ entries: [{ term: 1, index, type: 'EntryNormal', data }] }, () => resolve()),
     );
     machine.apply({ index, term: 1, payload: data });
-    keeper.onApplied();
+    keeper.onApplied(data.length, 1);
   }
 
   async function fill(sizeBytes: number): Promise<void> {
@@ -101,93 +98,82 @@ describe('the state keeper', () => {
     assert.ok(log.sizeBytes() < 10 * MEBIBYTE, `${log.sizeBytes()} bytes of log`);
   });
 
-  it('flushes each time at another number of bytes, so that nodes do not all do it at one index', async () => {
-    let dirtyBytes = 0;
-    let flushes = 0;
-    Object.defineProperty(machine, 'dirtyBytes', { get: () => dirtyBytes });
-    machine.flush = async () => {
-      flushes += 1;
-    };
-    const flushesAt = async (sizeBytes: number) => {
-      const before = flushes;
-      dirtyBytes = sizeBytes;
-      keeper.onApplied();
-      await keeper.exclusively(settled);
-      dirtyBytes = 0;
-      return flushes > before;
-    };
-    assert.deepEqual([await flushesAt(0.92 * MEBIBYTE), await flushesAt(0.93 * MEBIBYTE)], [false, true]);
-    draw = 0;
-    assert.ok(await flushesAt(2 * MEBIBYTE));
-    draw = 0.999;
-    assert.deepEqual([await flushesAt(MEBIBYTE - 1), await flushesAt(MEBIBYTE)], [false, true]);
-    assert.deepEqual([await flushesAt(0.85 * MEBIBYTE), await flushesAt(0.86 * MEBIBYTE)], [false, true]);
-  });
+  async function pass(ms: number): Promise<void> {
+    await clock.pass(ms);
+    await keeper.exclusively(settled);
+  }
 
-  it('flushes for many changed lists of users, but not again and again', async () => {
-    Object.defineProperties(machine, { dirtyRosterBytes: { value: 16 * MEBIBYTE }, dirtyBytes: { value: 1 } });
-    for (const _round of [1, 2]) {
+  it('checkpoints by the work to replay, at a randomized threshold', async () => {
+    engine.checkpoint = async () => true;
+    const checkpointsAfter = async (mebibytes: number, commands = 0) => {
       await write(100);
-      await clock.pass(29_000);
+      keeper.onApplied(mebibytes * MEBIBYTE, commands);
       await keeper.exclusively(settled);
-      assert.ok(machine.flushedIndex < machine.appliedIndex);
-      await clock.pass(1_500);
-      await keeper.exclusively(settled);
-      assert.equal(machine.flushedIndex, machine.appliedIndex);
-    }
+      return log.lastCheckpoint.index === machine.appliedIndex;
+    };
+    draw = 0;
+    assert.deepEqual([await checkpointsAfter(236), await checkpointsAfter(1)], [false, true]);
+    assert.deepEqual([await checkpointsAfter(255), await checkpointsAfter(0, 4_096)], [false, true]);
+    Object.defineProperty(machine, 'dirtyBytes', { value: 128 * MEBIBYTE });
+    assert.ok(await checkpointsAfter(0));
   });
 
-  it('lets many changes wait only while the disk is far from its reserve', async () => {
-    Object.defineProperty(engine, 'kind', { value: 'disk' });
-    Object.defineProperties(machine, {
-      dirtyBytes: { value: 200 * MEBIBYTE },
-      shards: { value: 64 },
-      memory: { value: { budgetBytes: 1_024 * MEBIBYTE } },
-    });
+  it('checkpoints a small change after a minute, and at a stop', async () => {
+    engine.checkpoint = async () => true;
     await write(100);
-    for (const isNear of [false, true]) {
-      isNearReserve = isNear;
-      await clock.pass(1_000);
-      await keeper.exclusively(settled);
-      assert.equal(machine.flushedIndex === machine.appliedIndex, isNear);
+    await pass(59_000);
+    assert.equal(log.lastCheckpoint.index, 1);
+    await pass(1_500);
+    assert.equal(log.lastCheckpoint.index, 2);
+    await fill(4 * MEBIBYTE);
+    await keeper.stop();
+    assert.equal(log.lastCheckpoint.index, machine.appliedIndex);
+    assert.ok(log.sizeBytes() <= 2 * MEBIBYTE);
+  });
+
+  it('throttles applying gradually while a checkpoint falls behind', async () => {
+    let finish = () => {};
+    void keeper.exclusively(
+      () =>
+        new Promise<void>((resolve) => {
+          finish = resolve;
+        }),
+    );
+    const waits: number[] = [];
+    for (const mebibytes of [384, 128, 128]) {
+      keeper.onApplied(mebibytes * MEBIBYTE, 0);
+      let count = 0;
+      for (let step = 0; step < 4; step += 1) {
+        await clock.pass(10);
+        if (keeper.isBehind) count += 1;
+      }
+      waits.push(count);
     }
-  });
-
-  it('lets the log grow with the changes that a checkpoint would have to write', async () => {
-    Object.defineProperty(machine, 'dirtyBytes', { get: () => 130 * MEBIBYTE });
-    const checkpointsAfter = async (moreBytes: number) => {
-      await fill(moreBytes);
-      await clock.pass(500);
-      await keeper.exclusively(settled);
-      return created;
-    };
-    assert.equal(await checkpointsAfter(8 * MEBIBYTE), 0);
-    assert.equal(await checkpointsAfter(8 * MEBIBYTE), 1);
-  });
-
-  it('does not flush once more for the changes that it is writing', async () => {
-    let flushes = 0;
-    Object.defineProperty(machine, 'dirtyBytes', { get: () => (flushes === 0 ? 2 * MEBIBYTE : 10) });
-    machine.flush = async () => {
-      keeper.onApplied();
-      flushes += 1;
-    };
-    keeper.onApplied();
-    await clock.pass(2_000);
+    finish();
     await keeper.exclusively(settled);
-    assert.equal(flushes, 1);
+    assert.deepEqual([waits, keeper.isBehind], [[0, 2, 4], false]);
   });
 
-  it('trims nothing while the state is not known to be whole', async () => {
-    isWhole = false;
+  it('keeps the log for a lagging follower, up to a limit', async () => {
+    await fill(4 * MEBIBYTE);
+    followerIndex = log.lastIndex();
+    await fill(2.5 * MEBIBYTE);
+    await pass(500);
+    assert.ok(log.firstIndex() > 2 && log.firstIndex() <= followerIndex + 1);
     await fill(8 * MEBIBYTE);
-    await clock.pass(2_000);
-    await keeper.exclusively(settled);
-    assert.deepEqual([created, log.firstIndex()], [0, founding.index + 1]);
-    isWhole = true;
-    await clock.pass(2_000);
-    await keeper.exclusively(settled);
-    assert.ok(log.firstIndex() > founding.index + 1);
+    await pass(500);
+    assert.ok(log.sizeBytes() <= 4 * MEBIBYTE);
+  });
+
+  it('recycles log segments, and removes them one at a time when idle', async () => {
+    await fill(10 * MEBIBYTE);
+    await pass(1_000);
+    const { count } = log.spares;
+    assert.ok(count >= 8);
+    await pass(59_000);
+    assert.equal(log.spares.count, count - 1);
+    await pass(10_000);
+    assert.equal(log.spares.count, 2);
   });
 
   it('does not write the same state again and again while the log does not grow', async () => {

@@ -35,6 +35,7 @@ describe('the sweeper', () => {
 
   function create(intervalMs = 0): Sweeper {
     const machine = {
+      get: (id: string) => (sessions.has(id) ? { expiresAt: sessions.get(id) } : undefined),
       dueIds: async (dueMs: number, limit: number) =>
         [...sessions].flatMap(([id, expiresAt]) => (expiresAt <= dueMs ? [id] : [])).slice(0, limit),
     };
@@ -80,6 +81,36 @@ describe('the sweeper', () => {
     assert.equal(meters.expiredSessions, 1_230);
     assert.deepEqual(commands, [...Array(12).fill('expire 100'), 'expire 30']);
     assert.deepEqual([...sessions.keys()], ['kept']);
+  });
+
+  it('names each session of a mass expiry once, in larger commands', async () => {
+    for (let i = 0; i < 14_000; i += 1) sessions.set(`s${i}`, 5);
+    logTimeMs = 5;
+    assert.equal(await create().sweep(5), 14_000);
+    assert.deepEqual(commands, [...Array(100).fill('expire 100'), ...Array(16).fill('expire 250')]);
+  });
+
+  it('lets readers wait for an ordinary sweep, but not for a mass expiry', async () => {
+    for (let i = 0; i < 14_000; i += 1) sessions.set(`s${i}`, 5);
+    logTimeMs = 5;
+    nowMs = 6;
+    const sweeper = create();
+    assert.equal(await sweeper.catchUp(6), false);
+    assert.equal(await sweeper.catchUp(6), false);
+    assert.deepEqual([sessions.size, logTimeMs], [4_000, 6]);
+    await sweeper.sweep(6);
+    sessions.set('late', 6);
+    assert.equal(await sweeper.catchUp(6), true);
+    assert.equal(sessions.size, 0);
+  });
+
+  it('does not finish early when another node removes the same sessions first', async () => {
+    for (let i = 0; i < 500; i += 1) sessions.set(`s${i}`, 5);
+    logTimeMs = nowMs = 5;
+    const faster = create().sweep(5);
+    await create().sweep(5);
+    assert.equal(sessions.size, 0);
+    await faster;
   });
 
   it('names again what a command did not come to', async () => {

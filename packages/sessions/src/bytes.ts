@@ -5,6 +5,25 @@ import { setText, textAt } from '@holdfast/protocol';
 /** Longer text is copied by native calls, which cost more than a loop to start. */
 export const shortTextMax = 512;
 
+/**
+ * The ID of a hidden record is this byte followed by ASCII. It never occurs in UTF-8, so no client can name such a record.
+ * In strings it is a lone surrogate, which IDs of sessions cannot contain either.
+ */
+export const hiddenIdByte = 0xff;
+const hiddenIdCode = 0xd800;
+export const hiddenIdPrefix = String.fromCharCode(hiddenIdCode);
+
+export function isHiddenId(id: string): boolean {
+  // Characters from U+10000 to U+103FF begin with the same surrogate.
+  return id.charCodeAt(0) === hiddenIdCode && id.charCodeAt(1) < 0x80;
+}
+
+function setHiddenId(bytes: Uint8Array, id: string): number {
+  bytes[0] = hiddenIdByte;
+  for (let i = 1; i < id.length; i++) bytes[i] = id.charCodeAt(i);
+  return id.length;
+}
+
 /** The UTF-8 of the text that was asked for last. */
 class LastText {
   /** It grows for longer text. */
@@ -19,7 +38,7 @@ class LastText {
       this.bytes = new Uint8Array(text.length * 3);
       this.view = viewOf(this.bytes);
     }
-    this.length = setText(this.bytes, 0, text);
+    this.length = isHiddenId(text) ? setHiddenId(this.bytes, text) : setText(this.bytes, 0, text);
     this.#text = text;
     return this;
   }
@@ -55,11 +74,12 @@ export function utf8Copy(text: string): Uint8Array {
   return bytes.slice(0, length);
 }
 
-/** Text of UTF-8 bytes. @throws {TypeError} when they are not UTF-8 */
+/** Text of UTF-8 bytes, or the ID of a hidden record. @throws {TypeError} when they are not UTF-8 */
 export function textOf(bytes: Uint8Array, from = 0, to = bytes.length): string {
-  const text = textAt(bytes, from, to);
+  const isHidden = to - from > 1 && bytes[from] === hiddenIdByte;
+  const text = textAt(bytes, isHidden ? from + 1 : from, to);
   if (text === undefined) throw new TypeError('the bytes are not UTF-8');
-  return text;
+  return isHidden ? hiddenIdPrefix + text : text;
 }
 
 /** A copy that shares no memory with `bytes`, whatever kind of array that is. */

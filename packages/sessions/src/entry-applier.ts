@@ -6,7 +6,7 @@ import type { Context } from './commands/context.ts';
 import type { EventLog } from './events/event-log.ts';
 import { hashId } from './hash.ts';
 import { groupLength } from './records/record-store.ts';
-import { beginMoving, dropAbandoned } from './restore/restore-commands.ts';
+import { afterEntry, beforeEntry } from './restore/restore-commands.ts';
 import type { Restores } from './restore/restores.ts';
 import type { Applied, LogEntry, Reply } from './types.ts';
 import { refuseAbove } from './versions.ts';
@@ -43,7 +43,7 @@ export class EntryApplier {
       return { index, header: undefined, replies: [] };
     }
     const { context, runner, clients, events, memory } = this.#parts;
-    const { state, staging, times, versions } = context;
+    const { state, times, versions } = context;
     const { header, commands } = decodeBatch(payload, versions.max);
     // All are decoded before one is run: an unknown command must not leave half an entry applied.
     const decoded = commands.map((command) => this.#decode(command));
@@ -51,7 +51,7 @@ export class EntryApplier {
     times.timeMs = timeMs;
     state.logTimeMs = timeMs;
     clients.forgetIdle(timeMs);
-    dropAbandoned(state, staging, timeMs);
+    beforeEntry(context, commands.length);
     this.#isApplying = true;
     const replies: Reply[] = [];
     for (const { identity } of commands) {
@@ -66,7 +66,7 @@ export class EntryApplier {
           : clients.once(identity, timeMs, () => runner.run(command, index)),
       );
     }
-    if (state.revision < revisionMax) beginMoving(state, events);
+    afterEntry(context, events, revisionMax);
     for (const part of memory) part.tidy();
     this.#isApplying = false;
     this.#advance(index, term);

@@ -1,6 +1,5 @@
 /** Hashes that are part of the replicated state: none of them may ever change. */
 import { shortTextMax, utf8, utf8OfId } from './bytes.ts';
-import type { FieldRevision } from './types.ts';
 
 /** A checksum of bytes that goes on from another, the seed; see `SessionMachineOptions.hashBytes`. */
 export type HashBytes = (bytes: Uint8Array, seed: number) => number;
@@ -42,8 +41,8 @@ export function hashId(id: string): number {
 }
 
 /** The same of an id that stands among other bytes. */
-export function hashIdAt(view: DataView, from: number, to: number): number {
-  let hash = 0;
+export function hashIdAt(view: DataView, from: number, to: number, seed = 0): number {
+  let hash = seed | 0;
   let next = from;
   for (; next + 4 <= to; next += 4) hash = mix(hash, view.getInt32(next, true));
   let tail = 0;
@@ -65,7 +64,7 @@ export function hashLabels(user: string | null, tags: readonly string[]): number
 }
 
 /** Hash of the revisions of fields; 0 for none. */
-export function hashFields(fields: readonly FieldRevision[]): number {
+export function hashFields(fields: readonly { readonly field: string; readonly revision: number }[]): number {
   let hash = 0;
   for (const { field, revision } of fields) hash = mix(mixText(hash, field), foldNumber(revision));
   return hash >>> 0;

@@ -1,10 +1,11 @@
 import { limits } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
+import { readRoot } from './blocks/manifest.ts';
 import { ClientTable } from './clients/client-table.ts';
-import { clientKeyId, clientRange, stateKey } from './engine/keys.ts';
+import { clientRange, keyPrefixBytes } from './engine/keys.ts';
 import { type LoadedEvents, loadEvents } from './events/event-codec.ts';
 import { decodeState, foundingState, type MachineState } from './machine-state.ts';
-import { readRange } from './scans/range-reader.ts';
+import { TableStore } from './tables/table-store.ts';
 import type { SessionMachineOptions } from './types.ts';
 
 const defaultShards = 64;
@@ -17,31 +18,41 @@ const defaultFounding = {
 /** What a machine holds in memory from its first moment on. */
 export interface Loaded {
   readonly state: MachineState;
+  readonly store: TableStore;
   readonly clients: ClientTable;
   readonly events: LoadedEvents | undefined;
 }
 
 /**
- * Takes up what an engine holds, or empties it for a new state.
+ * Loads the last checkpoint of an engine, or starts a new state if it has none.
  * @throws {RequestError} UPGRADE_REQUIRED, or CORRUPT
  */
 export async function loadMachine(engine: Engine, options: SessionMachineOptions): Promise<Loaded> {
-  const value = engine.get(stateKey());
-  const clients = new ClientTable();
-  if (value === undefined) {
+  const root = readRoot(engine);
+  if (root === undefined) {
     const { shards = defaultShards, founding = defaultFounding } = options;
     if (!Number.isInteger(shards) || shards < 1 || shards > limits.shardsMax) throw new Error(`${shards} shards`);
-    // Keys without a state are what an install left that did not come to its end.
+    // Blocks without a root are left by an interrupted install or first checkpoint.
     await engine.clear();
-    return { state: foundingState(shards, founding), clients, events: undefined };
+    return loadSystem(foundingState(shards, founding), new TableStore(engine, shards, options));
   }
-  const state = decodeState(value, options.versions);
-  const view = engine.snapshot();
+  const state = decodeState(root.state.bytes, options.versions);
+  const store = new TableStore(engine, state.counters.shards, options);
+  await store.load(root);
+  return loadSystem(state, store);
+}
+
+/** Reads the clients and events. */
+export async function loadSystem(state: MachineState, store: TableStore): Promise<Loaded> {
+  const clients = new ClientTable();
+  const system = store.tables.system.openView();
   try {
-    for await (const { key, value: client } of readRange(view, clientRange())) clients.load(clientKeyId(key), client);
+    for await (const rows of system.scan(clientRange, store.pacer, ({ key, value }) => ({ key, value }))) {
+      for (const { key, value } of rows) clients.load(key.subarray(keyPrefixBytes), value.slice());
+    }
+    clients.sortLoaded();
+    return { state, store, clients, events: await loadEvents(system, store.pacer) };
   } finally {
-    await view.release();
+    system.close();
   }
-  clients.sortLoaded();
-  return { state, clients, events: await loadEvents(engine) };
 }

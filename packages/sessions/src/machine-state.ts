@@ -1,6 +1,7 @@
 /** Everything of the machine that is neither a session nor a client: one value in the engine, one item in a snapshot. */
 
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
+import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
 import { MemberTable } from './member-table.ts';
 import { ShardCounters } from './records/shard-counters.ts';
 import { type BackupHold, decodeHolds, encodeHolds } from './restore/backup-holds.ts';
@@ -35,6 +36,8 @@ export interface MachineState {
   holds: readonly BackupHold[];
   /** Empty, and not encoded, before version 3. */
   tokens: TokenTable;
+  /** Not encoded before version 3. */
+  collections: CollectionCounters;
 }
 
 export function foundingState(shards: number, founding: Founding): MachineState {
@@ -54,6 +57,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
     restore: null,
     holds: [],
     tokens: new TokenTable(),
+    collections: newCollectionCounters(),
   };
 }
 
@@ -78,6 +82,7 @@ export function factsOf({ revision, logTimeMs, version, counters }: MachineState
 }
 
 export function encodeState(state: MachineState): Uint8Array {
+  const { nextId, firstJob, nextJob } = state.collections;
   return encodeArray([
     stateFormat,
     state.version,
@@ -92,7 +97,7 @@ export function encodeState(state: MachineState): Uint8Array {
     state.counters.export(),
     encodeRestoreState(state.restore),
     encodeHolds(state.holds),
-    ...(state.version >= 3 ? [state.tokens.export()] : []),
+    ...(state.version >= 3 ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
   ]);
 }
 
@@ -120,9 +125,14 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     restore: decodeRestoreState(fields.listOrNull('restore')),
     holds: decodeHolds(fields.list('holds')),
     tokens: version >= 3 ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
+    collections: version >= 3 ? readCollectionCounters(fields) : newCollectionCounters(),
   };
   fields.end();
   return state;
+}
+
+function readCollectionCounters(fields: Fields): CollectionCounters {
+  return { nextId: fields.integer('nextId'), firstJob: fields.integer('firstJob'), nextJob: fields.integer('nextJob') };
 }
 
 function readMembers(fields: Fields): MemberTable {

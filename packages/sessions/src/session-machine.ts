@@ -1,4 +1,3 @@
-/** The replicated state machine: the door. */
 import {
   type Answers,
   type EventFilter,
@@ -9,23 +8,28 @@ import {
   type RequestIdentity,
 } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
-import type { Engine } from '@holdfast/storage';
+import type { Engine, EnginePair } from '@holdfast/storage';
+import { closed } from './blocks/block-io.ts';
+import { isHiddenId } from './bytes.ts';
 import type { ClientTable } from './clients/client-table.ts';
+import { HiddenRecords } from './collections/hidden-records.ts';
+import type { ReadPage } from './collections/pager.ts';
+import { Reclaimer } from './collections/reclaimer.ts';
+import { TreeCheck } from './collections/tree-check.ts';
 import { CommandRunner } from './commands/command-runner.ts';
 import type { Context } from './commands/context.ts';
 import { Overlay } from './commands/overlay.ts';
 import { AppliedChanges } from './commands/session-changes.ts';
-import { closed, Flusher } from './engine/flusher.ts';
-import { rosterKeyUser, rosterRange, sessionKeyId, sessionRange } from './engine/keys.ts';
+import { Flusher } from './engine/flusher.ts';
 import { EntryApplier } from './entry-applier.ts';
 import { EventLog, type EventPageBounds } from './events/event-log.ts';
 import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
-import { type Loaded, loadMachine } from './machine-loader.ts';
+import { invariant } from './invariant.ts';
+import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
 import { encodeState, factsOf, type MachineState, type StateFacts } from './machine-state.ts';
-import { KnownIds } from './records/known-ids.ts';
-import { RecordStore } from './records/record-store.ts';
-import { UserRosters } from './records/user-rosters.ts';
+import { Contents } from './records/contents.ts';
+import type { RecordStore } from './records/record-store.ts';
 import { heldIndices } from './restore/backup-holds.ts';
 import { RestoreMover } from './restore/restore-mover.ts';
 import { RestoreStaging } from './restore/restore-staging.ts';
@@ -35,29 +39,30 @@ import { Census } from './scans/census.ts';
 import { DueFinder } from './scans/due-finder.ts';
 import { Lister, type ListPage } from './scans/lister.ts';
 import { installSnapshot } from './snapshots/snapshot-install.ts';
-import type { ReadingPorts, SnapshotOptions, StateSnapshot } from './snapshots/snapshot-source.ts';
-import { takeSnapshot, verifyState } from './snapshots/state-views.ts';
+import {
+  type ReadingPorts,
+  type SnapshotOptions,
+  type StateSnapshot,
+  takeSnapshot,
+  verifyState,
+} from './snapshots/snapshot-source.ts';
+import type { TableStore } from './tables/table-store.ts';
 import type { Applied, LogEntry, MemberRecord, Reply, SessionMachineOptions, SessionRecord } from './types.ts';
 import { builtInVersions, type MachineVersions } from './versions.ts';
-
-const defaultMemoryBytes = 256 * 1_048_576;
 
 /** The machine that has an engine; an engine given to another is taken from the first. */
 const owners = new WeakMap<Engine, SessionMachine>();
 
 /**
- * What every node does with the log, alike: sessions, exactly-once bookkeeping, members, log time. `apply` is
- * synchronous and changes memory only; `flush` brings the engine up to date later, in one batch with the applied
- * index. What the engine lacks after a crash is applied again from the log.
+ * The replicated state machine. `apply` is synchronous and changes memory only, and `flush` writes a checkpoint to the
+ * engine. After a crash, later entries are replayed from the log.
  */
 export class SessionMachine {
-  readonly #engine: Engine;
+  readonly #store: TableStore;
   readonly #reading: ReadingPorts;
   readonly #state: MachineState;
   readonly #records: RecordStore;
-  readonly #rosters: UserRosters;
   readonly #events: EventLog;
-  readonly #known: readonly [KnownIds, KnownIds];
   readonly #context: Context;
   readonly #applier: EntryApplier;
   readonly #runner: CommandRunner;
@@ -67,56 +72,43 @@ export class SessionMachine {
   /** What this machine could run. */
   readonly versions: MachineVersions;
   readonly #flusher: Flusher;
-  readonly #tombstones: Tombstones;
   /** What comes back from backups. */
   readonly restores: Restores;
+  readonly treeCheck: TreeCheck;
   readonly census: Census;
   readonly recent: RecentChanges;
   #isClosed = false;
 
-  private constructor(engine: Engine, options: SessionMachineOptions, { state, clients, events }: Loaded) {
-    const { versions = builtInVersions, memoryBytes = defaultMemoryBytes } = options;
-    this.#engine = engine;
+  private constructor(engine: Engine, options: SessionMachineOptions, { state, store, clients, events }: Loaded) {
+    const { versions = builtInVersions } = options;
+    owners.set(engine, this);
+    this.#store = store;
     this.#state = state;
     this.#clients = clients;
     const { hashBytes, cursorSecret = '', yieldTurn = () => Promise.resolve() } = options;
-    const known = { engine, yieldTurn, count: () => state.counters.totalSessions() };
-    const knownIds = new KnownIds({
-      ...known,
-      range: sessionRange(),
-      idOf: sessionKeyId,
-      changed: (yieldTurn) => this.#records.changedHashes(yieldTurn),
-    });
-    const knownUsers = new KnownIds({
-      ...known,
-      range: rosterRange(),
-      idOf: rosterKeyUser,
-      changed: (yieldTurn) => rosters.changedHashes(yieldTurn),
-    });
-    this.#known = [knownIds, knownUsers];
-    for (const filter of this.#known) filter.start(options.verifies === true);
     const { shards } = state.counters;
-    this.#records = new RecordStore({ engine, shards, hashBytes, memoryBytes, knownIds });
-    const records = this.#records;
-    const rosters = new UserRosters(engine, knownUsers);
-    this.#rosters = rosters;
+    const contents = new Contents(store);
+    const { records, rosters } = contents.live;
+    this.#records = records;
     this.#events = new EventLog(state.revision, events, options.events);
-    this.#tombstones = new Tombstones(engine);
-    const staging = new RestoreStaging(engine);
-    const kept = { state, records, rosters, events: this.#events, tombstones: this.#tombstones };
+    const tombstones = new Tombstones(store.tables.tombstones);
+    const staging = new RestoreStaging(store.tables.system);
+    const kept = { state, records, rosters, events: this.#events, tombstones, contents };
     const isApplying = () => this.#applier.isApplying;
-    this.#flusher = new Flusher({ ...kept, engine, clients, staging, yieldTurn, isApplying });
+    this.#flusher = new Flusher({ ...kept, store, clients, staging, isApplying });
     this.versions = versions;
-    const times = { timeMs: state.logTimeMs, earliestExpiryMs: Number.POSITIVE_INFINITY };
+    const times = { timeMs: state.logTimeMs };
     const recent = new RecentChanges(state.revision);
     this.recent = recent;
-    const changes = new AppliedChanges({ ...kept, times, recent });
-    this.#reading = { hashBytes, yieldTurn, versions };
+    const pages = new HiddenRecords(state, records, hashBytes);
+    const trees = { pages, reclaimer: new Reclaimer(pages) };
+    const changes = new AppliedChanges({ ...kept, ...trees, times, recent });
+    this.#reading = { engine, hashBytes, yieldTurn, versions, sliceBytes: options.blocks?.batchBytes };
     const endedBytesMax = limits.endedBytesPerCommandMax;
-    const context = { versions, state, records, changes, staging, times, hashBytes, endedBytesMax, recent };
+    const context = { ...kept, versions, changes, staging, times, hashBytes, endedBytesMax, recent, ...trees };
     this.#context = context;
     const flush = () => this.flush();
-    const mover = new RestoreMover({ ...kept, ...this.#reading, engine, staging, times, flush });
+    const mover = new RestoreMover({ ...kept, ...this.#reading, staging, flush });
     this.restores = new Restores(state, mover);
     this.#runner = new CommandRunner(this.#context, changes);
     this.#applier = new EntryApplier({
@@ -125,11 +117,12 @@ export class SessionMachine {
       clients,
       events: this.#events,
       restores: this.restores,
-      memory: [records, rosters, this.#tombstones],
+      memory: [store],
     });
-    this.#lister = new Lister({ engine, records, rosters, shards, cursorSecret, hashBytes, yieldTurn });
+    this.#lister = new Lister({ records, rosters, shards, cursorSecret, yieldTurn });
+    this.treeCheck = new TreeCheck(state, records, yieldTurn);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());
-    this.#due = new DueFinder({ engine, times, records, yieldTurn });
+    this.#due = new DueFinder(records, yieldTurn);
   }
 
   /**
@@ -139,26 +132,25 @@ export class SessionMachine {
    */
   static async open(engine: Engine, options: SessionMachineOptions): Promise<SessionMachine> {
     await owners.get(engine)?.close();
-    const loaded = await loadMachine(engine, options);
-    const machine = new SessionMachine(engine, options, loaded);
-    owners.set(engine, machine);
-    return machine;
+    return new SessionMachine(engine, options, await loadMachine(engine, options));
   }
 
   /**
    * Replaces all that `engine` holds by a snapshot, and serves it. A machine that had this engine before is closed.
    * When it fails, the engine is left empty.
    * @param chunks what another machine's `snapshotChunks` gave
+   * @param eventRows the stored event log of a data directory that is being converted
    * @throws {RequestError} CORRUPT when totals or hashes do not match, UPGRADE_REQUIRED
    */
   static async install(
     engine: Engine,
     chunks: AsyncIterable<Uint8Array>,
     options: SessionMachineOptions,
+    eventRows: readonly EnginePair[] = [],
   ): Promise<SessionMachine> {
     await owners.get(engine)?.close();
-    await installSnapshot(engine, chunks, options.hashBytes, options.versions ?? builtInVersions);
-    return SessionMachine.open(engine, options);
+    const { state, store } = await installSnapshot(engine, chunks, options, eventRows);
+    return new SessionMachine(engine, options, await loadSystem(state, store));
   }
 
   get appliedIndex(): LogIndex {
@@ -237,12 +229,7 @@ export class SessionMachine {
 
   /** Bytes of changes that the engine does not have yet. */
   get dirtyBytes(): number {
-    const { records, staging } = this.#context;
-    return records.dirtyBytes + this.dirtyRosterBytes + staging.dirtyBytes + this.#tombstones.dirtyBytes;
-  }
-
-  get dirtyRosterBytes(): number {
-    return this.#rosters.dirtyBytes;
+    return this.#store.dirtyBytes + this.#context.staging.dirtyBytes;
   }
 
   /** What sessions take in memory, those included that the engine has too, and how much they may take. */
@@ -275,7 +262,15 @@ export class SessionMachine {
    * with its time. Good until the next call of `get` or `apply`; who keeps its data makes a copy.
    */
   get(id: string): SessionRecord | undefined {
-    return this.#records.look(id, hashId(id));
+    return isHiddenId(id) ? undefined : this.#records.look(id, hashId(id));
+  }
+
+  /** Like `get`, it invalidates the records returned before. */
+  readonly readPage: ReadPage = (id) => this.#records.look(id, hashId(id))?.data;
+
+  /** Pages of collections are waiting for a `reclaim` command. */
+  get hasGarbage(): boolean {
+    return this.#context.reclaimer.hasJobs;
   }
 
   overlay(timeMs: number): Overlay {
@@ -307,7 +302,11 @@ export class SessionMachine {
   }
 
   /** Without a filter it reads nothing, and includes expired sessions that are not yet swept: sweep first. */
-  async count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs, visit?: (id: string) => void): Promise<number> {
+  async count(
+    filter: ListFilter = {},
+    nowMs = this.#state.logTimeMs,
+    visit?: Parameters<Lister['count']>[2],
+  ): Promise<number> {
     const { counters } = this.#state;
     if (Object.values(filter).every((value) => value === undefined)) return counters.totalSessions();
     this.#refuseScans();
@@ -341,23 +340,32 @@ export class SessionMachine {
     return this.#runner.markAt(index);
   }
 
-  /** Up to `limit` ids of sessions that expire at or before `nowMs`. They stay until an expire command names them. */
+  /** The next IDs of sessions that expire at or before `nowMs`. Empty only if there are none. See `DueFinder`. */
   async dueIds(nowMs: number, limit: number): Promise<string[]> {
     this.#refuseScans();
     return this.#due.find(nowMs, limit);
   }
 
   /** Nothing is written to the engine while `hasRoom` says no. */
-  flushOnlyIf(hasRoom: () => boolean): void {
+  flushOnlyIf(hasRoom: Flusher['hasRoom']): void {
     this.#flusher.hasRoom = hasRoom;
   }
 
   /**
-   * Writes everything applied before the call to the engine, as one batch. Applying may go on meanwhile.
+   * Writes everything applied before the call as a checkpoint, then compacts in proportion. Applying may go on meanwhile.
    * @throws what the engine threw; {RequestError} NO_SPACE when there is no room for it
    */
-  flush(): Promise<void> {
-    return this.#flusher.flush();
+  flush({ compacts = true } = {}): Promise<void> {
+    return this.#flusher.flush(compacts);
+  }
+
+  get needsCompaction(): boolean {
+    return this.#flusher.needsCompaction;
+  }
+
+  /** One bounded step of compaction, without a checkpoint. */
+  compact(): Promise<void> {
+    return this.#flusher.compact();
   }
 
   /** There is no one state to be looked through. */
@@ -374,26 +382,28 @@ export class SessionMachine {
    */
   async snapshotChunks(options: SnapshotOptions = {}): Promise<StateSnapshot> {
     this.restores.refuseWhileMoving();
-    await this.flush();
-    // An entry may have been applied meanwhile.
-    this.restores.refuseWhileMoving();
-    return takeSnapshot(this.#engine, this.#reading, options);
+    const view = await this.#flusher.openCheckpoint(true);
+    invariant(view !== undefined, 'a flush leaves a checkpoint');
+    return takeSnapshot(view, this.#reading, options);
   }
 
   /**
-   * Reads the state that the engine holds, from a frozen view, and compares it with what it says of itself. Applying
-   * goes on meanwhile; a machine that is closed ends it.
-   * @throws {StorageError} `ENGINE_DAMAGED`, which the engine tells too
+   * Scrubs the last checkpoint: checks every row against the counters and hashes. Closing the machine ends it early.
+   * @param pause awaited between slices of up to 1 MiB
+   * @throws {StorageError} `ENGINE_DAMAGED`, which is also reported to the engine
    */
-  verify(): Promise<void> {
-    const isStopped = () => this.#isClosed;
-    return this.#flusher.betweenWrites(() => verifyState(this.#engine, this.#reading, this.#known, isStopped));
+  async verify(pause = this.#reading.yieldTurn): Promise<void> {
+    try {
+      const view = await this.#flusher.openCheckpoint(false);
+      if (view !== undefined) await verifyState(view, { ...this.#reading, yieldTurn: pause });
+    } catch (error) {
+      if (!this.#isClosed) throw error;
+    }
   }
 
   /** Ends this machine: a write that runs is waited for, nothing more is written or scanned. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const filter of this.#known) filter.close();
     await this.#flusher.close();
   }
 }

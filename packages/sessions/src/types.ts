@@ -1,6 +1,8 @@
 /** The words of the state machine. */
+
 import type { BatchHeader, CommandType, Failure } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
+import type { BlockOptions } from './blocks/block-io.ts';
 import type { EventLogOptions } from './events/event-log.ts';
 import type { MachineVersions } from './versions.ts';
 
@@ -11,6 +13,8 @@ export interface SessionRecord {
   readonly data: Uint8Array;
   /** Of `data`. */
   readonly sizeBytes: number;
+  /** If `data` is the head of a collection, the size of that collection. Otherwise 0. */
+  readonly collectionBytes: number;
   readonly createdAt: number;
   readonly lastAccessedAt: number;
   /** Gone from this log time on; null: never. A record may be read after that until a sweep removes it. */
@@ -104,8 +108,8 @@ export interface SessionMachineOptions {
   readonly events?: EventLogOptions;
   /** Lets other work run between two slices of a long job. Default: a turn of the microtask queue. */
   readonly yieldTurn?: () => Promise<void>;
-  /** `verify` comes next, so what is kept in memory of the engine is learnt from its reading. Default false. */
-  readonly verifies?: boolean;
+  /** Smaller sizes let tests reach many blocks and compactions with little data. */
+  readonly blocks?: Partial<BlockOptions>;
   /** Default: what this code can run. */
   readonly versions?: MachineVersions;
   /** State of an empty engine. Default: index 1, term 1, node 1 the only voter, as every log begins. */

@@ -12,7 +12,8 @@ function expectedTotals(machine: SessionMachine): Map<number, object> {
     const ids = names.filter((id) => groupOf(id) === group && machine.get(id) !== undefined);
     const times = ids.flatMap((id) => machine.get(id)?.expiresAt ?? []);
     const meanExpiresAt = Number(times.reduce((sum, time) => sum + BigInt(time), 0n)) / Math.max(1, times.length);
-    if (ids.length > 0) totals.set(group, { count: ids.length, expiring: times.length, meanExpiresAt });
+    const sizeBytes = ids.reduce((sum, id) => sum + id.length + (machine.get(id)?.sizeBytes ?? 0), 0);
+    if (ids.length > 0) totals.set(group, { count: ids.length, sizeBytes, expiring: times.length, meanExpiresAt });
   }
   return totals;
 }
@@ -39,7 +40,7 @@ describe('session totals by group', () => {
     node.engine.snapshot = () => assert.fail('a second scan');
     node.done(1_000, store('b', { ttlMs: 500 }));
     const totals = await node.machine.census.totals(groupOf);
-    assert.deepEqual([...totals], [[0, { count: 1, expiring: 1, meanExpiresAt: 1_500 }]]);
+    assert.deepEqual([...totals], [[0, { count: 1, sizeBytes: 4, expiring: 1, meanExpiresAt: 1_500 }]]);
   });
 
   it('start over after a replacing restore', async () => {

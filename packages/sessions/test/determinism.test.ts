@@ -250,6 +250,7 @@ function recordShown(record: ReturnType<SessionMachine['get']>) {
     dataHash,
     labelsHash,
     fieldsHash,
+    collectionBytes,
     id: name,
     shard,
     fields,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { Driven, store } from './harness.ts';
+import { allDueIds, Driven, store } from './harness.ts';
 
 const names = ['a', 'b', 'c', 'd'];
 const minuteMs = 60_000;
@@ -33,107 +33,27 @@ describe('sessions that are due', () => {
           if (what === 'keep') ends.set(id, Number.POSITIVE_INFINITY);
           if (what === 'delete') ends.delete(id);
           const due = names.filter((name) => (ends.get(name) ?? Number.POSITIVE_INFINITY) <= timeMs);
-          assert.deepEqual((await node.machine.dueIds(timeMs, 10)).sort(), due);
+          assert.deepEqual(await allDueIds(node.machine, timeMs), due);
         }
       }),
       { numRuns: 150 },
     );
   });
 
-  it('are not written anew into the index by every touch, but once their time has come', async () => {
-    const node = await Driven.open();
-    const indexWrites: string[] = [];
-    const { write } = node.engine;
-    node.engine.write = (batch) => {
-      const writes = [...batch];
-      for (const { type, key } of writes) if (key[2] === 2 && key[0] === 0xff) indexWrites.push(type);
-      return write.call(node.engine, writes);
-    };
-    node.done(1_000, store('a', { ttlMs: 10 * minuteMs }));
-    await node.machine.flush();
-    for (let minute = 1; minute <= 9; minute += 1) {
-      node.done(minute * minuteMs, { type: 'touch', id: 'a', ttlMs: null });
-      await node.machine.flush();
-    }
-    assert.deepEqual(indexWrites, ['put']);
-    assert.deepEqual(await node.machine.dueIds(11 * minuteMs, 10), []);
-    node.done(11 * minuteMs, store('other'));
-    await node.machine.flush();
-    assert.deepEqual(indexWrites, ['put', 'del', 'put']);
-    assert.deepEqual(await node.machine.dueIds(19 * minuteMs, 10), ['a']);
-  });
-
-  it('are put right in the index without another entry, or too many changes would wait for ever', async () => {
-    const node = await Driven.open();
-    node.done(1_000, store('a', { ttlMs: 10 * minuteMs }));
-    await node.machine.flush();
-    node.done(2_000, { type: 'touch', id: 'a', ttlMs: null });
-    await node.machine.flush();
-    assert.deepEqual(await node.machine.dueIds(1_000 + 10 * minuteMs, 10), []);
-    assert.ok(node.machine.dirtyBytes > 0);
-    await node.machine.flush();
-    assert.equal(node.machine.dirtyBytes, 0);
-  });
-
-  it('cost one removal from the index when they are gone for long, however often they were met there', async () => {
+  it('are returned once per pass, reading each block once, and not read again after their removal', async () => {
     const node = await Driven.open({ memoryBytes: 0 });
-    node.done(1_000, store('a', { ttlMs: minuteMs }));
-    await node.machine.flush();
-    node.done(2_000, { type: 'touch', id: 'a', ttlMs: 3 * minuteMs });
-    await node.machine.flush();
-    // Let go of, so that only the index knows of the first time.
-    for (let i = 0; i < 9; i += 1) node.done(2_000, { type: 'mark' });
-    node.done(2_000, { type: 'delete', ids: ['a'] });
-    await node.machine.flush();
-    for (let minute = 2; minute < 50; minute += 1)
-      assert.deepEqual(await node.machine.dueIds(minute * minuteMs, 10), []);
-    const removals: Uint8Array[] = [];
-    const { write } = node.engine;
-    node.engine.write = (batch) => {
-      const writes = [...batch];
-      for (const { type, key } of writes) if (type === 'del' && key[2] === 2) removals.push(key);
-      return write.call(node.engine, writes);
-    };
-    node.done(2_000, { type: 'mark' });
-    await node.machine.flush();
-    assert.equal(removals.length, 1);
-  });
-
-  it('that have ended are not looked at again and again until the engine is written', async () => {
-    const node = await Driven.open();
+    const { machine, engine } = node;
     const ids = Array.from({ length: 1_000 }, (_, i) => `s${i}`);
-    node.applyAll(
-      1_000,
-      ids.map((id) => store(id, { ttlMs: minuteMs })),
-    );
-    await node.machine.flush();
-    let read = 0;
-    const { snapshot } = node.engine;
-    node.engine.snapshot = () => {
-      const view = snapshot.call(node.engine);
-      return {
-        ...view,
-        read: async (range) => {
-          const pairs = await view.read(range);
-          read += pairs.length;
-          return pairs;
-        },
-      };
-    };
-    const laterMs = 10 * minuteMs;
-    assert.equal((await node.machine.dueIds(laterMs, 2_000)).length, 1_000);
-    node.done(laterMs, { type: 'expire', ids });
-    assert.deepEqual(await node.machine.dueIds(laterMs, 10), []);
-    read = 0;
-    for (let minute = 11; minute < 20; minute += 1) {
-      node.done(minute * minuteMs, store('short', { ttlMs: 1 }));
-      assert.deepEqual(await node.machine.dueIds(minute * minuteMs + 1, 10), ['short']);
-      node.done(minute * minuteMs + 1, { type: 'expire', ids: ['short'] });
-      assert.deepEqual(await node.machine.dueIds(minute * minuteMs + 1, 10), []);
-    }
-    assert.equal(read, 0);
-    node.done(20 * minuteMs, store('written', { ttlMs: 1 }));
-    await node.machine.flush();
-    assert.deepEqual(await node.machine.dueIds(21 * minuteMs, 10), ['written']);
+    const stores = ids.map((id) => store(id, { ttlMs: minuteMs }));
+    node.applyAll(1_000, stores);
+    await machine.flush();
+    node.applyAll(1_000, stores.slice(0, 300));
+    engine.reads = 0;
+    const found: string[] = [];
+    for (let call = 0; call < 10; call += 1) found.push(...(await machine.dueIds(2 * minuteMs, 100)));
+    assert.deepEqual(found.sort(), ids.sort());
+    node.done(2 * minuteMs, { type: 'expire', ids });
+    assert.deepEqual(await machine.dueIds(2 * minuteMs, 100), []);
+    assert.ok(engine.reads < 20, `${engine.reads} reads`);
   });
 });

@@ -1,61 +1,72 @@
 import assert from 'node:assert/strict';
-import type { EngineWrite } from '@holdfast/storage';
-import { dataKey, rosterKey, sessionKey } from '../src/engine/keys.ts';
-import { hashId } from '../src/hash.ts';
+import { utf8 } from '../src/bytes.ts';
+import { rootKey } from '../src/engine/keys.ts';
 import type { SessionMachine } from '../src/index.ts';
-import { Driven, LogMaker, openMachine, options, store, takeSnapshot } from './harness.ts';
+import { loadMachine } from '../src/machine-loader.ts';
+import { Driven, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
+import type { TinyEngine } from './tiny-engine.ts';
 
-const shard = hashId('a') % (options.shards ?? 0);
-const apart = dataKey(shard, 'a');
+const ids = ['a', 'b', 'c'];
 
-/** A node with one session, whose data is kept apart; and its data before the last change. */
-async function filled() {
+/** Has a roster, a tombstone, separately stored data and a bitmap. Every block has a live row. */
+async function filled(): Promise<TinyEngine> {
   const node = await Driven.open();
-  const stored = async (byte: number) => {
-    node.done(1_000, store('a', { data: new Uint8Array(2_000).fill(byte), user: 'u' }));
-    await node.machine.flush();
-    return node.engine.get(apart) ?? assert.fail('the data is not kept apart');
-  };
-  const older = await stored(1);
-  await stored(2);
-  return { node, older };
+  for (const id of ids) node.done(1_000, store(id, { data: new Uint8Array(2_000).fill(7), user: 'u' }));
+  await node.machine.flush();
+  node.done(1_000, { type: 'delete', ids: ['c'] });
+  await node.machine.flush();
+  return node.engine;
 }
 
-const damages: Record<string, (older: Uint8Array) => EngineWrite> = {
-  'no data of a session': () => ({ type: 'del', key: apart }),
-  'older data of a session': (older) => ({ type: 'put', key: apart, value: older }),
-  'part of a session': () => ({ type: 'put', key: sessionKey(shard, 'a'), value: Uint8Array.of(1, 2, 3) }),
-};
-
 const reads: Record<string, (machine: SessionMachine) => unknown> = {
-  get: (machine) => machine.get('a'),
+  get: (machine) => ids.map((id) => sessionOf(machine, id)),
   list: (machine) => machine.list({ filter: {}, limit: 10, cursor: null, withData: true }),
-  snapshot: (machine) => takeSnapshot(machine),
-  verification: (machine) => machine.verify(),
+  'list by user': (machine) => machine.list({ filter: { user: 'u' }, limit: 10, cursor: null }),
+  snapshot: takeSnapshot,
 };
 
-describe('an engine that holds what cannot be is told so, and nothing is answered:', () => {
-  /** A machine that has nothing in memory, after this was done to its engine. */
-  async function assertTold(write: (older: Uint8Array) => EngineWrite, read: (machine: SessionMachine) => unknown) {
-    const { node, older } = await filled();
-    await node.engine.write([write(older)]);
-    const machine = await openMachine(node.engine);
-    await assert.rejects(async () => read(machine), { code: 'ENGINE_DAMAGED' });
-    assert.equal((await node.engine.failed).code, 'ENGINE_DAMAGED');
-  }
-
-  for (const [what, write] of Object.entries(damages)) {
-    for (const [how, read] of Object.entries(reads)) it(`${what}, by a ${how}`, () => assertTold(write, read));
-  }
-
-  it('a roster that cannot be decoded, by the next login of its user', async () => {
-    const roster = () => ({ type: 'put', key: rosterKey('u'), value: Uint8Array.of(0xff) }) as const;
-    await assertTold(roster, (machine) => {
-      const login = store('b', { user: 'u' });
-      // Its log goes on where the other ended.
-      const log = new LogMaker();
-      while (log.nextIndex <= machine.appliedIndex) log.add(1_000, []);
-      machine.apply(log.add(1_002, [login]));
+describe('a damaged engine', () => {
+  for (const [what, value] of Object.entries({ missing: undefined, replaced: Uint8Array.of(0, 2, 3) })) {
+    it(`never gives a wrong answer, and fails verification, whichever value is ${what}`, async () => {
+      const whole = await filled();
+      for (const key of whole.keys.filter((one) => Buffer.compare(one, rootKey) !== 0)) {
+        const engine = whole.copy();
+        await engine.write([value === undefined ? { type: 'del', key } : { type: 'put', key, value }]);
+        for (const [how, read] of Object.entries(reads)) {
+          const expected = await read(await openMachine(whole));
+          await openMachine(engine)
+            .then(read)
+            .then(
+              (answer) => assert.deepEqual(answer, expected, how),
+              (error) => assert.equal(error.code, 'ENGINE_DAMAGED', how),
+            );
+        }
+        await assert.rejects(async () => (await openMachine(engine)).verify(), { code: 'ENGINE_DAMAGED' });
+        assert.equal((await engine.failed).code, 'ENGINE_DAMAGED');
+      }
     });
+  }
+
+  it('does not serve data that belongs to another version of the session', async () => {
+    const engine = await filled();
+    const key = engine.keys.find((one) => engine.get(one)!.length > 6_000)!;
+    await engine.write([{ type: 'put', key, value: engine.get(key)!.map((byte) => (byte === 7 ? 8 : byte)) }]);
+    const machine = await openMachine(engine);
+    assert.throws(() => machine.get('a'), { code: 'ENGINE_DAMAGED', message: /separately stored session data/ });
   });
+
+  for (const [table, key, message] of [
+    ['sessions', 'a', /found 1 sessions .* expected 2/],
+    ['rosters', 'u', /the per-user indexes list 0/],
+  ] as const) {
+    it(`gives no snapshot if its ${table} contradict the rest of the state`, async () => {
+      const engine = await filled();
+      const loaded = await loadMachine(engine, options);
+      loaded.store.tables[table].set(utf8(key), undefined);
+      await loaded.store.checkpoint(loaded.state);
+      const machine = await openMachine(engine);
+      await assert.rejects(machine.verify(), { code: 'ENGINE_DAMAGED', message });
+      await assert.rejects(takeSnapshot(machine), { code: 'ENGINE_DAMAGED', message });
+    });
+  }
 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ListFilter } from '@holdfast/protocol';
 import { type Engine, Keyring, MasterKey, openEngine } from '@holdfast/storage';
-import { SessionMachine, secretParts } from '../src/index.ts';
+import { SessionMachine } from '../src/index.ts';
 import { each, LogMaker, options, store, takeSnapshot } from './harness.ts';
 
 /** The ids of a list, taken in pages of `limit`. */
@@ -44,7 +44,7 @@ describe('the machine on real engines', () => {
   const engines: Engine[] = [];
   const keyring = new Keyring([new MasterKey(new Uint8Array(32).fill(1))]);
   const open = async (backend: string, name: string) => {
-    const sealing = backend === 'disk' && name.startsWith('sealed') ? { keyring, secretParts } : undefined;
+    const sealing = backend === 'disk' && name.startsWith('sealed') ? { keyring } : undefined;
     const engine = await openEngine({ backend, directory: join(directory, name), sealing });
     engines.push(engine);
     return engine;

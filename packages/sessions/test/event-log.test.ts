@@ -10,12 +10,22 @@ import {
   type SessionEvent,
 } from '@holdfast/protocol';
 import fc from 'fast-check';
+import { BlockIo } from '../src/blocks/block-io.ts';
 import { eventHeadsKey, eventKey, eventKinds } from '../src/engine/keys.ts';
 import { loadEvents } from '../src/events/event-codec.ts';
 import { EventLog } from '../src/events/event-log.ts';
+import { Pacer } from '../src/pacer.ts';
+import { keyOf, Table } from '../src/tables/table.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
 const bounds = { eventsMax: 40, dataBytesMax: 20_000, touchesMax: 10 };
+
+/** Loads the rows that `beginWrite` produced. */
+function loadRows(rows: TinyEngine): ReturnType<typeof loadEvents> {
+  const table = new Table(new BlockIo(new TinyEngine()), { partitions: 1 }, 0);
+  for (const key of rows.keys) table.set(keyOf(key), rows.get(key));
+  return loadEvents(table.openView(), new Pacer(async () => {}));
+}
 
 /** What the log must tell: its events as objects in arrays. */
 class Model {
@@ -144,7 +154,7 @@ class Pair {
   async reopen(): Promise<void> {
     if (this.stored === undefined) return;
     this.model = this.stored.copy();
-    this.log = new EventLog(this.model.revision, await loadEvents(this.engine), bounds);
+    this.log = new EventLog(this.model.revision, await loadRows(this.engine), bounds);
     // An entry is applied wholly: what comes next is of a later revision.
     this.model.revision += 1;
   }
@@ -236,12 +246,12 @@ describe('the event log', () => {
         return { type: 'put', key: eventKey(eventKinds.change, page[0]?.revision ?? 0, 0), value } as const;
       }),
     ]);
-    const log = new EventLog(40, await loadEvents(engine));
+    const log = new EventLog(40, await loadRows(engine));
     const read = (log: EventLog) => log.read({ revision: 3, order: 0 }, {}, { events: 99, bytes: 1e9 }, 40).events;
     assert.deepEqual(read(log), events.slice(2));
     await engine.write(log.beginWrite());
     assert.equal(engine.size, 3, 'two pages, and from where on they are complete');
-    assert.deepEqual(read(new EventLog(40, await loadEvents(engine))), events.slice(2));
+    assert.deepEqual(read(new EventLog(40, await loadRows(engine))), events.slice(2));
   });
 });
 

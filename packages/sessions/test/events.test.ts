@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type EventPlace, RequestError, type SessionEvent } from '@holdfast/protocol';
 import { type EventPageBounds, SessionMachine } from '../src/index.ts';
 import { Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
+import { storedRows } from './stored-tables.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
 function shown({ events }: { readonly events: readonly SessionEvent[] }): string[] {
@@ -176,10 +177,10 @@ describe('events', () => {
     const plain = (events: readonly SessionEvent[]) =>
       events.map((event) => ({ ...event, data: event.data && [...event.data] }));
     assert.deepEqual(plain(again.events(at(from), {}, upTo(99)).events), plain(expected.events));
-    // What was dropped is gone from the engine too: beside state, heads, sessions and four tombstones there are pages of
+    // What was dropped is gone from the engine too: beside the heads there are pages of
     // events, each with one at least that is kept.
     await again.flush();
-    const pages = node.engine.size - 2 - again.stats().totalSessions - 4;
+    const pages = (await storedRows(node.engine, 'system')) - 1;
     assert.ok(pages >= 1 && pages <= 6, `${pages} pages of 6 events`);
   });
 
@@ -190,19 +191,19 @@ describe('events', () => {
       for (let i = 0; i < count; i++) node.done(1_000, store('a', { data: Uint8Array.of(i) }));
       await node.machine.flush();
     };
-    // Beside them lie state, heads and the session.
-    const pages = () => node.engine.size - 3;
+    // The other row holds the heads.
+    const pages = async () => (await storedRows(node.engine, 'system')) - 1;
     await fill(300);
-    assert.equal(pages(), 3);
+    assert.equal(await pages(), 3);
     await fill(127);
-    assert.equal(pages(), 4);
+    assert.equal(await pages(), 4);
     await fill(1);
-    assert.equal(pages(), 4, 'all of the first were dropped');
+    assert.equal(await pages(), 4, 'all of the first were dropped');
     await fill(1);
-    assert.equal(pages(), 4, 'a page of one event is written once more, with the next');
+    assert.equal(await pages(), 4, 'a page of one event is written once more, with the next');
     await fill(15);
     await fill(1);
-    assert.equal(pages(), 5);
+    assert.equal(await pages(), 5);
     const again = await openMachine(node.engine, bounds);
     assert.equal(again.events(at(146), {}, upTo(999)).events.length, 300);
   });

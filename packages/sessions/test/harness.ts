@@ -99,6 +99,12 @@ export function sessionOf(machine: SessionMachine, id: string) {
   return record === undefined ? undefined : { ...plain(record), data: Uint8Array.from(record.data) };
 }
 
+/** Sorted. The first call may only finish an earlier pass. */
+export async function allDueIds(machine: SessionMachine, nowMs: number): Promise<string[]> {
+  await machine.dueIds(nowMs, Number.POSITIVE_INFINITY);
+  return (await machine.dueIds(nowMs, Number.POSITIVE_INFINITY)).sort();
+}
+
 /** The chunks of a snapshot as one array. */
 export async function takeSnapshot(machine: SessionMachine) {
   const { meta, chunks, release } = await machine.snapshotChunks();

@@ -2,36 +2,33 @@ import assert from 'node:assert/strict';
 import { Driven, store } from './harness.ts';
 
 describe('what a list reads of the engine', () => {
-  const all = Array.from({ length: 4_000 }, (_, i) => store(`s${i}`, { tags: ['t'] }));
+  const all = Array.from({ length: 4_000 }, (_, i) => store(`s${i}`, { tags: i === 777 ? ['t', 'rare'] : ['t'] }));
   let node: Driven;
-  let reads: number;
 
   beforeEach(async () => {
     node = await Driven.open({ shards: 2 });
     node.applyAll(1_000, all);
     await node.machine.flush();
-    const view = node.engine.snapshot();
-    reads = 0;
-    node.engine.snapshot = () => ({
-      ...view,
-      read: (range) => {
-        reads += 1;
-        return view.read(range);
-      },
-    });
+    node.engine.reads = 0;
   });
 
   it('is no more than its page needs, also where all sessions have changed since', async () => {
     node.applyAll(1_001, all);
+    node.engine.reads = 0;
     for (const filter of [{}, { tag: 't' }]) {
       assert.equal((await node.machine.list({ filter, limit: 10, cursor: null })).items.length, 10);
     }
-    assert.equal(reads, 2);
+    assert.equal(node.engine.reads, 2);
+  });
+
+  it('is only the blocks that have its tag', async () => {
+    assert.equal(await node.machine.count({ tag: 'rare' }), 1);
+    assert.equal(node.engine.reads, 1);
   });
 
   it('is of each shard the part with its prefix', async () => {
     assert.equal(await node.machine.count({ prefix: 's25' }), 111);
-    assert.ok(reads <= 4, `${reads} reads`);
+    assert.ok(node.engine.reads <= 4, `${node.engine.reads} reads`);
     node.applyAll(1_001, [store('s2'), store('s2x'), store('s3')]);
     assert.equal(await node.machine.count({ prefix: 's2' }), 1_112);
   });

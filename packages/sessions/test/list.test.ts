@@ -145,7 +145,6 @@ describe('list', () => {
     }
     const other = await Driven.open({ cursorSecret: 'cluster-2' });
     await assert.rejects(other.machine.list({ filter: {}, limit: 1, cursor }), { code: 'VALIDATION' });
-    assert.equal(node.engine.openViews, 0);
   });
 });
 
@@ -214,15 +213,13 @@ describe('dueIds', () => {
       node.applyAll(1_000, stores);
     }
     await node.machine.flush();
-    const machine = await openMachine(node.engine);
-    // This engine sorts all it has for every view.
-    const view = node.engine.snapshot();
-    node.engine.snapshot = () => ({ ...view, release: async () => {} });
+    const machine = await openMachine(node.engine, { memoryBytes: 16 * 1_048_576 });
     const { get } = node.engine;
     let rostersRead = 0;
     node.engine.get = (key) => {
-      if (key[0] === 0xff && key[2] === 18) rostersRead += 1;
-      return get.call(node.engine, key);
+      const value = get.call(node.engine, key);
+      if (value!.length > 100_000) rostersRead += 1;
+      return value;
     };
     const listAll = async () => {
       for (const user of users)

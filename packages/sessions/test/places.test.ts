@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Driven, LogMaker, openMachine, store } from './harness.ts';
+import { storedRows } from './stored-tables.ts';
 
 /** A machine of which one scan can be made to stop where it lets others work. */
 async function pausing() {
@@ -17,7 +18,7 @@ async function pausing() {
     });
     return resume;
   };
-  return { node: await Driven.open({ yieldTurn }), pauseNext };
+  return { node: await Driven.open({ yieldTurn, blocks: { batchBytes: 65_536 } }), pauseNext };
 }
 
 const ids = Array.from({ length: 600 }, (_, i) => `s${i}`);
@@ -37,9 +38,10 @@ describe('who reads sessions over many turns', () => {
     let listed = node.machine.list(everything);
     await listed;
     node.engine.beforeWrite = () => {
+      node.engine.beforeWrite = undefined;
       storeAll('meanwhile');
-      resume = pauseNext();
       listed = node.machine.list(everything);
+      resume = pauseNext();
     };
     await node.machine.flush();
     for (let i = 0; i < 3; i += 1) storeAll('after', `${i}-`);
@@ -64,30 +66,20 @@ describe('who reads sessions over many turns', () => {
     const resumeList = pauseNext();
     const listed = machine.list(everything);
     await turn();
-    const resumeDue = pauseNext();
-    // The index tells too early a time of all.
-    const due = machine.dueIds(5_000, 1_000);
-    await turn();
     for (const command of [
       { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null },
       { type: 'restore-commit', restoreId: 'r', chunks: 0 },
     ] as const) {
       node.done(2_000, command);
     }
-    engine.beforeWrite = async () => {
-      resumeDue();
-      for (let i = 0; i < 5; i += 1) await turn();
-    };
     await machine.restores.finish(() => false);
+    await machine.flush();
     resumeList();
-    assert.deepEqual(await due, []);
+    assert.deepEqual(await machine.dueIds(20_000, 10), []);
     assert.equal((await listed).items.length, ids.length);
     assert.equal((await machine.list(everything)).items.length, 0);
     await machine.flush();
-    assert.equal(
-      engine.find((key) => (key[0] ?? 0) < 0x80),
-      undefined,
-    );
+    assert.equal(await storedRows(engine, 'sessions'), 0);
   });
 });
 
@@ -97,7 +89,8 @@ describe('memory for sessions', () => {
     const log = new LogMaker();
     for (const id of ids) machine.apply(log.add(1_000, [store(id, { data: new Uint8Array(900) })]));
     await machine.flush();
-    const reader = await openMachine(engine, { memoryBytes: 100_000 });
+    // The stored blocks are too large for this machine's block cache.
+    const reader = await openMachine(engine, { memoryBytes: 100_000, blocks: { blockBytes: 1 } });
     const { get } = engine;
     let lookups = 0;
     engine.get = (key) => {

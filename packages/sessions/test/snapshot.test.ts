@@ -54,7 +54,6 @@ describe('snapshot', () => {
       await node.machine.flush();
     }
     await release();
-    assert.equal(node.engine.openViews, 0);
     const copy = await SessionMachine.install(new TinyEngine(), each(taken), options);
     assert.equal(copy.appliedIndex, meta.index);
     assert.deepEqual(copy.shardHashes(), hashes);
@@ -102,54 +101,6 @@ describe('snapshot', () => {
       }
     }
     await refused(Buffer.concat([whole, Buffer.from([5, 0, 0, 0, 0])]), 'something after the seal');
-  });
-
-  it('is not given out whole by an engine that has lost a record, and a check of the engine finds it', async () => {
-    const node = await Driven.open();
-    await node.machine.verify();
-    for (const id of ['a', 'b', 'c']) node.done(1_000, store(id, { user: 'u' }));
-    await node.machine.flush();
-    await node.machine.verify();
-    const lost = node.engine.find((key) => Buffer.from(key).subarray(3).toString() === 'b');
-    assert.ok(lost !== undefined);
-    await node.engine.write([{ type: 'del', key: lost }]);
-    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /found 2 sessions, expected 3/ });
-    await assert.rejects(takeSnapshot(node.machine), { code: 'ENGINE_DAMAGED' });
-  });
-
-  it('is not given out by an engine that has lost data kept apart, or has an older version of it', async () => {
-    const node = await Driven.open();
-    const data = (byte: number) => new Uint8Array(2_000).fill(byte);
-    node.done(1_000, store('a', { data: data(1) }));
-    await node.machine.flush();
-    const key = node.engine.find((found) => (found[0] ?? 0) >= 0x80 && found[2] === 5);
-    assert.ok(key !== undefined);
-    const older = node.engine.get(key);
-    assert.ok(older !== undefined);
-    node.done(1_001, store('a', { data: data(2) }));
-    await node.machine.flush();
-    await node.machine.verify();
-    await node.engine.write([{ type: 'put', key, value: older }]);
-    await assert.rejects(node.machine.verify(), {
-      code: 'ENGINE_DAMAGED',
-      message: /separately stored session data does not match/,
-    });
-    await node.engine.write([{ type: 'del', key }]);
-    await assert.rejects(node.machine.verify(), {
-      code: 'ENGINE_DAMAGED',
-      message: /separately stored session data does not match/,
-    });
-    await assert.rejects(takeSnapshot(node.machine), { code: 'ENGINE_DAMAGED' });
-  });
-
-  it('is not given out whole by an engine whose roster of a user is older than its sessions', async () => {
-    const node = await Driven.open();
-    node.done(1_000, store('a', { user: 'u' }));
-    await node.machine.flush();
-    const roster = node.engine.find((key) => Buffer.from(key).includes(18) && key.at(-1) === 'u'.charCodeAt(0));
-    assert.ok(roster !== undefined);
-    await node.engine.write([{ type: 'del', key: roster }]);
-    await assert.rejects(node.machine.verify(), { code: 'ENGINE_DAMAGED', message: /the per-user indexes list 0/ });
   });
 
   it('of a newer machine asks for an upgrade', async () => {

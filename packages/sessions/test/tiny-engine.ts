@@ -5,7 +5,6 @@ const nameOf = (key: Uint8Array) => Buffer.from(key).toString('latin1');
 
 export class TinyEngine implements Engine {
   readonly kind = 'memory';
-  readonly hidesKeys = false;
   #fail: (error: StorageError) => void = () => {};
   readonly failed = new Promise<StorageError>((resolve) => {
     this.#fail = resolve;
@@ -15,18 +14,22 @@ export class TinyEngine implements Engine {
   failure: Error | undefined;
   /** Called within every write before it happens. */
   beforeWrite: (() => void | Promise<void>) | undefined;
-  /** Called while a part of a write shows. */
-  afterKey: (() => void) | undefined;
   writes = 0;
-  openViews = 0;
+  reads = 0;
 
   get size(): number {
     return this.#pairs.size;
   }
 
-  /** The first key of which this is true. */
-  find(isWanted: (key: Uint8Array) => boolean): Uint8Array | undefined {
-    return [...this.#pairs.values()].find(({ key }) => isWanted(key))?.key;
+  get keys(): Uint8Array[] {
+    return [...this.#pairs.values()].map(({ key }) => key);
+  }
+
+  /** What a crash at this moment would leave. */
+  copy(): TinyEngine {
+    const copy = new TinyEngine();
+    for (const [name, pair] of this.#pairs) copy.#pairs.set(name, pair);
+    return copy;
   }
 
   reportDamage(problem: string): StorageError {
@@ -36,6 +39,7 @@ export class TinyEngine implements Engine {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
+    this.reads += 1;
     return this.#pairs.get(nameOf(key))?.value;
   }
 
@@ -47,13 +51,11 @@ export class TinyEngine implements Engine {
     for (const write of batch) {
       if (write.type === 'del') this.#pairs.delete(nameOf(write.key));
       else this.#pairs.set(nameOf(write.key), { key: write.key, value: new Uint8Array(write.value) });
-      this.afterKey?.();
     }
   }
 
   snapshot(): EngineSnapshot {
     const pairs = [...this.#pairs.values()].sort((left, right) => Buffer.compare(left.key, right.key));
-    this.openViews += 1;
     return {
       get: async (key) => {
         const pair = pairs[placeOf(pairs, key)];
@@ -73,9 +75,7 @@ export class TinyEngine implements Engine {
         }
         return found;
       },
-      release: async () => {
-        this.openViews -= 1;
-      },
+      release: async () => {},
     };
   }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { encodeRestoreChunk, sessionItems } from '../src/index.ts';
+import { sessionBatches } from '../src/index.ts';
+import { encodeRestoreChunk } from '../src/restore/restore-chunk.ts';
 import { Driven, each, options, store, takeSnapshot } from './harness.ts';
 
 type Request = Parameters<Driven['done']>[1];
@@ -28,7 +29,7 @@ async function isRestored(version: number, { ttlMs = hourMs, changes, later, mod
   node.done(1_000, store('s', { ttlMs }));
   const items: Uint8Array[] = [];
   const { chunks } = await takeSnapshot(node.machine);
-  for await (const item of sessionItems(each(chunks), options.hashBytes)) items.push(item);
+  for await (const batch of sessionBatches(each(chunks), options.hashBytes)) items.push(...batch);
   const deletedAfter = node.machine.revision;
   for (const change of changes) {
     node.done(10_000, change);

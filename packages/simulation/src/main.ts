@@ -7,6 +7,7 @@ import { type Replay, readOptions, type Search, USAGE } from './options.ts';
 import { runSeeds } from './parallel.ts';
 import { explain } from './replay.ts';
 import { Simulation } from './simulation.ts';
+import { addCounts, newCounts } from './world/counts.ts';
 import { formatLine } from './world/trace.ts';
 
 async function main(): Promise<number> {
@@ -31,7 +32,9 @@ async function replay({ seed, profile: options, isTraced, historyPath }: Replay)
   }
   console.log(`seed ${seed}: every invariant held over ${(virtualMs / 1_000).toFixed(1)} virtual seconds`);
   console.log(`trace hash ${traceHash}`);
-  console.log(`nodes ${profile.nodes}, faults: ${[...profile.faults].join(' ') || 'none'}`);
+  console.log(
+    `nodes ${profile.nodes}, workload ${profile.workload}, faults: ${[...profile.faults].join(' ') || 'none'}`,
+  );
   console.log(`recovered ${Math.round(recoveryMs ?? 0)} ms after the last fault; ${JSON.stringify(counts)}`);
   return 0;
 }
@@ -40,10 +43,12 @@ async function search({ seeds, profile, processes }: Search): Promise<number> {
   const startedAtMs = performance.now();
   let done = 0;
   let violations = 0;
+  const counts = newCounts();
   let cpuMs = 0;
   let recoveryMsMax = 0;
   await runSeeds(seeds, profile, processes, (report) => {
     done += 1;
+    addCounts(counts, report.counts);
     cpuMs += report.cpuMs;
     recoveryMsMax = Math.max(recoveryMsMax, report.recoveryMs ?? 0);
     if (report.violation !== undefined) {
@@ -58,6 +63,7 @@ async function search({ seeds, profile, processes }: Search): Promise<number> {
   console.log(`${done} seeds, ${violations} violations`);
   console.log(`${perMinute} seeds/min in ${processes} processes, ${perCore} seeds/min per core (by CPU time)`);
   console.log(`slowest recovery ${Math.round(recoveryMsMax)} virtual ms`);
+  console.log(`coverage ${JSON.stringify(counts)}`);
   return violations === 0 ? 0 : 1;
 }
 

@@ -2,15 +2,23 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { UsageError, wholeNumber } from './command-line.ts';
-import { type FaultKind, faultKinds, NODES_MAX, type ProfileOptions } from './faults/profile.ts';
+import {
+  type FaultKind,
+  faultKinds,
+  NODES_MAX,
+  type ProfileOptions,
+  type WorkloadKind,
+  workloadKinds,
+} from './faults/profile.ts';
 import type { SeedRange } from './parallel.ts';
 import { SEED_MAX } from './world/random.ts';
 
 export const USAGE = `npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
 npm run simulate -- --seeds A..B [--processes P]          run a range in P processes (default: one per core)
   --nodes N      initial number of voters, at most ${NODES_MAX} (default: derived from the seed)
-  --seconds S    duration of the fault phase (default: 60 virtual seconds)
-  --redis        add Redis clients, and check strict serializability and connection order
+  --seconds S    duration of the fault phase (default: derived from the seed)
+  --redis        use the Redis workloads, strings and collections
+  --workload W   use only one workload: ${workloadKinds.join(' ')}
   --faults LIST  comma-separated faults to inject, or "none": ${faultKinds.join(' ')}
 Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
 
@@ -43,12 +51,14 @@ export function readOptions(args: readonly string[]): Replay | Search {
       nodes: { type: 'string' },
       seconds: { type: 'string' },
       redis: { type: 'boolean' },
+      workload: { type: 'string' },
       faults: { type: 'string' },
     },
   });
   const profile: ProfileOptions = {
     nodes: values.nodes === undefined ? undefined : wholeNumber(values.nodes, 'nodes', 1, NODES_MAX),
     seconds: values.seconds === undefined ? undefined : wholeNumber(values.seconds, 'seconds', 1),
+    workload: workloadOf(values.workload),
     faults: faultsOf(values.faults),
     ...(values.redis === true && { redis: true }),
   };
@@ -69,6 +79,12 @@ function rangeOf(text: string): SeedRange {
     throw new UsageError(`--seeds must be a range such as 1..1000, not "${text}"`);
   const from = wholeNumber(first, 'seeds', 1, SEED_MAX);
   return { from, to: wholeNumber(last, 'seeds', from, SEED_MAX) };
+}
+
+function workloadOf(name: string | undefined): WorkloadKind | undefined {
+  const kind = workloadKinds.find((known) => known === name);
+  if (kind !== name) throw new UsageError(`--workload: unknown workload "${name}"`);
+  return kind;
 }
 
 function faultsOf(text: string | undefined): readonly FaultKind[] | undefined {

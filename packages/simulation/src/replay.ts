@@ -25,6 +25,7 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
     `  ${violation.problem.replaceAll('\n', '\n  ')}`,
     'machines:',
     ...violation.machines.map((line) => `  ${line}`),
+    `workload: ${profile.workload}`,
     `faults: ${[...profile.faults].join(' ') || 'none'}`,
     isSame ? `the last ${lines.length} lines:` : 'THE SAME SEED RAN OTHERWISE: the last lines are of another run:',
     ...lines.map((line) => `  ${formatLine(line)}`),
@@ -32,10 +33,11 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
   ].join('\n');
 }
 
-function replayOptions({ nodes, seconds, faults, redis }: ProfileOptions): string {
+function replayOptions({ nodes, seconds, faults, redis, workload }: ProfileOptions): string {
   const parts: string[] = [];
   if (nodes !== undefined) parts.push(`--nodes ${nodes}`);
   if (redis === true) parts.push('--redis');
+  if (workload !== undefined) parts.push(`--workload ${workload}`);
   if (seconds !== undefined) parts.push(`--seconds ${seconds}`);
   if (faults !== undefined) parts.push(`--faults ${faults.join(',') || 'none'}`);
   return parts.map((part) => ` ${part}`).join('');

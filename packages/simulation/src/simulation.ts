@@ -1,15 +1,17 @@
 import { crc32 } from 'node:zlib';
 import { checkHistory, type FinalState, findAnomaly, type History } from '@holdfast/linearizability';
+import { machineVersionMax } from '@holdfast/protocol';
 import { Cluster } from './cluster.ts';
 import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
 import type { Profile } from './faults/profile.ts';
 import { Violation } from './invariants/violation.ts';
-import { type Machine, VERSION_MAX } from './process/machine.ts';
+import type { Machine } from './process/machine.ts';
 import { Operator } from './process/operator.ts';
 import { Workload } from './workload/workload.ts';
+import type { Counts } from './world/counts.ts';
 import type { TraceLine } from './world/trace.ts';
-import { type Counts, World } from './world/world.ts';
+import { World } from './world/world.ts';
 
 /** Without faults a cluster grows to its size within this long, per node. */
 const GROWTH_MS_PER_NODE = 5_000;
@@ -103,6 +105,11 @@ export class Simulation {
     this.#operator.found();
     const withinMs = GROWTH_MS_PER_NODE * this.world.profile.nodes;
     await this.#until(() => this.#operator.isSettled, withinMs, 'the cluster grows');
+    await this.#until(() => this.#runsVersion(this.world.profile.firstVersion), withinMs, 'the version is switched');
+  }
+
+  #runsVersion(version: number): boolean {
+    return this.cluster.running.every(({ node }) => node.replica.machine.version === version);
   }
 
   async #suffer(forMs: number): Promise<void> {
@@ -147,10 +154,13 @@ export class Simulation {
       machine.start();
     }
     this.#healedAtMs = scheduler.nowMs;
-    const version = profile.faults.has('upgrade') ? VERSION_MAX : 1;
-    const hasSwitched = () => this.cluster.running.every(({ node }) => node.replica.machine.version === version);
     const isWell = () => {
-      return this.#workload.isIdle && this.#operator.isSettled && this.cluster.hasConverged && hasSwitched();
+      return (
+        this.#workload.isIdle &&
+        this.#operator.isSettled &&
+        this.cluster.hasConverged &&
+        this.#runsVersion(machineVersionMax)
+      );
     };
     await this.#until(isWell, LIVENESS_MS, 'members settle and converge');
     for (const { machine } of this.cluster.running) {

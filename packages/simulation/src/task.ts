@@ -1,6 +1,6 @@
 /** What processes that run seeds are told, and tell. */
 import type { ProfileOptions } from './faults/profile.ts';
-import type { Counts } from './world/world.ts';
+import type { Counts } from './world/counts.ts';
 
 /** What a process is asked to do. */
 export interface Task {

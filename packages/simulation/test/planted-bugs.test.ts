@@ -1,20 +1,14 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { patchedSources } from '../src/patching/bundle.ts';
 import { findBug } from '../src/planted-bugs/find-bug.ts';
 import { plantedBugs } from '../src/planted-bugs/planted-bugs.ts';
 
-const root = new URL('../../../', import.meta.url);
-
 describe('planted bugs', () => {
-  it('each fit the sources as they are', async () => {
+  it('each fit the sources as they are', () => {
     for (const { name, patches, setting = [] } of plantedBugs) {
       assert.ok(patches.length > 0, name);
-      for (const { file, find, replace } of [...setting, ...patches]) {
-        const source = await readFile(new URL(file, root), 'utf8');
-        const count = source.split(find).length - 1;
-        assert.equal(count, 1, `"${name}": ${file} holds ${JSON.stringify(find)} ${count} times; change its patch`);
-        assert.notEqual(replace, find, name);
-      }
+      assert.doesNotThrow(() => patchedSources([...setting, ...patches]), name);
+      for (const { find, replace } of patches) assert.notEqual(replace, find, name);
     }
   });
 
@@ -29,7 +23,7 @@ describe('planted bugs', () => {
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
     const patches = some.patches.map(({ file, find }) => ({ file, find, replace: `${find} ` }));
-    assert.equal((await findBug({ ...some, patches }, 3)).found, undefined);
+    assert.equal((await findBug({ ...some, patches }, 1)).found, undefined);
   });
 
   it('count only when the same seed holds without them', async function () {

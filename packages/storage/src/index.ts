@@ -30,7 +30,16 @@ export { type DiskCopy, type DiskOperation, MemoryDisk, type MemoryDiskOptions }
 export { NodeDisk } from './disk/node-disk.ts';
 export { reasonOf } from './disk/system-reason.ts';
 export * from './engine/engine.ts';
-export { dropEngineAside, isEngineAside, putEngineBack, setEngineAside } from './engine/engine-directory.ts';
+export {
+  commitStagedEngine,
+  discardEngine,
+  dropEngineAside,
+  isEngineAside,
+  putEngineBack,
+  setEngineAside,
+  settleStagedEngine,
+  stagedEnginePath,
+} from './engine/engine-directory.ts';
 export {
   type CreateEngine,
   type CreateEngineOptions,
@@ -46,6 +55,7 @@ export * from './errors.ts';
 export { Log } from './log/log.ts';
 export { type AppendWork, type LogOptions, logSegmentSizeBytes } from './log/log-options.ts';
 export type { Checkpoint, LogPosition } from './log/log-payload.ts';
+export { awaitedLater } from './promises.ts';
 export type { SnapshotWriter } from './snapshots/snapshot-file.ts';
 export { SnapshotFiles } from './snapshots/snapshot-files.ts';
 export { CHUNK_BYTES_MAX, FrameChecker, FrameWriter, type SnapshotTotals } from './snapshots/snapshot-frames.ts';

@@ -1,58 +1,66 @@
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readSync, writeSync } from 'node:fs';
-import { mkdtemp, readdir, rm, truncate } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
+import { ByteWriter } from '../src/bytes/bytes.ts';
+import { markerKey } from '../src/engine/engine-markers.ts';
+import { wrapValue } from '../src/engine/engine-values.ts';
 import { VIEWS } from '../src/engine/level-port.ts';
-import { noCompression } from '../src/envelope/compression.ts';
-import { type EngineWrite, openEngine } from '../src/index.ts';
-import { keyOf } from './large-batch.ts';
+import { pack } from '../src/envelope/compression.ts';
+import { checksum, noCompression, openEngine } from '../src/index.ts';
 
-const MIB = 1_048_576;
-/** Of values of 1 MiB, each a part by itself. Progress is noted behind 48 of them. */
-const numbers = Array.from({ length: 53 }, (_, number) => number);
-const contentOf = (number: number) => Buffer.alloc(MIB, number);
+const header = (first: number, second: number) => new ByteWriter().uint32(first).uint32(second).finish();
 
-describe('a large batch that broke off behind a note of its progress', function () {
-  this.timeout(60_000);
+function put(number: number): Buffer {
+  const key = Uint8Array.of(number);
+  const value = wrapValue(key, ...pack(key, noCompression));
+  return Buffer.concat([header(1, value.length), key, value]);
+}
+
+describe('a batch file that version 0.1.0 left behind', () => {
   let directory: string;
-  const openHere = () => openEngine({ backend: 'disk', directory, compression: noCompression });
-  before(async () => {
+  let file: string;
+  let contents: Buffer;
+  const open = () => openEngine({ backend: 'disk', directory });
+
+  beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'holdfast-engine-'));
-  });
-  after(() => rm(directory, { recursive: true }));
-
-  /** The file of the batch cannot be read beyond 50 parts while this is so. Twice is as never. */
-  function flipBit(): void {
-    const [file, byte, at] = [openSync(join(directory, 'BATCH'), 'r+'), Buffer.alloc(1), 50.5 * MIB];
-    assert.equal(readSync(file, byte, 0, 1, at), 1);
-    writeSync(file, Buffer.of(byte.readUInt8() ^ 1), 0, 1, at);
-    closeSync(file);
-  }
-
-  function* breaking(): Generator<EngineWrite> {
-    for (const number of numbers) yield { type: 'put', key: keyOf(number), value: contentOf(number) };
-    flipBit();
-  }
-
-  it('goes on with the very next part, though a power cut took all that was written since', async () => {
-    const broken = await openHere();
-    await assert.rejects(broken.write(breaking()), /BATCH is invalid/);
-    await broken.close();
-    flipBit();
-    for (const name of await readdir(directory)) if (name.endsWith('.log')) await truncate(join(directory, name));
-
-    const leveldb = new ClassicLevel<Uint8Array, Uint8Array>(directory, { ...VIEWS, compression: false });
-    assert.deepEqual(await leveldb.hasMany([keyOf(47), keyOf(48)]), [true, false]);
-    // It would come back if a part before the note were written again.
-    await leveldb.del(keyOf(47));
+    file = join(directory, 'BATCH');
+    await (await open()).close();
+    let sum = 0;
+    const parts = [put(1), put(2), put(3), Buffer.concat([header(1, 0xffff_ffff), Buffer.of(3), put(4)])];
+    contents = Buffer.concat(
+      parts.flatMap((part) => {
+        sum = checksum(part, sum);
+        return [header(part.length, sum), part];
+      }),
+    );
+    await writeFile(file, contents);
+    const key = markerKey(Number.MAX_SAFE_INTEGER);
+    const leveldb = new ClassicLevel<Uint8Array, Uint8Array>(directory, VIEWS);
+    await leveldb.put(key, wrapValue(key, new ByteWriter().uint32(1).counter(contents.length).uint32(sum).finish()));
     await leveldb.close();
+  });
+  afterEach(() => rm(directory, { recursive: true }));
 
-    const engine = await openHere();
-    const missing = numbers.filter((number) => !contentOf(number).equals(engine.get(keyOf(number)) ?? Buffer.of()));
+  it('is completed from the recorded part on, and removed', async () => {
+    await (await open()).close();
+    assert.ok(!existsSync(file));
+    const engine = await open();
+    const found = [1, 2, 3, 4].map((number) => engine.get(Uint8Array.of(number))?.[0]);
     await engine.close();
-    assert.deepEqual(missing, [47]);
-    assert.ok(!(await readdir(directory)).includes('BATCH'));
+    assert.deepEqual(found, [undefined, 2, undefined, 4]);
+  });
+
+  it('is reported as damage when it is changed, truncated or missing', async () => {
+    const flipped = [2, 5, 40].map((at) => contents.map((byte, i) => (i === at ? byte ^ 1 : byte)));
+    for (const bytes of [...flipped, contents.subarray(0, -1)]) {
+      await writeFile(file, bytes);
+      await assert.rejects(open(), { code: 'ENGINE_DAMAGED' });
+    }
+    await rm(file);
+    await assert.rejects(open(), { code: 'ENGINE_DAMAGED' });
   });
 });

@@ -1,119 +1,99 @@
 import assert from 'node:assert/strict';
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
-import { readMarkers } from '../src/engine/engine-markers.ts';
-import { VIEWS } from '../src/engine/level-port.ts';
-import { noCompression } from '../src/envelope/compression.ts';
-import { type Engine, type EngineWrite, openEngine } from '../src/index.ts';
-import { everyKey, keyOf, manyKeys } from './large-batch.ts';
+import { setTimeout } from 'node:timers/promises';
+import { isBlockKey } from '../src/engine/block-keys.ts';
+import { tablesOf } from '../src/engine/leveldb/level-manifest.ts';
+import { type Engine, type EngineWrite, Keyring, MasterKey, openEngine } from '../src/index.ts';
 
-/** The rounds of which an engine holds values. */
-function roundsIn(engine: Engine): readonly (number | undefined)[] {
-  return [...new Set(Array.from({ length: manyKeys }, (_, number) => engine.get(keyOf(number))?.[0]))];
+const BLOCK_BYTES = 16_384;
+const root: EngineWrite = { type: 'put', key: Uint8Array.of(0xff, 0xff, 0x10), value: Uint8Array.of(1) };
+const keyOf = (number: number) => Uint8Array.of(0xff, 0xfe, 0x20, 0, 0, 0, 0, number >> 8, number);
+
+function blocks(type: 'put' | 'del', from: number, length: number): EngineWrite[] {
+  const value = Buffer.alloc(BLOCK_BYTES, 7);
+  return Array.from({ length }, (_, i) => ({ type, key: keyOf(from + i), value, recordBytes: 100 }));
 }
 
-describe('the engine on disk', () => {
+describe('blocks in the disk engine', () => {
   let directory: string;
   let engine: Engine;
-  const open = () => openEngine({ backend: 'disk', directory, compression: noCompression });
+  const keyring = new Keyring([new MasterKey(new Uint8Array(32))]);
+  const open = () => openEngine({ backend: 'disk', directory, sealing: { keyring } });
+  const storedBlocks = async () => Math.floor(Number((await engine.stats()).tableSizeBytes) / BLOCK_BYTES);
+  const blockTables = async () => (await tablesOf(directory)).filter(({ first }) => isBlockKey(first));
+
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'holdfast-engine-'));
     engine = await open();
+    await engine.write([root, ...blocks('put', 0, 20)]);
   });
   afterEach(async () => {
     await engine.close();
     await rm(directory, { recursive: true });
   });
 
-  it('tells the newest value of every key, although a view was open while it compacted', async function () {
-    this.timeout(60_000);
-    const keys = 1_000;
-    const rounds = new Uint8Array(keys);
-    const put = (number: number): EngineWrite => ({
-      type: 'put',
-      key: keyOf(number),
-      value: Buffer.alloc(30_000, rounds[number]),
-    });
-    await engine.write([put(7)]);
-    const view = engine.snapshot();
-    for (let step = 0; step < 40; step += 1) {
-      const numbers = Array.from({ length: 100 }, (_, i) => 100 * (Math.floor(step / 6) % 10) + i);
-      for (const number of numbers) rounds[number] = step + 1;
-      await engine.write(numbers.map(put));
-      for (const [number, round] of rounds.entries()) {
-        if (round > 0) assert.equal(engine.get(keyOf(number))?.[0], round, `key ${number}`);
-      }
-    }
-    assert.equal((await view.get(keyOf(7)))?.[0], 0);
-    await view.release();
-  });
-
-  it('goes on reading a view in which reads are under way when a write comes', async () => {
-    await engine.write(everyKey(manyKeys, 1));
-    const view = engine.snapshot();
-    const range = { from: keyOf(10), to: keyOf(5_010), limit: 10_000, sizeBytesMax: 1e9 };
-    const early = view.read(range);
-    await engine.write([{ type: 'del', key: keyOf(11) }, ...everyKey(manyKeys, 2)]);
-    const [late, last, none] = await Promise.all([
-      view.read(range),
-      view.read({ ...range, after: keyOf(5_008) }),
-      view.get(Buffer.from('key')),
-    ]);
-    assert.equal(late.filter(({ value }) => value[0] === 1).length, 5_000);
-    assert.deepEqual(await early, late);
-    assert.deepEqual([last, none], [late.slice(-1), undefined]);
-    await view.release();
-    await assert.rejects(view.read(range), { code: 'ENGINE_FAILED' });
-  });
-
-  it('has nothing of a large batch that was not put together, and keeps no room for it', async () => {
-    await engine.write(everyKey(manyKeys, 1));
-    function* breaking(): Generator<EngineWrite> {
-      yield* everyKey(manyKeys, 2);
-      assert.ok(existsSync(join(directory, 'BATCH')));
-      throw new Error('no more');
-    }
-    await assert.rejects(engine.write(breaking()), /no more/);
+  async function flipBit(): Promise<void> {
     await engine.close();
-    assert.ok(!existsSync(join(directory, 'BATCH')));
+    const [table] = await blockTables();
+    const path = join(directory, `${`${table?.number}`.padStart(6, '0')}.ldb`);
+    const bytes = await readFile(path);
+    await writeFile(path, bytes.fill(bytes.readUInt8(100) ^ 1, 100, 101));
+  }
+
+  it('are durable before the root', async () => {
+    await engine.close();
+    for (const name of await readdir(directory)) if (name.endsWith('.log')) await truncate(join(directory, name));
     engine = await open();
-    assert.deepEqual(roundsIn(engine), [1]);
+    assert.deepEqual([engine.get(root.key), engine.get(keyOf(19))?.length], [undefined, BLOCK_BYTES]);
   });
 
-  describe('of a process that was killed in the middle of a large batch', () => {
-    let file: string;
-    beforeEach(async () => {
-      file = join(directory, 'BATCH');
-      await engine.write(everyKey(manyKeys, 1));
-      await engine.close();
-      const child = fork(new URL('half-written-main.ts', import.meta.url), [directory]);
-      assert.deepEqual(await once(child, 'exit'), [null, 'SIGKILL']);
-    });
+  it('are not rewritten by later checkpoints', async () => {
+    for (let round = 1; round <= 12; round += 1) {
+      await engine.write(blocks('put', 20 * round, 20));
+      await engine.write([root]);
+      await engine.checkpoint();
+    }
+    assert.equal((await blockTables()).length, 13);
+  });
 
-    it('has all of it, and is damaged for releases that cannot finish it', async () => {
-      const leveldb = new ClassicLevel<Uint8Array, Uint8Array>(directory, { ...VIEWS, compression: false });
-      assert.match(String(await readMarkers(leveldb)), /batch 2 was lost/);
-      await leveldb.close();
-      engine = await open();
-      assert.deepEqual(roundsIn(engine), [2]);
-      assert.ok(!existsSync(file));
-    });
-
-    it('is damaged when the file of the batch is changed, cut or gone', async () => {
-      const good = await readFile(file);
-      for (const at of [2, 5, 3_000_000]) {
-        await writeFile(file, Buffer.from(good).fill(good.readUInt8(at) ^ 1, at, at + 1));
-        await assert.rejects(open(), { code: 'ENGINE_DAMAGED' });
+  for (const restarts of [false, true]) {
+    it(`return their space when deleted${restarts ? ' just before a restart' : ''}`, async () => {
+      await engine.write([...blocks('put', 500, 20), ...blocks('put', 1_000, 20), root]);
+      assert.equal(await storedBlocks(), 60);
+      await engine.write([...blocks('del', 1_005, 10), ...blocks('del', 0, 20)]);
+      if (restarts) {
+        await engine.close();
+        engine = await open();
       }
-      await truncate(file, 8 + good.readUInt32LE(0));
-      await assert.rejects(open(), { code: 'ENGINE_DAMAGED' });
-      await rm(file);
-      await assert.rejects(open(), { code: 'ENGINE_DAMAGED' });
+      for (let tries = 0; tries < 1_000 && (await storedBlocks()) > 30; tries += 1) await setTimeout(10);
+      assert.equal(await storedBlocks(), 30);
     });
+  }
+
+  it('take the same space after a key rotation', async () => {
+    await engine.renewKey(() => {});
+    await engine.checkpoint();
+    assert.equal(await storedBlocks(), 20);
+  });
+
+  it('are verified by the scrub and by reads', async () => {
+    await flipBit();
+    engine = await open();
+    await assert.rejects(async () => engine.scrub?.(async () => {}), /checksum mismatch in the block/);
+    assert.equal((await engine.failed).code, 'ENGINE_DAMAGED');
+    assert.throws(() => engine.get(keyOf(0)), { code: 'ENGINE_DAMAGED' });
+  });
+
+  it('are verified at startup after repeated crashes', async () => {
+    await flipBit();
+    for (let crash = 0; crash < 3; crash += 1) {
+      engine = await open();
+      const starts = await readFile(join(directory, 'STARTS'));
+      await engine.close();
+      await writeFile(join(directory, 'STARTS'), starts);
+    }
+    await assert.rejects(open(), { code: 'ENGINE_DAMAGED' });
   });
 });

@@ -218,6 +218,7 @@ describeLog('log', () => {
       failing = undefined;
     }
     await log.compact(301);
+    await log.spares.shrinkTo(2);
     const files = await disk.list(directory);
     assert.ok(files.length <= 5, files.join(' '));
     await log.close();

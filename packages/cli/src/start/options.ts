@@ -159,7 +159,7 @@ export function withStartOptions(command: Command): Command {
       )
       .option(
         '--snapshot-rate <size>',
-        'snapshot bandwidth limit in bytes per second; 0 is unlimited (default 32M)',
+        'snapshot bandwidth limit in bytes per second; 0 is unlimited (default 256M)',
         sizeOption('--snapshot-rate'),
       )
       .option(

@@ -22,6 +22,7 @@ import {
   RequestError,
   type RequestIdentity,
   type RequestSink,
+  sessionEffect,
   type ViewQuery,
   type WireRequest,
 } from '@holdfast/protocol';
@@ -52,6 +53,7 @@ const noState: LocalState = {
   canExecute: () => false,
   submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
   visitIds: () => Promise.reject(new RequestError(starting)),
+  totals: () => Promise.reject(new RequestError(starting)),
   causeOf: () => undefined,
   committed: () => ({ index: 0, replicas: 0 }),
 };
@@ -194,7 +196,7 @@ export class RequestService {
     timeoutMs: number,
     target: ReplyTarget,
   ): void {
-    const operations = command.type === 'effects' ? command.operations : [];
+    const operations = command.type === 'effects' ? command.operations.map(sessionEffect) : [];
     const submission = new Submission(this.#recorder, principal, operationCodes[operations[0]?.type ?? 'txn'], target);
     submission.commands = command.type === 'execute' ? command.commands : operations.length;
     if (command.type === 'execute') submission.reads = command.reads;

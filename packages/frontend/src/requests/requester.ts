@@ -11,6 +11,7 @@ import {
   type ReplyTarget,
   type Request,
   RequestError,
+  sessionEffect,
   transferMs,
 } from '@holdfast/protocol';
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
@@ -114,6 +115,6 @@ function payloadBytes(request: ListenerRequest): number {
   if (request.type === 'store') return request.data.length;
   if (request.type === 'execute') return request.input.length;
   if (request.type !== 'effects' && request.type !== 'txn') return 0;
-  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations;
+  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations.map(sessionEffect);
   return parts.reduce((sum, part) => sum + payloadBytes(part), 0);
 }

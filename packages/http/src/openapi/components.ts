@@ -1,8 +1,8 @@
 /** What answers look like. */
-import { eventTypes } from '@holdfast/protocol';
+import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
 import { statusOf } from '../exchange/answer.ts';
-import { any, boolean, integer, listOf, number, object, orNull, ref, type Schema, text, time } from './schema.ts';
+import { any, boolean, integer, is, listOf, number, object, orNull, ref, type Schema, text, time } from './schema.ts';
 
 const session = { id: text, metadata: ref('Metadata') };
 
@@ -26,6 +26,21 @@ export const schemas = {
   Deleted: object({ deleted: integer }),
   UserLimit: object({ sessions: integer, whenFull: { type: 'string', enum: ['reject', 'drop-oldest'] } }),
   Page: object({ items: listOf(object({ ...session, 'data?': any })), cursor: orNull(text) }),
+  MemberPage: object({
+    id: text,
+    type: is({ type: 'string', enum: collectionKinds }, 'Redis type'),
+    count: is(integer, 'Number of members in the whole collection'),
+    revision: integer,
+    items: is(listOf(ref('Member')), 'Members of this page; bytes that are not text appear as `{"base64": …}`'),
+    nextOffset: is(orNull(integer), 'Offset of the next page; null on the last page'),
+  }),
+  Member: object({
+    'field?': is(any, 'Name of a hash field'),
+    'index?': is(integer, 'Position in a list'),
+    'value?': is(any, 'Value of a hash field or list element'),
+    'member?': is(any, 'Member of a set or sorted set'),
+    'score?': is({ type: ['number', 'string'] }, 'Score in a sorted set: a number, `inf` or `-inf`'),
+  }),
   Count: object({ count: integer }),
   Cleanup: object({ removed: integer, removedSinceLastCleanup: integer }),
   Stats: object({

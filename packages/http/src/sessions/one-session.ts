@@ -1,6 +1,6 @@
 /** What can be asked of one session. */
 
-import { metadataDocument } from '@holdfast/api-json';
+import { membersDocument, metadataDocument } from '@holdfast/api-json';
 import type { Requester } from '@holdfast/frontend';
 import {
   type FieldChanges,
@@ -104,6 +104,18 @@ export const oneSession: readonly Operation[] = [
     answers: changed,
     async run({ requester, id, query: { stale = false }, options }) {
       return changedAnswer(id, await requester.execute<'meta'>({ type: 'meta', id, stale }, options));
+    },
+  }),
+  operation({
+    name: 'getMembers',
+    method: 'GET',
+    path: `${path}/members`,
+    summary: 'Returns one page of a hash, set, list or sorted set without recording an access',
+    query: { offset: integer, limit: integer, stale: flag },
+    answers: { 'application/json': 'MemberPage' },
+    async run({ requester, id, query: { offset = 0, limit = 50, stale = false }, options }) {
+      const query = { type: 'read-members', id, offset, limit, stale } as const;
+      return json(membersDocument(query, await requester.execute<'read-members'>(query, options)));
     },
   }),
   operation({

@@ -48,7 +48,7 @@ export class Failover implements RequestSink {
   }
 
   get isForwarding(): boolean {
-    return this.#remote !== undefined;
+    return this.#remote() !== undefined;
   }
 
   submitWrite(
@@ -59,7 +59,7 @@ export class Failover implements RequestSink {
     target: ReplyTarget,
     number: number,
   ): void {
-    const remote = this.#remote;
+    const remote = this.#remote();
     if (remote !== undefined) remote.submitWrite(identity, operationCode, body, timeoutMs, target, number);
     else {
       const attemptMs = body.length > SMALL_WRITE_BYTES ? timeoutMs : this.attemptMs(timeoutMs);
@@ -71,7 +71,7 @@ export class Failover implements RequestSink {
 
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
     const { local } = this.#ports;
-    const remote = this.#remote;
+    const remote = this.#remote();
     if (!isReplicated(query)) local.submitQuery(query, timeoutMs, target, number);
     else if (remote !== undefined) remote.submitQuery(query, timeoutMs, target, number);
     else
@@ -108,7 +108,7 @@ export class Failover implements RequestSink {
     const { clock, local } = this.#ports;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const askPeer = (): void => {
-      const remote = this.#remote;
+      const remote = this.#remote();
       const leftMs = deadlineMs - clock.monotonicMs();
       if (remote === undefined || leftMs < 1 || !execution.addAttempt()) return;
       remote.submitWrite(identity, operationCodes.execute, body, leftMs, execution, number);
@@ -118,7 +118,7 @@ export class Failover implements RequestSink {
     local.submitWrite(identity, operationCodes.execute, body, timeoutMs, this.observe(execution), number);
   }
 
-  get #remote(): RequestSink | undefined {
+  #remote(): RequestSink | undefined {
     return this.#isSuspect && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
   }
 

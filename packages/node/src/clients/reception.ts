@@ -49,7 +49,7 @@ export class Reception implements RequestSink {
     replyNumber: number,
   ): void {
     const { replica, notReady } = this.#ports;
-    const failure = notReady() ?? (this.#hasLegacyLimits ? legacyWriteFailure(operationCode, body) : undefined);
+    const failure = notReady() ?? (this.#hasLegacyLimits() ? legacyWriteFailure(operationCode, body) : undefined);
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else replica.requests.submitWrite(identity, operationCode, body, timeoutMs, reply, replyNumber);
   }
@@ -58,7 +58,7 @@ export class Reception implements RequestSink {
     const { replica, notReady } = this.#ports;
     const failure = isAlwaysAnswered(query)
       ? undefined
-      : (notReady() ?? (this.#hasLegacyLimits ? legacyQueryFailure(query) : undefined));
+      : (notReady() ?? (this.#hasLegacyLimits() ? legacyQueryFailure(query) : undefined));
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else if (!isClusterQuery(query)) replica.requests.submitQuery(query, timeoutMs, reply, replyNumber);
     else {
@@ -70,7 +70,7 @@ export class Reception implements RequestSink {
   }
 
   /** A replica that is not ready does not know the version, and refuses the request itself. */
-  get #hasLegacyLimits(): boolean {
+  #hasLegacyLimits(): boolean {
     const { replica } = this.#ports;
     return hasLegacyLimits(replica.machine.version) && replica.notReady === undefined;
   }

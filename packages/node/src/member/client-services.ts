@@ -87,6 +87,7 @@ function localStateOf({ replica: { requests }, notReady }: MemberContext, failov
     isForwarding: () => failover.isForwarding,
     canExecute: () => requests.canExecute(),
     visitIds: (prefix, nowMs, visit) => requests.visitIds(prefix, nowMs, visit),
+    totals: (groupOf, sweepUntilMs) => requests.totals(groupOf, sweepUntilMs),
     causeOf: (id, revision) => requests.causeOf(id, revision),
     committed: () => requests.committed(),
     submitView(query, timeoutMs, target) {

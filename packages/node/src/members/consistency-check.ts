@@ -1,13 +1,17 @@
-import { type CheckReport, RequestError } from '@holdfast/protocol';
+import type { Clock } from '@holdfast/base';
+import { type CheckReport, isRequestError, RequestError } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
 import type { AppliedWaiters, SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { PeerQueries } from '../peers/peer-query.ts';
 
 const TIMEOUT_MS = 5_000;
+/** A longer audit of the collections continues in the background, and the next check reports its result. */
+const AUDIT_WAIT_MS = 2_000;
 
 export interface ConsistencyCheckPorts {
   readonly selfNodeId: NodeId;
+  readonly clock: Clock;
   readonly machine: () => SessionMachine;
   readonly commands: SystemCommands;
   readonly waiters: AppliedWaiters;
@@ -27,7 +31,7 @@ export class ConsistencyCheck {
     this.#ports = ports;
   }
 
-  /** @throws {RequestError} when no mark could be committed */
+  /** @throws {RequestError} when no mark could be committed; CORRUPT when a node has a damaged collection */
   async run(): Promise<CheckReport> {
     const { commands, members } = this.#ports;
     const { index } = await commands.run({ type: 'mark' }, { timeoutMs: TIMEOUT_MS });
@@ -46,7 +50,26 @@ export class ConsistencyCheck {
     // It came by snapshot, or long ago.
     if (hashes === undefined)
       throw new RequestError({ code: 'NOT_READY', problem: `no state hashes are available for log index ${index}` });
+    await this.#auditCollections();
     return hashes;
+  }
+
+  async #auditCollections(): Promise<void> {
+    const { clock, machine, selfNodeId } = this.#ports;
+    const { treeCheck } = machine();
+    await new Promise<void>((resolve, reject) => {
+      const timer = clock.after(AUDIT_WAIT_MS, resolve);
+      treeCheck
+        .run()
+        .then(resolve, reject)
+        .finally(() => timer.cancel());
+    });
+    if (treeCheck.problem === undefined) return;
+    throw new RequestError({
+      code: 'CORRUPT',
+      problem: `on node ${selfNodeId}, ${treeCheck.problem}`,
+      hint: 'replace that node, or restore a backup if all nodes are affected',
+    });
   }
 
   async #hashesOf(nodeId: NodeId, index: LogIndex): Promise<readonly string[] | null> {
@@ -55,7 +78,8 @@ export class ConsistencyCheck {
       if (nodeId === selfNodeId) return await this.ownHashesAt(index);
       const { shardHashes } = await queries.ask(nodeId, { kind: 'hashes-at', index }, TIMEOUT_MS);
       return shardHashes;
-    } catch {
+    } catch (error) {
+      if (isRequestError(error) && error.code === 'CORRUPT') throw error;
       // A node that is down or behind has no hashes to compare; the report shows it.
       return null;
     }

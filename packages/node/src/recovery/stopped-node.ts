@@ -3,6 +3,8 @@ import { lstat, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { invalid } from '@holdfast/protocol';
 import {
+  type DowngradeOutcome,
+  downgrade,
   openSurvivor,
   planRecovery,
   type RecoveryPlan,
@@ -57,6 +59,11 @@ export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
       return { survivor, plan, isRecovered: true };
     });
   });
+}
+
+/** Makes a directory readable by version 0.1.0. @throws {RequestError} */
+export function downgradeNode(options: StoppedNodeOptions): Promise<DowngradeOutcome> {
+  return withDirectory(options, ({ ports, record }) => downgrade(ports, record));
 }
 
 async function withDirectory<T>(options: StoppedNodeOptions, use: (node: StoppedNode) => Promise<T>): Promise<T> {

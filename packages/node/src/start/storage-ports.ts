@@ -30,6 +30,7 @@ export function storagePorts(
     keyring,
     sessionMemoryBytes: config.sessionMemoryBytes ?? Math.min(defaults.sessionMemoryBytes, machineMemoryBytes() / 3),
     logKeepBytes: config.logKeepBytes ?? defaults.logKeepBytes,
+    signal: config.signal,
     report: config.log,
   };
 }

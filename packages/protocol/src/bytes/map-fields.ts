@@ -6,8 +6,9 @@
 import { RequestError } from '../errors.ts';
 import { checkItems } from '../limits/check-items.ts';
 import { limits } from '../limits/limits.ts';
+import { textAt } from './in-place.ts';
 import { readLength, scanValue } from './pack.ts';
-import { textOfBytes } from './text.ts';
+import { passingBytes } from './passing-bytes.ts';
 
 /** One level less than session data may have: the map around the fields is a level too. */
 const fieldLimits = { depthMax: limits.valueDepthMax - 1, itemsMax: limits.valueItemsMax, anyValue: true };
@@ -57,18 +58,19 @@ export function spliceFields(
   sizeBytesMax: number = limits.valueBytesMax,
 ): Uint8Array {
   const parts: Uint8Array[] = [];
-  let count = 0;
-  for (const [name, field] of fields) {
-    if (!changes.has(name)) {
-      parts.push(data.subarray(field.start, field.end));
-      count += 1;
-      continue;
-    }
+  let count = fields.size;
+  // Adjacent bytes that stay are copied in one piece.
+  let keptFrom: number | undefined;
+  fields.forEach((field, name) => {
+    keptFrom ??= field.start;
+    if (!changes.has(name)) return;
     const value = changes.get(name);
-    if (value === undefined) continue;
-    parts.push(data.subarray(field.start, field.valueStart), value);
-    count += 1;
-  }
+    parts.push(data.subarray(keptFrom, value === undefined ? field.start : field.valueStart));
+    if (value === undefined) count -= 1;
+    else parts.push(value);
+    keptFrom = undefined;
+  });
+  if (keptFrom !== undefined) parts.push(data.subarray(keptFrom));
   for (const [name, value] of changes) {
     if (value === undefined || fields.has(name)) continue;
     parts.push(encodeText(name), value);
@@ -82,16 +84,16 @@ export function dataOfFields(values: ReadonlyMap<string, Uint8Array | undefined>
   return spliceFields(new Uint8Array(0), new Map(), values);
 }
 
-function join(head: Uint8Array, parts: readonly Uint8Array[], sizeBytesMax: number): Uint8Array {
+function join(head: readonly number[], parts: readonly Uint8Array[], sizeBytesMax: number): Uint8Array {
   let sizeBytes = head.length;
   for (const part of parts) sizeBytes += part.length;
   if (sizeBytes > sizeBytesMax) {
     const what = 'the session data with these fields';
     throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
   }
-  const joined = new Uint8Array(sizeBytes);
-  joined.set(head);
-  let at = head.length;
+  const joined = passingBytes(sizeBytes);
+  let at = 0;
+  for (const byte of head) joined[at++] = byte;
   for (const part of parts) {
     joined.set(part, at);
     at += part.length;
@@ -119,15 +121,15 @@ function readKey(data: Uint8Array, at: number): { readonly name: string; readonl
   } else if (token < 0xa0 || token > 0xbf) throw notFields('a key of it is not text');
   const end = start + length;
   if (end > data.length) throw notFields('it ends too early');
-  const name = textOfBytes(data.subarray(start, end));
+  const name = textAt(data, start, end);
   if (name === undefined) throw notFields('a key of it is not UTF-8');
   return { name, end };
 }
 
-function encodeMapHead(fields: number): Uint8Array {
-  if (fields <= 0x0f) return Uint8Array.of(0x80 | fields);
-  if (fields <= 0xffff) return Uint8Array.of(0xde, fields >>> 8, fields & 0xff);
-  return Uint8Array.of(0xdf, fields >>> 24, (fields >>> 16) & 0xff, (fields >>> 8) & 0xff, fields & 0xff);
+function encodeMapHead(fields: number): readonly number[] {
+  if (fields <= 0x0f) return [0x80 | fields];
+  if (fields <= 0xffff) return [0xde, fields >>> 8, fields & 0xff];
+  return [0xdf, fields >>> 24, (fields >>> 16) & 0xff, (fields >>> 8) & 0xff, fields & 0xff];
 }
 
 function textHead(length: number): readonly number[] {

@@ -3,12 +3,16 @@
  * library it runs.
  */
 
+/** Numbers are copied here, because creating a view costs more than decoding. */
+const scratch = new DataView(new ArrayBuffer(9));
+
 /** The number in a msgpack value; undefined for anything else and for whole numbers that a double cannot hold. */
 export function decodeNumber(value: Uint8Array): number | undefined {
-  const view = new DataView(value.buffer, value.byteOffset, value.byteLength);
   const token = value[0] ?? 0xc0;
   if (value.length === 1) return token < 0x80 ? token : token >= 0xe0 ? token - 0x100 : undefined;
-  const decoded = value.length === 1 + sizeOf(token) ? read(view, token) : undefined;
+  if (value.length !== 1 + sizeOf(token)) return undefined;
+  for (let at = 1; at < value.length; at += 1) scratch.setUint8(at, value[at] ?? 0);
+  const decoded = read(scratch, token);
   return decoded !== undefined && Number.isInteger(decoded) && !Number.isSafeInteger(decoded) ? undefined : decoded;
 }
 
@@ -31,7 +35,11 @@ export function encodeNumber(value: number): Uint8Array {
 
 /** Whether two values are the same: equal bytes, or equal numbers, which have several forms. */
 export function isSameValue(left: Uint8Array, right: Uint8Array): boolean {
-  if (left.length === right.length && left.every((byte, i) => byte === right[i])) return true;
+  if (left.length === right.length) {
+    let at = 0;
+    while (at < left.length && left[at] === right[at]) at += 1;
+    if (at === left.length) return true;
+  }
   const number = decodeNumber(left);
   return number !== undefined && number === decodeNumber(right);
 }

@@ -73,18 +73,18 @@ export function scanValue(
   { depthMax, itemsMax, anyValue = false }: PackLimits,
 ): number | string {
   const end = bytes.length;
-  // How many values are still to come in each open array; open[0] is the document itself.
-  const open = [1];
+  // The values left in the current array, and in those around it. A scalar allocates nothing.
+  let left = 1;
+  let outer: number[] | undefined;
   let items = 0;
   let at = from;
-  while (open.length > 0) {
-    const level = open.length - 1;
-    const left = open[level] ?? 0;
-    if (left === 0) {
-      open.pop();
-      continue;
+  for (;;) {
+    while (left === 0) {
+      const resumed = outer?.pop();
+      if (resumed === undefined) return at;
+      left = resumed;
     }
-    open[level] = left - 1;
+    left -= 1;
     if (at >= end) return tooShort;
     items += 1;
     if (items > itemsMax) return tooManyItems(itemsMax);
@@ -171,11 +171,12 @@ export function scanValue(
     } else if (arrayItems >= 0) {
       // Every item takes a byte at least: a longer array is a lie, and must not be allocated.
       if (arrayItems > end - at) return tooShort;
-      if (level >= depthMax) return `its arrays are nested deeper than ${depthMax}`;
-      open.push(arrayItems);
+      outer ??= [];
+      if (outer.length >= depthMax) return `its arrays are nested deeper than ${depthMax}`;
+      outer.push(left);
+      left = arrayItems;
     }
   }
-  return at;
 }
 
 function unusedKind(token: number): string {
@@ -192,7 +193,11 @@ export function readLength(bytes: Uint8Array, at: number, size: 1 | 2 | 4): numb
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 function isUtf8(bytes: Uint8Array, from: number, to: number): boolean {
-  for (let i = from; i < to; i++) {
+  let i = from;
+  for (; i + 4 <= to; i += 4) {
+    if (((bytes[i] ?? 0) | (bytes[i + 1] ?? 0) | (bytes[i + 2] ?? 0) | (bytes[i + 3] ?? 0)) >= 0x80) break;
+  }
+  for (; i < to; i++) {
     if ((bytes[i] ?? 0) < 0x80) continue;
     try {
       strict.decode(bytes.subarray(i, to));

@@ -10,6 +10,9 @@ export const limits = {
   valueItemsMax: 1_048_576,
   /** Top-level fields or members of data over 1 MiB. A change to one of them rewrites all. */
   largeValueMembersMax: 65_536,
+  /** A Redis hash, set, list or sorted set. */
+  collectionMembersMax: 10_000_000,
+  collectionBytesMax: 1_024 * 1_048_576,
   /** Data that `take` returns. The reply is kept for retries, and must fit the frame of every client. */
   takeBytesMax: 3 * 1_048_576,
   /** Maps and arrays inside each other, where data is decoded. */
@@ -74,6 +77,8 @@ export const limits = {
   restoreChunkBytesMax: 9 * 1_048_576,
   /** Backups that hold the log at once; a further one takes the place of the oldest. */
   backupHoldsMax: 8,
+  /** Concurrent reads of one backup, from state machine version 3 on. */
+  backupReadsMax: 8,
   /** How long the log is kept for the next link of a backup (log time). */
   backupHoldMs: 24 * 3_600_000,
 } as const;

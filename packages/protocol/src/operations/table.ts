@@ -18,6 +18,7 @@ import { effects, execute } from './internal/execute.ts';
 import { expire } from './internal/expire.ts';
 import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
+import { reclaim } from './internal/reclaim.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
 import { count } from './sessions/count.ts';
@@ -25,7 +26,9 @@ import { deleteByUser } from './sessions/delete-by-user.ts';
 import { deleteUnchanged } from './sessions/delete-unchanged.ts';
 import { get } from './sessions/get.ts';
 import { list } from './sessions/list.ts';
+import { loadMembers } from './sessions/load-members.ts';
 import { meta } from './sessions/meta.ts';
+import { readMembers } from './sessions/read-members.ts';
 import { save } from './sessions/save.ts';
 import { take } from './sessions/take.ts';
 import { touchDue } from './sessions/touch-due.ts';
@@ -41,6 +44,7 @@ export const writes = [
   deleteByUser,
   deleteUnchanged,
   txn,
+  loadMembers,
   restoreBegin,
   restoreChunk,
   restoreCommit,
@@ -56,6 +60,7 @@ const stateQueries = [
   get,
   meta,
   touchDue,
+  readMembers,
   list,
   count,
   watch,
@@ -96,6 +101,7 @@ export const systemWrites = [
   scopedDelete,
   execute,
   effects,
+  reclaim,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

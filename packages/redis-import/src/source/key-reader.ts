@@ -2,8 +2,9 @@
  * Reads keys and encodes them as the Redis port does. Replies count against the source's `maxmemory` and can cause
  * evictions, so only one batch of bounded size is in flight.
  */
-import { isRequestError, legacyLimits, limits } from '@holdfast/protocol';
-import { encodeText, encodeValue, fieldNameOf, ReplyError } from '@holdfast/redis/values';
+import { limits } from '@holdfast/protocol';
+import { encodeText, ReplyError } from '@holdfast/redis/values';
+import { SourceCollection } from './collection.ts';
 import type { SourceCommand, SourceConnection } from './connection.ts';
 import { SourceUnavailable } from './errors.ts';
 import { isCollection, measureKeys, type SizedKey } from './key-sizes.ts';
@@ -12,7 +13,7 @@ import type { SourceReply } from './reply-reader.ts';
 export interface SourceKey {
   readonly key: Buffer;
   /** Absent if the key does not exist or is skipped. */
-  readonly data?: Uint8Array;
+  readonly data?: Uint8Array | SourceCollection;
   /** Unix time in milliseconds on the source's clock; null: no expiry. */
   readonly expiresAt: number | null;
   readonly skipReason?: string;
@@ -28,9 +29,10 @@ type Content = Pick<SourceKey, 'data' | 'skipReason'>;
 
 /** A larger value is a batch of its own. */
 const batchBytesMax = 256 * 1_024;
+const pageLengthMax = 5_000;
 const attemptsMax = 10;
 const tooLarge: Content = { skipReason: 'larger than 8 MiB' };
-const tooManyElements: Content = { skipReason: 'larger than 1 MiB with more than 65,536 elements' };
+export const collectionTooLarge: Content = { skipReason: 'over the size limit of collections' };
 const noSuchKey = -2;
 
 export class KeyReader implements SourceClock {
@@ -95,38 +97,26 @@ export class KeyReader implements SourceClock {
   /** Undefined if the key no longer matches its measurement. */
   async #content(entry: SizedKey, reply: SourceReply): Promise<Content | undefined> {
     if (Buffer.isBuffer(reply)) return reply.length > entry.bytes ? undefined : { data: encodeText(reply) };
-    // Keyed by name, because a scan may return an element twice.
-    const elements = new Map<string, readonly [name: Buffer, value: Buffer]>();
-    let bytes = 0;
+    if (!isCollection(entry)) return undefined;
+    const collection = new SourceCollection(entry.type);
     for (let page: SourceReply = reply; ; ) {
       if (!Array.isArray(page)) return undefined;
-      const [cursor, items] = (needsScan(entry) ? page : ['0', page]) as [Buffer | string, Buffer[]];
-      for (const [name, value] of pairs(entry.type, items)) {
-        const text = name.toString('latin1');
-        if (!elements.has(text)) bytes += name.length + value.length;
-        elements.set(text, [name, value]);
-      }
-      if (bytes > limits.valueBytesMax) return tooLarge;
-      if (String(cursor) === '0') break;
-      page = await this.#connection.call(readCommand(entry, String(cursor)));
+      const [cursor, items] = splitPage(entry, page, collection.size);
+      if (items.some(({ length }) => length > limits.valueBytesMax)) return tooLarge;
+      if (entry.type === 'hash' && (await this.#hasExpiringField(entry.key, items)))
+        return { skipReason: 'hash with field expiry' };
+      collection.add(items);
+      if (collection.sizeBytes > limits.collectionBytesMax || collection.size > limits.collectionMembersMax)
+        return collectionTooLarge;
+      if (cursor === '0') break;
+      page = await this.#connection.call(readCommand(entry, cursor));
     }
-    if (elements.size === 0) return undefined;
-    // Sorted, so that equal collections have equal digests.
-    if (entry.type === 'set') return encodeCollection(new Set([...elements.keys()].sort()));
-    const fields = [...elements.values()];
-    if (
-      await this.#hasExpiringField(
-        entry.key,
-        fields.map(([name]) => name),
-      )
-    )
-      return { skipReason: 'hash with field expiry' };
-    const encoded = fields.map(([name, value]) => [fieldNameOf(name), encodeText(value)] as const);
-    return encodeCollection(new Map(encoded.sort(([left], [right]) => (left < right ? -1 : 1))));
+    return collection.size === 0 ? undefined : { data: collection.toValue() ?? collection };
   }
 
-  async #hasExpiringField(key: Buffer, fields: readonly Buffer[]): Promise<boolean> {
-    if (!this.#hasFieldExpiry) return false;
+  async #hasExpiringField(key: Buffer, fieldsAndValues: readonly Buffer[]): Promise<boolean> {
+    if (!this.#hasFieldExpiry || fieldsAndValues.length === 0) return false;
+    const fields = fieldsAndValues.filter((_, i) => i % 2 === 0);
     const ttls = await this.#connection.call(['HPTTL', key, 'FIELDS', fields.length, ...fields]);
     return Array.isArray(ttls) && ttls.some((ttl) => ttl !== null && Number(ttl) >= 0);
   }
@@ -136,10 +126,10 @@ function isReadable(entry: SizedKey): boolean {
   return !entry.isTooLarge && (entry.type === 'string' || isCollection(entry));
 }
 
-function withoutValue({ key, type, isTooLarge, elements }: SizedKey): SourceKey {
-  if (elements > limits.largeValueMembersMax) return { key, expiresAt: null, ...tooManyElements };
+function withoutValue({ key, type, isTooLarge }: SizedKey): SourceKey {
   if (type === 'none') return { key, expiresAt: null };
-  return { key, expiresAt: null, ...(isTooLarge ? tooLarge : { skipReason: type === 'zset' ? 'sorted set' : type }) };
+  if (!isTooLarge) return { key, expiresAt: null, skipReason: type };
+  return { key, expiresAt: null, ...(type === 'string' ? tooLarge : collectionTooLarge) };
 }
 
 function* batches(entries: readonly SizedKey[]): Generator<SizedKey[]> {
@@ -161,31 +151,26 @@ function needsScan({ bytes }: SizedKey): boolean {
 }
 
 function readCommand(entry: SizedKey, cursor = '0'): SourceCommand {
-  const { key, type, bytes, elements } = entry;
+  const { key, type, bytes } = entry;
   // The range is inclusive: one extra byte reveals that the string has grown.
   if (type === 'string') return ['GETRANGE', key, 0, bytes];
-  if (!needsScan(entry)) return [type === 'hash' ? 'HGETALL' : 'SMEMBERS', key];
-  const count = Number.isFinite(bytes) ? Math.max(1, Math.floor((elements * batchBytesMax) / bytes)) : 10;
-  return [type === 'hash' ? 'HSCAN' : 'SSCAN', key, cursor, 'COUNT', count];
+  if (!needsScan(entry)) {
+    if (type === 'list') return ['LRANGE', key, 0, -1];
+    if (type === 'zset') return ['ZRANGE', key, 0, -1, 'WITHSCORES'];
+    return [type === 'hash' ? 'HGETALL' : 'SMEMBERS', key];
+  }
+  if (type === 'list') return ['LRANGE', key, cursor, Number(cursor) + pageLength(entry) - 1];
+  return [`${type.charAt(0).toUpperCase()}SCAN`, key, cursor, 'COUNT', pageLength(entry)];
 }
 
-/** The fields of a hash with their values, or the members of a set with empty values. */
-function* pairs(type: string, items: readonly Buffer[]): Generator<[Buffer, Buffer]> {
-  const empty = Buffer.alloc(0);
-  for (const [i, item] of items.entries()) {
-    if (type === 'set') yield [item, empty];
-    else if (i % 2 === 0) yield [item, items[i + 1] ?? empty];
-  }
+function pageLength({ bytes, elements }: SizedKey): number {
+  if (!Number.isFinite(bytes)) return 10;
+  return Math.min(pageLengthMax, Math.max(1, Math.floor((elements * batchBytesMax) / bytes)));
 }
 
-function encodeCollection(value: Map<string, Uint8Array> | Set<string>): Content {
-  try {
-    const data = encodeValue(value);
-    if (data.length > legacyLimits.valueBytesMax && value.size > limits.largeValueMembersMax) return tooManyElements;
-    return data.length > limits.valueBytesMax ? tooLarge : { data };
-  } catch (error) {
-    if (isRequestError(error) && error.code === 'TOO_LARGE') return tooLarge;
-    if (isRequestError(error) && error.code === 'VALIDATION') return tooManyElements;
-    throw error;
-  }
+/** Returns the next cursor, which is an index in a list and '0' at the end, and the items. */
+function splitPage(entry: SizedKey, page: readonly SourceReply[], offset: number): [string, readonly Buffer[]] {
+  if (!needsScan(entry)) return ['0', page as Buffer[]];
+  if (entry.type !== 'list') return [String(page[0]), page[1] as Buffer[]];
+  return [page.length < pageLength(entry) ? '0' : String(offset + page.length), page as Buffer[]];
 }

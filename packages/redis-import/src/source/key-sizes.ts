@@ -1,5 +1,5 @@
 /** Measures keys before their values are requested. */
-import { legacyLimits, limits } from '@holdfast/protocol';
+import { type CollectionKind, limits } from '@holdfast/protocol';
 import type { SourceConnection } from './connection.ts';
 
 export interface SizedKey {
@@ -12,14 +12,17 @@ export interface SizedKey {
   isTooLarge: boolean;
 }
 
-/** A collection with more distinct elements than this cannot fit into a session. */
-const elementsMax = legacyLimits.valueBytesMax / 3;
-/** Generous bounds on Redis's memory overhead, so that a collection that fits is not ruled out. */
-const elementOverheadBytes = 256;
-const allocationFactor = 4;
+const countCommands: Readonly<Record<CollectionKind, string>> = {
+  hash: 'HLEN',
+  set: 'SCARD',
+  list: 'LLEN',
+  zset: 'ZCARD',
+};
+/** Measuring every member of a large collection would block the source. */
+const samplesMax = 20_000;
 
-export function isCollection({ type }: SizedKey): boolean {
-  return type === 'hash' || type === 'set';
+export function isCollection(entry: SizedKey): entry is SizedKey & { readonly type: CollectionKind } {
+  return Object.hasOwn(countCommands, entry.type);
 }
 
 export async function measureKeys(connection: SourceConnection, keys: readonly Buffer[]): Promise<SizedKey[]> {
@@ -34,21 +37,19 @@ export async function measureKeys(connection: SourceConnection, keys: readonly B
   for (const [i, entry] of others.entries()) entry.type = String(types[i]);
 
   const collections = others.filter(isCollection);
-  const counts = await connection.callAll(
-    collections.map(({ key, type }) => [type === 'hash' ? 'HLEN' : 'SCARD', key]),
-  );
+  const counts = await connection.callAll(collections.map(({ key, type }) => [countCommands[type], key]));
   for (const [i, entry] of collections.entries()) {
     entry.elements = Number(counts[i]) || 0;
-    entry.isTooLarge = entry.elements > elementsMax;
+    entry.isTooLarge = entry.elements > limits.collectionMembersMax;
   }
 
   const candidates = collections.filter(({ isTooLarge }) => !isTooLarge);
-  const usages = await connection.pipeline(candidates.map(({ key }) => ['MEMORY', 'USAGE', key, 'SAMPLES', 0]));
+  const usages = await connection.pipeline(
+    candidates.map(({ key }) => ['MEMORY', 'USAGE', key, 'SAMPLES', samplesMax]),
+  );
   for (const [i, entry] of candidates.entries()) {
     const usage = usages[i];
-    const usageMax = allocationFactor * limits.valueBytesMax + elementOverheadBytes * entry.elements;
     entry.bytes = typeof usage === 'number' ? usage : Number.POSITIVE_INFINITY;
-    entry.isTooLarge = typeof usage === 'number' && usage > usageMax;
   }
   return sized;
 }

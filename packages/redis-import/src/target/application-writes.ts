@@ -14,7 +14,7 @@ import {
 import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
 import { type ImportClient, ignoring, listSessions, requestOptions } from './client.ts';
-import { deletionTag, hasImportedExpiry, isUnmodified, markerOf } from './marker.ts';
+import { deletionTag, hasImportedExpiry, isUnmodified, isUnmodifiedCollection, markerOf } from './marker.ts';
 
 const writtenMax = 100_000;
 const historyLost =
@@ -103,11 +103,11 @@ export class ApplicationWrites {
   async #findModifiedSession({ scope, position }: Checkpoint): Promise<string | undefined> {
     for await (const items of listSessions(this.#client, {}, true)) {
       for (const { id, data, metadata } of items) {
-        if (data === null || keyWithin(scope, id) === undefined || keyWithin(this.#scope, id) === undefined) continue;
+        if (keyWithin(scope, id) === undefined || keyWithin(this.#scope, id) === undefined) continue;
         const isModified =
           markerOf(metadata) === undefined
             ? metadata.revision >= position.revision
-            : !isUnmodified({ id, data, metadata });
+            : !isUnmodifiedCollection(metadata) && (data === null || !isUnmodified({ id, data, metadata }));
         if (isModified) return describe({ type: 'update', id, timeMs: metadata.lastAccessedAt });
       }
     }
@@ -131,6 +131,7 @@ export class ApplicationWrites {
 }
 
 function isApplicationWrite({ type, metadata }: SessionEvent): boolean {
+  if ((type === 'create' || type === 'update') && isUnmodifiedCollection(metadata)) return false;
   return type === 'create' ? !hasImportedExpiry(metadata) : type !== 'expire' && !metadata.tags.includes(deletionTag);
 }
 

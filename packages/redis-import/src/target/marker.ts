@@ -3,7 +3,7 @@
  * the session alone whether an application has modified it.
  */
 import { createHash } from 'node:crypto';
-import type { Session, SessionMetadata } from '@holdfast/protocol';
+import { loadedTag, type Session, type SessionMetadata } from '@holdfast/protocol';
 
 export interface Marker {
   /** Undefined in legacy markers, which were written before version 0.2 and also lack `ttlMs`. */
@@ -59,6 +59,11 @@ export function hasImportedExpiry(metadata: SessionMetadata): boolean {
   if (marker.sourceId !== undefined) return countsFromCreation && ttlMs === marker.ttlMs;
   // Legacy imports updated in place, which leaves only an approximate comparison.
   return countsFromCreation || Math.abs(marker.expiresAt - expiresAt) <= legacyToleranceMs;
+}
+
+/** A collection can be too large to read back. The cluster tags it with the revision and expiry that it was given. */
+export function isUnmodifiedCollection(metadata: SessionMetadata): boolean {
+  return metadata.tags.includes(loadedTag(metadata)) && markerOf(metadata) !== undefined;
 }
 
 /** Partial updates preserve tags, so the data must be compared too. */

@@ -8,14 +8,18 @@ import {
   type TxnOperation,
 } from '@holdfast/protocol';
 import type { Ownership } from '../ownership.ts';
+import { SourceCollection } from '../source/collection.ts';
 import type { SourceClock, SourceKey } from '../source/key-reader.ts';
 import type { Outcome } from '../tally.ts';
 import { type ImportClient, ignoring, requestOptions } from './client.ts';
+import { uploadCollection } from './collection-upload.ts';
 import type { ImportLock } from './import-lock.ts';
-import { deletionTag, digestOf, isUnmodified, markerOf, tagOf } from './marker.ts';
+import { deletionTag, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
 
 /** `absent`: the key exists on neither side. `foreign`: the session came from another source. */
 type WriteResult = Outcome | 'absent' | 'foreign';
+
+type CollectionKey = SourceKey & { readonly data: SourceCollection };
 
 /** A TTL starts when the write is applied. A copy that would outlive its key by more than this is rewritten. */
 const expiryLagMsMax = 3_000;
@@ -52,13 +56,14 @@ export class SessionWriter {
     if (marker === undefined) return 'kept';
     if (!this.#ownership.owns(id, marker)) return key.data === undefined ? 'absent' : 'foreign';
     if (this.#isCurrent(id, metadata, key)) return 'unchanged';
-    const result = await this.#replace(id, metadata.revision, key);
+    const result = await this.#replace(id, metadata, key);
     // The copy may have expired between the read and the write; otherwise an application changed it.
     const hasExpired = metadata.expiresAt !== null && metadata.expiresAt <= this.#clusterNowMs + expiryLagMsMax;
     return result ?? (hasExpired && mayCreate ? this.#create(id, key) : 'kept');
   }
 
   async #create(id: string, key: SourceKey): Promise<WriteResult> {
+    if (this.#isLiveCollection(key)) return (await this.#upload(id, null, key)) ? 'created' : 'kept';
     const store = this.#storeCommand(id, key);
     if (store === undefined) return 'absent';
     this.#lock.assertHeld();
@@ -66,15 +71,16 @@ export class SessionWriter {
   }
 
   /** Undefined if the session is no longer at this revision. */
-  async #replace(id: string, revision: number, key: SourceKey): Promise<WriteResult | undefined> {
-    const session = await ignoring(
-      'NOT_FOUND',
-      this.#client.execute<'get'>({ type: 'get', id, stale: false }, requestOptions),
-    );
-    if (session === undefined) return undefined;
-    if (!isUnmodified(session)) return 'kept';
+  async #replace(id: string, metadata: SessionMetadata, key: SourceKey): Promise<WriteResult | undefined> {
+    const { revision, ttlMs } = metadata;
+    if (!isUnmodifiedCollection(metadata)) {
+      const read = this.#client.execute<'get'>({ type: 'get', id, stale: false }, requestOptions);
+      const session = await ignoring('TOO_LARGE', ignoring('NOT_FOUND', read));
+      if (session === undefined) return undefined;
+      if (!isUnmodified(session)) return 'kept';
+    }
+    if (this.#isLiveCollection(key)) return (await this.#upload(id, revision, key)) ? 'updated' : undefined;
     const store = this.#storeCommand(id, key);
-    const { ttlMs } = session.metadata;
     // The session is recreated, not updated: see `hasImportedExpiry`.
     const thenDo: TxnOperation[] = [
       storeCommand(id, encodeValue(null), { ...(ttlMs !== null && { ttlMs }), tags: [deletionTag] }),
@@ -87,17 +93,47 @@ export class SessionWriter {
     return store === undefined ? 'deleted' : 'updated';
   }
 
+  #isLiveCollection(key: SourceKey): key is CollectionKey {
+    return key.data instanceof SourceCollection && !this.#hasExpired(key.expiresAt);
+  }
+
+  /** False if the session is not at this revision. */
+  async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
+    const { digest } = data;
+    const upload = uploadCollection(this.#client, data, () => {
+      this.#lock.assertHeld();
+      return { id, ifRevision, ...this.#attributes(id, digest, expiresAt) };
+    });
+    return (
+      (await ignoring(
+        'CONFLICT',
+        upload.then(() => true),
+      )) ?? false
+    );
+  }
+
   /** Undefined if the key is missing, skipped or expired. */
   #storeCommand(id: string, { data, expiresAt }: SourceKey): RequestOf<'store'> | undefined {
-    const ttlMs = expiresAt === null ? null : Math.min(Math.ceil(expiresAt - this.#clock.nowMs), limits.ttlMsMax);
-    if (data === undefined || (ttlMs !== null && ttlMs < 1)) return undefined;
-    const tag = tagOf({ sourceId: this.#ownership.sourceId, expiresAt, ttlMs, digest: digestOf(id, data) });
-    return storeCommand(id, data, { ...(ttlMs !== null && { ttlMs }), ifAbsent: true, tags: [tag] });
+    if (!(data instanceof Uint8Array) || this.#hasExpired(expiresAt)) return undefined;
+    return { ...storeCommand(id, data, { ifAbsent: true }), ...this.#attributes(id, data, expiresAt) };
+  }
+
+  #hasExpired(expiresAt: number | null): boolean {
+    return expiresAt !== null && expiresAt <= this.#clock.nowMs;
+  }
+
+  #attributes(id: string, content: Uint8Array, expiresAt: number | null): Pick<SessionMetadata, 'ttlMs' | 'tags'> {
+    const ttlMs =
+      expiresAt === null ? null : Math.max(1, Math.min(Math.ceil(expiresAt - this.#clock.nowMs), limits.ttlMsMax));
+    return {
+      ttlMs,
+      tags: [tagOf({ sourceId: this.#ownership.sourceId, expiresAt, ttlMs, digest: digestOf(id, content) })],
+    };
   }
 
   #isCurrent(id: string, metadata: SessionMetadata, { data, expiresAt }: SourceKey): boolean {
     const marker = markerOf(metadata);
-    if (data === undefined || marker?.digest !== digestOf(id, data)) return false;
+    if (data === undefined || marker?.digest !== digestOf(id, contentOf(data))) return false;
     if (expiresAt === null || marker.expiresAt === null) return expiresAt === marker.expiresAt;
     const lagMs = (metadata.expiresAt ?? 0) - this.#clusterNowMs - (expiresAt - this.#clock.nowMs);
     return lagMs <= expiryLagMsMax && Math.abs(marker.expiresAt - expiresAt) < (this.#clock.hasExactExpiry ? 1 : 1_000);
@@ -106,4 +142,8 @@ export class SessionWriter {
   get #clusterNowMs(): number {
     return this.#client.clusterNowMs() ?? Date.now();
   }
+}
+
+function contentOf(data: Uint8Array | SourceCollection): Uint8Array {
+  return data instanceof SourceCollection ? data.digest : data;
 }

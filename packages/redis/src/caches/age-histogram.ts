@@ -1,8 +1,15 @@
-/** Steps by which ages grow: the end of a cache is found to some percent. */
+/** Each bucket is this much wider than the previous one. */
 const growth = 1.1;
 const stepMs = 100;
 
-/** How many bytes were used how long ago, in little memory whatever there is. */
+/** Everything from `oldestMs` on must be evicted, and `excessBytes` of what is between the two ages. */
+interface Cutoff {
+  readonly youngestMs: number;
+  readonly oldestMs: number;
+  readonly excessBytes: number;
+}
+
+/** Bytes by the time since their last use, in logarithmic buckets. */
 export class AgeHistogram {
   readonly #bytes: number[] = [];
   totalBytes = 0;
@@ -13,13 +20,18 @@ export class AgeHistogram {
     this.totalBytes += sizeBytes;
   }
 
-  /** The greatest age up to which there are at most so many bytes. */
-  ageWithin(bytesMax: number): number {
+  /** The bucket in which the most recently used `keptBytes` end. */
+  cutoff(keptBytes: number): Cutoff {
     let bytes = 0;
-    for (let step = 0; step < this.#bytes.length; step += 1) {
+    let step = 0;
+    for (; step < this.#bytes.length; step += 1) {
       bytes += this.#bytes[step] ?? 0;
-      if (bytes > bytesMax) return stepMs * (growth ** step - 1);
+      if (bytes > keptBytes) break;
     }
-    return Number.POSITIVE_INFINITY;
+    return { youngestMs: startOf(step), oldestMs: startOf(step + 1), excessBytes: Math.max(0, bytes - keptBytes) };
   }
+}
+
+function startOf(step: number): number {
+  return stepMs * (growth ** step - 1);
 }

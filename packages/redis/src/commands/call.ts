@@ -25,7 +25,11 @@ export type KeyPlaces = readonly [first: number, last: number, step: number];
 /** On some keys: a pure function, carried out by `execution/run.ts`. */
 export interface KeyCommand extends Named {
   readonly kind: 'keys';
-  readonly keys: KeyPlaces | ((args: readonly Buffer[]) => KeyPlaces);
+  readonly keys: KeyPlaces;
+  /** The positions of further keys, which depend on the arguments. None if those are invalid: `run` reports that. */
+  readonly movableKeys?: (args: readonly Buffer[]) => readonly number[];
+  /** Its time can grow with the size of a collection. */
+  readonly isLinear?: boolean;
   /** `read`: it never changes anything. */
   readonly access: 'read' | 'write';
   /** @throws {ReplyError} before it has changed anything */
@@ -43,7 +47,12 @@ export const firstKey: KeyPlaces = [1, 1, 1];
 /** The start of the definition of a command whose only key is its first argument. */
 export const readsKey = { kind: 'keys', access: 'read', keys: firstKey } as const;
 export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as const;
+export const readsMembers = { ...readsKey, isLinear: true } as const;
+export const writesMembers = { ...writesKey, isLinear: true } as const;
 
+/** Such a key fits the ID limit of every state machine version, even if it is binary. */
+const alwaysValidKeyBytes = 250;
+const quickArgumentsMax = 1_000;
 const nothing = Buffer.alloc(0);
 
 /** One command that somebody asked for, with its arguments and keys. */
@@ -79,7 +88,12 @@ export class Call {
   }
 
   get isGet(): boolean {
-    return this.command.name === 'get';
+    return this.command.name === 'get' && this.#hasValidKey();
+  }
+
+  /** Such commands are paced like scripts. */
+  get mayBeSlow(): boolean {
+    return this.command.isLinear === true || (this.isRead && this.args.length > quickArgumentsMax);
   }
 
   /** For one atomic write. */
@@ -88,7 +102,12 @@ export class Call {
   }
 
   get plainSet(): PlainSet | undefined {
-    return this.command.plainSet?.(this);
+    return this.#hasValidKey() ? this.command.plainSet?.(this) : undefined;
+  }
+
+  /** If not, the fast paths leave it to `run` to report the error. */
+  #hasValidKey(): boolean {
+    return this.bytes(1).length <= alwaysValidKeyBytes || this.requester.service.state.canExecute();
   }
 
   /** The first key, which every command on keys has. */
@@ -110,6 +129,11 @@ export class Call {
     const value = integerIn(this.bytes(at));
     if (value === undefined) throw new ReplyError(notInteger);
     return value;
+  }
+
+  /** An index or count, for which rounding beyond 2^53 does not matter. @throws {ReplyError} */
+  number(at: number): number {
+    return Number(this.integer(at));
   }
 
   run(keyspace: Keyspace): Reply {

@@ -21,11 +21,14 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
 }
 
 /** The argument of SELECT. */
-export function databaseIn(requester: Requester, args: readonly Buffer[]): number {
-  const database = integerIn(args[1] ?? Buffer.alloc(0));
+export function databaseIn(requester: Requester, args: readonly Buffer[], at = 1): number {
+  const database = integerIn(args[at] ?? Buffer.alloc(0));
   if (database === undefined) throw new ReplyError(notInteger);
+  if (BigInt.asIntN(32, database) !== database) {
+    throw new ReplyError('ERR value is out of range, value must between -2147483648 and 2147483647');
+  }
   if (database < 0n || database >= BigInt(databasesMax)) throw new ReplyError('ERR DB index is out of range');
-  requireDatabase(requester, 'select', Number(database));
+  requireDatabase(requester, String(args[0]).toLowerCase(), Number(database));
   return Number(database);
 }
 

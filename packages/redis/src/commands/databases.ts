@@ -3,20 +3,23 @@
 import type { Requester } from '@holdfast/frontend';
 import { type ListItem, limits } from '@holdfast/protocol';
 import { isOwnFault } from '../execution/problems.ts';
-import { writeEffects } from '../execution/requests.ts';
+import { readView, writeEffects } from '../execution/requests.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import { databaseSign, keyOf } from '../values/ids.ts';
+import { databaseOf, databaseSign, keyOf } from '../values/ids.ts';
 import type { Database, DatabaseCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { allKeys, everything, keysIn, pagesOf, prefixesFor } from './key-search.ts';
 import { audit } from './permissions.ts';
 import { scan } from './scan.ts';
 
+/** Other requests wait while one batch of a flush is applied. */
+const flushBatchKeys = 500;
+
 function keys(database: Database, args: readonly Buffer[]): Promise<Reply> {
   return allKeys(database, { ...everything, ...(args[1] !== undefined && { pattern: args[1] }) });
 }
 
-/** One of the first keys: Redis promises no even chances either. */
+/** Picks from the first page. Redis does not promise a uniform distribution either. */
 async function randomkey(database: Database): Promise<Reply> {
   for await (const items of pagesOf(database, everything)) {
     const found = keysIn(items, database, everything);
@@ -27,23 +30,26 @@ async function randomkey(database: Database): Promise<Reply> {
 
 async function dbsize(database: Database): Promise<number> {
   const { requester, number } = database;
-  if (number === 0 && requester.principal.scope === undefined) {
-    const [{ totalSessions }, others] = await Promise.all([
-      requester.stats(),
-      requester.count({ prefix: databaseSign }),
-    ]);
-    return totalSessions - others;
+  const { state } = requester.service;
+  const isUnscoped = requester.principal.scope === undefined;
+  if (isUnscoped && state.isForwarding?.() !== true) {
+    const { nowMs } = await readView(requester, (view) => ({ nowMs: view.nowMs }));
+    return (await state.totals(databaseOf, nowMs)).get(number)?.count ?? 0;
+  }
+  if (isUnscoped && number === 0) {
+    const [all, others] = await Promise.all([requester.count(), requester.count({ prefix: databaseSign })]);
+    return all - others;
   }
   const counts = await Promise.all(prefixesFor(database, everything).map((prefix) => requester.count({ prefix })));
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/** Who writes `FLUSHDB 3` does not mean the database that is selected. */
+/** `FLUSHDB 3` must not flush the selected database. */
 export function checkFlush(args: readonly Buffer[]): void {
   if (args.length > 1 && !/^a?sync$/i.test(args.slice(1).join(' '))) throw new ReplyError(syntaxError);
 }
 
-/** What is made meanwhile may stay, as it would if it was made a little later. */
+/** Keys that are created during the flush may survive it. */
 async function flushdb(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const { requester, number } = database;
   checkFlush(args);
@@ -73,8 +79,7 @@ async function flushPage(requester: Requester, items: readonly ListItem[]): Prom
   for (const item of items) {
     ids.push(item.id);
     sizeBytes += item.metadata.sizeBytes;
-    if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < limits.idsPerCommandMax && item !== items.at(-1))
-      continue;
+    if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < flushBatchKeys && item !== items.at(-1)) continue;
     try {
       await writeEffects(
         requester,

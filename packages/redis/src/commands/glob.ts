@@ -39,7 +39,7 @@ export function literalStart(pattern: Buffer): Buffer {
 }
 
 /** Takes no more steps than pattern and key are long, multiplied: only the last star is tried again. */
-export function matches(pattern: Buffer, key: Buffer): boolean {
+export function matches(pattern: Buffer, key: Buffer, onRetry?: () => void): boolean {
   let at = 0;
   let keyAt = 0;
   let starAt = -1;
@@ -55,6 +55,7 @@ export function matches(pattern: Buffer, key: Buffer): boolean {
       at = end;
       keyAt += 1;
     } else if (starAt >= 0) {
+      onRetry?.();
       at = starAt + 1;
       keyAt = ++starKeyAt;
     } else return false;

@@ -3,10 +3,12 @@
 import { idOf } from '../values/ids.ts';
 import type { KeyCommand } from './call.ts';
 import { firstKey } from './call.ts';
+import { integerIn } from './numbers-in-text.ts';
 
 /** @throws {ReplyError} for a key that is too long */
 export function idsOfKeys(command: KeyCommand, args: readonly Buffer[], database: number): readonly string[] {
-  if (command.keys === firstKey && args[1] !== undefined) return [idOf(database, args[1])];
+  if (command.keys === firstKey && command.movableKeys === undefined && args[1] !== undefined)
+    return [idOf(database, args[1])];
   const ids: string[] = [];
   for (const at of placesOf(command, args)) {
     const key = args[at];
@@ -15,10 +17,21 @@ export function idsOfKeys(command: KeyCommand, args: readonly Buffer[], database
   return ids;
 }
 
-export function placesOf({ keys }: KeyCommand, args: readonly Buffer[]): readonly number[] {
-  const [first, last, step] = typeof keys === 'function' ? keys(args) : keys;
+export function placesOf({ keys, movableKeys }: KeyCommand, args: readonly Buffer[]): readonly number[] {
+  const [first, last, step] = keys;
   const end = last < 0 ? args.length + last : last;
   const places: number[] = [];
   for (let at = first; at <= end; at += step) places.push(at);
-  return places;
+  return movableKeys === undefined ? places : places.concat(movableKeys(args));
+}
+
+/** For a command whose keys follow their count. By default, the arguments before the count are keys too. */
+export function countedKeys(countAt: number, leadingKeys = countAt - 1): Pick<KeyCommand, 'keys' | 'movableKeys'> {
+  return {
+    keys: [1, leadingKeys, 1],
+    movableKeys(args) {
+      const count = Number(integerIn(args[countAt] ?? Buffer.alloc(0)) ?? 0);
+      return countAt + count < args.length ? Array.from({ length: count }, (_, i) => countAt + 1 + i) : [];
+    },
+  };
 }

@@ -1,6 +1,8 @@
 import { mayUseKey } from '@holdfast/frontend';
 import { type Answers, type ListItem, limits, utf8Bytes } from '@holdfast/protocol';
 import { readView } from '../execution/requests.ts';
+import { EncodedReply, ReplyError } from '../protocol/reply.ts';
+import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { keyOf, prefixesOf } from '../values/ids.ts';
 import { typeOf } from '../values/value.ts';
 import type { Database } from './definition.ts';
@@ -10,21 +12,38 @@ const pageSize = 1_000;
 
 export interface Search {
   readonly pattern: Buffer;
-  /** `string`, `hash` or `set`; undefined: any. */
+  /** As TYPE reports it; undefined: any. */
   readonly type: string | undefined;
 }
 
 export const everything: Search = { pattern: Buffer.from('*'), type: undefined };
 
-/** The keys on a page of sessions. */
-export function keysIn(items: readonly ListItem[], { number }: Database, { pattern, type }: Search): Buffer[] {
+/** The keys on a page of sessions that match the pattern. */
+export function keysIn(items: readonly ListItem[], { number }: Database, { pattern }: Search): Buffer[] {
   const keys: Buffer[] = [];
-  for (const { id, data } of items) {
+  for (const { id } of items) {
     const key = keyOf(number, id);
-    if (key === undefined || (type !== undefined && (data === null || typeOf(data) !== type))) continue;
-    if (matches(pattern, key)) keys.push(key);
+    if (key !== undefined && matches(pattern, key)) keys.push(key);
   }
   return keys;
+}
+
+/** Listed data does not show the type of a tree: it may be omitted, and sets, lists and sorted sets are all arrays. */
+export async function ofType(
+  items: readonly ListItem[],
+  { requester }: Database,
+  { type }: Search,
+): Promise<readonly ListItem[]> {
+  if (type === undefined) return items;
+  return readView(
+    requester,
+    (view) =>
+      items.filter(({ id, data }) => {
+        const found = view.read(id, false);
+        return found !== null && (found.collectionKind ?? (data && typeOf(data))) === type;
+      }),
+    { commands: 0 },
+  );
 }
 
 /** What ids may begin with whose keys match and are in the caller's scope. No key is longer than an id. */
@@ -53,24 +72,36 @@ export async function* pagesOf(database: Database, search: Search): AsyncGenerat
   }
 }
 
-/** One unsorted pass over the local replica, once that is up to date. */
-async function keysMatching(database: Database, search: Search): Promise<Buffer[]> {
+/** One pass over the local replica, once that is up to date. */
+async function visitLocalKeys(database: Database, search: Search, visit: (key: Buffer) => void): Promise<void> {
   const { requester, number } = database;
   const { nowMs } = await readView(requester, (view) => ({ nowMs: view.nowMs }));
-  const keys: Buffer[] = [];
   for (const prefix of prefixesFor(database, search)) {
     await requester.service.state.visitIds(prefix, nowMs, (id) => {
       const key = keyOf(number, id);
-      if (key !== undefined && matches(search.pattern, key) && mayUseKey(requester.principal, id)) keys.push(key);
+      if (key !== undefined && matches(search.pattern, key) && mayUseKey(requester.principal, id)) visit(key);
     });
   }
-  return keys;
 }
 
-export async function allKeys(database: Database, search: Search): Promise<Buffer[]> {
+/** Keys are encoded as they are found, because encoding a million at once would stall the node. */
+export async function allKeys(database: Database, search: Search): Promise<EncodedReply> {
+  const writer = new ReplyWriter();
+  let count = 0;
+  const add = (key: Buffer): void => {
+    try {
+      writer.write(key, 2);
+    } catch (error) {
+      throw error instanceof RangeError ? new ReplyError('ERR the keys exceed the reply limit: use SCAN') : error;
+    }
+    count += 1;
+  };
   const isLocal = database.requester.service.state.isForwarding?.() !== true;
-  if (search.type === undefined && isLocal) return keysMatching(database, search);
-  const found: Buffer[][] = [];
-  for await (const items of pagesOf(database, search)) found.push(keysIn(items, database, search));
-  return found.flat();
+  if (search.type === undefined && isLocal) await visitLocalKeys(database, search, add);
+  else {
+    for await (const items of pagesOf(database, search)) {
+      for (const key of keysIn(await ofType(items, database, search), database, search)) add(key);
+    }
+  }
+  return new EncodedReply(Buffer.concat([Buffer.from(`*${count}\r\n`), writer.take()]));
 }

@@ -2,11 +2,13 @@
 
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import { encodeValue } from '../values/value.ts';
+import { checkLegacyId, idOf } from '../values/ids.ts';
 import type { Call, KeyCommand } from './call.ts';
-import { readsKey } from './call.ts';
+import { readsKey, writesKey } from './call.ts';
+import { databaseIn } from './connection.ts';
 import { syntaxError } from './expiry-options.ts';
 import { deleteMany } from './many-keys.ts';
+import { object } from './object.ts';
 import { unknownSubcommand } from './server.ts';
 
 function del(keyspace: Keyspace, { keys }: Call): Reply {
@@ -33,24 +35,39 @@ function renamenx(keyspace: Keyspace, call: Call): Reply {
   return 1;
 }
 
+/** A scoped token cannot leave its database, so the new ID is in its scope too. */
+function destinationOf(call: Call, database: number, key: Buffer): string {
+  const id = idOf(database, key);
+  if (id === call.key) throw new ReplyError('ERR source and destination objects are the same');
+  if (!call.requester.service.state.canExecute()) checkLegacyId(id);
+  return id;
+}
+
+function move(keyspace: Keyspace, call: Call): Reply {
+  const to = destinationOf(call, databaseIn(call.requester, call.args, 2), call.bytes(1));
+  if (!keyspace.has(call.key) || keyspace.has(to)) return 0;
+  keyspace.rename(call.key, to);
+  return 1;
+}
+
 function copy(keyspace: Keyspace, call: Call): Reply {
-  const [from = '', to = ''] = call.keys;
-  const isReplace = call.args.length === 4 && call.word(3) === 'REPLACE';
-  if (call.args.length > 3 && !isReplace) throw new ReplyError(syntaxError);
-  if (from === to) throw new ReplyError('ERR source and destination objects are the same');
-  const value = keyspace.get(from);
-  if (value === undefined || (!isReplace && keyspace.has(to))) return 0;
-  // What one of them becomes later must not reach the other.
-  const copied = value instanceof Map ? new Map(value) : value instanceof Set ? new Set(value) : value;
-  keyspace.set(to, copied, keyspace.expiresAt(from));
+  let [database, isReplace] = [call.database, false];
+  for (let at = 3; at < call.args.length; at += 1) {
+    if (call.word(at) === 'REPLACE') isReplace = true;
+    else if (call.word(at) === 'DB' && at + 1 < call.args.length)
+      database = databaseIn(call.requester, call.args, ++at);
+    else throw new ReplyError(syntaxError);
+  }
+  const [from, to] = [call.key, destinationOf(call, database, call.bytes(2))];
+  if (!keyspace.has(from) || (!isReplace && keyspace.has(to))) return 0;
+  keyspace.copy(from, to);
   return 1;
 }
 
 /** MEMORY USAGE: the data as it is stored; what stands around it is not counted. */
 function memory(keyspace: Keyspace, call: Call): Reply {
   if (call.word(1) !== 'USAGE' || call.args.length < 3) throw unknownSubcommand('memory', call.args);
-  const value = keyspace.get(call.key);
-  return value === undefined ? null : encodeValue(value).length;
+  return keyspace.valueBytes(call.key) ?? null;
 }
 
 const type: KeyCommand['run'] = (keyspace, { key }) => new Status(keyspace.typeOf(key) ?? 'none');
@@ -68,4 +85,6 @@ export const keys: readonly KeyCommand[] = [
   { ...two, name: 'rename', access: 'write', run: rename },
   { ...two, name: 'renamenx', access: 'write', run: renamenx },
   { ...two, name: 'copy', arity: -3, access: 'write', run: copy },
+  { ...writesKey, name: 'move', arity: 3, run: move },
+  object,
 ];

@@ -4,7 +4,7 @@ import type { ScanPosition } from '../cluster/scan-cursors.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Database } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
-import { allKeys, everything, keysIn, prefixesFor, type Search } from './key-search.ts';
+import { allKeys, everything, keysIn, ofType, prefixesFor, type Search } from './key-search.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 
 interface ScanOptions extends Search {
@@ -66,7 +66,7 @@ async function scanFrom(
     if (left <= 0) return { found, next: { prefix, cursor } };
     const filter = { prefix: prefixes[prefix] ?? '' };
     const page = await database.requester.list(filter, { limit: left, cursor, withData: options.type !== undefined });
-    found.push(...keysIn(page.items, database, options));
+    found.push(...keysIn(await ofType(page.items, database, options), database, options));
     if (page.cursor !== null) return { found, next: { prefix, cursor: page.cursor } };
     left -= page.items.length;
     cursor = null;

@@ -3,15 +3,15 @@
 import { hasAccess, mayUseKey } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
-import { timeScripts, whenScriptsMayRun } from '../execution/script-pacing.ts';
+import { afterPause, paced } from '../execution/pacing.ts';
+import { requestStall } from '../execution/stalls.ts';
 import { lua, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
 import { flagsOf } from '../lua/shebang.ts';
 import { TimeLimit } from '../lua/time-limit.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Call, KeyCommand, KeyPlaces } from './call.ts';
+import type { Call, KeyCommand } from './call.ts';
 import type { Command } from './definition.ts';
-import { idsOfKeys } from './key-places.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
+import { countedKeys, idsOfKeys } from './key-places.ts';
 import { audit, mayUseChannel } from './permissions.ts';
 import { scriptCaller } from './script-calls.ts';
 import { unknownSubcommand } from './server.ts';
@@ -23,13 +23,13 @@ const noScript = 'NOSCRIPT No matching script. Please use EVAL.';
 /** The scripts of a transaction share one. */
 const timeLimits = new WeakMap<Keyspace, TimeLimit>();
 
-/** Keys stand behind their number. */
-function keys(args: readonly Buffer[]): KeyPlaces {
-  const count = integerIn(args[2] ?? Buffer.alloc(0));
-  if (count === undefined) throw new ReplyError(notInteger);
-  if (count < 0n) throw new ReplyError("ERR Number of keys can't be negative");
-  if (Number(count) > args.length - 3) throw new ReplyError("ERR Number of keys can't be greater than number of args");
-  return [3, 2 + Number(count), 1];
+const keys = countedKeys(2, 0);
+
+function keyCountOf(call: Call): number {
+  const count = call.number(2);
+  if (count < 0) throw new ReplyError("ERR Number of keys can't be negative");
+  if (count > call.args.length - 3) throw new ReplyError("ERR Number of keys can't be greater than number of args");
+  return count;
 }
 
 /** Caches the script of EVAL, if it is valid. If not, executing it reports the error. */
@@ -80,14 +80,15 @@ async function script(session: ClientSession, args: readonly Buffer[]): Promise<
 
 export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): readonly Command[] {
   const evaluate: KeyCommand['run'] = (keyspace, call) => run(call.bytes(1), keyspace, call, commandOf);
-  const evaluateUnknown: KeyCommand['run'] = () => {
+  const evaluateUnknown: KeyCommand['run'] = (_, call) => {
+    keyCountOf(call);
     throw new ReplyError(noScript);
   };
   return [
-    { kind: 'keys', name: 'eval', arity: -3, keys, bind: bindText, access: 'write', run: evaluate },
-    { kind: 'keys', name: 'evalsha', arity: -3, keys, bind: bindSha, access: 'write', run: evaluateUnknown },
-    { kind: 'keys', name: 'eval_ro', arity: -3, keys, bind: bindText, access: 'read', run: evaluate },
-    { kind: 'keys', name: 'evalsha_ro', arity: -3, keys, bind: bindSha, access: 'read', run: evaluateUnknown },
+    { kind: 'keys', name: 'eval', arity: -3, ...keys, bind: bindText, access: 'write', run: evaluate },
+    { kind: 'keys', name: 'evalsha', arity: -3, ...keys, bind: bindSha, access: 'write', run: evaluateUnknown },
+    { kind: 'keys', name: 'eval_ro', arity: -3, ...keys, bind: bindText, access: 'read', run: evaluate },
+    { kind: 'keys', name: 'evalsha_ro', arity: -3, ...keys, bind: bindSha, access: 'read', run: evaluateUnknown },
     {
       kind: 'connection',
       name: 'script',
@@ -106,9 +107,9 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
 
 function compile(source: Buffer, { requester }: ClientSession): Promise<unknown> {
   const { clock } = requester.service;
-  return whenScriptsMayRun(clock, () => {
+  return afterPause(clock, () => {
     check(source);
-    return timeScripts(clock, () => lua.compile(source, new TimeLimit(clock)));
+    return paced(clock, () => lua.compile(source, new TimeLimit(clock)));
   });
 }
 
@@ -121,13 +122,15 @@ function check(source: Buffer): readonly string[] | undefined {
 }
 
 function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: Buffer) => Command | undefined): Reply {
+  const keyCount = keyCountOf(call);
   const declaresNoWrites = check(source)?.includes('no-writes');
   if (call.isRead && declaresNoWrites === false) {
     throw new ReplyError('ERR Can not execute a script with write flag using *_ro command.');
   }
   const caller = scriptCaller(keyspace, call, commandOf);
   const { clock } = call.requester.service;
-  const limit = timeLimits.get(keyspace) ?? new TimeLimit(clock, keyspace.environment.tickMs);
+  const limit =
+    timeLimits.get(keyspace) ?? new TimeLimit(clock, keyspace.environment.tickMs, () => requestStall(keyspace.view));
   timeLimits.set(keyspace, limit);
   const environment: ScriptEnvironment = {
     limit,
@@ -143,7 +146,7 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
       return command && permits(call, command, args);
     },
   };
-  return timeScripts(clock, () => lua.run(source, call.args.slice(3), Number(call.integer(2)), environment));
+  return paced(clock, () => lua.run(source, call.args.slice(3), keyCount, environment));
 }
 
 function permits({ requester: { principal }, database }: Call, command: Command, args: readonly Buffer[]): boolean {

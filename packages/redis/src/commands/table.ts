@@ -5,18 +5,25 @@ import { ReplyError } from '../protocol/reply.ts';
 import { atomicCommands } from './atomic-commands.ts';
 import type { KeyCommand } from './call.ts';
 import { clients } from './clients.ts';
+import { hashes } from './collections/hashes.ts';
+import { listSearch } from './collections/list-search.ts';
+import { lists } from './collections/lists.ts';
+import { setAlgebra } from './collections/set-algebra.ts';
+import { sets } from './collections/sets.ts';
+import { sort } from './collections/sort.ts';
+import { sortedSetAlgebra } from './collections/sorted-set-algebra.ts';
+import { sortedSetRanges } from './collections/sorted-set-ranges.ts';
+import { sortedSets } from './collections/sorted-sets.ts';
 import { commandOver } from './command.ts';
 import { connection } from './connection.ts';
 import { counters } from './counters.ts';
 import { databases } from './databases.ts';
 import type { Command } from './definition.ts';
 import { expiry } from './expiry.ts';
-import { hashes } from './hashes.ts';
 import { keys } from './keys.ts';
 import { messages } from './messages.ts';
 import { scriptsOver } from './scripts.ts';
 import { server } from './server.ts';
-import { sets } from './sets.ts';
 import { strings } from './strings.ts';
 import { transactions } from './transactions.ts';
 import { replicasAt, wait } from './wait.ts';
@@ -27,8 +34,10 @@ const commands = new Map<string, Command>();
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Strings: [...strings, ...counters],
   Hashes: hashes,
-  Sets: sets,
-  Keys: keys,
+  Lists: [...lists, ...listSearch],
+  Sets: [...sets, ...setAlgebra],
+  'Sorted sets': [...sortedSets, ...sortedSetRanges, ...sortedSetAlgebra],
+  Keys: [...keys, ...sort],
   Expiry: expiry,
   Databases: databases,
   Transactions: transactions,

@@ -21,6 +21,8 @@ export class ClientSocket {
   isClosed = false;
   readonly #socket: Socket;
   #isStalled = false;
+  #isReading = false;
+  #mayBeCongested = false;
 
   /** @param onChange it has ended or closed, or can take more replies */
   constructor(socket: Socket, onData: () => void, onChange: () => void) {
@@ -50,11 +52,14 @@ export class ClientSocket {
   }
 
   get isCongested(): boolean {
-    return this.unsentBytes > unsentBytesMax;
+    // Checked several times per command. Only a write can cause congestion, so the stream is rarely consulted.
+    this.#mayBeCongested &&= this.unsentBytes > unsentBytesMax;
+    return this.#mayBeCongested;
   }
 
   write(bytes: Uint8Array): void {
     if (!this.#socket.destroyed) this.#socket.write(bytes);
+    this.#mayBeCongested = true;
   }
 
   /** @param isStarved the connection waits for the rest of a request */
@@ -62,8 +67,9 @@ export class ClientSocket {
     const { isCongested, reader } = this;
     const hasRoom =
       isStarved || (reader.isTrusted && reader.waitingBytes < (isCongested ? pipelineBytesMax : readAheadBytes));
-    if (hasRoom) this.#socket.resume();
-    else this.#socket.pause();
+    if (hasRoom && !this.#isReading) this.#socket.resume();
+    else if (!hasRoom) this.#socket.pause();
+    this.#isReading = hasRoom;
     const isStalled = isCongested && !hasRoom;
     if (isStalled !== this.#isStalled) this.#socket.setTimeout(isStalled ? deadlockMs : 0);
     this.#isStalled = isStalled;

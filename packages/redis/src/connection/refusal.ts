@@ -2,6 +2,7 @@
 
 import type { Command } from '../commands/definition.ts';
 import { requireAccess, requireDatabase } from '../commands/permissions.ts';
+import { withUnsupportedHint } from '../commands/unsupported.ts';
 import type { ClientSession } from './client-session.ts';
 
 export const noAuth = 'NOAUTH Authentication required.';
@@ -14,7 +15,7 @@ export function whyNot(
 ): string | undefined {
   const own = command?.kind === 'connection' ? command : undefined;
   if (session.principal === undefined && own?.isForAnyone !== true) return noAuth;
-  if (command === undefined) return unknownCommand(args);
+  if (command === undefined) return withUnsupportedHint(unknownCommand(args), args[0]);
   const { arity, name } = command;
   if (arity < 0 ? args.length < -arity : args.length !== arity) {
     return `ERR wrong number of arguments for '${name}' command`;

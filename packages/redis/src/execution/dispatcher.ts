@@ -3,13 +3,13 @@ import { isRequestError } from '@holdfast/protocol';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
 import { attemptGuarded } from './guarded-writes.ts';
-import { ListingNeeded } from './interruptions.ts';
+import { ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
+import { afterPause, mustPause } from './pacing.ts';
 import { getString, plainGets, plainStores, setString } from './plain-strings.ts';
 import { isOwnFault, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { executeOnLeader, readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
-import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import { isRead, type Outcome, soleCall, type Unit } from './unit.ts';
 import { type Run, WriteGroups } from './write-groups.ts';
 
@@ -64,7 +64,9 @@ export class Dispatcher {
     ).then(
       (result) => {
         if (result instanceof ListingNeeded) this.#writes.add(run);
-        else if (result.length === 0) void whenScriptsMayRun(clock, () => this.#read(run));
+        else if (result.length === 0) void afterPause(clock, () => this.#read(run));
+        else if (result[0]?.reply instanceof WorkTimeExceeded && requester.service.state.canExecute())
+          this.#writes.add(run);
         else done(result);
       },
       (error) =>

@@ -1,5 +1,12 @@
 import type { Requester } from '@holdfast/frontend';
-import { checkCommand, isRequestError, limits, type StoreSettings, type TxnOperation } from '@holdfast/protocol';
+import {
+  checkCommand,
+  isRequestError,
+  limits,
+  type StoreSettings,
+  sessionEffect,
+  type TxnOperation,
+} from '@holdfast/protocol';
 import { Abort } from './interruptions.ts';
 import type { Plan } from './plan.ts';
 
@@ -8,7 +15,8 @@ import type { Plan } from './plan.ts';
  * @throws {RequestError}
  */
 export async function commit(requester: Requester, plan: Plan): Promise<boolean> {
-  const { guards, operations } = plan;
+  const { guards } = plan;
+  const operations = plan.operations.map(sessionEffect);
   if (plan.onlyDeleted !== undefined && keyCount(plan) > limits.txnOperationsMax) {
     await requester.delete(plan.onlyDeleted);
     return true;
@@ -40,7 +48,7 @@ export function checkPlan(plan: Plan, units: number): Plan {
       `ERR nothing was written: an atomic write is limited to ${max} keys until every member of the cluster is upgraded`,
     );
   }
-  for (const operation of plan.operations) checkCommand(operation);
+  for (const operation of plan.operations) checkCommand(sessionEffect(operation));
   return plan;
 }
 

@@ -6,10 +6,10 @@ import type { Requester } from '@holdfast/frontend';
 import { checkPlan, commit } from './guarded-commit.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
+import { afterPause, mustPause } from './pacing.ts';
 import { isOwnFault, replyErrorOf } from './problems.ts';
 import { readView } from './requests.ts';
 import { executeRun } from './run.ts';
-import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
 import type { Outcome, Unit } from './unit.ts';
 
 const conflictsBeforePause = 3;
@@ -29,7 +29,8 @@ export async function attemptGuarded(
     readView(
       requester,
       (view) =>
-        mustPause(clock, units)
+        // If the version has switched meanwhile, the next attempt goes to the leader.
+        requester.service.state.canExecute() || mustPause(clock, units)
           ? { isPaused: true }
           : executeRun(attempted, { view, clock, environment }, (outcomes, keyspace) => ({
               outcomes,
@@ -46,7 +47,7 @@ export async function attemptGuarded(
   if (isStale && 'plan' in result && (result.plan.needsLatest || result.plan.operations.length === 0))
     result = await execute(false);
   if (result instanceof ListingNeeded) return [{ reply: new Abort(noListing) }];
-  if (!('plan' in result)) return whenScriptsMayRun(clock, () => undefined);
+  if (!('plan' in result)) return afterPause(clock, () => undefined);
   const { plan, outcomes } = result;
   try {
     return plan.operations.length === 0 || (await commit(requester, plan)) ? outcomes : undefined;

@@ -4,6 +4,9 @@ import { ReplyError } from '../protocol/reply.ts';
 /** Unlike other errors, it also discards what the transaction or script has written so far. */
 export class Abort extends ReplyError {}
 
+/** A local read that fails with this is repeated on the leader, which may take longer after warning its followers. */
+export class WorkTimeExceeded extends Abort {}
+
 export interface Listing {
   /** Equal for equal searches. */
   readonly name: string;

@@ -1,18 +1,36 @@
-import type { ChangeCause, SessionMetadata, StateView, ViewedSession } from '@holdfast/protocol';
-import { IdMap } from '@holdfast/protocol';
+import type { ChangeCause, MemberChange, SessionMetadata, StateView, ViewedSession } from '@holdfast/protocol';
+import { collectionPageBytes, IdMap, limits, memberChangeBytes } from '@holdfast/protocol';
+import { changedMembersMax } from '../protocol/limits.ts';
 import { ReplyError } from '../protocol/reply.ts';
-import { decodeValue, type Hash, type Members, typeOf, type Value, type ValueType } from '../values/value.ts';
+import type { HashValue, ListValue, SetValue, SortedSetValue } from '../values/collections.ts';
+import { InlineHash, InlineSet } from '../values/inline-collections.ts';
+import { PagedHash, type PagedKey, PagedList, PagedSet, PagedSortedSet } from '../values/paged-collections.ts';
+import { PagedValue } from '../values/paged-value.ts';
+import {
+  decodeValue,
+  encodeValue,
+  type Hash,
+  type Members,
+  typeOf,
+  type Value,
+  type ValueType,
+} from '../values/value.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import { type Key, type Plan, planOf } from './plan.ts';
-import { wrongType } from './problems.ts';
+import { pastByteLimit, pastMemberLimit, wrongType } from './problems.ts';
+import { requestStall } from './stalls.ts';
 
 /** Of the values that one unit reads, writes and deletes. All of them are in memory at once. */
 const sizeBytesMax = 512 * 1_048_576;
+/** Changing this many members is a bulk write. */
+const bulkMembers = 10_000;
 
 /** What commands may use besides keys, on whichever node executes them. */
 export interface ExecutionEnvironment {
   /** Of Raft. A longer tick extends the time limit of scripts. */
   readonly tickMs?: number | undefined;
+  /** The page size of new collections. All their thresholds derive from it, so tests lower it. */
+  readonly collectionPageBytes?: number | undefined;
   readonly random: () => number;
   readonly subscriberCount: (channel: Buffer, database: number) => number;
 }
@@ -48,6 +66,8 @@ export class Keyspace {
   #publications: Publication[] | undefined;
   /** Something was read that can change without a new revision of the key. */
   #isUnguarded = false;
+  #changedMembers = 0;
+  #treeChanges = 0;
 
   constructor(view: StateView, environment: ExecutionEnvironment, listings?: Listings) {
     this.view = view;
@@ -65,39 +85,44 @@ export class Keyspace {
     return key.loaded !== null;
   }
 
-  get(id: string): Value | undefined {
-    if (!this.has(id, true)) return undefined;
-    const key = this.#key(id);
-    if (key.value === undefined) key.value = decodeValue(this.#dataOf(id, key));
-    return key.value;
-  }
-
   typeOf(id: string): ValueType | undefined {
     if (!this.has(id, true)) return undefined;
     const key = this.#key(id);
-    if (key.value === undefined) return typeOf(this.#dataOf(id, key));
-    return key.value instanceof Map ? 'hash' : key.value instanceof Set ? 'set' : 'string';
+    const { value } = key;
+    if (value === undefined) return key.loaded?.collectionKind ?? typeOf(this.#dataOf(id, key));
+    if (value instanceof PagedValue) return value.collection.kind;
+    return value instanceof Map ? 'hash' : value instanceof Set ? 'set' : 'string';
   }
 
-  /** @throws {ReplyError} WRONGTYPE */
+  /** The size of the value as MessagePack. */
+  valueBytes(id: string): number | undefined {
+    const value = this.#get(id);
+    return value instanceof PagedValue ? value.collection.sizeBytes : value && encodeValue(value).length;
+  }
+
+  /** @throws {ReplyError} WRONGTYPE, as do the methods for the other types */
   string(id: string): Buffer | undefined {
-    const value = this.get(id);
-    if (value instanceof Map || value instanceof Set) throw new ReplyError(wrongType);
-    return value;
+    return this.#typed(id, 'string') as Buffer | undefined;
   }
 
-  /** @throws {ReplyError} WRONGTYPE */
-  hash(id: string): Hash | undefined {
-    const value = this.get(id);
-    if (value !== undefined && !(value instanceof Map)) throw new ReplyError(wrongType);
-    return value;
+  hashAt(id: string): HashValue {
+    const value = (this.#typed(id, 'hash') ?? new Map()) as Hash | PagedValue;
+    if (value instanceof PagedValue) return new PagedHash(this.#pagedKey(id, value));
+    return new InlineHash(value, (sizeBytes) => this.#changed(id, value, sizeBytes));
   }
 
-  /** @throws {ReplyError} WRONGTYPE */
-  members(id: string): Members | undefined {
-    const value = this.get(id);
-    if (value !== undefined && !(value instanceof Set)) throw new ReplyError(wrongType);
-    return value;
+  setAt(id: string): SetValue {
+    const value = (this.#typed(id, 'set') ?? new Set()) as Members | PagedValue;
+    if (value instanceof PagedValue) return new PagedSet(this.#pagedKey(id, value));
+    return new InlineSet(value, (sizeBytes) => this.#changed(id, value, sizeBytes));
+  }
+
+  listAt(id: string): ListValue {
+    return new PagedList(this.#alwaysPaged(id, 'list'));
+  }
+
+  sortedSetAt(id: string): SortedSetValue {
+    return new PagedSortedSet(this.#alwaysPaged(id, 'zset'));
   }
 
   /** When a key that is there expires, by the cluster's time; null: never. */
@@ -138,7 +163,7 @@ export class Keyspace {
   }
 
   /** @param expiresAt null: never; undefined: as before */
-  set(id: string, value: Value, expiresAt?: number | null): void {
+  set(id: string, value: Value | PagedValue, expiresAt?: number | null): void {
     const key = this.#key(id);
     const isKept = expiresAt === undefined && this.has(id);
     if (expiresAt !== undefined && expiresAt !== null && expiresAt <= this.nowMs) {
@@ -162,8 +187,9 @@ export class Keyspace {
     const key = this.#key(id);
     key.isDeleteAsked = true;
     if (!this.has(id)) return false;
-    // The event of a deletion carries the last value.
-    if (key.value === undefined) this.#count(key.loaded?.metadata.sizeBytes ?? 0);
+    // The event of a deletion carries the last value. For trees, the state machine bounds that.
+    if (key.value === undefined && key.loaded?.collectionKind === undefined)
+      this.#count(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
     key.cause = cause;
     return true;
@@ -184,17 +210,90 @@ export class Keyspace {
 
   /** A key that is there gets another name, with all that belongs to it. */
   rename(from: string, to: string): void {
-    const value = this.get(from);
+    const value = this.#get(from);
     if (value === undefined || from === to) return;
     const { labels, loaded, isReplaced } = this.#key(from);
+    if (value instanceof Map || value instanceof Set) this.#countMembers(value.size);
     this.set(to, value, this.expiresAt(from));
     this.#key(to).labels = labels ?? (isReplaced ? undefined : this.#labelsOf(loaded?.metadata));
     this.#key(to).cause = 'rename_to';
     this.delete(from, 'rename_from');
   }
 
+  /** Copies the value and expiry time of a key that exists to another key. */
+  copy(from: string, to: string): void {
+    const value = this.#get(from);
+    if (value === undefined) return;
+    const expiresAt = this.expiresAt(from);
+    if (!(value instanceof PagedValue)) {
+      if (!(value instanceof Uint8Array)) this.#countMembers(value.size);
+      this.set(to, value instanceof Map ? new Map(value) : value instanceof Set ? new Set(value) : value, expiresAt);
+      return;
+    }
+    const { kind, size, sizeBytes } = value.collection;
+    if (size * treesOf(value) > changedMembersMax) throw pastMemberLimit();
+    if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
+    const copy = new PagedValue(this.view.newCollection(kind), null);
+    this.set(to, copy, expiresAt);
+    for (const member of value.members(size)) {
+      if (kind === 'list') this.#apply(to, copy, { type: 'insert', rank: copy.size, value: member.value });
+      else this.#apply(to, copy, { type: 'put', ...member, score: kind === 'zset' ? member.score : 0 });
+    }
+  }
+
   plan(): Plan {
-    return planOf(this.#keys, this.view, this.#isUnguarded);
+    const pageBytes = this.environment.collectionPageBytes ?? collectionPageBytes.standard;
+    return planOf(this.#keys, this.view, this.#isUnguarded, pageBytes);
+  }
+
+  #get(id: string): Key['value'] {
+    if (!this.has(id, true)) return undefined;
+    const key = this.#key(id);
+    if (key.value !== undefined) return key.value;
+    const collection = key.loaded?.collectionKind && (key.loaded.collection ?? this.#load(id, key, true)?.collection);
+    key.value = collection ? new PagedValue(collection, id) : decodeValue(this.#dataOf(id, key));
+    return key.value;
+  }
+
+  #typed(id: string, type: ValueType): Key['value'] {
+    if ((this.typeOf(id) ?? type) !== type) throw new ReplyError(wrongType);
+    return this.#get(id);
+  }
+
+  #alwaysPaged(id: string, kind: 'list' | 'zset'): PagedKey {
+    const value = this.#typed(id, kind) as PagedValue | undefined;
+    return this.#pagedKey(id, value ?? new PagedValue(this.view.newCollection(kind), null));
+  }
+
+  #pagedKey(id: string, value: PagedValue): PagedKey {
+    return { value, apply: (change) => this.#apply(id, value, change), onRead: (sizeBytes) => this.#count(sizeBytes) };
+  }
+
+  #apply(id: string, value: PagedValue, change: MemberChange): void {
+    // From state machine version 3 on, only the leader executes writes.
+    if (this.view.leader === undefined) {
+      throw new Abort('ERR lists and sorted sets are not available yet: upgrade every member of the cluster first');
+    }
+    this.#treeChanges += treesOf(value);
+    if (this.#treeChanges > changedMembersMax) throw pastMemberLimit();
+    value.apply(change);
+    this.#changed(id, value, memberChangeBytes(change));
+  }
+
+  #changed(id: string, value: Hash | Members | PagedValue, sizeBytes: number): void {
+    const key = this.#key(id);
+    const isFirst = key.value !== value || !key.isValueChanged;
+    this.#count(sizeBytes);
+    // The first change of an inline value rewrites all of it.
+    this.#countMembers(isFirst && !(value instanceof PagedValue) ? value.size : 1);
+    if (value.size === 0) this.delete(id);
+    else this.set(id, value);
+  }
+
+  #countMembers(members: number): void {
+    const wasBulk = this.#changedMembers >= bulkMembers;
+    this.#changedMembers += members;
+    if (!wasBulk && this.#changedMembers >= bulkMembers) requestStall(this.view);
   }
 
   #key(id: string): Key {
@@ -257,6 +356,11 @@ export class Keyspace {
 }
 
 /** Members count as what their table entries take. */
-function sizeOf(value: Value | undefined): number {
+function sizeOf(value: Key['value']): number {
+  if (value instanceof PagedValue) return 0;
   return value instanceof Uint8Array ? value.length : 64 * (value?.size ?? 0);
+}
+
+function treesOf({ collection }: PagedValue): number {
+  return collection.kind === 'zset' ? 2 : 1;
 }

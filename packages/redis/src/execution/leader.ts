@@ -2,6 +2,7 @@
 import type { RequestService } from '@holdfast/frontend';
 import {
   checkCommand,
+  decodeMemberChanges,
   type Effect,
   type Effects,
   type Executor,
@@ -14,9 +15,10 @@ import { writtenKeysMax } from '../protocol/limits.ts';
 import { decodeInput, encodeOutput } from './codec.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
+import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
-import { mustPause, whenScriptsMayRun } from './script-pacing.ts';
+import { StallNoticePending } from './stalls.ts';
 import type { Unit } from './unit.ts';
 
 /** All writes of the cluster wait while a unit lists keys. */
@@ -24,17 +26,29 @@ const listingMsMax = 1_500;
 const listedKeysMax = 100_000;
 /** What an operation, a cause or the command itself takes besides ids, data and labels, at most. */
 const overheadBytes = 48;
+/** Stands in for member changes, to which the limits of one value do not apply. */
+const nil = Uint8Array.of(0xc0);
 
 export function redisExecutor(service: RequestService, environment: ExecutionEnvironment): Executor {
   return (input, view) => {
     const units = decodeInput(input, service, executableOf);
     const context = { view, clock: service.clock, environment };
     const execute = (): Effects | Promise<Effects> => {
-      const result = effectsOf(units, context);
+      const result = attempt(units, context);
+      if (result instanceof StallNoticePending) return result.sent.then(execute);
       return result instanceof ListingNeeded ? withListings(units, context, result) : result;
     };
-    return mustPause(service.clock, units) ? whenScriptsMayRun(service.clock, execute) : execute();
+    return mustPause(service.clock, units) ? afterPause(service.clock, execute) : execute();
   };
+}
+
+function attempt(units: readonly Unit[], context: RunContext): Effects | ListingNeeded | StallNoticePending {
+  try {
+    return effectsOf(units, context);
+  } catch (error) {
+    if (error instanceof StallNoticePending) return error;
+    throw error;
+  }
 }
 
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
@@ -45,8 +59,8 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     let sizeBytes = overheadBytes + output.length;
     for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);
     for (const operation of operations) {
-      checkCommand(operation);
-      if (operation.type === 'store' && context.view.leader?.isFull === true) {
+      checkCommand(operation.type === 'collection' ? { ...operation.store, data: nil } : operation);
+      if (context.view.leader?.isFull === true && grows(operation)) {
         throw new Abort('OOM too few nodes have free disk space: only reads and deletions are served');
       }
       sizeBytes += overheadBytes + bytesOf(operation);
@@ -56,7 +70,14 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
   });
 }
 
+function grows(operation: Effect): boolean {
+  if (operation.type !== 'collection') return operation.type === 'store';
+  return [...decodeMemberChanges(operation.store.data)].some(({ type }) => type === 'put' || type === 'insert');
+}
+
 function bytesOf(operation: Effect): number {
+  if (operation.type === 'collection')
+    return overheadBytes + utf8Bytes(operation.source ?? '') + bytesOf(operation.store);
   if (operation.type === 'delete') return utf8Bytes(operation.ids.join(''));
   if (operation.type !== 'store') return utf8Bytes(operation.id);
   const { id, data, user, tags } = operation;
@@ -72,14 +93,18 @@ async function withListings(units: readonly Unit[], context: RunContext, first: 
   // A script may ask for a different pattern in each execution.
   const listings = (name: string) => listed.get(name) ?? (deadline.signal.aborted ? tooWide() : undefined);
   const draws: number[] = [];
+  const execute = async (): Promise<Effects | ListingNeeded> => {
+    const environment = { ...context.environment, random: repeating(draws, context.environment.random) };
+    const attempted = attempt(units, { ...context, environment, listings });
+    return attempted instanceof StallNoticePending ? attempted.sent.then(execute) : attempted;
+  };
   let result: Effects | ListingNeeded = first;
   while (result instanceof ListingNeeded) {
     if (view.leader === undefined) throw new Error('only the leader lists keys');
     listed.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
     // A listing from memory does not yield to the event loop by itself.
     await new Promise<void>((resolve) => clock.after(0, resolve));
-    const environment = { ...context.environment, random: repeating(draws, context.environment.random) };
-    result = await whenScriptsMayRun(clock, () => effectsOf(units, { ...context, environment, listings }));
+    result = await afterPause(clock, execute);
   }
   timer.cancel();
   return result;

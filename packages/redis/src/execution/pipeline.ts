@@ -18,7 +18,7 @@ interface QueuedUnit extends Unit {
 /** The units of one connection. Only one run of them is in flight, so they take effect in the order sent. */
 export class Pipeline {
   readonly #dispatcher: Dispatcher;
-  readonly #queue: QueuedUnit[] = [];
+  #queue: QueuedUnit[] = [];
   /** The length of the run in flight. */
   #running = 0;
 
@@ -40,11 +40,12 @@ export class Pipeline {
     const first = this.#queue[0];
     if (this.#running > 0 || first === undefined) return;
     const { requester } = first;
-    const units: QueuedUnit[] = [];
-    let sizeBytes = 0;
+    const units = [first];
+    let { sizeBytes } = first;
     for (const unit of this.#queue) {
+      if (unit === first) continue;
       const isFull = units.length === unitsMax || sizeBytes + unit.sizeBytes > runBytesMax;
-      if (unit !== first && (isFull || unit.requester !== requester)) break;
+      if (isFull || unit.requester !== requester) break;
       units.push(unit);
       sizeBytes += unit.sizeBytes;
     }
@@ -64,10 +65,14 @@ export class Pipeline {
     // A read that went to the leader with writes may have exceeded the limits of the log. Alone, it runs locally.
     const repeatsLast =
       this.#running > 1 && outcomes.at(-1)?.reply instanceof Abort && last !== undefined && isRead(last);
-    const units = this.#queue.splice(0, outcomes.length - Number(repeatsLast));
+    const count = outcomes.length - Number(repeatsLast);
+    let units = this.#queue;
+    if (count === units.length) this.#queue = [];
+    else units = units.splice(0, count);
     this.#dispatcher.openUnits -= units.length;
     this.#running = 0;
-    for (const [i, outcome] of outcomes.entries()) units[i]?.settle(outcome);
+    let at = 0;
+    for (const outcome of outcomes) units[at++]?.settle(outcome);
     if (repeatsLast) this.advance(1);
   };
 }

@@ -1,6 +1,15 @@
 /** GET and unconditional SET, the most frequent commands: each is one request, and needs no `Keyspace`. */
 import type { Requester } from '@holdfast/frontend';
-import { type Effect, passingCopy, RequestError, type Session, type StateView, storeCommand } from '@holdfast/protocol';
+import {
+  type Failure,
+  legacyLimits,
+  passingCopy,
+  RequestError,
+  type Session,
+  type SessionEffect,
+  type StateView,
+  storeCommand,
+} from '@holdfast/protocol';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { decodeText, encodeText, textIn } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
@@ -9,8 +18,8 @@ import { sliceBytes } from './run.ts';
 import { type Outcome, soleCall, type Unit } from './unit.ts';
 
 /** Undefined unless all units are unconditional SETs. */
-export function plainStores(units: readonly Unit[]): Effect[] | undefined {
-  const stores: Effect[] = [];
+export function plainStores(units: readonly Unit[]): SessionEffect[] | undefined {
+  const stores: SessionEffect[] = [];
   for (const unit of units) {
     const call = soleCall(unit);
     const set = call?.plainSet;
@@ -20,7 +29,7 @@ export function plainStores(units: readonly Unit[]): Effect[] | undefined {
   return stores;
 }
 
-export function setString(requester: Requester, store: Effect, done: (reply: Reply) => void): void {
+export function setString(requester: Requester, store: SessionEffect, done: (reply: Reply) => void): void {
   requester.send(store, {
     reply: () => done(ok),
     fail: (_, failure) => done(replyErrorOf(new RequestError(failure), false)),
@@ -32,9 +41,16 @@ export function getString(requester: Requester, id: string, done: (reply: Reply)
     { type: 'get', id, stale: false },
     {
       reply: (_, __, session) => done(replyOf((session as Session).data, passingCopy)),
-      fail: (_, failure) => done(failure.code === 'NOT_FOUND' ? null : replyErrorOf(new RequestError(failure), true)),
+      fail: (_, failure) => done(replyToFailedGet(failure)),
     },
   );
+}
+
+function replyToFailedGet(failure: Failure): Reply {
+  if (failure.code === 'NOT_FOUND') return null;
+  // Only a collection can be too large to read.
+  const isCollection = failure.code === 'TOO_LARGE' && failure.sizeBytes > legacyLimits.valueBytesMax;
+  return isCollection ? new ReplyError(wrongType) : replyErrorOf(new RequestError(failure), true);
 }
 
 /** Reads the first units, at least one. Undefined unless all are GETs. */
@@ -43,8 +59,9 @@ export function plainGets(units: readonly Unit[], view: StateView): Outcome[] | 
   const outcomes: Outcome[] = [];
   let sizeBytes = 0;
   for (const { calls } of units) {
-    const data = view.read(calls[0]?.key ?? '', true)?.data;
-    outcomes.push({ reply: data === undefined ? null : replyOf(data) });
+    const found = view.read(calls[0]?.key ?? '', true);
+    const data = found?.data;
+    outcomes.push({ reply: found === null ? null : data === undefined ? new ReplyError(wrongType) : replyOf(data) });
     sizeBytes += data?.length ?? 0;
     if (sizeBytes > sliceBytes) break;
   }

@@ -1,17 +1,26 @@
 /** Turns what commands did to some keys into operations of the state machine. */
 import {
   type ChangeCause,
+  type CollectionKind,
+  collectionEffect,
   type Effect,
   type Effects,
+  encodeMemberChanges,
   type IdMap,
   limits,
+  type MemberChange,
+  type RequestOf,
   type SessionMetadata,
   type StateView,
   storeCommand,
   type TxnGuard,
   type ViewedSession,
 } from '@holdfast/protocol';
-import { encodeValue, type Value } from '../values/value.ts';
+import { changedMembersMax } from '../protocol/limits.ts';
+import { checkChange, PagedValue } from '../values/paged-value.ts';
+import { encodeString } from '../values/text-value.ts';
+import { encodeMember, encodeValue, type Hash, type Members, noValue, type Value } from '../values/value.ts';
+import { pastMemberLimit } from './problems.ts';
 
 /** What is known of a key, and what is to become of it. */
 export interface Key {
@@ -21,7 +30,7 @@ export interface Key {
   seen: 'nothing' | 'presence' | 'content';
   /** Undefined: as read. */
   isPresent: boolean | undefined;
-  value: Value | undefined;
+  value: Value | PagedValue | undefined;
   /** Stays set if the key is deleted afterwards. */
   isValueChanged: boolean;
   expiresAt: number | null;
@@ -43,7 +52,60 @@ export interface Plan extends Omit<Effects, 'output'> {
   readonly needsLatest: boolean;
 }
 
-export function planOf(keys: IdMap<Key>, view: StateView, isUnguarded: boolean): Plan {
+/** Encodes the values of one plan. */
+class ValueWriter {
+  readonly #pageBytes: number;
+  readonly #convertsToTrees: boolean;
+  #changedMembers = 0;
+
+  constructor(pageBytes: number, convertsToTrees: boolean) {
+    this.#pageBytes = pageBytes;
+    this.#convertsToTrees = convertsToTrees;
+  }
+
+  effectOf(value: Value | PagedValue, store: Store): Effect {
+    if (value instanceof PagedValue) {
+      this.#count(value.changes.length);
+      return this.#treeEffect(value.collection.kind, value.source, value.changes, store);
+    }
+    if (value instanceof Uint8Array || !this.#convertsToTrees || fitsInline(value, this.#pageBytes)) {
+      return store(encodeValue(value));
+    }
+    this.#count(value.size);
+    return this.#treeEffect(value instanceof Map ? 'hash' : 'set', null, changesToBuild(value), store);
+  }
+
+  #treeEffect(kind: CollectionKind, source: string | null, changes: readonly MemberChange[], store: Store): Effect {
+    return collectionEffect(store(encodeMemberChanges(changes)), kind, source, this.#pageBytes);
+  }
+
+  #count(members: number): void {
+    this.#changedMembers += members;
+    if (this.#changedMembers > changedMembersMax) throw pastMemberLimit();
+  }
+}
+
+type Store = (data: Uint8Array) => RequestOf<'store'>;
+
+function fitsInline(value: Hash | Members, pageBytes: number): boolean {
+  if (value.size > pageBytes / 32) return false;
+  let sizeBytes = 0;
+  for (const name of value.keys()) sizeBytes += name.length;
+  if (value instanceof Map) for (const { length } of value.values()) sizeBytes += length;
+  return sizeBytes <= pageBytes;
+}
+
+function changesToBuild(inline: Hash | Members): MemberChange[] {
+  const put = (name: Uint8Array, value: Uint8Array): MemberChange =>
+    checkChange({ type: 'put', name, value, score: 0 });
+  return inline instanceof Map
+    ? Array.from(inline, ([name, value]) => put(encodeString(name), value))
+    : Array.from(inline, (member) => put(encodeMember(Buffer.from(member, 'latin1')), noValue));
+}
+
+/** @param pageBytes of new trees. A hash or set becomes one when it outgrows a page. */
+export function planOf(keys: IdMap<Key>, view: StateView, isUnguarded: boolean, pageBytes: number): Plan {
+  const writer = new ValueWriter(pageBytes, view.leader !== undefined);
   const guards: Plan['guards'][number][] = [];
   const causes: Plan['causes'][number][] = [];
   const operations: Effect[] = [];
@@ -55,13 +117,13 @@ export function planOf(keys: IdMap<Key>, view: StateView, isUnguarded: boolean):
     else if (loaded && seen === 'presence') guards.push({ type: 'exists', id });
     else if (loaded && seen === 'content') guards.push({ type: 'revision', id, revision: loaded.metadata.revision });
     if (cause !== undefined) causes.push({ id, cause });
-    operations.push(...operationsOn(id, key, view));
+    operations.push(...operationsOn(id, key, view, writer));
   }
   const needsLatest = isUnguarded || keys.size > limits.txnOperationsMax;
   return { guards, operations, causes, needsLatest, onlyDeleted: onlyDeletes ? [...keys.keys()] : undefined };
 }
 
-function operationsOn(id: string, key: Key, view: StateView): readonly Effect[] {
+function operationsOn(id: string, key: Key, view: StateView, writer: ValueWriter): readonly Effect[] {
   const { loaded, value, expiresAt } = key;
   const isLeader = view.leader !== undefined;
   if (key.isPresent === false) {
@@ -73,9 +135,12 @@ function operationsOn(id: string, key: Key, view: StateView): readonly Effect[] 
   // A time beyond the limit means for ever.
   const ttlMs = expiresAt === null ? null : Math.min(expiresAt - view.nowMs, limits.ttlMsMax);
   if (key.isValueChanged && value !== undefined) {
-    const store = storeCommand(id, encodeValue(value), { keepTtl: !key.areTimesChanged });
-    const { user, tags, lifetimeMs } = (key.isReplaced ? key.labels : loaded?.metadata) ?? store;
-    return [key.areTimesChanged ? { ...store, ttlMs, user, tags, lifetimeMs } : store];
+    const effect = writer.effectOf(value, (data) => {
+      const store = storeCommand(id, data, { keepTtl: !key.areTimesChanged });
+      const { user, tags, lifetimeMs } = (key.isReplaced ? key.labels : loaded?.metadata) ?? store;
+      return key.areTimesChanged ? { ...store, ttlMs, user, tags, lifetimeMs } : store;
+    });
+    return [effect];
   }
   if (!key.areTimesChanged) return [];
   if (ttlMs === null) return [{ type: 'persist', id }];

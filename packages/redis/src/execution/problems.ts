@@ -1,6 +1,6 @@
 /** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
 import { describe, type Failure, isRequestError, limits, problemOf } from '@holdfast/protocol';
-import { writtenKeysMax } from '../protocol/limits.ts';
+import { changedMembersMax, writtenKeysMax } from '../protocol/limits.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import { Abort } from './interruptions.ts';
 
@@ -13,6 +13,12 @@ export class OutcomeUnknown extends ReplyError {
 
 export function pastKeyLimit(): Abort {
   return new Abort(`ERR an atomic write is limited to ${writtenKeysMax} keys, and nothing was written: split it`);
+}
+
+export function pastMemberLimit(): Abort {
+  return new Abort(
+    `ERR an atomic write is limited to ${changedMembersMax} members (${changedMembersMax / 2} in sorted sets), and nothing was written: split it`,
+  );
 }
 
 export function pastByteLimit(): Abort {

@@ -2,11 +2,14 @@
 import type { Clock } from '@holdfast/base';
 import { limits, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
+import { workOf } from '../commands/collections/work-limit.ts';
 import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
+import { paced } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
+import { requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /** A run starts no further unit after this long, or after this many bytes beyond those of its first. */
@@ -15,6 +18,8 @@ export const sliceBytes = 524_288;
 /** A transaction that outlasted the election timeout of 10 ticks would be resent, and depose the next leader too. */
 const leaderTicksMax = 8;
 const tickMsMin = 50;
+/** A command or transaction with this many arguments is a bulk write. */
+const bulkArguments = 4_000;
 const localMsMax = 2_000;
 
 export interface RunContext {
@@ -28,6 +33,7 @@ export interface RunContext {
  * Executes the first units, at least one. Nothing is ever undone: after an abort, or if the result is past a limit, fewer
  * units are executed on a fresh keyspace. A unit that fails alone gets the error as its reply, and writes nothing.
  * @param finish builds the result, and throws if that is past a limit
+ * @throws {StallNoticePending} on the leader only
  */
 export function executeRun<Result>(
   units: readonly Unit[],
@@ -51,6 +57,8 @@ export function executeRun<Result>(
       count = isExecuted ? completed >> 1 : completed;
       if (error instanceof ListingNeeded) {
         if (outcomes.length === 0) return error;
+      } else if (error instanceof StallNoticePending) {
+        if (outcomes.length === 0) throw error;
       } else if (count === 0) {
         const unit = units[aborted.length];
         aborted.push({ reply: error instanceof Abort ? error : new Abort(replyErrorOf(error, true).message) });
@@ -76,11 +84,12 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
 }
 
 function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock): Reply {
-  if (watched === undefined) return calls[0] === undefined ? null : executeCall(calls[0], keyspace);
-  if (watched.some((key) => keyspace.hasChanged(key))) return nullList;
   const { view, environment } = keyspace;
-  const limitMs =
-    view.leader === undefined ? localMsMax : leaderTicksMax * Math.max(environment.tickMs ?? 0, tickMsMin);
+  const mayStall = calls.reduce((sum, { args }) => sum + args.length, 0) >= bulkArguments && requestStall(view);
+  if (watched === undefined) return calls[0] === undefined ? null : executeCall(calls[0], keyspace, clock);
+  if (watched.some((key) => keyspace.hasChanged(key))) return nullList;
+  const ticksMax = mayStall ? stallTicksMax : leaderTicksMax;
+  const limitMs = view.leader === undefined ? localMsMax : ticksMax * Math.max(environment.tickMs ?? 0, tickMsMin);
   const startMs = clock.monotonicMs();
   let [lastMs, longestMs, sizeBytes] = [startMs, 0, 0];
   return calls.map((call) => {
@@ -91,7 +100,7 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
     if (nowMs - startMs - longestMs > limitMs) {
       throw new Abort(`ERR the transaction ran longer than ${limitMs} ms, and nothing was written: split it`);
     }
-    const reply = executeCall(call, keyspace);
+    const reply = executeCall(call, keyspace, clock);
     sizeBytes += replyBytes(reply);
     checkReplyBytes(sizeBytes, keyspace);
     return reply;
@@ -104,10 +113,15 @@ function checkReplyBytes(sizeBytes: number, { view }: Keyspace): void {
 }
 
 /** As in Redis, an error does not undo what went before it. */
-function executeCall(call: Call, keyspace: Keyspace): Reply {
+function executeCall(call: Call, keyspace: Keyspace, clock: Clock): Reply {
   if (keyspace.view.leader !== undefined && call.hasTooManyKeys) throw pastKeyLimit();
   try {
-    return call.run(keyspace);
+    if (!call.mayBeSlow) return call.run(keyspace);
+    return paced(
+      clock,
+      () => call.run(keyspace),
+      () => workOf(keyspace, call).isLarge,
+    );
   } catch (error) {
     if (error instanceof ReplyError && !(error instanceof Abort)) return error;
     throw error;

@@ -1,7 +1,28 @@
 /** The binary formats of `lua-redis-wasm`: argument lists and tagged values, little-endian. */
-import { MapReply, PairsReply, type Reply, ReplyError, SetReply, Status, VerbatimText } from '../protocol/reply.ts';
+import { formatDouble } from '../protocol/doubles.ts';
+import {
+  DoubleReply,
+  MapReply,
+  PairsReply,
+  type Reply,
+  ReplyError,
+  SetReply,
+  Status,
+  VerbatimText,
+} from '../protocol/reply.ts';
 
-const tag = { null: 0, integer: 1, bulk: 2, array: 3, status: 4, error: 5, map: 9, set: 10, verbatim: 12 } as const;
+const tag = {
+  null: 0,
+  integer: 1,
+  bulk: 2,
+  array: 3,
+  status: 4,
+  error: 5,
+  double: 8,
+  map: 9,
+  set: 10,
+  verbatim: 12,
+} as const;
 const headerBytes = 5;
 
 export function encodeArguments(args: readonly Buffer[]): Buffer {
@@ -60,7 +81,12 @@ export function encodeReply(reply: Reply, isResp3: boolean, parts: Uint8Array[] 
     if (reply >= 0 && reply < 2 ** 32) bytes.writeUInt32LE(0, bytes.writeUInt32LE(Number(reply)));
     else bytes.writeBigInt64LE(BigInt(reply));
     scalar(tag.integer, bytes);
-  } else if (reply instanceof Status) scalar(tag.status, reply.text);
+  } else if (reply instanceof DoubleReply && isResp3) {
+    const bytes = Buffer.allocUnsafe(8);
+    bytes.writeDoubleLE(reply.value);
+    scalar(tag.double, bytes);
+  } else if (reply instanceof DoubleReply) scalar(tag.bulk, formatDouble(reply.value));
+  else if (reply instanceof Status) scalar(tag.status, reply.text);
   else if (reply instanceof ReplyError) scalar(tag.error, reply.message);
   else if (Array.isArray(reply)) list(tag.array, reply);
   else if (reply instanceof MapReply) list(isResp3 ? tag.map : tag.array, reply.items);

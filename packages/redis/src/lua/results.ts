@@ -1,5 +1,6 @@
 /** Converts what a script returned or raised, as the prelude lists it, to a reply. */
-import { MapReply, type Reply, ReplyError, Resp3Reply, SetReply, Status } from '../protocol/reply.ts';
+import { parseDouble } from '../protocol/doubles.ts';
+import { DoubleReply, MapReply, type Reply, ReplyError, Resp3Reply, SetReply, Status } from '../protocol/reply.ts';
 
 export function replyOf(items: readonly (Buffer | bigint)[], interrupt: () => void): Reply {
   let at = 0;
@@ -21,6 +22,8 @@ export function replyOf(items: readonly (Buffer | bigint)[], interrupt: () => vo
 function textReply(kind: string, value: Buffer): Reply {
   if (kind === '=')
     return new Resp3Reply(Buffer.concat([Buffer.from(`=${value.length}\r\n`), value]), value.subarray(4));
+  const double = kind === ',' ? parseDouble(value) : undefined;
+  if (double !== undefined) return new DoubleReply(double);
   const line = lineOf(value);
   if (kind === '+') return new Status(line);
   return kind === '-' ? new ReplyError(line) : new Resp3Reply(Buffer.from(kind + line), line);

@@ -4,6 +4,8 @@ import { limits } from '@holdfast/protocol';
 export const keyBytesMax = 32_768;
 /** Keys in one atomic write. Executing and applying it block the event loop, which must not cause an election. */
 export const writtenKeysMax = 25_000;
+/** Members that one atomic write changes in trees, for the same reason. Removing a range counts as one. */
+export const changedMembersMax = 300_000;
 /** Arguments of one request. */
 export const argumentsMax = 1_048_576;
 /** One argument; longer ones end the connection. */

@@ -1,5 +1,7 @@
 import { setText } from '@holdfast/protocol';
+import { formatDouble } from './doubles.ts';
 import {
+  DoubleReply,
   EncodedReply,
   MapReply,
   PairsReply,
@@ -49,7 +51,10 @@ export class ReplyWriter {
     else if (reply instanceof EncodedReply) this.#raw(reply.bytes.subarray(0, -2));
     else if (Array.isArray(reply)) this.#list('*', reply.length, reply, version);
     else if (reply instanceof ReplyError) this.#line(`-${reply.message.replace(/[\r\n]+/g, ' ')}`);
-    else if (reply instanceof MapReply) {
+    else if (reply instanceof DoubleReply) {
+      if (version === 3) this.#line(`,${formatDouble(reply.value)}`);
+      else this.#text('$', formatDouble(reply.value));
+    } else if (reply instanceof MapReply) {
       const { length } = reply.items;
       this.#list(version === 3 ? '%' : '*', version === 3 ? length / 2 : length, reply.items, version);
     } else if (reply instanceof SetReply) {

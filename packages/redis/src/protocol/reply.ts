@@ -10,6 +10,7 @@ export type Reply =
   | readonly Reply[]
   | Status
   | ReplyError
+  | DoubleReply
   | MapReply
   | SetReply
   | PairsReply
@@ -30,6 +31,14 @@ export class Status {
 /** An error; its first word is what programs look at. Thrown or answered: an error within a list is an answer. */
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
+}
+
+/** A score. RESP2 has no doubles, and sends it as a bulk string. */
+export class DoubleReply {
+  readonly value: number;
+  constructor(value: number) {
+    this.value = value;
+  }
 }
 
 /** Keys and values by turns. RESP2 knows no maps, and tells them as one list. */

@@ -2,4 +2,4 @@
 export { ReplyError } from '../protocol/reply.ts';
 export { databaseOf, databaseSign, databasesMax, fieldNameOf, idOf, keyOf } from './ids.ts';
 export { encodeText } from './text-value.ts';
-export { encodeValue } from './value.ts';
+export { encodeField, encodeMember } from './value.ts';

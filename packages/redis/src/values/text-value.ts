@@ -9,8 +9,16 @@ export function encodeText(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
   const isText =
     !isJustWithin(legacyLimits.valueBytesMax, length) && !isJustWithin(limits.valueBytesMax, length) && isUtf8(bytes);
-  const head = isText ? textHead(length) : bytesHead(length);
-  const value = passingBytes(head.length + length);
+  return withHead(isText ? textHead(length) : bytesHead(length), bytes);
+}
+
+export function encodeString(text: string): Uint8Array {
+  const bytes = Buffer.from(text);
+  return withHead(textHead(bytes.length), bytes);
+}
+
+function withHead(head: readonly number[], bytes: Uint8Array): Uint8Array {
+  const value = passingBytes(head.length + bytes.length);
   value.set(head);
   value.set(bytes, head.length);
   return value;

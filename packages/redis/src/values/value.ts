@@ -1,7 +1,16 @@
 /** Data of a session as a value of Redis, both ways. */
-import { dataOfFields, decodeStored, encodeArray, readFields, textOfBytes } from '@holdfast/protocol';
+
+import {
+  type CollectionKind,
+  dataOfFields,
+  decodeStored,
+  encodeArray,
+  readFields,
+  textOfBytes,
+} from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
-import { decodeText, encodeText } from './text-value.ts';
+import { fieldNameOf, fieldOf } from './ids.ts';
+import { decodeText, encodeString, encodeText } from './text-value.ts';
 
 /** Encoded values by the stored name of their field: what is not changed keeps the bytes of its writer. */
 export type Hash = Map<string, Uint8Array>;
@@ -9,7 +18,24 @@ export type Hash = Map<string, Uint8Array>;
 export type Members = Set<string>;
 export type Value = Buffer | Hash | Members;
 
-export type ValueType = 'string' | 'hash' | 'set';
+export type ValueType = 'string' | CollectionKind;
+
+/** The value of a member of a set or sorted set. */
+export const noValue = new Uint8Array(0);
+
+/** The name of a hash field in a tree. */
+export function encodeField(field: Buffer): Uint8Array {
+  return encodeString(fieldNameOf(field));
+}
+
+export function decodeField(name: Uint8Array): Buffer {
+  return fieldOf(decodeText(name).toString());
+}
+
+/** The name of a set member in a tree. */
+export function encodeMember(member: Uint8Array): Uint8Array {
+  return encodeText(member);
+}
 
 /** What the first byte of the data tells. */
 export function typeOf(data: Uint8Array): ValueType {

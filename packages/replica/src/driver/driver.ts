@@ -24,6 +24,7 @@ import type { ProposeOutcome } from '../writes/proposals.ts';
 import { CommitNotes } from './commit-notes.ts';
 import { DiskWatchdog } from './disk-watchdog.ts';
 import { HeartbeatPauses } from './heartbeat-pauses.ts';
+import { StallNotices } from './stall-notices.ts';
 
 /** One Raft tick, unless told otherwise; elections and heartbeats count in it. */
 const TICK_MS = 50;
@@ -75,6 +76,7 @@ export interface DriverPorts {
  */
 export class Driver {
   readonly heartbeats: HeartbeatPauses;
+  readonly stalls: StallNotices;
   readonly #ports: DriverPorts;
   #scheduled = false;
   #stopped = false;
@@ -99,6 +101,7 @@ export class Driver {
     this.#tickMs = settings.tickMs ?? TICK_MS;
     this.#tickedAtMs = clock.monotonicMs();
     this.heartbeats = new HeartbeatPauses(environment, raft, () => this.wake());
+    this.stalls = new StallNotices(raft, this.heartbeats, settings.leaseReads === true);
     this.#notes = new CommitNotes(clock, send);
     this.#watchdog = new DiskWatchdog({
       clock,
@@ -150,6 +153,7 @@ export class Driver {
           this.#hasForeignProposal = true;
         }
         raft.step(message);
+        this.stalls.receive(message);
       }
       if (from === raft.lead) clusterClock.observeLeader(times.logTimeMs);
     });
@@ -246,9 +250,10 @@ export class Driver {
     this.#input(({ environment: { clock }, raft, work, settings: { leaseReads = false } }) => {
       this.#ticker = clock.after(this.#tickMs, () => this.#tick());
       this.#watchdog.onTick();
+      const isLeaderBusy = this.stalls.tick();
       // Without ticks no election timeout runs out; what this node would say to candidates waits for the disk anyway.
       if (!(leaseReads && raft.isLeader)) {
-        if (raft.isLeader || !this.#watchdog.isHung) raft.tick();
+        if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) raft.tick();
         this.#tickedAtMs = clock.monotonicMs();
       }
       work.onTick();
@@ -297,7 +302,7 @@ export class Driver {
     for (const message of ready.messages) {
       if (message.to === APPEND_THREAD) this.#append(message);
       else if (message.to === APPLY_THREAD) this.#apply(message);
-      else outgoing.push(message);
+      else outgoing.push(this.stalls.attachTo(message));
       if (message.type === 'MsgSnap') this.#ports.work.onStateNeeded(message.to);
     }
     if (this.#hasForeignProposal) {

@@ -22,11 +22,15 @@ export class HeartbeatPauses {
     this.#wake = wake;
   }
 
-  /** Resolves after the turn in which the heartbeats leave. Undefined if a batch of this size needs no pause now. */
+  /** Undefined if a batch of this size needs no pause now. */
   pauseFor(sizeBytes: number): Promise<void> | undefined {
     if (sizeBytes < LARGE_BYTES || !this.#raft.isLeader) return undefined;
+    return this.#environment.clock.monotonicMs() - this.#pausedAtMs < INTERVAL_MS ? undefined : this.pause();
+  }
+
+  /** Resolves after the turn in which the heartbeats leave. */
+  pause(): Promise<void> {
     const { clock, soon } = this.#environment;
-    if (clock.monotonicMs() - this.#pausedAtMs < INTERVAL_MS) return undefined;
     this.#raft.heartbeat();
     this.#wake();
     return new Promise((resolve) => {

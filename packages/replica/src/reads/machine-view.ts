@@ -1,5 +1,23 @@
-import { type LeaderView, passingCopy, RequestError, type StateView, type ViewedSession } from '@holdfast/protocol';
-import { isLive, metadataOf, type Overlay, type SessionMachine, type SessionRecord } from '@holdfast/sessions';
+import {
+  type Collection,
+  type CollectionKind,
+  collectionPageBytes,
+  type LeaderView,
+  passingCopy,
+  RequestError,
+  type StateView,
+  type ViewedSession,
+} from '@holdfast/protocol';
+import {
+  collectionKindOf,
+  isLive,
+  metadataOf,
+  newCollection,
+  type Overlay,
+  openCollection,
+  type SessionMachine,
+  type SessionRecord,
+} from '@holdfast/sessions';
 import type { AccessCounter } from '../upkeep/access-counter.ts';
 import { asFailure } from './read-failures.ts';
 
@@ -32,12 +50,29 @@ export class MachineView implements StateView {
       return null;
     }
     if (withData) this.#accesses.count(record, this.nowMs);
-    return { metadata: metadataOf(record), data: withData ? passingCopy(record.data) : undefined };
+    const metadata = metadataOf(record);
+    if (record.collectionBytes === 0) return { metadata, data: withData ? passingCopy(record.data) : undefined };
+    const collectionKind = collectionKindOf(record.data);
+    if (!withData) return { metadata, data: undefined, collectionKind };
+    const collection = openCollection(record.data, (pageId) => this.#readPage(pageId));
+    return { metadata, data: undefined, collectionKind, collection };
+  }
+
+  newCollection(kind: CollectionKind): Collection {
+    return newCollection(kind, collectionPageBytes.standard);
   }
 
   wasWrittenAfter(id: string, revision: number): boolean {
     if (this.#overlay?.changed.has(id) === true) return true;
     return (this.#get(id)?.revision ?? this.#machine.recent.lastRevisionOf(id)) > revision;
+  }
+
+  #readPage(id: string): Uint8Array | undefined {
+    try {
+      return (this.#overlay ?? this.#machine).readPage(id);
+    } catch (error) {
+      throw new RequestError(asFailure(error));
+    }
   }
 
   #get(id: string): SessionRecord | undefined {

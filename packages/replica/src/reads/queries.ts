@@ -1,10 +1,28 @@
-import type { Answers, Failure, Operation, RequestOf, Session, SessionMetadata, StateQuery } from '@holdfast/protocol';
-import { expiryAfterTouch, type SessionMachine, type SessionRecord } from '@holdfast/sessions';
+import {
+  type Answers,
+  type Failure,
+  type GroupTotals,
+  isRequestError,
+  type Operation,
+  RequestError,
+  type RequestOf,
+  type Session,
+  type SessionMetadata,
+  type StateQuery,
+} from '@holdfast/protocol';
+import {
+  expiryAfterTouch,
+  logicalBytes,
+  requireNativeData,
+  type SessionMachine,
+  type SessionRecord,
+} from '@holdfast/sessions';
 import type { Backups } from '../state/backups.ts';
 import type { AccessCounter, UncountedReads } from '../upkeep/access-counter.ts';
 import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
-import { asFailure, isEngineFailure, withoutEngine } from './read-failures.ts';
+import { memberPage } from './member-page.ts';
+import { asFailure, isEngineFailure } from './read-failures.ts';
 import type { WaitingRead } from './read-rounds.ts';
 import type { ViewReads } from './view-reads.ts';
 import type { Watches } from './watches.ts';
@@ -76,13 +94,24 @@ export class Queries {
     });
   }
 
+  /** See `LocalState.totals`. */
+  async totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>> {
+    const { sweeper, machine } = this.#ports;
+    try {
+      if (sweepUntilMs !== undefined) await sweeper.catchUp(sweepUntilMs);
+      return await machine().census.totals(groupOf);
+    } catch (error) {
+      throw new RequestError(asReadFailure(error));
+    }
+  }
+
   /** Looking a session up may show that the engine is damaged: that ends the node by itself, and the read goes elsewhere. */
   #serveSafely(read: WaitingRead, serve: () => void): void {
     try {
       serve();
     } catch (error) {
-      if (!isEngineFailure(error)) throw error;
-      read.target.fail(read.number, withoutEngine);
+      if (!isEngineFailure(error) && !isRequestError(error)) throw error;
+      read.target.fail(read.number, asFailure(error));
     }
   }
 
@@ -142,6 +171,10 @@ export class Queries {
       read.target.reply(read.number, 'meta', metadataOf(record, accesses.pending(record)));
       return;
     }
+    if (query.type === 'read-members') {
+      read.target.reply(read.number, 'read-members', memberPage(machine(), record, query));
+      return;
+    }
     if (query.type === 'touch-due') {
       const isDue = isTouchDue(record, query, nowMs);
       const uncounted = isDue ? accesses.pending(record) : accesses.see(record, nowMs);
@@ -149,7 +182,7 @@ export class Queries {
       return;
     }
     const metadata = metadataOf(record, accesses.count(record, nowMs));
-    const session: Session = { id, data: record.data, metadata };
+    const session: Session = { id, data: requireNativeData(record, machine().readPage), metadata };
     read.target.reply(read.number, 'get', session);
   }
 
@@ -175,16 +208,28 @@ export class Queries {
       case 'restore-status':
         return machine().restores.outcome(query.restoreId);
       case 'list':
-        await sweeper.sweep(nowMs);
-        return machine().list(query);
-      case 'count':
-        await sweeper.sweep(nowMs);
-        return { count: await machine().count(query.filter) };
+        return this.#list(query, nowMs);
+      case 'count': {
+        // Any condition forces a scan, which skips the expired sessions that the counters still include.
+        const isSwept = await sweeper.catchUp(nowMs);
+        return {
+          count: await machine().count(isSwept ? query.filter : { ...query.filter, prefix: query.filter.prefix ?? '' }),
+        };
+      }
       case 'stats': {
         await sweeper.sweep(nowMs);
         return { ...machine().stats(), backendStats: await engineStats() };
       }
     }
+  }
+
+  /** As for a single session, an expiry becomes visible only after log time has passed it. */
+  async #list(query: RequestOf<'list'>, nowMs: number): Promise<Answers['list']> {
+    const { machine, commands } = this.#ports;
+    const page = await machine().list(query);
+    if (page.items.every(({ metadata: { expiresAt } }) => expiresAt === null || expiresAt > nowMs)) return page;
+    await commands.passTime(COMMAND_TIMEOUT_MS);
+    return machine().list(query);
   }
 
   async #cleanup(nowMs: number): Promise<Answers['cleanup']> {
@@ -203,10 +248,10 @@ export class Queries {
   }
 }
 
-type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' }>;
+type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' | 'read-members' }>;
 
 function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
-  return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due';
+  return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due' || query.type === 'read-members';
 }
 
 function expiresBetween(record: SessionRecord | undefined, afterMs: number, untilMs: number): boolean {
@@ -231,7 +276,7 @@ function metadataOf(record: SessionRecord, uncounted: UncountedReads): SessionMe
     expiresAt: record.expiresAt,
     ttlMs: record.ttlMs,
     lifetimeMs: record.lifetimeMs,
-    sizeBytes: record.sizeBytes,
+    sizeBytes: logicalBytes(record),
     accessCount: record.accessCount + uncounted.count,
     revision: record.revision,
     user: record.user,

@@ -2,7 +2,7 @@ import { type Failure, failureOf } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 
 /** Another node can answer. This one stops, and restarts if it can. */
-export const withoutEngine: Failure = { code: 'NOT_READY', problem: "this node's storage engine has failed" };
+const withoutEngine: Failure = { code: 'NOT_READY', problem: "this node's storage engine has failed" };
 
 export function isEngineFailure(error: unknown): boolean {
   return error instanceof StorageError && error.code.startsWith('ENGINE_');

@@ -1,7 +1,7 @@
 /** The newest state that a stopped node can provide. */
 import { invalid } from '@holdfast/protocol';
 import { confAfter, decodeConfChange, type Entry, type LogIndex, type Term } from '@holdfast/raft';
-import { SessionMachine, secretParts } from '@holdfast/sessions';
+import { SessionMachine } from '@holdfast/sessions';
 import { type Engine, type Log, type NodeRecord, openEngine, recoveryWorkPaths } from '@holdfast/storage';
 import { addsRemovedMember } from '../state/applier.ts';
 import { openStorage, type Stored } from '../state/storage-boot.ts';
@@ -18,6 +18,8 @@ export interface Survivor {
   readonly commitIndex: LogIndex;
   /** The highest term that the node has seen. */
   readonly term: Term;
+  /** The directory is still in the format of version 0.1.0. */
+  readonly hasRowLayout: boolean;
   /** May be called more than once. */
   close(): Promise<void>;
 }
@@ -28,8 +30,9 @@ export interface Survivor {
  * @throws {StorageError | RequestError}
  */
 export async function openSurvivor(ports: StorageBootPorts, record: NodeRecord): Promise<Survivor> {
-  const stored = await openStorage(ports, record);
   const { replay } = recoveryWorkPaths(ports.directory.path);
+  const stored = await openStorage({ ...ports, convertInto: replay }, record);
+  const hasRowLayout = stored.isConverted === true;
   const isVolatile = record.backend === 'memory';
   let { engine, machine } = stored;
   let closing: Promise<void> | undefined;
@@ -48,13 +51,13 @@ export async function openSurvivor(ports: StorageBootPorts, record: NodeRecord):
     const { term, commit } = stored.log.initialState().hardState;
     const commitIndex = Math.max(commit, machine.appliedIndex);
     await finishRestore(machine);
-    if (!isVolatile) {
-      const sealing = ports.keyring && { keyring: ports.keyring, secretParts };
+    if (!isVolatile && !hasRowLayout) {
+      const sealing = ports.keyring && { keyring: ports.keyring };
       engine = await openEngine({ backend: 'disk', directory: replay, compression: ports.compression, sealing });
       machine = await moveState(stored, engine);
     }
     await replayLog(machine, stored.log);
-    return { record, machine, commitIndex, term, close: () => (closing ??= release()) };
+    return { record, machine, commitIndex, term, hasRowLayout, close: () => (closing ??= release()) };
   } catch (error) {
     await release();
     throw error;

@@ -18,7 +18,7 @@ export interface ApplierPorts {
   readonly isBehind: () => boolean;
   /** Takes a committed configuration change into force. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
-  readonly onApplied: (applied: Applied, timeMs: number) => void;
+  readonly onApplied: (applied: Applied, timeMs: number, entryBytes: number) => void;
   readonly onConfChange: (conf: ConfState) => void;
   /** Brings restored sessions to their places, after the entry that switches to them and before the next. */
   readonly finishRestore: (isStopped: () => boolean) => Promise<void>;
@@ -135,7 +135,7 @@ export class Applier {
     const { index, term } = entry;
     if (entry.type === 'EntryNormal') {
       const applied = machine().apply({ index, term, payload: entry.data });
-      onApplied(applied, machine().logTimeMs);
+      onApplied(applied, machine().logTimeMs, entry.data.length);
       return;
     }
     const change = decodeConfChange(entry.data);

@@ -1,5 +1,6 @@
-import { type Answers, type BackupPlace, RequestError } from '@holdfast/protocol';
+import { type Answers, type BackupPlace, limits, RequestError } from '@holdfast/protocol';
 import { type LogEntry, logRangeChunks, type SessionMachine, type StateFacts } from '@holdfast/sessions';
+import { awaitedLater } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 import { AppliedLog, type AppliedLogPorts, gap, type LogPlace } from './applied-log.ts';
 
@@ -11,10 +12,10 @@ const IDLE_MS = 60_000;
 interface OpenBackup {
   readonly chunks: AsyncIterator<Uint8Array>;
   readonly release: () => Promise<void>;
-  /** How many were read, and the last of them: an answer that got lost is asked for again. */
+  /** The number of chunks requested from the iterator. */
   count: number;
-  last: Uint8Array | null;
-  isReading: boolean;
+  /** The newest chunks by number, because retries repeat and reorder requests. Null is the end. */
+  readonly recent: Map<number, Promise<Uint8Array | null>>;
   timer: Timer;
 }
 
@@ -68,8 +69,7 @@ export class Backups {
       chunks: chunks[Symbol.asyncIterator](),
       release,
       count: 0,
-      last: null,
-      isReading: false,
+      recent: new Map(),
       timer: this.#closeLater(backupId),
     });
     const { version: machineVersion, ...about } = facts;
@@ -104,26 +104,27 @@ export class Backups {
     return { place: { index, term }, facts, chunks, release: () => Promise.resolve() };
   }
 
-  /** @throws {RequestError} VALIDATION for a backup that is not open here, or a chunk that is not next */
+  /** @throws {RequestError} VALIDATION for a backup that is not open here, or a chunk outside the window */
   async read(backupId: string, number: number): Promise<Answers['backup-read']> {
     const backup = this.#open.get(backupId);
     if (backup === undefined) throw refused('this backup is not in progress on this node');
     backup.timer.cancel();
     backup.timer = this.#closeLater(backupId);
-    if (number === backup.count - 1) return { chunk: backup.last };
-    if (number !== backup.count || backup.isReading) throw refused(`backup chunk ${number} was requested out of order`);
-    backup.isReading = true;
+    const { chunks, recent } = backup;
+    for (; backup.count <= number && number < backup.count + limits.backupReadsMax; backup.count += 1) {
+      // Chained, so that a failure is never followed by what looks like the end.
+      const next = Promise.resolve(recent.get(backup.count - 1)).then(() => chunks.next());
+      recent.set(backup.count, awaitedLater(next.then(({ done, value }) => (done === true ? null : value))));
+      recent.delete(backup.count - limits.backupReadsMax);
+    }
+    const chunk = recent.get(number);
+    if (chunk === undefined) throw refused(`backup chunk ${number} was requested out of order`);
     try {
-      const next = await backup.chunks.next();
-      backup.last = next.done === true ? null : next.value;
-      backup.count += 1;
+      return { chunk: await chunk };
     } catch (error) {
       void this.end(backupId);
       throw error;
-    } finally {
-      backup.isReading = false;
     }
-    return { chunk: backup.last };
   }
 
   async end(backupId: string): Promise<Answers['backup-end']> {
@@ -131,6 +132,7 @@ export class Backups {
     if (backup === undefined) return { ended: false };
     this.#open.delete(backupId);
     backup.timer.cancel();
+    await Promise.allSettled(backup.recent.values());
     await backup.chunks.return?.();
     await backup.release();
     return { ended: true };

@@ -60,11 +60,6 @@ export class DiskSpace {
     return this.#freeBytes >= sizeBytes;
   }
 
-  /** Whether the reserve would be left beside them. */
-  hasSpareRoomFor(sizeBytes: number): boolean {
-    return this.hasRoomFor(sizeBytes + (this.#ports.watched?.reserveBytes ?? 0));
-  }
-
   start(): void {
     const { watched } = this.#ports;
     if (this.#isStopped || watched === undefined) return;

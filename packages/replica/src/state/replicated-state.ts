@@ -8,9 +8,9 @@ import { Applier } from './applier.ts';
 import { Backups } from './backups.ts';
 import { DiskSpace } from './disk-space.ts';
 import { KeyRotation } from './key-rotation.ts';
+import { Scrubber } from './scrubber.ts';
 import { StateKeeper } from './state-keeper.ts';
 import { StateSnapshots } from './state-snapshots.ts';
-import { StateVerification } from './state-verification.ts';
 
 /** Told what happens to the state. */
 export interface StateListener {
@@ -27,12 +27,12 @@ export interface StateListener {
 /** The state machine, and all that fills, keeps, checks and hands out its state. */
 export class ReplicatedState {
   readonly waiters: AppliedWaiters;
-  readonly verification: StateVerification;
   readonly backups: Backups;
   readonly keys: KeyRotation;
   readonly snapshots: StateSnapshots;
   readonly #applier: Applier;
   readonly #keeper: StateKeeper;
+  readonly #scrubber: Scrubber;
   readonly #space: DiskSpace;
 
   constructor({ identity, environment, stored, peers, settings }: ReplicaParts, core: Core, listener: StateListener) {
@@ -47,8 +47,8 @@ export class ReplicatedState {
       heartbeats: driver.heartbeats,
       isBehind: () => this.#keeper.isBehind,
       applyConfChange: (change) => raft.applyConfChange(change),
-      onApplied: (applied) => {
-        this.#keeper.onApplied();
+      onApplied: (applied, _timeMs, entryBytes) => {
+        this.#keeper.onApplied(entryBytes, applied.replies.length);
         this.waiters.onApplied();
         listener.onApplied(applied);
       },
@@ -69,21 +69,15 @@ export class ReplicatedState {
       onLow: () => this.#keeper.makeRoom(),
       onLook: () => listener.onRoom(),
     });
-    this.verification = new StateVerification({
-      verify: () => stored.verify(machine()),
-      engine,
-      clock,
-      report,
-      onFatal,
-    });
+    this.#scrubber = new Scrubber({ machine, engine, clock, report, onFatal });
+    void engine.failed.then(onFatal);
     this.#keeper = new StateKeeper({
       ...environment,
       ...stored,
       ...settings,
       machine,
       hasRoomFor: (sizeBytes) => this.#space.hasRoomFor(sizeBytes),
-      hasSpareRoomFor: (sizeBytes) => this.#space.hasSpareRoomFor(sizeBytes),
-      isStateWhole: () => this.verification.isWhole,
+      followerIndex: () => Math.min(...[...raft.status().progress.values()].map(({ match }) => match)),
       onFatal,
     });
     this.keys = new KeyRotation({
@@ -99,7 +93,8 @@ export class ReplicatedState {
       machine,
       replaceMachine: (replaced) => {
         listener.onReplaced(replaced);
-        this.verification.watch();
+        // Clearing the engine has renewed this promise.
+        void engine.failed.then(onFatal);
         this.#applier.resume();
         this.waiters.onApplied();
       },
@@ -142,12 +137,12 @@ export class ReplicatedState {
 
   /** Why nothing can be read or written now; undefined when it can. */
   get notReady(): Failure | undefined {
-    return this.verification.failure ?? this.snapshots.replacing;
+    return this.snapshots.replacing;
   }
 
   start(): void {
     this.#space.start();
-    this.verification.start();
+    this.#scrubber.start();
     this.#applier.resume();
     this.#keeper.start();
   }
@@ -165,6 +160,7 @@ export class ReplicatedState {
   /** Takes nothing more in; what is applied stays to be kept. */
   halt(): void {
     this.#space.stop();
+    this.#scrubber.stop();
     this.#applier.stop();
     this.snapshots.stop();
     void this.backups.stop().catch(() => {});

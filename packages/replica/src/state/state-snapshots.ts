@@ -2,7 +2,7 @@ import type { Logger } from '@holdfast/base';
 import { type Failure, problemOf } from '@holdfast/protocol';
 import type { LogIndex, Message, NodeId, SnapshotMeta, Term } from '@holdfast/raft';
 import { SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
-import type { Engine, SnapshotFiles } from '@holdfast/storage';
+import { type Engine, noCompression, type SnapshotFiles } from '@holdfast/storage';
 import { PeerError } from '../peer-codec.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { AppliedWaiters } from './applied-waiters.ts';
@@ -140,7 +140,8 @@ export class StateSnapshots {
     this.#isFetching = true;
     try {
       const { meta, chunks } = await fetchState({ indexMin, lead, signal });
-      await files.keep(meta, chunks);
+      // The file is read back at once, and a later checkpoint removes it.
+      await files.keep(meta, chunks, noCompression);
       this.#held = meta;
       if (!signal.aborted) this.#step(meta);
     } catch (error) {

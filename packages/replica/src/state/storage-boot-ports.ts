@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import type { LogIndex } from '@holdfast/raft';
-import type { MachineVersions } from '@holdfast/sessions';
-import type { Compression, DataDirectory, Disk, Keyring, LogOptions } from '@holdfast/storage';
+import type { MachineVersions, SessionMachineOptions } from '@holdfast/sessions';
+import type { Compression, DataDirectory, Disk, Engine, EngineOptions, Keyring, LogOptions } from '@holdfast/storage';
 import type { IncomingState } from './state-snapshots.ts';
 
 /** With what a node opens, or makes, all that it keeps on disk. */
@@ -19,6 +19,14 @@ export interface StorageBootPorts {
   readonly keyring?: Keyring | undefined;
   /** Of sessions in memory. Default: as `SessionMachineOptions`. */
   readonly sessionMemoryBytes?: number;
+  /** Overrides the state machine's options, for simulation. */
+  readonly machineOptions?: Partial<SessionMachineOptions>;
+  /** Replaces the storage engine, for simulation. */
+  readonly openEngine?: (options: EngineOptions) => Promise<Engine>;
+  /** Aborts the conversion of an old directory. */
+  readonly signal?: AbortSignal | undefined;
+  /** For offline commands: an engine in the row layout is converted into this directory, and is itself left as it is. */
+  readonly convertInto?: string;
   readonly logKeepBytes: number;
   /**
    * Has `take` take over the state of another member, with every entry up to `indexMin`, for a node that has lost its

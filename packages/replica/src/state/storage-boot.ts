@@ -1,8 +1,9 @@
 /** Opening what a node keeps: log, engine, snapshot files, and the state machine that fits them. */
 import { RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
-import { SessionMachine, type SessionMachineOptions, secretParts } from '@holdfast/sessions';
+import { hasRowLayout, SessionMachine, type SessionMachineOptions, secretParts } from '@holdfast/sessions';
 import {
+  commitStagedEngine,
   dropEngineAside,
   type Engine,
   type EngineOptions,
@@ -16,8 +17,11 @@ import {
   SnapshotFiles,
   StorageError,
   setEngineAside,
+  settleStagedEngine,
+  stagedEnginePath,
 } from '@holdfast/storage';
 import { PeerMemoryFile } from '../members/peer-memory-file.ts';
+import { convertEngine } from './conversion.ts';
 import { keepFoundingState } from './founding-state.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
@@ -42,14 +46,13 @@ export interface Stored {
   readonly machine: SessionMachine;
   readonly machineOptions: SessionMachineOptions;
   readonly peerMemory: PeerMemoryFile;
-  /**
-   * Reads all that the engine has kept over the start: records of it may be missing without a sign until this resolves.
-   * @throws {StorageError} `ENGINE_DAMAGED`
-   */
-  readonly verify: (machine: SessionMachine) => Promise<void>;
+  /** The engine was found in the row layout of version 0.1.0. */
+  readonly isConverted?: boolean;
   /** Of this start. */
   readonly bootCounter: number;
 }
+
+type OpenedState = Pick<Stored, 'engine' | 'machine' | 'isConverted'>;
 
 /**
  * Makes the log of a node that has none yet. One that a start made which was cut off before it noted so is kept.
@@ -100,13 +103,12 @@ export async function openStorage(ports: StorageBootPorts, record: NodeRecord): 
       founding: base,
       ...(versions === undefined ? {} : { versions }),
       ...(sessionMemoryBytes === undefined ? {} : { memoryBytes: sessionMemoryBytes }),
+      ...ports.machineOptions,
     };
-    const { engine, machine, isKept } = await openState(ports, record, log, snapshotFiles, machineOptions);
+    const state = await openState(ports, record, log, snapshotFiles, machineOptions);
     const peerMemory = await PeerMemoryFile.open({ disk, directory: directory.path, hashBytes });
     const { bootCounter } = record;
-    // What was put there at this start was checked on its way.
-    const verify = (current: SessionMachine) => (isKept ? current.verify() : Promise.resolve());
-    return { log, engine, snapshotFiles, machine, machineOptions, peerMemory, verify, bootCounter };
+    return { ...state, log, snapshotFiles, machineOptions, peerMemory, bootCounter };
   } catch (error) {
     await log.close();
     throw error;
@@ -119,14 +121,14 @@ async function openState(
   log: Log,
   snapshotFiles: SnapshotFiles,
   options: SessionMachineOptions,
-): Promise<{ engine: Engine; machine: SessionMachine; isKept: boolean }> {
+): Promise<OpenedState> {
   const { directory, compression = noCompression, keyring, yieldTurn } = ports;
   const sealing = keyring === undefined ? undefined : { keyring, secretParts };
   const { backend } = record;
   const engineOptions = { backend, directory: directory.engineDirectory, compression, sealing, yieldTurn };
+  if (isStored(engineOptions)) await settleStagedEngine(engineOptions.directory);
   const kept = await openKept(ports, engineOptions, log, options);
-  if (kept !== undefined) return { ...kept, isKept: true };
-  return { ...(await rebuild(ports, engineOptions, log, snapshotFiles, options)), isKept: false };
+  return kept ?? rebuild(ports, engineOptions, log, snapshotFiles, options);
 }
 
 /** A new engine. The old one, of which it is not known yet whether anything can replace it, is kept aside meanwhile. */
@@ -136,13 +138,13 @@ async function rebuild(
   log: Log,
   snapshotFiles: SnapshotFiles,
   options: SessionMachineOptions,
-): Promise<{ engine: Engine; machine: SessionMachine }> {
+): Promise<OpenedState> {
   const { directory } = engineOptions;
   const isOnDisk = isStored(engineOptions);
   if (isOnDisk) await setEngineAside(directory);
   let engine: Engine | undefined;
   try {
-    engine = await openEngine(engineOptions);
+    engine = await (ports.openEngine ?? openEngine)(engineOptions);
     const machine = await fill(engine, ports, log, snapshotFiles, options);
     if (isOnDisk && isEngineAside(directory)) {
       await dropEngineAside(directory);
@@ -240,11 +242,12 @@ function coveredByLog(snapshotFiles: SnapshotFiles, log: Log): SnapshotMeta[] {
 
 /** What the last life left. Undefined when it cannot be read, or the log does not go on from there: then it is closed. */
 async function openKept(
-  { directory, report = () => {} }: StorageBootPorts,
+  ports: StorageBootPorts,
   engineOptions: EngineOptions,
   log: Log,
   options: SessionMachineOptions,
-): Promise<{ engine: Engine; machine: SessionMachine } | undefined> {
+): Promise<OpenedState | undefined> {
+  const { directory, report = () => {} } = ports;
   // Found to be damaged while it was read: it may look sound now.
   if (isStored(engineOptions) && isEngineAside(directory.engineDirectory)) {
     report('warn', 'moved the unusable storage engine aside; rebuilding it');
@@ -252,9 +255,11 @@ async function openKept(
   }
   let engine: Engine | undefined;
   try {
-    engine = await openEngine(engineOptions);
-    const machine = await SessionMachine.open(engine, { ...options, verifies: true });
-    if (isCovered(machine, log)) return { engine, machine };
+    engine = await (ports.openEngine ?? openEngine)(engineOptions);
+    const isConverted = hasRowLayout(engine);
+    if (isConverted) engine = await openConverted(ports, engine, engineOptions, options);
+    const machine = await SessionMachine.open(engine, options);
+    if (isCovered(machine, log)) return { engine, machine, isConverted };
     refuseShortLog(machine, log, directory.logDirectory);
     if (isStored(engineOptions)) {
       const { appliedIndex } = machine;
@@ -277,6 +282,25 @@ async function openKept(
   }
   await engine?.close();
   return undefined;
+}
+
+/** Converts and closes an engine in the row layout, and opens the result. */
+async function openConverted(
+  ports: StorageBootPorts,
+  source: Engine,
+  engineOptions: EngineOptions,
+  options: SessionMachineOptions,
+): Promise<Engine> {
+  const { convertInto, report } = ports;
+  const { directory } = engineOptions;
+  const target = { ...engineOptions, directory: convertInto ?? stagedEnginePath(directory) };
+  if (convertInto === undefined) report?.('warn', 'converting the storage engine from the format of version 0.1.0');
+  await convertEngine(ports, source, target, options);
+  await source.close();
+  if (convertInto !== undefined) return openEngine(target);
+  await commitStagedEngine(directory);
+  report?.('warn', 'converted the storage engine; to return to version 0.1.0, first run holdfast downgrade');
+  return openEngine(engineOptions);
 }
 
 /**

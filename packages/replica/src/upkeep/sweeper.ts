@@ -1,12 +1,18 @@
 import type { Meters } from '@holdfast/monitoring';
-import { limits } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
-/** A command is applied in one go, and holds up on every node whoever comes meanwhile: so none of a thousand. */
-const IDS_PER_COMMAND = 100;
+/** Other requests wait while a command is applied, so commands are small. */
+const BATCH_SIZE = 100;
+const BATCHES_PER_SEARCH = 10;
+/**
+ * A sweep that has removed the square of the batch size and finds more is a mass expiry. It then trades a few
+ * milliseconds of latency for fewer commit rounds.
+ */
+const MASS_BATCH_FACTOR = 2.5;
+const MASS_IN_FLIGHT = 2;
 
 export interface SweeperPorts {
   readonly clock: Clock;
@@ -15,13 +21,14 @@ export interface SweeperPorts {
   readonly isLeader: () => boolean;
   /** Log time now. */
   readonly nowMs: () => number;
-  /** Time between sweeps by the leader itself; 0: only when asked. */
+  /** Interval of the leader's periodic sweeps; 0 disables them. */
   readonly intervalMs: number;
+  readonly batchSize?: number | undefined;
   readonly onError: (error: unknown) => void;
   readonly meters: Pick<Meters, 'expiredSessions'>;
 }
 
-/** Begins when the one that runs has ended. */
+/** Starts when the running sweep has finished. */
 interface NextSweep {
   nowMs: number;
   readonly swept: Promise<number>;
@@ -34,6 +41,8 @@ export class Sweeper {
   #running: Promise<number> | undefined;
   #next: NextSweep | undefined;
   #stopped = false;
+  #isMassExpiry = false;
+  readonly #onMassExpiry = new Set<() => void>();
 
   constructor(ports: SweeperPorts) {
     this.#ports = ports;
@@ -54,8 +63,8 @@ export class Sweeper {
   }
 
   /**
-   * Removes every session whose expiry is at or before `nowMs`. All who ask while a sweep runs share the next one.
-   * @returns how many were removed, exactly; what a shared sweep removed is told to the first who asked for it
+   * Removes every session whose expiry is at or before `nowMs`. Calls during a sweep share the next one.
+   * @returns the number removed; of the calls that share a sweep, all but the first return 0
    */
   async sweep(nowMs: number): Promise<number> {
     if (this.#next !== undefined) {
@@ -73,41 +82,75 @@ export class Sweeper {
     return next.swept;
   }
 
+  /**
+   * Like `sweep`, but does not wait for a mass expiry to finish.
+   * @returns false if expired sessions remain; log time has then passed `nowMs`, so scans skip them
+   */
+  async catchUp(nowMs: number): Promise<boolean> {
+    if (!this.#isMassExpiry) {
+      const isSwept = await new Promise<boolean>((resolve, reject) => {
+        const giveUp = (): void => resolve(false);
+        this.#onMassExpiry.add(giveUp);
+        void this.sweep(nowMs)
+          .then(() => resolve(true), reject)
+          .finally(() => this.#onMassExpiry.delete(giveUp));
+      });
+      if (isSwept) return true;
+    }
+    await this.#ports.commands.passTime(COMMAND_TIMEOUT_MS);
+    return false;
+  }
+
   #begin(nowMs: number): Promise<number> {
     this.#running = this.#sweepAll(nowMs).finally(() => {
       this.#running = undefined;
+      this.#isMassExpiry = false;
     });
     return this.#running;
   }
 
   async #sweepAll(nowMs: number): Promise<number> {
-    const { machine, commands } = this.#ports;
+    const { machine, commands, batchSize = BATCH_SIZE } = this.#ports;
     let removedInAll = 0;
     let isTimePassed = false;
     for (;;) {
-      const ids = await machine().dueIds(nowMs, limits.idsPerCommandMax);
-      if (ids.length === 0) return removedInAll;
+      const ids = await machine().dueIds(nowMs, BATCHES_PER_SEARCH * batchSize);
+      const [first] = ids;
+      if (first === undefined) return removedInAll;
+      if (removedInAll >= batchSize ** 2 && !this.#isMassExpiry) {
+        this.#isMassExpiry = true;
+        for (const notify of this.#onMassExpiry) notify();
+      }
       const removed = await this.#expire(ids);
       removedInAll += removed;
-      // Nothing removed although due: another sweep was first, or log time has not reached `nowMs` here.
       if (removed > 0) continue;
+      // Either another node's sweep was faster, or log time has not reached `nowMs`.
+      if ((machine().get(first)?.expiresAt ?? Number.POSITIVE_INFINITY) > nowMs) continue;
       if (isTimePassed) return removedInAll;
       await commands.passTime(COMMAND_TIMEOUT_MS);
       isTimePassed = true;
     }
   }
 
-  /** Goes on as long as something is removed. @returns how many were */
+  /** Stops early when a command removes nothing. @returns the number removed */
   async #expire(ids: readonly string[]): Promise<number> {
+    const { commands, meters, batchSize = BATCH_SIZE } = this.#ports;
+    const idsPerCommand = this.#isMassExpiry ? Math.ceil(MASS_BATCH_FACTOR * batchSize) : batchSize;
+    const inFlight = this.#isMassExpiry ? MASS_IN_FLIGHT : 1;
+    const queue = [...ids];
     let removedInAll = 0;
-    for (let at = 0; at < ids.length; ) {
-      const some = ids.slice(at, at + IDS_PER_COMMAND);
-      const command = { type: 'expire', ids: some } as const;
-      const { removed, left } = await this.#ports.commands.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
-      if (removed === 0) break;
-      removedInAll += removed;
-      this.#ports.meters.expiredSessions += removed;
-      at += some.length - left;
+    const work = async (): Promise<void> => {
+      while (queue.length > 0) {
+        const command = { type: 'expire', ids: queue.splice(0, idsPerCommand) } as const;
+        const { removed, left } = await commands.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
+        if (removed === 0) return;
+        removedInAll += removed;
+        meters.expiredSessions += removed;
+        if (left > 0) queue.unshift(...command.ids.slice(-left));
+      }
+    };
+    for (const result of await Promise.allSettled(Array.from({ length: inFlight }, work))) {
+      if (result.status === 'rejected') throw result.reason;
     }
     return removedInAll;
   }

@@ -4,6 +4,7 @@ import type { Core } from '../core.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { AccessCounter } from './access-counter.ts';
+import { PageSweeper } from './page-sweeper.ts';
 import { Sweeper } from './sweeper.ts';
 import { VersionSwitch } from './version-switch.ts';
 
@@ -12,6 +13,7 @@ export class Upkeep {
   readonly accesses: AccessCounter;
   readonly sweeper: Sweeper;
   readonly versions: VersionSwitch;
+  readonly #pages: PageSweeper;
 
   constructor({ identity, environment, settings }: ReplicaParts, core: Core, commands: SystemCommands) {
     const { clock, report, randomBytes, meters } = environment;
@@ -31,9 +33,11 @@ export class Upkeep {
       isLeader,
       nowMs,
       intervalMs: settings.cleanupIntervalMs,
+      batchSize: settings.sweepBatchSize,
       onError: (error) => report('warn', 'cleanup of expired sessions failed', { problem: problemOf(error) }),
       meters,
     });
+    this.#pages = new PageSweeper({ clock, machine, commands, isLeader });
     this.versions = new VersionSwitch({
       nodeId: identity.nodeId,
       isHeld: settings.holdUpgrade === true,
@@ -53,12 +57,14 @@ export class Upkeep {
 
   start(): void {
     this.sweeper.start();
+    this.#pages.start();
     this.versions.start();
   }
 
   /** The reads counted so far stay uncounted, unless `accesses.stop` was waited for before. */
   stop(): void {
     this.sweeper.stop();
+    this.#pages.stop();
     this.versions.stop();
   }
 }

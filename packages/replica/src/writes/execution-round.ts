@@ -49,6 +49,8 @@ export class ExecutionRound {
   readonly #view: MachineView;
   readonly #untilMs: number;
   #sizeBytes = 0;
+  /** The last request's effects. The overlay needs them only if another request follows. */
+  #pending: Effects['operations'] = [];
 
   constructor(ports: RoundPorts) {
     const { raft, clock, clusterClock } = ports;
@@ -61,6 +63,7 @@ export class ExecutionRound {
     this.#view.leader = {
       isFull: ports.isFull(),
       listIds: (prefix) => this.#listIds(prefix),
+      requestStall: () => ports.driver.stalls.request(),
       replicasAt: (index) =>
         [...raft.status().progress].filter(([id, { match }]) => id !== raft.id && match >= index).length,
     };
@@ -80,13 +83,14 @@ export class ExecutionRound {
       // The state machine answers a duplicate from its table, whatever the body.
       if (!this.isOver && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
         const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
+        this.#overlay.apply(this.#pending);
+        this.#pending = [];
         const result = this.#ports.executor(input, this.#view);
         const effects = result instanceof Promise ? yield result : result;
         const encoded = encodeCommandBody({ type: 'effects', revision: this.#overlay.revision, ...effects });
         this.#sizeBytes += encoded.length;
         if (encoded.length <= freeBytes) {
-          // Only later requests of this round read the overlay.
-          if (!this.isOver) this.#overlay.apply(effects.operations);
+          this.#pending = effects.operations;
           freeBytes -= encoded.length;
           body = encoded;
         }

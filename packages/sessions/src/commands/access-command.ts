@@ -37,6 +37,7 @@ function count({ state, records, times }: Context, accesses: AccessRows, row: Ac
   const lastAccessedAt = Math.max(record.lastAccessedAt, accesses.lastAccessedAt(row));
   const accessCount = Math.min(record.accessCount + accesses.count(row), Number.MAX_SAFE_INTEGER);
   state.counters.accessed(record, lastAccessedAt, accessCount);
+  state.counters.changedIds?.add(accesses.id(row));
   records.countAccess(record, lastAccessedAt, accessCount);
   return true;
 }

@@ -16,9 +16,11 @@ import { runRestoreBegin, runRestoreChunk, runRestoreCommit, runRestoreDrop } fr
 import type { Reply } from '../types.ts';
 import { upgradeRequired } from '../versions.ts';
 import { runAccess } from './access-command.ts';
+import { runReclaim } from './collection-commands.ts';
 import { type Context, refused } from './context.ts';
 import { retryExecution, runEffects } from './effects-command.ts';
 import { runIncrement, runPatch, runSave } from './field-commands.ts';
+import { runLoadMembers } from './load-members-command.ts';
 import { runRegenerate, runTake } from './move-commands.ts';
 import { runPersist } from './persist-command.ts';
 import type { AppliedChanges } from './session-changes.ts';
@@ -43,6 +45,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   increment: runIncrement,
   regenerate: runRegenerate,
   take: runTake,
+  'load-members': runLoadMembers,
   'delete-by-user': runDeleteByUser,
   'delete-unchanged': runDeleteUnchanged,
   txn: (context, command) => runTxn(context, command, runCommand),
@@ -68,6 +71,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   // The leader replaces it before it reaches the log.
   execute: retryExecution,
   expire: runExpire,
+  reclaim: runReclaim,
   access: runAccess,
   'allocate-member': ({ state }, command) => done('allocate-member', state.members.allocate(command)),
   'update-member': ({ state }, command) => done('update-member', state.members.update(command)),
@@ -108,7 +112,7 @@ export class CommandRunner {
     if ('code' in command) return refused(command);
     const reply = this.#runOrRefuse(command, index);
     // One revision for all that a command changed, however many sessions that is.
-    if (this.#changes.takeChanged()) this.#context.state.revision += 1;
+    if (this.#changes.endCommand()) this.#context.state.revision += 1;
     return reply;
   }
 

@@ -1,8 +1,12 @@
 import type { Failure, ScopedCommand } from '@holdfast/protocol';
+import type { PageStore } from '../collections/hidden-records.ts';
+import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
+import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
+import type { Tombstones } from '../restore/tombstones.ts';
 import type { Reply } from '../types.ts';
 import type { MachineVersions } from '../versions.ts';
 import type { EntryTimes } from './entry-times.ts';
@@ -15,9 +19,13 @@ export interface Context {
   /** Only for counted reads. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
+  readonly pages: PageStore;
+  readonly reclaimer: Reclaimer;
   readonly recent: RecentChanges;
   /** Only for restores. */
   readonly staging: RestoreStaging;
+  readonly tombstones: Tombstones;
+  readonly contents: Contents;
   readonly times: EntryTimes;
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
   /** A command ends no further session once the data of those it ended is as much. */

@@ -1,5 +1,5 @@
 import { hashId } from '../hash.ts';
-import { isLive } from '../records/session-record.ts';
+import { isLive, logicalBytes } from '../records/session-record.ts';
 import type { Context } from './context.ts';
 
 /**
@@ -28,7 +28,7 @@ export function removeInTurn(
     if (record === undefined) return 0;
     if (isLive(record, times.timeMs)) deleted += 1;
     changes.remove(record);
-    return record.sizeBytes;
+    return logicalBytes(record);
   });
   return { deleted, left };
 }

@@ -2,6 +2,4 @@
 export interface EntryTimes {
   /** Of the entry. */
   timeMs: number;
-  /** The earliest expiry that was set since it was last looked at. */
-  earliestExpiryMs: number;
 }

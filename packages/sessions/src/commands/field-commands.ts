@@ -13,8 +13,9 @@ import {
   type SaveAnswer,
   spliceFields,
 } from '@holdfast/protocol';
+import { requireNativeData } from '../collections/native-data.ts';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryFrom, isLive, plain } from '../records/session-record.ts';
+import { expiryFrom, isLive, plain, type WritableRecord } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, notFound, refused } from './context.ts';
 import { allChanged, revisionOfField, withChanged } from './field-revisions.ts';
@@ -24,19 +25,20 @@ import { makeRoom } from './user-commands.ts';
 /** By field: its new value, undefined where it is removed. */
 type FieldChanges = ReadonlyMap<string, Uint8Array | undefined>;
 
+interface Fields {
+  readonly data: Uint8Array;
+  readonly places: ReadonlyMap<string, MapField>;
+}
+
 export function runPatch(context: Context, command: RequestOf<'patch'>): Reply {
-  const { changes, times } = context;
+  const { changes } = context;
   const { id, ifRevision } = command;
   const record = liveRecord(context, id);
   if (record === undefined) return ifRevision === null ? notFound(id) : conflict(id, null);
   if (ifRevision !== null && record.revision !== ifRevision) return conflict(id, record.revision);
-  const fields = readFields(record.data);
-  const changed = differing(record, fields, wantedBy(command.set, command.unset));
-  const patched: SessionRecord = {
-    ...record,
-    ...dataChanges(context, record, fields, changed),
-    lastAccessedAt: Math.max(record.lastAccessedAt, times.timeMs),
-  };
+  const fields = fieldsOf(context, record);
+  const changed = differing(fields, wantedBy(command.set, command.unset));
+  const patched = withFields(context, record, fields, changed);
   return { ok: true, operation: 'patch', answer: revise(changes, record, patched, changed.size === 0) };
 }
 
@@ -48,17 +50,19 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   // Logout wins: what the base was read from is gone, whatever came after it.
   if (record === undefined || record.createdRevision > baseRevision) return saved({ metadata: null, conflicts: 0 });
 
-  const fields = readFields(record.data);
-  const wanted = new Map(wantedBy(command.set, command.unset));
-  if (policy === 'last-write') for (const name of fields.keys()) if (!wanted.has(name)) wanted.set(name, undefined);
-  const changed = differing(record, fields, wanted);
+  const fields = fieldsOf(context, record);
+  const wanted = wantedBy(command.set, command.unset);
+  if (policy === 'last-write')
+    for (const name of fields.places.keys()) if (!wanted.has(name)) wanted.set(name, undefined);
+  const changed = differing(fields, wanted);
   const seen = new Map(ownChanges.map(({ field, revision }) => [field, revision]));
+  const history = { fields: record.fields, fieldsRevision: record.fieldsRevision, fieldsHash: record.fieldsHash };
   let conflicts = 0;
   for (const name of changed.keys()) {
-    if (revisionOfField(record, name) > Math.max(baseRevision, seen.get(name) ?? 0)) conflicts += 1;
+    if (revisionOfField(history, name) > Math.max(baseRevision, seen.get(name) ?? 0)) conflicts += 1;
   }
   if (policy === 'reject' && conflicts > 0) return conflict(id, record.revision);
-  const dataChange = dataChanges(context, record, fields, changed);
+  const after = withFields(context, record, fields, changed);
 
   const { user, tags, userLimit } = labels ?? { user: record.user, tags: record.tags, userLimit: null };
   const refusal = makeRoom(context, id, record.user, user, userLimit);
@@ -68,38 +72,29 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   const lifetimeMs = command.lifetimeMs ?? record.lifetimeMs;
   const isSameLife = ttlMs === record.ttlMs && lifetimeMs === record.lifetimeMs;
   const isTouch = changed.size === 0 && isSameLife && isSameLabels(record, user, tags);
-  const after: SessionRecord = {
-    ...record,
-    ...dataChange,
-    lastAccessedAt: Math.max(record.lastAccessedAt, timeMs),
-    expiresAt: expiryFrom(timeMs, ttlMs, record.createdAt, lifetimeMs),
-    ttlMs,
-    lifetimeMs,
-    user,
-    tags,
-    labelsHash,
-    revision: isTouch ? record.revision : state.revision + 1,
-  };
+  after.expiresAt = expiryFrom(timeMs, ttlMs, record.createdAt, lifetimeMs);
+  after.ttlMs = ttlMs;
+  after.lifetimeMs = lifetimeMs;
+  after.user = user;
+  after.tags = tags;
+  after.labelsHash = labelsHash;
+  if (!isTouch) after.revision = state.revision + 1;
   state.conflictsTotal += conflicts;
   return saved({ metadata: revise(changes, record, after, isTouch), conflicts });
 }
 
 export function runIncrement(context: Context, command: RequestOf<'increment'>): Reply {
-  const { changes, times } = context;
+  const { changes } = context;
   const { id, field, by } = command;
   const record = liveRecord(context, id);
   if (record === undefined) return command.create ? createCounter(context, command) : notFound(id);
-  const fields = readFields(record.data);
-  const place = fields.get(field);
-  const current = place === undefined ? 0 : decodeNumber(record.data.subarray(place.valueStart, place.end));
+  const fields = fieldsOf(context, record);
+  const place = fields.places.get(field);
+  const current = place === undefined ? 0 : decodeNumber(fields.data.subarray(place.valueStart, place.end));
   const value = current === undefined ? Number.NaN : current + by;
   if (!isCountable(value)) return refused(notCountable(field));
-  const changed = differing(record, fields, new Map([[field, encodeNumber(value)]]));
-  const after: SessionRecord = {
-    ...record,
-    ...dataChanges(context, record, fields, changed),
-    lastAccessedAt: Math.max(record.lastAccessedAt, times.timeMs),
-  };
+  const changed = differing(fields, new Map([[field, encodeNumber(value)]]));
+  const after = withFields(context, record, fields, changed);
   const metadata = revise(changes, record, after, changed.size === 0);
   return { ok: true, operation: 'increment', answer: { value, metadata } };
 }
@@ -116,6 +111,7 @@ function createCounter(context: Context, { id, field, by, ttlMs }: RequestOf<'in
     shard: idHash % state.counters.shards,
     data,
     sizeBytes: data.length,
+    collectionBytes: 0,
     createdAt: timeMs,
     lastAccessedAt: timeMs,
     expiresAt: expiryFrom(timeMs, ttlMs, timeMs, null),
@@ -139,13 +135,17 @@ function saved(answer: SaveAnswer): Reply {
   return { ok: true, operation: 'save', answer };
 }
 
-/** As an object of its own: commands on fields look at the same parts of it again and again. */
 function liveRecord({ changes, times }: Context, id: string): SessionRecord | undefined {
   const record = changes.get(id, hashId(id));
-  return record !== undefined && isLive(record, times.timeMs) ? plain(record) : undefined;
+  return record !== undefined && isLive(record, times.timeMs) ? record : undefined;
 }
 
-function wantedBy(set: readonly FieldValue[], unset: readonly string[]): FieldChanges {
+function fieldsOf({ pages }: Context, record: SessionRecord): Fields {
+  const data = requireNativeData(record, pages.read);
+  return { data, places: readFields(data) };
+}
+
+function wantedBy(set: readonly FieldValue[], unset: readonly string[]): Map<string, Uint8Array | undefined> {
   const wanted = new Map<string, Uint8Array | undefined>();
   for (const { field, value } of set) wanted.set(field, value);
   for (const field of unset) wanted.set(field, undefined);
@@ -153,34 +153,34 @@ function wantedBy(set: readonly FieldValue[], unset: readonly string[]): FieldCh
 }
 
 /** Those of the wanted values that are not there already. */
-function differing(record: SessionRecord, fields: ReadonlyMap<string, MapField>, wanted: FieldChanges): FieldChanges {
+function differing({ data, places }: Fields, wanted: FieldChanges): FieldChanges {
   const changes = new Map<string, Uint8Array | undefined>();
   for (const [name, value] of wanted) {
-    const place = fields.get(name);
-    const current = place === undefined ? undefined : record.data.subarray(place.valueStart, place.end);
+    const place = places.get(name);
+    const current = place === undefined ? undefined : data.subarray(place.valueStart, place.end);
     const isSame = value === undefined || current === undefined ? value === current : isSameValue(current, value);
     if (!isSame) changes.set(name, value);
   }
   return changes;
 }
 
-/** What changes of a record with fields of its data; nothing, when none does. */
-function dataChanges(
-  { state, hashBytes }: Context,
+/** A copy of the record that was accessed now, with the changes applied. */
+function withFields(
+  { state, times, hashBytes }: Context,
   record: SessionRecord,
-  fields: ReadonlyMap<string, MapField>,
+  fields: Fields,
   changed: FieldChanges,
-): Partial<SessionRecord> {
-  if (changed.size === 0) return {};
-  const revision = state.revision + 1;
-  const data = spliceFields(record.data, fields, changed, limitsAt(state.version).valueBytesMax);
-  return {
-    data,
-    sizeBytes: data.length,
-    dataHash: hashBytes(data, 0) >>> 0,
-    revision,
-    ...withChanged(record, changed, revision),
-  };
+): WritableRecord {
+  const after = plain(record);
+  after.lastAccessedAt = Math.max(after.lastAccessedAt, times.timeMs);
+  if (changed.size === 0) return after;
+  after.data = spliceFields(fields.data, fields.places, changed, limitsAt(state.version).valueBytesMax);
+  after.sizeBytes = after.data.length;
+  // A hash that was stored as a tree becomes one value again.
+  after.collectionBytes = 0;
+  after.dataHash = hashBytes(after.data, 0) >>> 0;
+  after.revision = state.revision + 1;
+  return Object.assign(after, withChanged(after, changed, after.revision));
 }
 
 function isSameLabels(record: SessionRecord, user: string | null, tags: readonly string[]): boolean {

@@ -1,8 +1,10 @@
 /** Commands after which a session is no longer under its id. */
+
 import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
+import { requireNativeData } from '../collections/native-data.ts';
 import { hashId } from '../hash.ts';
-import { isLive, metadataOf, plain } from '../records/session-record.ts';
+import { isLive, logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, conflict, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
@@ -17,24 +19,23 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   if (there !== undefined && isLive(there, timeMs)) return conflict(newId, there.revision);
   const revision = state.revision + 1;
   changes.remove(record);
-  const moved = {
-    ...plain(record),
-    ...allChanged(revision),
-    id: newId,
-    idHash,
-    shard: idHash % state.counters.shards,
-    lastAccessedAt: Math.max(record.lastAccessedAt, timeMs),
-    createdRevision: revision,
-    revision,
-  };
+  const moved = plain(record);
+  Object.assign(moved, allChanged(revision));
+  moved.id = newId;
+  moved.idHash = idHash;
+  moved.shard = idHash % state.counters.shards;
+  moved.lastAccessedAt = Math.max(record.lastAccessedAt, timeMs);
+  moved.createdRevision = revision;
+  moved.revision = revision;
   return { ok: true, operation: 'regenerate', answer: changes.put(there, moved) };
 }
 
-export function runTake({ changes, times }: Context, { id }: RequestOf<'take'>): Reply {
+export function runTake({ changes, pages, times }: Context, { id }: RequestOf<'take'>): Reply {
   const record = changes.get(id, hashId(id));
   if (record === undefined || !isLive(record, times.timeMs)) return notFound(id);
-  if (record.sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', record.sizeBytes, limits.takeBytesMax);
-  const answer: Session = { id, data: copyOf(record.data), metadata: metadataOf(record) };
+  const sizeBytes = logicalBytes(record);
+  if (sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', sizeBytes, limits.takeBytesMax);
+  const answer: Session = { id, data: copyOf(requireNativeData(record, pages.read)), metadata: metadataOf(record) };
   changes.remove(record);
   return { ok: true, operation: 'take', answer };
 }

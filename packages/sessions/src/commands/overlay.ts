@@ -1,5 +1,7 @@
 import { type Effect, IdMap, type SessionMetadata } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
+import type { PageStore } from '../collections/hidden-records.ts';
+import type { ReadPage } from '../collections/pager.ts';
 import { hashId } from '../hash.ts';
 import { metadataOf } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
@@ -13,12 +15,18 @@ export class Overlay implements SessionChanges {
   revision: number;
   /** Undefined: removed. */
   readonly changed = new IdMap<SessionRecord | undefined>();
+  readonly #pages = new Map<string, Uint8Array | undefined>();
   readonly #context: Context;
   #hasChanged = false;
 
   /** @param timeMs the log time at which the effects will be applied */
   constructor(context: Context, timeMs: number) {
-    this.#context = { ...context, changes: this, times: { ...context.times, timeMs } };
+    const pages: PageStore = {
+      read: this.readPage,
+      write: (id, data) => void this.#pages.set(id, data),
+      counters: { ...context.pages.counters },
+    };
+    this.#context = { ...context, changes: this, pages, times: { ...context.times, timeMs } };
     this.revision = context.state.revision;
   }
 
@@ -31,6 +39,9 @@ export class Overlay implements SessionChanges {
   get(id: string, idHash = hashId(id)): SessionRecord | undefined {
     return this.changed.has(id) ? this.changed.get(id) : this.#context.records.look(id, idHash);
   }
+
+  readonly readPage: ReadPage = (id) =>
+    this.#pages.has(id) ? this.#pages.get(id) : this.#context.records.look(id, hashId(id))?.data;
 
   rosterOf(): never {
     throw new Error('effects have no user limits');

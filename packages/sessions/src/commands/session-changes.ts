@@ -1,4 +1,7 @@
-import type { SessionMetadata } from '@holdfast/protocol';
+import { limits, type SessionMetadata } from '@holdfast/protocol';
+import type { PageStore } from '../collections/hidden-records.ts';
+import { nativeData } from '../collections/native-data.ts';
+import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -45,19 +48,25 @@ export interface AppliedChangesPorts {
   readonly recent: RecentChanges;
   readonly tombstones: Tombstones;
   readonly times: EntryTimes;
+  readonly pages: PageStore;
+  readonly reclaimer: Reclaimer;
 }
 
 /** Changes that take effect at once, in everything that tells of sessions: records, counters, rosters, events. */
 export class AppliedChanges implements SessionChanges {
   readonly #ports: AppliedChangesPorts;
   #hasChanged = false;
+  /** Of the collections whose last data the current command has put into events. */
+  #assembledBytes = 0;
 
   constructor(ports: AppliedChangesPorts) {
     this.#ports = ports;
   }
 
-  /** Whether anything changed since the last call. */
-  takeChanged(): boolean {
+  /** Returns whether the command changed anything. */
+  endCommand(): boolean {
+    this.#ports.reclaimer.settle();
+    this.#assembledBytes = 0;
     const changed = this.#hasChanged;
     this.#hasChanged = false;
     return changed;
@@ -79,7 +88,7 @@ export class AppliedChanges implements SessionChanges {
     if (before !== undefined) tombstones.changed(before, after, timeMs, state.version);
     if (before !== undefined) state.counters.remove(before);
     state.counters.add(after);
-    if (after.expiresAt !== null && after.expiresAt < times.earliestExpiryMs) times.earliestExpiryMs = after.expiresAt;
+    this.#ports.reclaimer.replaced(before, after);
     records.put(after, before);
     rosters.move(after.id, before?.user ?? null, after.user);
 
@@ -100,6 +109,7 @@ export class AppliedChanges implements SessionChanges {
     this.#hasChanged = true;
     state.counters.remove(before);
     this.#ports.recent.noteRemoval(before);
+    this.#ports.reclaimer.replaced(before, undefined);
     records.remove(before);
     rosters.move(before.id, before.user, null);
     const isDeleted = isLive(before, times.timeMs);
@@ -109,6 +119,15 @@ export class AppliedChanges implements SessionChanges {
 
   #ended(type: 'delete' | 'expire', record: SessionRecord, revision: number): void {
     const { events, times } = this.#ports;
-    events.changed(type, record.id, revision, times.timeMs, metadataOf(record), record.data);
+    events.changed(type, record.id, revision, times.timeMs, metadataOf(record), this.#lastData(record));
+  }
+
+  /** Assembling a collection reads all its pages, so one command does it for a bounded size only. */
+  #lastData(record: SessionRecord): Uint8Array | null {
+    if (record.collectionBytes === 0) return record.data;
+    if (this.#assembledBytes + record.collectionBytes > limits.valueBytesMax) return null;
+    const data = nativeData(record, this.#ports.pages.read);
+    this.#assembledBytes += data?.length ?? 0;
+    return data;
   }
 }

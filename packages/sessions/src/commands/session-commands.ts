@@ -2,7 +2,7 @@
 
 import type { ExpireCommand, RequestOf, SystemAnswers } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryAfterTouch, expiryFrom, isLive, withTimes } from '../records/session-record.ts';
+import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, notFound } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
@@ -10,7 +10,8 @@ import { allChanged } from './field-revisions.ts';
 import { revise } from './session-changes.ts';
 import { makeRoom } from './user-commands.ts';
 
-export function runStore(context: Context, command: RequestOf<'store'>): Reply {
+/** @param collectionBytes if the data is the head of a collection, its size */
+export function runStore(context: Context, command: RequestOf<'store'>, collectionBytes = 0): Reply {
   const { state, changes } = context;
   const { timeMs } = context.times;
   const { id, ifRevision } = command;
@@ -34,6 +35,7 @@ export function runStore(context: Context, command: RequestOf<'store'>): Reply {
     shard: idHash % state.counters.shards,
     data,
     sizeBytes: data.length,
+    collectionBytes,
     createdAt,
     lastAccessedAt: Math.max(live?.lastAccessedAt ?? 0, timeMs),
     expiresAt: keepsLabels ? live.expiresAt : expiryFrom(timeMs, ttlMs, createdAt, lifetimeMs),
@@ -80,7 +82,7 @@ export function runExpire({ state, changes, times, endedBytesMax }: Context, com
     if (record === undefined || isLive(record, times.timeMs)) return 0;
     changes.remove(record);
     removed += 1;
-    return record.sizeBytes;
+    return logicalBytes(record);
   });
   state.expiredTotal += removed;
   const removedSinceLastCleanup = state.expiredTotal - state.expiredAtCleanup;

@@ -1,7 +1,8 @@
 import { type Guard, isSameValue, RequestError, type RequestOf, readFields, type TxnResult } from '@holdfast/protocol';
+import { requireNativeData } from '../collections/native-data.ts';
 import { hashId } from '../hash.ts';
 import { isLive } from '../records/session-record.ts';
-import type { Reply, SessionRecord } from '../types.ts';
+import type { Reply } from '../types.ts';
 import type { Context } from './context.ts';
 import { Draft } from './draft.ts';
 
@@ -24,7 +25,7 @@ export function runTxn(
   return { ok: true, operation: 'txn', answer: { succeeded, results } };
 }
 
-function holds({ changes, times }: Context, guard: Guard): boolean {
+function holds({ changes, pages, times }: Context, guard: Guard): boolean {
   const record = changes.get(guard.id, hashId(guard.id));
   const live = record !== undefined && isLive(record, times.timeMs) ? record : undefined;
   switch (guard.type) {
@@ -35,12 +36,12 @@ function holds({ changes, times }: Context, guard: Guard): boolean {
     case 'revision':
       return live?.revision === guard.revision;
     case 'field':
-      return live !== undefined && hasField(live, guard.field, guard.value);
+      return live !== undefined && hasField(requireNativeData(live, pages.read), guard.field, guard.value);
   }
 }
 
 /** Data without fields has no field of that value. */
-function hasField({ data }: SessionRecord, field: string, value: Uint8Array): boolean {
+function hasField(data: Uint8Array, field: string, value: Uint8Array): boolean {
   try {
     const place = readFields(data).get(field);
     return place !== undefined && isSameValue(data.subarray(place.valueStart, place.end), value);

@@ -2,7 +2,7 @@
 
 import { isInScope, type RequestOf, type UserLimit } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
-import { isLive } from '../records/session-record.ts';
+import { isLive, logicalBytes } from '../records/session-record.ts';
 import type { Roster } from '../records/user-rosters.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, refused } from './context.ts';
@@ -55,7 +55,7 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
     }
     changes.remove(record);
     deleted += 1;
-    return record.sizeBytes;
+    return logicalBytes(record);
   });
   return { ok: true, operation: 'delete-unchanged', answer: { deleted, changed, left } };
 }

@@ -1,39 +1,34 @@
 import { RequestError } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
-import type { Engine, EngineWrite } from '@holdfast/storage';
+import { closed } from '../blocks/block-io.ts';
 import type { ClientTable } from '../clients/client-table.ts';
 import type { EventLog } from '../events/event-log.ts';
-import { encodeState, type MachineState } from '../machine-state.ts';
-import type { RecordStore } from '../records/record-store.ts';
-import type { UserRosters } from '../records/user-rosters.ts';
+import type { MachineState } from '../machine-state.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
 import type { RestoreState } from '../restore/restore-state.ts';
-import type { Tombstones } from '../restore/tombstones.ts';
-import { stateKey } from './keys.ts';
+import type { CheckpointView, TableStore } from '../tables/table-store.ts';
 
 export interface FlusherPorts {
-  readonly engine: Engine;
+  readonly store: TableStore;
   readonly state: MachineState;
-  readonly records: RecordStore;
-  readonly rosters: UserRosters;
   readonly events: EventLog;
-  readonly tombstones: Tombstones;
   readonly staging: RestoreStaging;
   readonly clients: ClientTable;
-  readonly yieldTurn: () => Promise<void>;
-  /** In the middle of an entry, or after one that could not be applied: what is in memory belongs to no applied index. */
+  /** True during an entry and after one that failed: memory then corresponds to no applied index. */
   readonly isApplying: () => boolean;
 }
 
-/** Brings the engine up to what is applied, each time in one batch with the applied index. */
+/** Runs checkpoints and compaction steps one at a time. After a failure nothing more is written. */
 export class Flusher {
-  /** Whether the disk has room for a write: one that runs out of it ends the engine. */
-  hasRoom = () => true;
+  /** Whether the disk has room for the unflushed changes and `extraBytes`. Running out of space ends the engine. */
+  hasRoom: (extraBytes: number) => boolean = () => true;
   readonly #ports: FlusherPorts;
   #flushedIndex: LogIndex;
   #flushedProgress: string;
-  #flushing: Promise<void> | undefined;
-  #flushQueued: Promise<void> | undefined;
+  #last: Promise<unknown> = Promise.resolve();
+  #jobs = 0;
+  /** Queued jobs for which a running compaction step ends early. */
+  #urgentJobs = 0;
   #failure: { readonly error: unknown } | undefined;
   #isClosed = false;
 
@@ -43,102 +38,105 @@ export class Flusher {
     this.#flushedProgress = progressOf(ports.state.restore);
   }
 
-  /** Applied index of what is in the engine. */
+  /** The applied index of the last checkpoint. */
   get flushedIndex(): LogIndex {
     return this.#flushedIndex;
   }
 
+  get needsCompaction(): boolean {
+    const { store } = this.#ports;
+    if (this.#isClosed || this.#failure !== undefined) return false;
+    const sizeBytes = store.compactionBytes(store.dirtyBytes === 0);
+    return (sizeBytes > 0 && this.hasRoom(sizeBytes)) || (store.hasGarbage && this.hasRoom(0));
+  }
+
   /**
-   * Writes everything applied before the call. A write that fails is the last, as it is for the engine: the changes stay
-   * in memory, and the log has them.
-   * @throws what the engine threw; {RequestError} NOT_READY once closed, NO_SPACE when it is not even tried
+   * Writes everything applied before the call. If that fails, the changes stay readable and the log still has them.
+   * @throws what the engine threw; {RequestError} NOT_READY once closed, NO_SPACE if nothing was attempted
    */
-  flush(): Promise<void> {
-    if (this.#isClosed) return Promise.reject(closed());
-    if (this.#flushing === undefined) {
-      const done = this.#flushNow().finally(() => {
-        this.#flushing = undefined;
-      });
-      this.#flushing = done;
-      return done;
-    }
-    // One runs: all who come meanwhile share the next.
-    this.#flushQueued ??= this.#flushing
-      .catch(() => undefined)
-      .then(() => {
-        this.#flushQueued = undefined;
-        return this.flush();
-      });
-    return this.#flushQueued;
+  flush(compacts: boolean): Promise<void> {
+    return this.#enqueue(!compacts, async () => {
+      await this.#checkpoint();
+      if (compacts) await this.#compact(false);
+    });
   }
 
-  /** Calls `open` at a moment at which the engine holds the state of one index, and no part of a later one. */
-  async betweenWrites<Result>(open: () => Promise<Result>): Promise<Result> {
-    // The next may have begun then, but nothing of it shows in the same turn.
-    if (this.#flushing !== undefined) await this.#flushing.catch(() => undefined);
-    return open();
+  compact(): Promise<void> {
+    return this.#enqueue(false, () => this.#compact(this.#ports.store.dirtyBytes === 0));
   }
 
-  /** Ends all writing: the write that runs is waited for, whatever becomes of it. */
+  /** @param flushes first writes everything applied before the call */
+  openCheckpoint(flushes: boolean): Promise<CheckpointView | undefined> {
+    return this.#enqueue(flushes, async () => {
+      if (flushes) await this.#checkpoint();
+      return this.#ports.store.openCheckpoint();
+    });
+  }
+
+  /** Waits for the running job, whatever its outcome, and rejects all others. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#flushing?.catch(() => undefined);
+    await this.#last;
+    await this.#ports.store.io.close();
   }
 
-  async #flushNow(): Promise<void> {
-    const { engine, state, records, rosters, events, tombstones, staging, clients, yieldTurn } = this.#ports;
-    if (this.#failure !== undefined) throw this.#failure.error;
+  /** Starts the job synchronously if no other is running. */
+  #enqueue<Result>(isUrgent: boolean, job: () => Promise<Result>): Promise<Result> {
+    const run = async (): Promise<Result> => {
+      try {
+        if (this.#isClosed) throw closed();
+        if (this.#failure !== undefined) throw this.#failure.error;
+        return await job();
+      } finally {
+        this.#jobs -= 1;
+        if (isUrgent) this.#urgentJobs -= 1;
+      }
+    };
+    this.#jobs += 1;
+    if (isUrgent) this.#urgentJobs += 1;
+    const result = this.#jobs === 1 ? run() : this.#last.then(run);
+    this.#last = result.catch(() => {});
+    return result;
+  }
+
+  async #checkpoint(): Promise<void> {
+    const { store, state, events, staging, clients } = this.#ports;
     if (this.#ports.isApplying()) throw new Error('a flush in the middle of an entry');
     const { appliedIndex } = state;
     const progress = progressOf(state.restore);
-    // What the expiry index tells is put right without an entry.
-    const isUnchanged =
-      appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !records.hasChanges;
-    if (isUnchanged && engine.get(stateKey()) !== undefined) return;
-    if (!this.hasRoom()) throw noRoom();
-    // Up to the first await nothing is applied, so all of it belongs to one applied index.
-    const stateWrite = { type: 'put', key: stateKey(), value: encodeState(state) } as const;
-    const writes = [
-      records.beginWrite(),
-      rosters.beginWrite(),
-      events.beginWrite(),
-      tombstones.beginWrite(),
-      staging.beginWrite(),
-      clients.beginWrite(),
-      [stateWrite],
-    ];
+    if (appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !store.hasChanges) return;
+    if (!this.hasRoom(0)) throw noRoom();
+    // All parts are frozen in this turn, so they belong to one applied index.
+    await this.#orFail(store.checkpoint(state, [events.beginWrite(), staging.beginWrite(), clients.beginWrite()]));
+    staging.endWrite();
+    clients.endWrite();
+    this.#flushedIndex = appliedIndex;
+    this.#flushedProgress = progress;
+  }
+
+  async #compact(isIdle: boolean): Promise<void> {
+    const { store } = this.#ports;
+    if (!this.hasRoom(0)) return;
+    const fits = this.hasRoom(store.compactionBytes(isIdle));
+    await this.#orFail(store.compact(isIdle, () => !fits || this.#isClosed || this.#urgentJobs > 0));
+  }
+
+  async #orFail(write: Promise<void>): Promise<void> {
     try {
-      await engine.write(oneAfterAnother(writes));
+      await write;
     } catch (error) {
       this.#failure = { error };
       throw error;
     }
-    staging.endWrite();
-    clients.endWrite();
-    await rosters.endWrite(yieldTurn);
-    await records.endWrite(yieldTurn);
-    this.#flushedIndex = appliedIndex;
-    this.#flushedProgress = progress;
-    await tombstones.endWrite(state.logTimeMs, yieldTurn);
   }
 }
 
-/** A restore moves on without an entry. */
+/** A restore makes progress without log entries. */
 function progressOf(restore: RestoreState | null): string {
   return restore === null ? '' : `${restore.phase} ${restore.moved}`;
-}
-
-/** What is asked of a machine whose engine another one has taken over. */
-export function closed(): RequestError {
-  return new RequestError({ code: 'NOT_READY', problem: 'this node is installing a snapshot' });
 }
 
 function noRoom(): RequestError {
   const problem = 'this node does not have enough disk space to flush its state for a snapshot';
   return new RequestError({ code: 'NO_SPACE', problem });
-}
-
-/** Drawn as they are written: all at once would take their memory again. */
-function* oneAfterAnother(parts: readonly Iterable<EngineWrite>[]): Generator<EngineWrite> {
-  for (const part of parts) yield* part;
 }

@@ -1,4 +1,5 @@
 /** What the engine has of events: pages, since one record for each would cost as much again as the sessions do. */
+
 import {
   decodeArray,
   decodeMetadata,
@@ -8,9 +9,9 @@ import {
   Fields,
   type SessionEvent,
 } from '@holdfast/protocol';
-import type { Engine, EngineSnapshot } from '@holdfast/storage';
-import { eventHeadsKey, eventKinds, eventRange } from '../engine/keys.ts';
-import { readSlices } from '../scans/range-reader.ts';
+import { eventHeadsKey, eventKinds, rangeOf } from '../engine/keys.ts';
+import type { Pacer } from '../pacer.ts';
+import type { TableView } from '../tables/table-view.ts';
 
 /** What an engine holds of the event log. */
 export interface LoadedEvents {
@@ -58,25 +59,21 @@ function readPlace(fields: Fields): EventPlace {
 }
 
 /** Undefined for an engine that came from a snapshot: the log begins anew. */
-export async function loadEvents(engine: Engine): Promise<LoadedEvents | undefined> {
-  const heads = engine.get(eventHeadsKey());
+export async function loadEvents(system: TableView, pacer: Pacer): Promise<LoadedEvents | undefined> {
+  const heads = system.get(eventHeadsKey())?.value;
   if (heads === undefined) return undefined;
   const fields = new Fields(decodeArray(heads, 'the event log'), 'the event log');
   const keptFrom = [readPlace(fields), readPlace(fields)] as const;
-  const view = engine.snapshot();
-  try {
-    const changes = await loadPages(view, eventKinds.change);
-    const touches = await loadPages(view, eventKinds.touch);
-    return { keptFrom, changes, touches };
-  } finally {
-    await view.release();
-  }
+  const changes = await loadPages(system, eventKinds.change, pacer);
+  return { keptFrom, changes, touches: await loadPages(system, eventKinds.touch, pacer) };
 }
 
-async function loadPages(view: EngineSnapshot, kind: number): Promise<StoredPage[]> {
+async function loadPages(system: TableView, kind: number, pacer: Pacer): Promise<StoredPage[]> {
   const pages: StoredPage[] = [];
-  for await (const pairs of readSlices(view, eventRange(kind))) {
-    for (const { key, value } of pairs) pages.push({ key, events: decodeEvents(value) });
-  }
+  const slices = system.scan(rangeOf(kind), pacer, ({ key, value }) => ({
+    key: key.slice(),
+    events: decodeEvents(value),
+  }));
+  for await (const slice of slices) pages.push(...slice);
   return pages;
 }

@@ -1,5 +1,6 @@
 import { type EventFilter, type EventPlace, isBefore, placeAfter, type SessionEvent } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
+import { firstWhere } from '../binary-search.ts';
 import { eventKey } from '../engine/keys.ts';
 import { dataBytesOf, matcherOf, sizeOf } from './event-bytes.ts';
 import type { StoredPage } from './event-codec.ts';
@@ -165,15 +166,4 @@ export class EventRing {
     });
     return Math.max(0, behind - 1);
   }
-}
-
-/** The first number from `low` on of which something is true, as it is of all behind it; `high` when there is none. */
-function firstWhere(low: number, high: number, isWanted: (at: number) => boolean): number {
-  let [from, to] = [low, high];
-  while (from < to) {
-    const middle = (from + to) >>> 1;
-    if (isWanted(middle)) to = middle;
-    else from = middle + 1;
-  }
-  return from;
 }

@@ -27,6 +27,10 @@ export class RecentChanges {
     this.#removed = new Map();
   }
 
+  noteRemovalOfAll(revision: number): void {
+    this.#forgottenRevision = revision;
+  }
+
   /** An upper bound for the last revision of a session that no longer exists. */
   lastRevisionOf(id: string): number {
     const key = hashId(id) | 0;

@@ -1,68 +1,74 @@
+import { invariant } from '../invariant.ts';
+import type { Pacer } from '../pacer.ts';
 import { Entries, marks, type View } from './entries.ts';
+import { ExpiryBounds } from './expiry-bounds.ts';
 import type { Place } from './heap.ts';
-import { inKeyOrder } from './key-order.ts';
 import { PlaceList } from './place-list.ts';
 
-const placesPerSlice = 1_024;
-
-/** Changes as of one moment. */
+/** The changed entries at one point in time. */
 export interface ChangesView {
-  /** By list. Some places are 0. */
-  readonly lists: readonly (readonly Uint32Array[])[];
+  /** By partition. A place of 0 is a gap. */
+  readonly lists: readonly (readonly Uint32Array[] | undefined)[];
   readonly view: View;
 }
 
+class ChangeList extends PlaceList {
+  readonly bounds = new ExpiryBounds();
+}
+
+/** By partition. A list is created by its first change. */
+type ChangeLists = (ChangeList | undefined)[];
+
 /**
- * Entries, and which of them the engine does not have, in lists by hash. While one generation of changes is being
- * written, the next one gathers; an entry that is changed again meanwhile moves on to that.
+ * Tracks the entries that changed since the last checkpoint. While one generation of changes is written, the next one
+ * accumulates. An entry that changes again in that time moves to the new generation.
  */
 export class Changes {
   readonly entries: Entries;
-  #fresh: readonly PlaceList[];
-  /** What is being written, and was not changed since. */
-  #writing: readonly PlaceList[] | undefined;
-  #freshCount = 0;
+  readonly #partitions: number;
+  #fresh: ChangeLists = [];
+  /** Entries that are being written and have not changed since. */
+  #writing: ChangeLists | undefined;
   #freshBytes = 0;
   #writingBytes = 0;
-  /** Of all that was set apart, as long as it is drawn: what changes meanwhile is there twice. */
-  #drawnBytes: number | undefined;
-  /** Of the fresh ones; the mark of their generation. */
+  /** The whole generation that is being written, including versions that were replaced since. */
+  #frozenBytes = 0;
+  /** The generation mark of fresh entries. */
   #isOdd = false;
 
-  /**
-   * @param memoryBytes beyond it, entries that the engine has are let go
-   * @param lists how many: an entry stands in the one of its hash modulo that
-   */
-  constructor(memoryBytes: number, lists: number) {
+  /** @param memoryBytes above this, unchanged entries are evicted */
+  constructor(memoryBytes: number, partitions: number) {
     this.entries = new Entries({
       memoryBytes,
       changedBytes: () => this.#freshBytes + this.#writingBytes,
       onMoved: (from, to) => this.#moved(from, to),
     });
-    this.#fresh = emptyLists(lists);
+    this.#partitions = partitions;
   }
 
-  /** Memory that they take. */
   get sizeBytes(): number {
-    return this.#freshBytes + (this.#drawnBytes ?? this.#writingBytes);
+    return this.#freshBytes + this.#frozenBytes;
   }
 
-  /** Fresh ones. */
-  get count(): number {
-    return this.#freshCount;
+  get isWriting(): boolean {
+    return this.#writing !== undefined;
   }
 
-  /** It was changed since the last write began. */
+  /** The lists of both generations. They keep changing. */
+  get lists(): readonly ChangeList[] {
+    return [...(this.#writing ?? []), ...this.#fresh].filter((list) => list !== undefined);
+  }
+
+  /** Whether the entry changed after the last checkpoint began. */
   isFresh(place: Place): boolean {
     return this.entries.hasMark(place, marks.changed) && this.entries.hasMark(place, marks.generation) === this.#isOdd;
   }
 
   add(place: Place): void {
     this.#note(place, this.#listOf(place).push(place));
-    this.#freshCount += 1;
   }
 
-  /** Puts a changed entry in the place of another with the same key. */
+  /** Replaces an entry by a changed one with the same key. */
   replace(place: Place, by: Place): void {
     const { entries } = this;
     const position = entries.positionOf(place);
@@ -77,99 +83,52 @@ export class Changes {
     this.add(by);
   }
 
-  /** @param place a fresh one of which the engine need not know */
-  drop(place: Place): void {
-    this.#listOf(place).set(this.entries.positionOf(place), 0);
-    this.#freshBytes -= this.entries.sizeOf(place);
-    this.#freshCount -= 1;
+  /** @param place a fresh entry */
+  noteExpiry(place: Place, expiresAt: number): void {
+    this.#listOf(place).bounds.note(this.entries.positionOf(place), expiresAt);
   }
 
-  /** All as they are now, those that are being written too, until the view is closed. */
+  /** Freezes both generations until the view is closed. */
   open(): ChangesView {
-    const lists = this.#fresh.map((list, i) => {
-      const writing = this.#writing?.[i];
-      return writing === undefined ? [list.copy()] : [writing.copy(), list.copy()];
-    });
+    const lists: Uint32Array[][] = [];
+    for (const generation of [this.#writing ?? [], this.#fresh]) {
+      for (const [partition, list] of generation.entries()) {
+        if (list !== undefined) lists[partition] = [...(lists[partition] ?? []), list.copy()];
+      }
+    }
     return { lists, view: this.entries.openView() };
   }
 
-  /** The same, in slices. */
-  async *slices(yieldTurn: () => Promise<void>): AsyncGenerator<readonly Place[]> {
-    const entries = this.entries;
-    const { lists, view } = this.open();
-    try {
-      let slice: Place[] = [];
-      let lookedAt = 0;
-      for (const places of lists.flat()) {
-        for (const place of places) {
-          if (place !== 0) slice.push(place);
-          lookedAt += 1;
-          if (lookedAt % placesPerSlice !== 0) continue;
-          yield slice;
-          slice = [];
-          await yieldTurn();
-        }
-      }
-      yield slice;
-    } finally {
-      entries.closeView(view);
-    }
-  }
-
-  /** Hashes of the keys that the engine does not have, in slices. */
-  async *hashes(yieldTurn: () => Promise<void>): AsyncGenerator<readonly number[]> {
-    for await (const places of this.slices(yieldTurn)) yield places.map((place) => this.entries.hashOf(place));
-  }
-
-  get isWriting(): boolean {
-    return this.#writing !== undefined;
-  }
-
-  /**
-   * Sets the fresh ones apart, to be written.
-   * @param writesOf gets them list by list, in the order of their keys. They stay as they are now until it has ended
-   */
-  begin<Write>(writesOf: (runs: Iterable<Uint32Array>) => Iterable<Write>): Iterable<Write> {
-    if (this.#writing !== undefined) throw new Error('the last changes are still being written');
-    const { entries } = this;
-    const { lists, view } = this.open();
+  /** Freezes the fresh entries for a checkpoint and starts a new generation. */
+  begin(): ChangesView {
+    invariant(this.#writing === undefined, 'one checkpoint runs at a time');
+    const frozen = this.open();
     this.#writing = this.#fresh;
     this.#writingBytes = this.#freshBytes;
-    this.#drawnBytes = this.#freshBytes;
-    this.#fresh = emptyLists(lists.length);
-    this.#freshCount = 0;
+    this.#frozenBytes = this.#freshBytes;
+    this.#fresh = [];
     this.#freshBytes = 0;
     this.#isOdd = !this.#isOdd;
-    function* runs(): Generator<Uint32Array> {
-      for (const places of lists.flat()) yield* inKeyOrder(entries, places);
-    }
-    return this.#draw(writesOf(runs()), view);
+    return frozen;
   }
 
-  /** Lets go at its end. The engine takes much longer, and needs none of these places. */
-  *#draw<Write>(writes: Iterable<Write>, view: View): Generator<Write> {
-    yield* writes;
-    this.entries.closeView(view);
-    this.#drawnBytes = undefined;
-  }
-
-  /** The engine has what was set apart. @param onWritten told of each that was not changed since */
-  async end(yieldTurn: () => Promise<void>, onWritten: (place: Place) => void = () => {}): Promise<void> {
+  /** Marks the written entries as unchanged, which allows their eviction. */
+  async end({ view }: ChangesView, pacer: Pacer): Promise<void> {
     const { entries } = this;
-    let settled = 0;
+    entries.closeView(view);
     for (const places of this.#writing ?? []) {
-      for (let i = 0; i < places.length; i += 1) {
+      for (let i = 0; places !== undefined && i < places.length; i += 1) {
         const place = places.at(i);
         if (place === 0) continue;
-        onWritten(place);
         this.#leaveWrite(place);
         entries.mark(place, marks.changed, false);
-        if (entries.hasMark(place, marks.gone)) entries.remove(place);
-        settled += 1;
-        if (settled % placesPerSlice === 0) await yieldTurn();
+        if (entries.hasMark(place, marks.gone) || entries.memoryBytes === 0) entries.remove(place);
+        if (pacer.spend(0.25)) await pacer.pause();
       }
     }
+    invariant(this.#writingBytes === 0, 'a checkpoint covers its whole generation');
     this.#writing = undefined;
+    this.#frozenBytes = 0;
   }
 
   #leaveWrite(place: Place): void {
@@ -177,15 +136,16 @@ export class Changes {
     this.#writingBytes -= this.entries.sizeOf(place);
   }
 
-  /** The same entry lies elsewhere. */
   #moved(from: Place, to: Place): void {
     if (!this.entries.hasMark(to, marks.changed)) return;
-    const lists = this.isFresh(to) ? this.#fresh : this.#writing;
-    if (lists !== undefined) this.#listOf(to, lists).set(this.entries.positionOf(from), to);
+    this.#listOf(to, this.isFresh(to) ? this.#fresh : this.#writing).set(this.entries.positionOf(from), to);
   }
 
-  #listOf(place: Place, lists = this.#fresh): PlaceList {
-    return lists[this.entries.hashOf(place) % lists.length] as PlaceList;
+  #listOf(place: Place, lists = this.#fresh): ChangeList {
+    const partition = this.entries.hashOf(place) % this.#partitions;
+    while (lists.length <= partition) lists.push(undefined);
+    lists[partition] ??= new ChangeList();
+    return lists[partition];
   }
 
   #note(place: Place, position: number): void {
@@ -195,8 +155,4 @@ export class Changes {
     entries.mark(place, marks.generation, this.#isOdd);
     this.#freshBytes += entries.sizeOf(place);
   }
-}
-
-function emptyLists(count: number): PlaceList[] {
-  return Array.from({ length: count }, () => new PlaceList());
 }

@@ -4,7 +4,8 @@
  * the value, u16 bytes of the key, u8 marks, u8 zero, key, value. The moment is that of its birth; once it is retired, that
  * of its retirement, below zero; and 0 in a free slot.
  */
-import { shortTextMax } from '../bytes.ts';
+import { invariant } from '../invariant.ts';
+import { copyBytes } from './byte-buffer.ts';
 import { Heap, type Place, type Slab } from './heap.ts';
 import { PlaceList } from './place-list.ts';
 import { PlaceTable } from './place-table.ts';
@@ -23,8 +24,12 @@ export const marks = {
   used: 4,
   /** Its key is in the engine, and is to be deleted there. */
   gone: 8,
-  /** It is in no table: somebody else knows its place. */
-  loose: 16,
+  /** Changed entries only: the runs are known to hold an older row with this key. */
+  stored: 16,
+  /** The same for the overflow of that row. */
+  storedOverflow: 32,
+  /** The stored overflow is still current and need not be written. */
+  sameOverflow: 64,
 } as const;
 
 /** Moments are numbered by the views that were opened; 0 is none. So many may come that 32 bits do not hold them. */
@@ -54,6 +59,7 @@ export interface EntriesOptions {
 }
 
 export class Entries {
+  memoryBytes: number;
   readonly #options: EntriesOptions;
   readonly #heap = new Heap();
   readonly #table = new PlaceTable((place) => this.#hasWantedKey(place));
@@ -77,6 +83,7 @@ export class Entries {
 
   constructor(options: EntriesOptions) {
     this.#options = options;
+    this.memoryBytes = options.memoryBytes;
   }
 
   /** Memory that entries take. */
@@ -135,7 +142,8 @@ export class Entries {
   }
 
   /** An entry that is in no table yet; the caller writes its value. */
-  make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number): Place {
+  make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Place {
+    invariant(keyBytes <= 0xffff, 'a key length fits into 16 bits');
     const place = this.#heap.allocate(headBytes + keyBytes + valueBytes);
     const { bytes, view } = this.#heap.slabOf(place);
     const start = this.#heap.offsetOf(place);
@@ -146,9 +154,23 @@ export class Entries {
     view.setUint16(start + at.marks, marks.used << 8);
     this.#made += 1;
     this.#currentBytes += this.sizeOf(place);
-    if (keyBytes > shortTextMax) bytes.set(key.subarray(0, keyBytes), start + headBytes);
-    else for (let i = 0; i < keyBytes; i += 1) bytes[start + headBytes + i] = key[i] as number;
+    copyBytes(key, keyFrom, keyFrom + keyBytes, bytes, start + headBytes);
     return place;
+  }
+
+  /** Changes the length of a value in place. False if its slot would be too small or mostly empty. */
+  resize(place: Place, valueBytes: number): boolean {
+    if (valueBytes === this.valueBytesOf(place)) return true;
+    const { view, slotBytes } = this.#heap.slabOf(place);
+    const sizeBytes = headBytes + this.keyBytesOf(place) + valueBytes;
+    if (sizeBytes > slotBytes || 2 * sizeBytes < slotBytes) return false;
+    view.setUint32(this.#heap.offsetOf(place) + at.valueBytes, valueBytes);
+    return true;
+  }
+
+  /** The entry with this hash, or 0 unless there is exactly one. */
+  only(hash: number): Place {
+    return this.#table.only(hash);
   }
 
   add(place: Place): void {
@@ -163,16 +185,17 @@ export class Entries {
   /** Puts an entry in the place of another with the same key. */
   replace(place: Place, by: Place): void {
     this.#table.replace(this.hashOf(place), place, by);
-    this.retire(place);
+    this.#retire(place);
   }
 
   remove(place: Place): void {
     this.#table.remove(this.hashOf(place), place);
-    this.retire(place);
+    this.#retire(place);
   }
 
   /** Nobody finds it any more. It stays as it is until the end of the turn, and for views that may see it. */
-  retire(place: Place): void {
+  #retire(place: Place): void {
+    invariant(this.isCurrent(place), 'an entry is retired once');
     this.#currentBytes -= this.sizeOf(place);
     if (this.isSeen(place)) this.#seen.push(place);
     else this.#passing.push(place);
@@ -182,7 +205,11 @@ export class Entries {
   /** An open view sees it, so it must not be changed in place. */
   isSeen(place: Place): boolean {
     const youngest = this.#views.at(-1);
-    return youngest !== undefined && this.#momentOf(place) < youngest.at;
+    return youngest !== undefined && this.isSeenBy(youngest, place);
+  }
+
+  isSeenBy(view: View, place: Place): boolean {
+    return this.#momentOf(place) < view.at;
   }
 
   /** What is there now stays readable until `closeView`. */
@@ -214,8 +241,12 @@ export class Entries {
     this.#heap.slabOf(place).view.setUint32(this.#heap.offsetOf(place) + at.position, position);
   }
 
+  marksOf(place: Place): number {
+    return this.#heap.slabOf(place).view.getUint8(this.#heap.offsetOf(place) + at.marks);
+  }
+
   hasMark(place: Place, mark: number): boolean {
-    return (this.#heap.slabOf(place).view.getUint8(this.#heap.offsetOf(place) + at.marks) & mark) !== 0;
+    return (this.marksOf(place) & mark) !== 0;
   }
 
   mark(place: Place, mark: number, isSet = true): void {
@@ -288,6 +319,7 @@ export class Entries {
    * back, lets go what is too much, and moves what keeps slabs from being given back. A bounded piece of work.
    */
   tidy(): void {
+    if (this.#heap.usedBytes === 0) return;
     this.#giveBack(freedPerTurn + stepsPerPlace * this.#made);
     if (this.#isFull() && this.#currentBytes > this.#options.changedBytes()) {
       const steps = clockStepsPerTurn + stepsPerPlace * this.#made;
@@ -317,7 +349,7 @@ export class Entries {
 
   /** What was given up does not count: it goes by itself, once nobody reads it. */
   #isFull(): boolean {
-    return this.#currentBytes > this.#options.memoryBytes;
+    return this.#currentBytes > this.memoryBytes;
   }
 
   #letGo(place: Place): void {
@@ -326,12 +358,12 @@ export class Entries {
     else this.remove(place);
   }
 
-  /** Slots that are free, or will be soon, and what is in no table stay where they are. */
+  /** Moves a current entry out of a slab that is being emptied. */
   #move(from: Place): void {
     if (!this.#heap.isClosing(from)) return;
-    if (!this.isCurrent(from) || this.hasMark(from, marks.loose)) return;
+    if (!this.isCurrent(from)) return;
     const size = headBytes + this.keyBytesOf(from) + this.valueBytesOf(from);
-    const to = this.#heap.allocate(size);
+    const to = this.#heap.allocate(this.sizeOf(from));
     const start = this.#heap.offsetOf(from);
     const target = this.#heap.slabOf(to);
     target.bytes.set(this.#heap.slabOf(from).bytes.subarray(start, start + size), this.#heap.offsetOf(to));
@@ -341,6 +373,7 @@ export class Entries {
   }
 
   #free(place: Place): void {
+    invariant(this.#momentOf(place) < 0, 'only a retired entry is freed, and only once');
     this.#setMoment(place, 0);
     this.#heap.free(place);
   }

@@ -4,6 +4,7 @@
  */
 
 import { viewOf } from '../bytes.ts';
+import { invariant } from '../invariant.ts';
 import { SlabBuffers, slabBytesMax } from './slab-buffers.ts';
 
 /** Where a piece lies: its slab and its slot there. 0 is no place. */
@@ -82,12 +83,13 @@ export class Heap {
   /** A place for a piece. What its bytes are is left to chance. */
   allocate(sizeBytes: number): Place {
     const isShared = sizeBytes <= sharedBytesMax;
-    const slotBytes = isShared ? slotBytesFor(sizeBytes) : sizeBytes;
+    const slotBytes = slotBytesFor(sizeBytes);
     const number = isShared ? this.#slabWithRoom(slotBytes) : this.#addSlab(slotBytes, 1);
     const slab = this.#slabs[number] as OwnedSlab;
     let slot = slab.firstFree;
     if (slot === none) slot = slab.untouched++;
     else slab.firstFree = slab.view.getInt32(slot * slotBytes);
+    invariant(slot >= 0 && slot < slab.slots, 'an allocated slot lies within its slab');
     slab.used += 1;
     this.#usedBytes += slotBytes;
     return number * (slotMask + 1) + slot;
@@ -95,7 +97,12 @@ export class Heap {
 
   free(place: Place): void {
     const number = place >>> slotBits;
-    const slab = this.#slabs[number] as OwnedSlab;
+    const slab = this.#slabs[number];
+    const slot = place & slotMask;
+    invariant(
+      slab !== undefined && slab.used > 0 && slot < slab.untouched && slot !== slab.firstFree,
+      'a freed slot is in use',
+    );
     const { slotBytes, slots } = slab;
     this.#usedBytes -= slotBytes;
     slab.used -= 1;
@@ -105,7 +112,6 @@ export class Heap {
       this.#dropSlab(number, slab, open);
       return;
     }
-    const slot = place & slotMask;
     slab.view.setInt32(slot * slotBytes, slab.firstFree);
     slab.firstFree = slot;
     if (slab.isOpen || slab.isClosing) return;
@@ -190,6 +196,7 @@ export class Heap {
       isClosing: false,
     };
     const number = this.#freeNumbers.pop() ?? this.#slabs.length;
+    invariant(number < 2 ** (32 - slotBits), 'a place fits into 32 bits');
     this.#slabs[number] = slab;
     this.#heldBytes += bytes.length;
     return number;

@@ -1,3 +1,4 @@
+import { invariant } from '../invariant.ts';
 import type { Place } from './heap.ts';
 
 const placesMin = 32;
@@ -33,6 +34,7 @@ export class PlaceList {
   }
 
   set(position: number, place: Place): void {
+    invariant(position < this.#length, 'a position lies within its list');
     this.#places[position] = place;
   }
 

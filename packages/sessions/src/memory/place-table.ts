@@ -14,6 +14,7 @@ interface Segment {
 
 /** Finds places by the hash of what lies there. */
 export class PlaceTable {
+  size = 0;
   readonly #isWanted: (place: Place) => boolean;
   readonly #segments: (Segment | undefined)[] = [];
 
@@ -27,11 +28,24 @@ export class PlaceTable {
     const slots = this.#segments[hash >>> segmentShift]?.slots;
     if (slots === undefined) return 0;
     const mask = slots.length - 1;
-    for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
+    for (let at = homeOf(hash) & mask; ; at = (at + 2) & mask) {
       const place = slots[at + 1] as number;
       if (place === 0) return 0;
       if (slots[at] === hash && this.#isWanted(place)) return place;
     }
+  }
+
+  /** The place with this hash, or 0 unless there is exactly one. */
+  only(hash: number): Place {
+    const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
+    const mask = slots.length - 1;
+    let found = 0;
+    for (let at = homeOf(hash) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
+      if (slots[at] !== hash) continue;
+      if (found !== 0) return 0;
+      found = slots[at + 1] as number;
+    }
+    return found;
   }
 
   /** Puts in the place of each hash the first place that has it, or 0. See `Entries.prefetch`. */
@@ -40,12 +54,12 @@ export class PlaceTable {
     for (let i = 0; i < hashes.length; i += 1) {
       const hash = hashes[i] as number;
       const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
-      sum |= slots[((hash << 1) & (slots.length - 1)) + 1] as number;
+      sum |= slots[(homeOf(hash) & (slots.length - 1)) + 1] as number;
     }
     for (let i = 0; i < hashes.length; i += 1) {
       const hash = hashes[i] as number;
       const slots = sum === 0 ? noSlots : (this.#segments[hash >>> segmentShift]?.slots ?? noSlots);
-      let at = (hash << 1) & (slots.length - 1);
+      let at = homeOf(hash) & (slots.length - 1);
       while (slots[at + 1] !== 0 && slots[at] !== hash) at = (at + 2) & (slots.length - 1);
       hashes[i] = slots[at + 1] as number;
     }
@@ -53,6 +67,7 @@ export class PlaceTable {
 
   add(hash: number, place: Place): void {
     const segment = this.#segmentOf(hash);
+    this.size += 1;
     segment.count += 1;
     if (segment.count * 8 > segment.slots.length * 3) grow(segment);
     insert(segment.slots, hash, place);
@@ -67,11 +82,12 @@ export class PlaceTable {
     const segment = this.#segmentOf(hash);
     const { slots } = segment;
     const mask = slots.length - 1;
+    this.size -= 1;
     segment.count -= 1;
     // Those behind move up, unless they stand where their hash wants them: no search ends too early.
     let hole = this.#slotOf(slots, hash, place);
     for (let at = (hole + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
-      const wanted = ((slots[at] as number) << 1) & mask;
+      const wanted = homeOf(slots[at] as number) & mask;
       if (((at - wanted) & mask) < ((at - hole) & mask)) continue;
       slots[hole] = slots[at] as number;
       slots[hole + 1] = slots[at + 1] as number;
@@ -109,7 +125,7 @@ export class PlaceTable {
 
   #slotOf(slots: Uint32Array, hash: number, place: Place): number {
     const mask = slots.length - 1;
-    let at = (hash << 1) & mask;
+    let at = homeOf(hash) & mask;
     while (slots[at + 1] !== place) {
       if (slots[at + 1] === 0) throw new Error(`place ${place} is not in the table`);
       at = (at + 2) & mask;
@@ -118,9 +134,14 @@ export class PlaceTable {
   }
 }
 
+/** The hash is mixed again: keys often arrive by shard, and the hashes of a shard share their low bits. */
+function homeOf(hash: number): number {
+  return (Math.imul(hash, 0x9e3779b1) >>> 12) << 1;
+}
+
 function insert(slots: Uint32Array, hash: number, place: Place): void {
   const mask = slots.length - 1;
-  let at = (hash << 1) & mask;
+  let at = homeOf(hash) & mask;
   while (slots[at + 1] !== 0) at = (at + 2) & mask;
   slots[at] = hash;
   slots[at + 1] = place;

@@ -2,15 +2,15 @@
  * Sessions as bytes, in the engine and in snapshots. A value is: u8 format, u8 flags, u8 tag count, u8 zero, f64
  * created, accessed, expires, ttl, access count, created revision, revision, fields revision, lifetime (absent ones 0,
  * told by flags), u32 data size, u32 data hash, u16 user length, u16 fields, user, for each tag u8 length and tag, for
- * each field u16 length, name and f64 revision, then the data unless it is kept apart.
+ * each field u16 length, name and f64 revision, u32 collection size if flagged, then the data unless it is kept apart.
  */
 import { RequestError, setText } from '@holdfast/protocol';
 import { textOf, utf8Length, viewOf } from '../bytes.ts';
 import { type HashBytes, hashFields, hashId, hashLabels } from '../hash.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
-const recordFormat = 1;
-export const headFlags = { expires: 1, ttl: 2, user: 4, apart: 8, lifetime: 16 } as const;
+export const recordFormat = 1;
+export const headFlags = { expires: 1, ttl: 2, user: 4, apart: 8, lifetime: 16, collection: 32 } as const;
 /** Where the head holds what. User, tags and fields follow in this order. */
 export const headAt = {
   flags: 1,
@@ -63,11 +63,11 @@ export function encodeSession(record: SessionRecord): Uint8Array {
 }
 
 /** What a session takes without its data. */
-export function headBytesOf({ user, tags, fields }: SessionRecord): number {
+export function headBytesOf({ user, tags, fields, collectionBytes }: SessionRecord): number {
   let total = labelsAt + (user === null ? 0 : utf8Length(user));
   for (const tag of tags) total += 1 + utf8Length(tag);
   for (const { field } of fields) total += 10 + utf8Length(field);
-  return total;
+  return collectionBytes > 0 ? total + 4 : total;
 }
 
 /** @param start where there is room for `headBytesOf` */
@@ -80,6 +80,7 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
       (ttlMs === null ? 0 : headFlags.ttl) |
       (user === null ? 0 : headFlags.user) |
       (isApart(record) ? headFlags.apart : 0) |
+      (record.collectionBytes > 0 ? headFlags.collection : 0) |
       (lifetimeMs === null ? 0 : headFlags.lifetime),
   );
   view.setUint16(start + headAt.tags, tags.length << 8);
@@ -110,6 +111,7 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
     view.setFloat64(at, revision);
     at += 8;
   }
+  if (record.collectionBytes > 0) view.setUint32(at, record.collectionBytes);
 }
 
 /** The tags of a head that is known to be sound. */
@@ -178,6 +180,7 @@ export function decodeSession(id: string, shards: number, bytes: Uint8Array): De
       const field = textOf(read(viewOf(read(2)).getUint16(0)));
       fields.push({ field, revision: viewOf(read(8)).getFloat64(0) });
     }
+    const collectionBytes = (set & headFlags.collection) === 0 ? 0 : viewOf(read(4)).getUint32(0);
     const data = (set & headFlags.apart) === 0 ? read(sizeBytes) : undefined;
     if (at !== bytes.length) throw damaged();
     const idHash = hashId(id);
@@ -185,6 +188,7 @@ export function decodeSession(id: string, shards: number, bytes: Uint8Array): De
       id,
       shard: idHash % shards,
       sizeBytes,
+      collectionBytes,
       createdAt: view.getFloat64(headAt.createdAt),
       lastAccessedAt: view.getFloat64(headAt.lastAccessedAt),
       expiresAt: (set & headFlags.expires) === 0 ? null : view.getFloat64(headAt.expiresAt),

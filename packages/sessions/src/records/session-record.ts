@@ -27,6 +27,11 @@ export function expiryAfterTouch(record: SessionRecord, ttlMs: number | null, ti
   return sliding === null ? record.expiresAt : expiryFrom(timeMs, sliding, record.createdAt, record.lifetimeMs);
 }
 
+/** The size that clients see: for a collection, that of all its members. */
+export function logicalBytes(record: Pick<SessionHead, 'sizeBytes' | 'collectionBytes'>): number {
+  return record.collectionBytes || record.sizeBytes;
+}
+
 /** What a caller is told of a session. */
 export function metadataOf(record: SessionHead): SessionMetadata {
   return {
@@ -35,7 +40,7 @@ export function metadataOf(record: SessionHead): SessionMetadata {
     expiresAt: record.expiresAt,
     ttlMs: record.ttlMs,
     lifetimeMs: record.lifetimeMs,
-    sizeBytes: record.sizeBytes,
+    sizeBytes: logicalBytes(record),
     accessCount: record.accessCount,
     revision: record.revision,
     user: record.user,
@@ -51,16 +56,24 @@ export function withTimes(
   ttlMs: number | null,
   revision: number,
 ): SessionRecord {
-  return { ...plain(record), lastAccessedAt, expiresAt, ttlMs, revision };
+  const touched = plain(record);
+  touched.lastAccessedAt = lastAccessedAt;
+  touched.expiresAt = expiresAt;
+  touched.ttlMs = ttlMs;
+  touched.revision = revision;
+  return touched;
 }
 
-/** The fields of a session as properties of an object, to be spread: one that lies in memory as bytes has getters. */
-export function plain(record: SessionRecord): SessionRecord {
+export type WritableRecord = { -readonly [Field in keyof SessionRecord]: SessionRecord[Field] };
+
+/** A copy with data properties instead of getters. Assigning to it is much cheaper than spreading it. */
+export function plain(record: SessionRecord): WritableRecord {
   return {
     id: record.id,
     shard: record.shard,
     data: record.data,
     sizeBytes: record.sizeBytes,
+    collectionBytes: record.collectionBytes,
     createdAt: record.createdAt,
     lastAccessedAt: record.lastAccessedAt,
     expiresAt: record.expiresAt,

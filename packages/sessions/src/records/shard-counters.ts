@@ -1,5 +1,7 @@
 /** Per shard: how many sessions, how many bytes, and a running hash that does not depend on their order. */
+
 import type { Answers } from '@holdfast/protocol';
+import { isHiddenId } from '../bytes.ts';
 import { finish, foldNumber as fold, mix } from '../hash.ts';
 import type { SessionHead } from './record-codec.ts';
 
@@ -15,6 +17,8 @@ export class ShardCounters {
   readonly #lane2: Uint32Array;
   /** Called for every record that is added (1) or removed (-1). */
   onChange: ((record: SessionHead, sign: 1 | -1) => void) | undefined;
+  /** While set, collects the IDs of changed records, including hidden ones. */
+  changedIds: Set<string> | undefined;
 
   constructor(shards: number) {
     this.shards = shards;
@@ -40,10 +44,13 @@ export class ShardCounters {
   }
 
   #count(record: SessionHead, sign: 1 | -1): void {
-    this.onChange?.(record, sign);
-    const { shard, sizeBytes } = record;
-    this.sessions[shard] = (this.sessions[shard] ?? 0) + sign;
-    this.bytes[shard] = (this.bytes[shard] ?? 0) + sign * sizeBytes;
+    const { shard, sizeBytes, collectionBytes } = record;
+    this.changedIds?.add(record.id);
+    if (!isHiddenId(record.id)) {
+      this.onChange?.(record, sign);
+      this.sessions[shard] = (this.sessions[shard] ?? 0) + sign;
+      this.bytes[shard] = (this.bytes[shard] ?? 0) + sign * (collectionBytes || sizeBytes);
+    }
 
     // Every logical field takes part, in one of two chains; each lane of the sum then depends on both.
     let even = mix(0x9e3779b9, record.idHash);
@@ -56,6 +63,7 @@ export class ShardCounters {
     odd = mix(odd, fold(record.createdRevision));
     even = mix(even, fold(record.revision));
     odd = mix(odd, fold(record.fieldsRevision) ^ record.fieldsHash);
+    if (collectionBytes > 0) odd = mix(odd, collectionBytes);
     if (record.lifetimeMs !== null) even = mix(even, fold(record.lifetimeMs));
     this.#lane1[shard] = (this.#lane1[shard] ?? 0) + sign * finish(even + Math.imul(odd, 0x85ebca77));
     this.#lane2[shard] = (this.#lane2[shard] ?? 0) + sign * finish(odd ^ Math.imul(even, 0xc2b2ae3d));

@@ -1,18 +1,13 @@
-/**
- * A session in memory: the value of an entry, whose key is the id. Its bytes are u32 hash of labels, u32 hash of fields,
- * u32 bytes of the head, what is known of the engine (see `engine-knowledge.ts`), and then what the engine gets: head and
- * data.
- */
+/** A row of the session table. Its value is: u32 hash of labels, u32 hash of fields, u32 head length, head, data. */
+import type { Row } from '../blocks/row.ts';
 import { textOf } from '../bytes.ts';
-import type { Place, Slab } from '../memory/heap.ts';
+import type { Place } from '../memory/heap.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
-import { fieldsIn, headAt, headFlags, isApart, labelsAt, tagsIn } from './record-codec.ts';
+import { fieldsIn, headAt, headFlags, labelsAt, tagsIn, type ViewedBytes } from './record-codec.ts';
 
 const at = { labelsHash: 0, fieldsHash: 4, headBytes: 8 } as const;
-/** Where the value of the entry has what is known of the engine. */
-export const knowledgeAt = 12;
 /** Where the head begins. */
-export const recordHeadAt = 28;
+export const recordHeadAt = 12;
 
 /** Reads a session where it lies. Good until the next entry is applied: then its place may hold another. */
 export class StoredRecord implements SessionRecord {
@@ -20,13 +15,13 @@ export class StoredRecord implements SessionRecord {
   readonly idHash: number;
   readonly shard: number;
   readonly place: Place;
-  readonly #slab: Slab;
+  readonly #slab: ViewedBytes;
   readonly #start: number;
   readonly #head: number;
   #user: string | null | undefined;
 
   /** @param start of the entry's value */
-  constructor(id: string, idHash: number, shard: number, place: Place, slab: Slab, start: number) {
+  constructor(id: string, idHash: number, shard: number, place: Place, slab: ViewedBytes, start: number) {
     this.id = id;
     this.idHash = idHash;
     this.shard = shard;
@@ -76,6 +71,10 @@ export class StoredRecord implements SessionRecord {
     return this.#slab.view.getUint32(this.#head + headAt.sizeBytes);
   }
 
+  get collectionBytes(): number {
+    return this.#has(headFlags.collection) ? this.#slab.view.getUint32(this.#head + this.#headBytes() - 4) : 0;
+  }
+
   get dataHash(): number {
     return this.#slab.view.getUint32(this.#head + headAt.dataHash);
   }
@@ -112,16 +111,14 @@ export class StoredRecord implements SessionRecord {
     return this.#slab.bytes.subarray(start, start + this.sizeBytes);
   }
 
-  /** What the engine gets under the key of the session; a view. */
-  get value(): Uint8Array {
-    const end = this.#head + this.#headBytes() + (isApart(this) ? 0 : this.sizeBytes);
-    return this.#slab.bytes.subarray(this.#head, end);
-  }
-
   /** Whether these bytes are its data, and not only equal to it. */
   isData(data: Uint8Array): boolean {
     const { buffer, byteOffset } = this.#slab.bytes;
-    return data.buffer === buffer && data.byteOffset === byteOffset + this.#head + this.#headBytes();
+    return (
+      data.length === this.sizeBytes &&
+      data.buffer === buffer &&
+      data.byteOffset === byteOffset + this.#head + this.#headBytes()
+    );
   }
 
   /** No getter: a private one leaves compiled code at every use in Node.js 20. */
@@ -134,8 +131,18 @@ export class StoredRecord implements SessionRecord {
   }
 }
 
-/** What stands before the knowledge. */
-export function writePreface({ view }: Slab, start: number, record: SessionRecord, headBytes: number): void {
+/** Valid as long as the row's bytes are. Its `data` must not be used if the row has an overflow. */
+export function recordOf({ bytes, view, hash, partition, place, valueAt }: Row, id: string): StoredRecord {
+  return new StoredRecord(id, hash, partition, place, { bytes, view }, valueAt);
+}
+
+/** Writes what precedes the head. */
+export function writePreface(
+  { view }: ViewedBytes,
+  start: number,
+  record: Pick<SessionRecord, 'labelsHash' | 'fieldsHash'>,
+  headBytes: number,
+): void {
   view.setUint32(start + at.labelsHash, record.labelsHash);
   view.setUint32(start + at.fieldsHash, record.fieldsHash);
   view.setUint32(start + at.headBytes, headBytes);

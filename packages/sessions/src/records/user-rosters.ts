@@ -1,64 +1,61 @@
-/** Which sessions each user has, for decisions within apply, where no index can be scanned. */
-import { decodeArray, encodeArray, Fields, limits, problemOf, RequestError } from '@holdfast/protocol';
-import type { Engine, EngineWrite } from '@holdfast/storage';
-import { readFailure } from '../engine/engine-damage.ts';
-import { rosterKey } from '../engine/keys.ts';
-import { hashId } from '../hash.ts';
-import { WriteBehind } from '../memory/write-behind.ts';
-import type { KnownIds } from './known-ids.ts';
+/**
+ * The sessions of each user, for decisions during apply. A roster is edited in place, without decoding it. It is a u32
+ * count of untracked sessions, a u16 count of IDs, and each ID as a u16 length and UTF-8.
+ */
+import { limits } from '@holdfast/protocol';
+import { compareRanges } from '../blocks/row.ts';
+import { textOf, utf8, utf8OfId } from '../bytes.ts';
+import { hashIdAt } from '../hash.ts';
+import { invariant } from '../invariant.ts';
+import { copyBytes } from '../memory/byte-buffer.ts';
+import type { Place } from '../memory/heap.ts';
+import type { Table } from '../tables/table.ts';
 
-/** The sessions of one user, in no particular order. Never changed: a change makes a new one. */
+/** The sessions of one user, in the order in which they were added. */
 export interface Roster {
   /** At most `limits.sessionsPerUserMax`. */
   readonly ids: readonly string[];
-  /** Sessions beyond those, by number only: a limit or a deletion cannot find them. */
+  /** The number of further sessions. Limits and deletions by user cannot find them. */
   readonly untracked: number;
 }
 
+export const rosterAt = { untracked: 0, count: 4, ids: 6 } as const;
+export const idLengthBytes = 2;
 const empty: Roster = { ids: [], untracked: 0 };
-/** Of rosters that the engine has: those of users who log in now. */
-const memoryBytes = 8 * 1_048_576;
 
-/** Changes reach the engine with everything else of their applied index; see `RecordStore`. */
+/** Tracked and untracked sessions. */
+export function rosteredCount(view: DataView, start: number): number {
+  return view.getUint32(start + rosterAt.untracked) + view.getUint16(start + rosterAt.count);
+}
+
 export class UserRosters {
-  readonly #engine: Engine;
-  readonly #knownUsers: KnownIds;
-  readonly #rosters: WriteBehind;
-  /** Those that the running entry of the log changed. Some users get a session with every command of it. */
-  readonly #changing = new Map<string, Roster>();
+  /** Replaced by a restore. */
+  table: Table;
 
-  constructor(engine: Engine, knownUsers: KnownIds) {
-    this.#engine = engine;
-    this.#knownUsers = knownUsers;
-    this.#rosters = new WriteBehind({ engine, keyOf: rosterKey, memoryBytes });
+  constructor(table: Table) {
+    this.table = table;
   }
 
-  /** Memory held by changes that the engine does not have yet. */
-  get dirtyBytes(): number {
-    return this.#rosters.dirtyBytes;
-  }
-
-  /** Between two entries of the log. */
+  /** Frees and evicts entries. */
   tidy(): void {
-    this.#settle();
-    this.#rosters.tidy();
+    this.table.entries.tidy();
   }
 
   get(user: string): Roster {
-    const changing = this.#changing.get(user);
-    if (changing !== undefined) return changing;
-    const hash = hashId(user);
-    // First what costs least and is most often so: a login of a user who has no other session.
-    const value = this.#knownUsers.isUnknown(hash) ? undefined : this.#rosters.get(user, hash);
-    if (value === undefined) return empty;
-    try {
-      return decodeRoster(value);
-    } catch (error) {
-      throw readFailure(this.#engine, error);
+    const place = this.#find(user);
+    if (place === 0) return empty;
+    const { bytes, view } = this.table.entries.slabOf(place);
+    const start = this.table.entries.valueAt(place);
+    const ids: string[] = [];
+    for (let at = start + rosterAt.ids, left = view.getUint16(start + rosterAt.count); left > 0; left -= 1) {
+      const from = at + idLengthBytes;
+      at = from + view.getUint16(at);
+      ids.push(textOf(bytes, from, at));
     }
+    return { ids, untracked: view.getUint32(start + rosterAt.untracked) };
   }
 
-  /** A session goes from one user to another; null: it begins, ends, or has none. */
+  /** Moves a session between users. Null means no user, or that the session does not exist. */
   move(id: string, from: string | null, to: string | null): void {
     if (from === to) return;
     if (from !== null) this.#remove(from, id);
@@ -66,74 +63,70 @@ export class UserRosters {
   }
 
   #add(user: string, id: string): void {
-    const { ids, untracked } = this.get(user);
-    const isFull = ids.length >= limits.sessionsPerUserMax;
-    this.#changing.set(user, isFull ? { ids, untracked: untracked + 1 } : { ids: [...ids, id], untracked });
-    this.#knownUsers.add(hashId(user));
+    const { entries } = this.table;
+    const old = this.#find(user);
+    const count = old === 0 ? 0 : entries.slabOf(old).view.getUint16(entries.valueAt(old) + rosterAt.count);
+    if (count >= limits.sessionsPerUserMax) {
+      this.#countUntracked(old, 1);
+      return;
+    }
+    const key = utf8OfId(id);
+    const oldBytes = old === 0 ? rosterAt.ids : entries.valueBytesOf(old);
+    const sizeBytes = oldBytes + idLengthBytes + key.length;
+    const place = old === 0 ? this.#create(user, sizeBytes) : this.table.edit(old, sizeBytes);
+    const { bytes, view } = entries.slabOf(place);
+    const start = entries.valueAt(place);
+    view.setUint16(start + rosterAt.count, count + 1);
+    view.setUint16(start + oldBytes, key.length);
+    copyBytes(key.bytes, 0, key.length, bytes, start + oldBytes + idLengthBytes);
   }
 
   #remove(user: string, id: string): void {
-    const { ids, untracked } = this.get(user);
-    const rest = ids.filter((known) => known !== id);
-    this.#changing.set(user, rest.length < ids.length ? { ids: rest, untracked } : { ids, untracked: untracked - 1 });
-  }
-
-  #settle(): void {
-    for (const [user, roster] of this.#changing) {
-      this.#rosters.set(user, hashId(user), isEmpty(roster) ? undefined : encodeRoster(roster));
+    const { entries } = this.table;
+    const old = this.#find(user);
+    invariant(old !== 0, "a session is in its user's roster");
+    if (rosteredCount(entries.slabOf(old).view, entries.valueAt(old)) === 1) {
+      this.table.set(utf8(user), undefined);
+      return;
     }
-    this.#changing.clear();
+    const place = this.table.edit(old);
+    const { bytes, view } = entries.slabOf(place);
+    const start = entries.valueAt(place);
+    const end = start + entries.valueBytesOf(place);
+    const key = utf8OfId(id);
+    for (let at = start + rosterAt.ids, next = at; at < end; at = next) {
+      next = at + idLengthBytes + view.getUint16(at);
+      // IDs tend to share a prefix, so the last byte is compared first.
+      if (bytes[next - 1] !== key.bytes[key.length - 1]) continue;
+      if (compareRanges(bytes, at + idLengthBytes, next, key.bytes, 0, key.length) !== 0) continue;
+      bytes.copyWithin(at, next, end);
+      view.setUint16(start + rosterAt.count, view.getUint16(start + rosterAt.count) - 1);
+      this.table.edit(place, end - start - (next - at));
+      return;
+    }
+    this.#countUntracked(place, -1);
   }
 
-  /** Hashes of users that the engine may not have yet, in slices. */
-  changedHashes(yieldTurn: () => Promise<void>): AsyncGenerator<readonly number[]> {
-    this.#settle();
-    return this.#rosters.changedHashes(yieldTurn);
+  #countUntracked(old: Place, change: 1 | -1): void {
+    const place = this.table.edit(old);
+    const { view } = this.table.entries.slabOf(place);
+    const at = this.table.entries.valueAt(place) + rosterAt.untracked;
+    invariant(view.getUint32(at) + change >= 0, "a session is in its user's roster");
+    view.setUint32(at, view.getUint32(at) + change);
   }
 
-  /** Sets the changes up to now apart, to be written. One such set at a time. */
-  beginWrite(): Iterable<EngineWrite> {
-    this.#settle();
-    return this.#rosters.beginWrite();
+  #create(user: string, sizeBytes: number): Place {
+    const { entries } = this.table;
+    const { bytes, view, length } = utf8(user);
+    const hash = hashIdAt(view, 0, length);
+    const place = this.table.make(hash, bytes, length, sizeBytes);
+    entries.slabOf(place).view.setUint32(entries.valueAt(place) + rosterAt.untracked, 0);
+    this.table.insert(place, entries.find(hash, view, length));
+    return place;
   }
 
-  endWrite(yieldTurn: () => Promise<void>): Promise<void> {
-    return this.#rosters.endWrite(yieldTurn);
-  }
-
-  /** Forgets all; the engine holds none any more. */
-  reset(): void {
-    this.#changing.clear();
-    this.#rosters.reset();
-  }
-}
-
-function isEmpty({ ids, untracked }: Roster): boolean {
-  return ids.length === 0 && untracked === 0;
-}
-
-function encodeRoster({ ids, untracked }: Roster): Uint8Array {
-  return encodeArray([untracked, ids]);
-}
-
-/** How many sessions a stored roster tells of. @throws {RequestError} CORRUPT */
-export function rosteredCount(value: Uint8Array): number {
-  const { ids, untracked } = decodeRoster(value);
-  return ids.length + untracked;
-}
-
-/** @throws {RequestError} CORRUPT */
-export function decodeRoster(value: Uint8Array): Roster {
-  try {
-    const fields = new Fields(decodeArray(value, 'the per-user session list'), 'the per-user session list');
-    const roster = { untracked: fields.integer('untracked'), ids: fields.texts('ids') };
-    fields.end();
-    return roster;
-  } catch (error) {
-    throw new RequestError({
-      code: 'CORRUPT',
-      problem: `the stored list of a user's sessions is damaged: ${problemOf(error)}`,
-      hint: 'restart the node if it does not rebuild its state automatically',
-    });
+  #find(user: string): Place {
+    const { bytes, view, length } = utf8(user);
+    return this.table.find(hashIdAt(view, 0, length), bytes, view, 0, length);
   }
 }

@@ -1,75 +1,114 @@
-/**
- * Sessions of a backup on their way into a cluster: each as u32 length and the item that a snapshot holds of it. A chunk
- * comes from outside, so all of it is checked before it is kept: what was staged must be fit to be applied.
- */
-import { checkCommand, checkLegacyLimits, hasLegacyLimits, machineVersionMax, RequestError } from '@holdfast/protocol';
-import { viewOf } from '../bytes.ts';
+/** A restore chunk is a sequence of a snapshot's session items, each preceded by its u32 length. */
+import {
+  checkCommand,
+  checkLegacyLimits,
+  hasLegacyLimits,
+  problemOf,
+  RequestError,
+  type RequestOf,
+} from '@holdfast/protocol';
+import { isHiddenId, viewOf } from '../bytes.ts';
+import { CollectionAudit } from '../collections/collection-audit.ts';
+import { collectionIdOf } from '../collections/record-ids.ts';
+import type { HashBytes } from '../hash.ts';
 import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
 import type { SessionRecord } from '../types.ts';
 
 const lengthBytes = 4;
+const noData = new Uint8Array(0);
+/** Collection IDs in chunks are below this. Every restore reserves that many. */
+export const collectionIdsPerRestore = 2 ** 32;
 
-/** Puts session items of a snapshot into one chunk. */
 export function encodeRestoreChunk(items: readonly Uint8Array[]): Uint8Array {
   const chunk = new Uint8Array(items.reduce((sum, item) => sum + restoreItemBytes(item), 0));
+  const view = viewOf(chunk);
   let at = 0;
   for (const item of items) {
-    viewOf(chunk).setUint32(at, item.length);
+    view.setUint32(at, item.length);
     chunk.set(item, at + lengthBytes);
     at += lengthBytes + item.length;
   }
   return chunk;
 }
 
-/** What an item takes in a chunk. */
 export function restoreItemBytes(item: Uint8Array): number {
   return lengthBytes + item.length;
 }
 
+/** @throws {RequestError} VALIDATION */
+export function decodeRestoreChunk(chunk: Uint8Array, shards: number, hashBytes: HashBytes): SessionRecord[] {
+  const view = viewOf(chunk);
+  const records: SessionRecord[] = [];
+  for (let at = 0; at < chunk.length; ) {
+    const start = at + lengthBytes;
+    at = start + (start <= chunk.length ? view.getUint32(at) : 0);
+    if (at > chunk.length) throw invalidChunk('it ends within a session');
+    try {
+      records.push(decodeSessionItem(chunk.subarray(start, at), shards, hashBytes));
+    } catch (error) {
+      // These are a client's bytes, so this node is not damaged.
+      throw error instanceof RequestError ? invalidChunk(error.message) : error;
+    }
+  }
+  return records;
+}
+
 /**
- * The sessions in a chunk, as they were in their cluster.
+ * Validates a whole chunk before any of it is staged.
+ * @returns the `CollectionAudit.checksum` of the records
  * @throws {RequestError} VALIDATION, TOO_LARGE
  */
-export function* readRestoreChunk(
-  chunk: Uint8Array,
-  shards: number,
-  hashBytes: (bytes: Uint8Array, seed: number) => number,
-  machineVersion: number = machineVersionMax,
-): Generator<SessionRecord> {
-  for (let at = 0; at < chunk.length; ) {
-    const end = at + lengthBytes + (at + lengthBytes <= chunk.length ? viewOf(chunk).getUint32(at) : 0);
-    if (at + lengthBytes > chunk.length || end > chunk.length) throw wrong('it ends within a session');
-    const record = decodeItem(chunk.subarray(at + lengthBytes, end), shards, hashBytes);
-    checkRecord(record, machineVersion);
-    yield record;
-    at = end;
+export function checkRecords(records: readonly SessionRecord[], version: number, allowsCollections: boolean): number {
+  const audit = new CollectionAudit();
+  for (const record of records) {
+    const isHidden = isHiddenId(record.id);
+    if (!isHidden) checkSession(record, version);
+    if (!isHidden && record.collectionBytes === 0) continue;
+    if (!allowsCollections) {
+      throw invalidChunk(
+        'it contains a Redis collection of state machine version 3',
+        'finish upgrading the cluster first',
+      );
+    }
+    checkCollectionRecord(record, audit);
   }
+  return audit.checksum;
 }
 
-function decodeItem(item: Uint8Array, shards: number, hashBytes: (bytes: Uint8Array, seed: number) => number) {
-  try {
-    return decodeSessionItem(item, shards, hashBytes);
-  } catch (error) {
-    // Of a client's bytes this is no damage of this node.
-    throw error instanceof RequestError ? wrong(error.message) : error;
-  }
-}
-
-function checkRecord(record: SessionRecord, machineVersion: number): void {
-  const { id, data, ttlMs, lifetimeMs, user, tags } = record;
-  const asStored = { userLimit: null, ifAbsent: false, ifRevision: null, keepTtl: false };
-  const command = { type: 'store', id, data, ttlMs, lifetimeMs, user, tags, ...asStored } as const;
-  if (hasLegacyLimits(machineVersion)) checkLegacyLimits(command);
+function checkSession(record: SessionRecord, version: number): void {
+  const { id, ttlMs, lifetimeMs, user, tags } = record;
+  // The head of a collection is not a MessagePack value.
+  const data = record.collectionBytes > 0 ? noData : record.data;
+  const command: RequestOf<'store'> = {
+    type: 'store',
+    id,
+    data,
+    ttlMs,
+    lifetimeMs,
+    user,
+    tags,
+    userLimit: null,
+    ifAbsent: false,
+    ifRevision: null,
+    keepTtl: false,
+  };
+  if (hasLegacyLimits(version)) checkLegacyLimits(command);
   checkCommand(command);
   for (const number of [record.createdAt, record.lastAccessedAt, record.expiresAt ?? 0, record.accessCount]) {
-    if (!Number.isSafeInteger(number) || number < 0) throw wrong(`session ${id} has the number ${number}`);
+    if (!Number.isSafeInteger(number) || number < 0) throw invalidChunk(`session ${id} has the number ${number}`);
   }
 }
 
-function wrong(problem: string): RequestError {
-  return new RequestError({
-    code: 'VALIDATION',
-    problem: `the chunk of sessions to restore is wrong: ${problem}`,
-    hint: 'check the backup with holdfast backup verify',
-  });
+function checkCollectionRecord(record: SessionRecord, audit: CollectionAudit): void {
+  try {
+    const id = collectionIdOf(record);
+    if (!Number.isInteger(id) || id < 0 || id >= collectionIdsPerRestore) throw new RangeError(`its ID is ${id}`);
+    audit.add(record);
+  } catch (error) {
+    throw invalidChunk(`a collection is malformed: ${problemOf(error)}`);
+  }
+}
+
+export function invalidChunk(problem: string, hint = 'check the backup with holdfast backup verify'): RequestError {
+  return new RequestError({ code: 'VALIDATION', problem: `a chunk of the restore is invalid: ${problem}`, hint });
 }

@@ -1,4 +1,7 @@
-/** How a restore is staged and committed. Pure: what is staged becomes visible by `RestoreMover` alone. */
+/**
+ * Staging and committing a restore. A non-blocking restore applies its chunks to a `StagedGeneration`. A blocking one
+ * stores them, and `RestoreMover` applies them after the commit.
+ */
 import type {
   Failure,
   RestoreBeginCommand,
@@ -6,31 +9,52 @@ import type {
   RestoreCommitCommand,
   RestoreDropCommand,
 } from '@holdfast/protocol';
+import { newCollectionCounters } from '../collections/record-ids.ts';
 import { type Context, refused } from '../commands/context.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { MachineState } from '../machine-state.ts';
+import { ShardCounters } from '../records/shard-counters.ts';
 import type { Reply } from '../types.ts';
-import { readRestoreChunk } from './restore-chunk.ts';
-import type { RestoreStaging } from './restore-staging.ts';
+import { checkRecords, collectionIdsPerRestore, decodeRestoreChunk, invalidChunk } from './restore-chunk.ts';
 import type { RestoreState } from './restore-state.ts';
+import { StagedGeneration } from './staged-generation.ts';
 
-/** A staging place that was not used for this long gives way to another restore... */
+/** Another restore may take over from one that has been idle for this long. */
 const busyMs = 60_000;
-/** ...and after this long it is dropped, by whatever entry comes next. */
+/** The next entry drops a restore that has been idle for this long. */
 const abandonedMs = 600_000;
+const nonBlockingSince = 3;
+/**
+ * Staged sessions get their revision before the commit. It must exceed every revision that clients see until then, so it
+ * is reserved this far ahead: hours of writes at full speed.
+ */
+const revisionGap = 1_000_000_000;
 
-export function runRestoreBegin({ state, staging, times }: Context, command: RestoreBeginCommand): Reply {
-  const { restore } = state;
+export function runRestoreBegin(context: Context, { restoreId: id, mode, deletedAfter }: RestoreBeginCommand): Reply {
+  const { state, times } = context;
+  const { restore, counters, revision, version } = state;
   if (restore !== null && restore.phase !== 'done') {
     if (restore.phase !== 'staging' || times.timeMs - restore.timeMs < busyMs) {
       const problem = 'another restore is under way; an interrupted one gives way after a minute';
       return refused({ code: 'OVERLOADED', problem });
     }
-    drop(state, staging);
+    drop(context);
   }
-  const { restoreId: id, mode, deletedAfter } = command;
+  const collections = version < nonBlockingSince ? null : { firstId: state.collections.nextId, checksum: 0 };
+  if (collections !== null) state.collections.nextId += collectionIdsPerRestore;
   const counts = { chunks: 0, moved: 0, restored: 0, skipped: 0, skippedDeleted: 0, revision: 0 };
-  state.restore = { id, mode, deletedAfter, phase: 'staging', timeMs: times.timeMs, ...counts };
+  const { timeMs } = times;
+  state.restore = { id, mode, deletedAfter, phase: 'staging', timeMs, ...counts, collections, generation: null };
+  if (version >= nonBlockingSince && (mode === 'replace' || counters.totalSessions() === 0)) {
+    state.restore = {
+      ...state.restore,
+      // Deletions during the restore always count.
+      deletedAfter: Math.min(deletedAfter ?? revision, revision),
+      revision: revision + revisionGap,
+      generation: { counters: new ShardCounters(counters.shards), collections: newCollectionCounters() },
+    };
+    counters.changedIds = new Set();
+  }
   return { ok: true, operation: 'restore-begin', answer: { nextChunk: 0 } };
 }
 
@@ -40,10 +64,13 @@ export function runRestoreChunk(context: Context, command: RestoreChunkCommand):
   if (restore === undefined) return refused(gone);
   if (command.number > restore.chunks) return refused(outOfOrder(command.number, restore.chunks));
   if (command.number === restore.chunks) {
-    for (const _record of readRestoreChunk(command.chunk, state.counters.shards, hashBytes, state.version)) {
-      // Reading is checking.
-    }
-    staging.put(restore.chunks, command.chunk);
+    const { collections } = restore;
+    const records = decodeRestoreChunk(command.chunk, state.counters.shards, hashBytes);
+    const checksum = checkRecords(records, state.version, collections !== null);
+    if (collections !== null) collections.checksum = (collections.checksum + checksum) >>> 0;
+    const generation = StagedGeneration.of(context);
+    if (generation === undefined) staging.put(restore.chunks, command.chunk);
+    else generation.add(records);
     restore.chunks += 1;
   }
   restore.timeMs = times.timeMs;
@@ -54,42 +81,62 @@ export function runRestoreCommit({ state, times }: Context, command: RestoreComm
   const restore = open(state, command.restoreId);
   if (restore === undefined) return refused(gone);
   if (command.chunks !== restore.chunks) return refused(outOfOrder(command.chunks, restore.chunks));
+  if (restore.collections?.checksum) throw invalidChunk('pages of collections are missing or unreferenced');
   restore.phase = 'committed';
   restore.timeMs = times.timeMs;
   return { ok: true, operation: 'restore-commit', answer: { chunks: restore.chunks } };
 }
 
-export function runRestoreDrop({ state, staging }: Context, command: RestoreDropCommand): Reply {
-  const isOpen = open(state, command.restoreId) !== undefined;
-  if (isOpen) drop(state, staging);
+export function runRestoreDrop(context: Context, command: RestoreDropCommand): Reply {
+  const isOpen = open(context.state, command.restoreId) !== undefined;
+  if (isOpen) drop(context);
   return { ok: true, operation: 'restore-drop', answer: { dropped: isOpen } };
 }
 
-/** Before the commands of an entry: nobody brings an interrupted restore to its end. */
-export function dropAbandoned(state: MachineState, staging: RestoreStaging, timeMs: number): void {
-  const { restore } = state;
-  if (restore?.phase === 'staging' && timeMs - restore.timeMs >= abandonedMs) drop(state, staging);
+/** Drops a restore that is abandoned, or whose reserved revision the entry could reach, as after a quorum recovery. */
+export function beforeEntry(context: Context, commandCount: number): void {
+  const { restore, revision, counters, logTimeMs } = context.state;
+  if (restore?.phase !== 'staging') return;
+  const isOvertaken = restore.generation !== null && revision + commandCount >= restore.revision;
+  if (isOvertaken || logTimeMs - restore.timeMs >= abandonedMs) drop(context);
+  else if (restore.generation !== null) counters.changedIds = new Set();
 }
 
 /**
- * At the end of an entry: a restore that was committed in it takes effect there. It would be an event of each session:
- * whoever follows the events reads the sessions anew instead.
+ * A restore takes effect at the end of the entry that commits it. Watchers get no event for each session, and must
+ * list the sessions again.
+ * @param revisionMax where a point-in-time replay stops
  */
-export function beginMoving(state: MachineState, events: EventLog): void {
-  const { restore } = state;
+export function afterEntry(context: Context, events: EventLog, revisionMax: number): void {
+  const { state, recent } = context;
+  const { restore, counters } = state;
+  const generation = StagedGeneration.of(context);
+  generation?.follow(counters.changedIds ?? []);
+  counters.changedIds = undefined;
   if (restore?.phase !== 'committed') return;
-  state.revision += 1;
-  restore.revision = state.revision;
-  events.restart(state.revision);
-  restore.phase = restore.mode === 'replace' ? 'clearing' : 'moving';
+  const revision = generation === undefined ? state.revision + 1 : restore.revision;
+  if (revision <= state.revision) throw new Error('a restore must advance the revision');
+  if (revision > revisionMax) {
+    // All revisions in the gap denote the state before the restore.
+    state.revision = Math.max(state.revision, revisionMax);
+    return;
+  }
+  state.revision = revision;
+  restore.revision = revision;
+  events.restart(revision);
+  if (restore.mode === 'replace') recent.noteRemovalOfAll(revision);
+  generation?.promote();
+  if (generation !== undefined) restore.phase = 'done';
+  else restore.phase = restore.mode === 'replace' ? 'clearing' : 'moving';
 }
 
 function open({ restore }: MachineState, id: string): RestoreState | undefined {
   return restore?.id === id && restore.phase === 'staging' ? restore : undefined;
 }
 
-function drop(state: MachineState, staging: RestoreStaging): void {
-  staging.clear(state.restore?.chunks ?? 0);
+function drop({ state, staging, contents }: Context): void {
+  if (state.restore?.generation) contents.clearStaged();
+  else staging.clear(state.restore?.chunks ?? 0);
   state.restore = null;
 }
 

@@ -1,10 +1,11 @@
-import type { Engine, EngineWrite } from '@holdfast/storage';
+import type { EngineWrite } from '@holdfast/storage';
 import { copyOf } from '../bytes.ts';
 import { stagedKey } from '../engine/keys.ts';
+import type { Table } from '../tables/table.ts';
 
-/** Chunks of sessions that wait to be restored; no session of them is seen. See `RecordStore` for how they are written. */
+/** Chunks of sessions that wait to be restored; checkpoints move them to the system table. */
 export class RestoreStaging {
-  readonly #engine: Engine;
+  readonly #system: Table;
   #dirty = new Map<number, Uint8Array>();
   /** Of the write that runs, what is still wanted. */
   #writing: ReadonlyMap<number, Uint8Array> = new Map();
@@ -13,8 +14,8 @@ export class RestoreStaging {
   /** So many chunks in the engine are no longer wanted. */
   #cleared = 0;
 
-  constructor(engine: Engine) {
-    this.#engine = engine;
+  constructor(system: Table) {
+    this.#system = system;
   }
 
   get dirtyBytes(): number {
@@ -28,7 +29,17 @@ export class RestoreStaging {
   }
 
   get(number: number): Uint8Array | undefined {
-    return this.#dirty.get(number) ?? this.#writing.get(number) ?? this.#engine.get(stagedKey(number));
+    return this.#dirty.get(number) ?? this.#writing.get(number) ?? this.#stored(number);
+  }
+
+  /** Bypasses the cache: each chunk is read once. */
+  #stored(number: number): Uint8Array | undefined {
+    const view = this.#system.openView();
+    try {
+      return view.get(stagedKey(number))?.value.slice();
+    } finally {
+      view.close();
+    }
   }
 
   /** Forgets the chunks from 0 to `count` - 1. */

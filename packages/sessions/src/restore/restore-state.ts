@@ -1,12 +1,19 @@
-/** The one restore that a state knows of: under way, or the last that was done. */
+/** The replicated state of the current restore, or of the last completed one. */
 import type { Fields, Packed } from '@holdfast/protocol';
+import { type CollectionCounters, newCollectionCounters } from '../collections/record-ids.ts';
+import { ShardCounters } from '../records/shard-counters.ts';
 
 const restoreModes = ['replace', 'merge'] as const;
 /**
- * `staging`: chunks come in. `committed`: the entry that switches is being applied. `clearing`: of a replacement, what
- * was there is being removed. `moving`: staged sessions take their places. `done`: all have.
+ * `staging`: chunks are arriving. `committed`: the commit's entry is being applied. Only a blocking restore then has the
+ * phases `clearing`, which removes the existing sessions, and `moving`, which applies the chunks.
  */
 const restorePhases = ['staging', 'committed', 'clearing', 'moving', 'done'] as const;
+
+export interface GenerationCounters {
+  readonly counters: ShardCounters;
+  readonly collections: CollectionCounters;
+}
 
 export interface RestoreState {
   readonly id: string;
@@ -23,13 +30,22 @@ export interface RestoreState {
   skipped: number;
   /** Of those skipped. */
   skippedDeleted: number;
-  /** Of the switch; 0 before. */
+  /** The revision of restored sessions. A blocking restore has 0 until its commit. */
   revision: number;
+  /** Null if the restore began before version 3. */
+  readonly collections: {
+    /** The start of the ID range reserved for the backup's collections. */
+    readonly firstId: number;
+    /** The sum of `CollectionAudit.checksum` over all chunks. */
+    checksum: number;
+  } | null;
+  /** Set while a non-blocking restore is staging. */
+  generation: GenerationCounters | null;
 }
 
-/** Its chunks are in the staging place. */
+/** Whether `RestoreStaging` holds the restore's chunks. */
 export function isStaged(restore: RestoreState | null): restore is RestoreState {
-  return restore !== null && restore.phase !== 'done';
+  return restore !== null && restore.phase !== 'done' && restore.generation === null;
 }
 
 /** Nothing may be applied, read or written out as a whole until the staged sessions have taken their places. */
@@ -40,7 +56,13 @@ export function isMoving(restore: RestoreState | null): restore is RestoreState 
 export function encodeRestoreState(restore: RestoreState | null): Packed {
   if (restore === null) return null;
   const { id, mode, deletedAfter, phase, timeMs, chunks, moved, restored, skipped, skippedDeleted, revision } = restore;
-  return [id, mode, deletedAfter, phase, timeMs, chunks, moved, restored, skipped, skippedDeleted, revision];
+  const fields = [id, mode, deletedAfter, phase, timeMs, chunks, moved, restored, skipped, skippedDeleted, revision];
+  const { collections, generation } = restore;
+  return [
+    ...fields,
+    ...(collections === null ? [] : [collections.firstId, collections.checksum]),
+    ...(generation === null ? [] : [generation.collections.nextJob, ...generation.counters.export()]),
+  ];
 }
 
 /** @throws {RequestError} VALIDATION */
@@ -58,7 +80,16 @@ export function decodeRestoreState(fields: Fields | null): RestoreState | null {
     skipped: fields.integer('skipped'),
     skippedDeleted: fields.integer('skippedDeleted'),
     revision: fields.integer('revision'),
+    collections:
+      fields.left === 0 ? null : { firstId: fields.integer('firstId'), checksum: fields.integer('checksum') },
+    generation: fields.left === 0 ? null : decodeGeneration(fields),
   };
   fields.end();
   return restore;
+}
+
+function decodeGeneration(fields: Fields): GenerationCounters {
+  const collections = { ...newCollectionCounters(), nextJob: fields.integer('nextJob') };
+  const numbers = Array.from({ length: fields.left }, () => fields.integer('counter'));
+  return { collections, counters: ShardCounters.import(numbers) };
 }

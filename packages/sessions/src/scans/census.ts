@@ -1,24 +1,20 @@
 /** Session totals by group, such as by Redis database. Local and in memory: not part of the replicated state. */
+import type { GroupTotals } from '@holdfast/protocol';
 import type { MachineState } from '../machine-state.ts';
 import type { SessionHead } from '../records/record-codec.ts';
+import { logicalBytes } from '../records/session-record.ts';
 import type { ShardCounters } from '../records/shard-counters.ts';
 import type { Lister } from './lister.ts';
 
 /** Must have few distinct results. */
 type GroupOf = (id: string) => number;
 
-interface GroupTotals {
-  readonly count: number;
-  readonly expiring: number;
-  /** 0 if no session expires. */
-  readonly meanExpiresAt: number;
-}
-
 /** Expiry times are summed in two halves: one sum would pass 2^53 and drift. */
 const half = 2 ** 26;
 
 interface Sums {
   count: number;
+  sizeBytes: number;
   expiring: number;
   high: number;
   low: number;
@@ -54,23 +50,25 @@ export class Census {
       this.#tally = { counters, groupOf, groups: this.#scan(counters, groupOf) };
     }
     const totals = new Map<number, GroupTotals>();
-    for (const [group, { count, expiring, high, low }] of await this.#tally.groups) {
+    for (const [group, { count, sizeBytes, expiring, high, low }] of await this.#tally.groups) {
       const meanExpiresAt = expiring === 0 ? 0 : (high * half + low) / expiring;
-      if (count > 0) totals.set(group, { count, expiring, meanExpiresAt });
+      if (count > 0) totals.set(group, { count, sizeBytes, expiring, meanExpiresAt });
     }
     return totals;
   }
 
   async #scan(counters: ShardCounters, groupOf: GroupOf): Promise<ReadonlyMap<number, Sums>> {
     const groups = new Map<number, Sums>();
-    const add = ({ id, expiresAt }: SessionHead, sign: 1 | -1): void => {
+    const add = (head: SessionHead, sign: 1 | -1): void => {
+      const { id, expiresAt } = head;
       const group = groupOf(id);
       let sums = groups.get(group);
       if (sums === undefined) {
-        sums = { count: 0, expiring: 0, high: 0, low: 0 };
+        sums = { count: 0, sizeBytes: 0, expiring: 0, high: 0, low: 0 };
         groups.set(group, sums);
       }
       sums.count += sign;
+      sums.sizeBytes += sign * (id.length + logicalBytes(head));
       if (expiresAt === null) return;
       const high = Math.floor(expiresAt / half);
       sums.expiring += sign;

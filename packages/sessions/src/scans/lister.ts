@@ -1,39 +1,43 @@
-/** `list` and `count` by filter, in slices, as of the moment of the call. */
-
-import { type Answers, type ListFilter, type ListItem, limits, type RequestOf } from '@holdfast/protocol';
-import type { Engine, EngineSnapshot } from '@holdfast/storage';
-import { copyOf, utf8Copy } from '../bytes.ts';
-import { readFailure } from '../engine/engine-damage.ts';
-import { dataKey, sessionKey } from '../engine/keys.ts';
-import { type HashBytes, hashId } from '../hash.ts';
-import { dataOf, decodeSession, type SessionHead } from '../records/record-codec.ts';
+/** `list` and `count`, each over a point-in-time view taken at the call. */
+import { type Answers, type ListFilter, type ListItem, limits, RequestError, type RequestOf } from '@holdfast/protocol';
+import { compareBytes, copyOf, hiddenIdByte, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
+import { nativeData } from '../collections/native-data.ts';
+import { hashId, shardOf } from '../hash.ts';
+import { invariant } from '../invariant.ts';
+import { Pacer } from '../pacer.ts';
+import { isApart, type SessionHead } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';
-import { metadataOf } from '../records/session-record.ts';
-import { StoredRecord } from '../records/stored-record.ts';
+import { logicalBytes, metadataOf, plain } from '../records/session-record.ts';
+import { recordOf, StoredRecord } from '../records/stored-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
+import type { ScanPosition, TableView } from '../tables/table-view.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { matches } from './list-filter.ts';
-import { inListOrder, isLong, positionOf, scanStartOf } from './long-ids.ts';
-import { matching, named, type StateView, type Wanted } from './matching.ts';
-import { scanFor } from './scan-ranges.ts';
+import { inListOrder, positionOf, scanStartOf } from './long-ids.ts';
 
-/** What a page is asked to hold. */
 export type ListPage = Omit<RequestOf<'list'>, 'type'>;
 
-/** Data of a page that is looked up at once. */
-const lookupsAtOnce = 64;
-/** What an item takes in a page besides its texts. */
+/** The size of an item in a page, without its strings and data. */
 const itemBytes = 100;
+/** Hidden records sort after all sessions of their shard. */
+const firstHiddenKey = Uint8Array.of(hiddenIdByte);
+/** The cost of a lookup that reads a block, in scanned records. */
+const lookupCost = 16;
 
 export interface ListerOptions {
-  readonly engine: Engine;
   readonly records: RecordStore;
   readonly rosters: UserRosters;
   readonly shards: number;
-  /** Cursors of another are refused. */
+  /** Cursors made with another secret are rejected. */
   readonly cursorSecret: string;
-  readonly hashBytes: HashBytes;
   readonly yieldTurn: () => Promise<void>;
+}
+
+interface Query {
+  readonly filter: ListFilter;
+  readonly nowMs: number;
+  readonly after?: ScanPosition | undefined;
+  readonly sliceLength?: number;
 }
 
 type Slices = AsyncIterable<readonly SessionHead[]>;
@@ -46,33 +50,29 @@ export class Lister {
   }
 
   async list({ filter, limit, cursor, withData = false }: ListPage, nowMs: number): Promise<Answers['list']> {
-    const { cursorSecret } = this.#options;
+    const { cursorSecret, shards } = this.#options;
     const position = cursor === null ? '' : decodeCursor(cursor, filter, cursorSecret);
-    const after = cursor === null ? undefined : scanStartOf(position, this.#options.shards);
-    const read = (scanLimit: number) =>
-      this.#look(filter, nowMs, { after, limit: scanLimit }, async (found, { snapshot }) => {
-        const { heads, isLast } = await pageOf(inListOrder(found, position, limit + 1), limit, withData);
-        const items = withData ? await this.#withData(snapshot, heads) : heads.map((head) => itemOf(head, null));
-        const last = heads.at(-1);
-        return {
-          items,
-          cursor: isLast || last === undefined ? null : encodeCursor(positionOf(last), filter, cursorSecret),
-        };
-      });
-    if (!isLong(position)) {
-      const page = await read(limit + 1);
-      if (page.cursor === null || !isLong(page.items.at(-1)?.id ?? '')) return page;
-    }
-    // A page that begins or ends among long ids must see all that have the same stem.
-    return read(Number.POSITIVE_INFINITY);
+    const after = cursor === null ? undefined : scanStartOf(position, shards);
+    return this.#select({ filter, nowMs, after, sliceLength: limit + 1 }, async (found, view, pacer) => {
+      const { heads, isLast } = await pageOf(inListOrder(found, position, limit + 1), limit, withData);
+      const items: ListItem[] = [];
+      for (const head of heads) {
+        const data = withData ? listedData(view, head) : null;
+        items.push({ id: head.id, data, metadata: metadataOf(head) });
+        if (pacer.spend(1, data?.length)) await pacer.pause();
+      }
+      const last = isLast ? undefined : heads.at(-1);
+      return { items, cursor: last === undefined ? null : encodeCursor(positionOf(last), filter, cursorSecret) };
+    });
   }
 
-  async count(filter: ListFilter, nowMs: number, visit?: (id: string) => void): Promise<number> {
-    return this.#look(filter, nowMs, undefined, async (found) => {
+  /** @param visit must not keep the head */
+  count(filter: ListFilter, nowMs: number, visit?: (id: string, head: SessionHead) => void): Promise<number> {
+    return this.#select({ filter, nowMs }, async (found) => {
       let count = 0;
       for await (const heads of found) {
         count += heads.length;
-        if (visit !== undefined) for (const { id } of heads) visit(id);
+        if (visit !== undefined) for (const head of heads) visit(head.id, head);
       }
       return count;
     });
@@ -80,78 +80,79 @@ export class Lister {
 
   /** Visits every session, including expired ones that are not yet swept. */
   scanAll(visit: (heads: readonly SessionHead[]) => void): Promise<void> {
-    return this.#look({}, Number.NEGATIVE_INFINITY, undefined, async (found) => {
+    return this.#select({ filter: {}, nowMs: Number.NEGATIVE_INFINITY }, async (found) => {
       for await (const heads of found) visit(heads);
     });
   }
 
-  /** Opens a view of everything, in one turn, for as long as `use` reads what passes the filter. */
-  async #look<Result>(
-    filter: ListFilter,
-    nowMs: number,
-    order: Wanted['order'],
-    use: (found: Slices, view: StateView) => Promise<Result>,
+  async #select<Result>(
+    query: Query,
+    use: (found: Slices, view: TableView, pacer: Pacer) => Promise<Result>,
   ): Promise<Result> {
-    const { engine, records, shards, yieldTurn } = this.#options;
-    const { hidesKeys } = engine;
-    const scan = scanFor(filter, shards, hidesKeys);
-    const wanted = {
-      passes: (head: SessionHead) => matches(head, filter, nowMs),
-      prefix: utf8Copy(filter.prefix ?? ''),
-      order,
-    };
-    const ofUser = filter.user === undefined ? undefined : this.#sessionsOf(filter.user);
-    const snapshot = engine.snapshot();
-    const changed = ofUser === undefined ? records.openChanges() : records.openView();
-    const view = { snapshot, changed, shards, hidesKeys };
-    try {
-      const found = ofUser === undefined ? matching(view, scan, wanted, yieldTurn) : named(view, ofUser, wanted);
-      return await use(found, view);
-    } catch (error) {
-      throw readFailure(engine, error);
-    } finally {
-      changed.close();
-      await snapshot.release();
-    }
-  }
-
-  /** A user's sessions are known by name, unless there are too many; null: one that only the engine has. */
-  #sessionsOf(user: string): ReadonlyMap<string, StoredRecord | null> | undefined {
-    const { records, rosters } = this.#options;
-    // Where nothing is written, too, lists must not fill memory without end.
+    const { records, rosters, shards, yieldTurn } = this.#options;
+    const { shard, user } = query.filter;
+    if (shard !== undefined && shard >= shards) throw noShard(shard, shards);
+    // A read-only workload must evict too.
     rosters.tidy();
-    const { ids, untracked } = rosters.get(user);
-    if (untracked > 0) return undefined;
-    const sessions = new Map<string, StoredRecord | null>();
-    for (const id of ids) {
-      const record = records.getFromMemory(id, hashId(id));
-      if (record !== undefined) sessions.set(id, record);
+    const roster = user === undefined ? undefined : rosters.get(user);
+    const view = records.table.openView();
+    const pacer = new Pacer(yieldTurn, records.table.stored.io.options.batchBytes);
+    try {
+      const found = roster?.untracked === 0 ? lookUp(view, roster.ids, shards, query, pacer) : scan(view, query, pacer);
+      return await use(found, view, pacer);
+    } finally {
+      view.close();
     }
-    return sessions;
-  }
-
-  /** Looked up once the page is known: a scan, which may sort all of a shard, holds no data. */
-  async #withData(snapshot: EngineSnapshot, heads: readonly SessionHead[]): Promise<ListItem[]> {
-    const items: ListItem[] = [];
-    for (let i = 0; i < heads.length; i += lookupsAtOnce) {
-      const slice = heads.slice(i, i + lookupsAtOnce);
-      items.push(...(await Promise.all(slice.map(async (head) => itemOf(head, await this.#dataOf(snapshot, head))))));
-      await this.#options.yieldTurn();
-    }
-    return items;
-  }
-
-  async #dataOf(snapshot: EngineSnapshot, head: SessionHead): Promise<Uint8Array> {
-    if (head instanceof StoredRecord) return copyOf(head.data);
-    const { shard, id } = head;
-    const { shards, hashBytes } = this.#options;
-    const value = await snapshot.get(sessionKey(shard, id));
-    const inline = value === undefined ? undefined : decodeSession(id, shards, value).data;
-    return dataOf(head, inline ?? (await snapshot.get(dataKey(shard, id))), hashBytes);
   }
 }
 
-/** What fits one page, and whether that was all. */
+function scan(view: TableView, { filter, nowMs, ...paging }: Query, pacer: Pacer): Slices {
+  const from = utf8Copy(filter.prefix ?? '');
+  const to = from.length === 0 || from[0] === hiddenIdByte ? firstHiddenKey : prefixEnd(from);
+  const label = filter.user ?? filter.tag;
+  const labelHash = label === undefined ? undefined : hashId(label);
+  return view.scan({ ...paging, partition: filter.shard, from, to, labelHash }, pacer, (row) => {
+    const head = recordOf(row, textOf(row.bytes, row.keyAt, row.valueAt));
+    return matches(head, filter, nowMs) ? head : undefined;
+  });
+}
+
+async function* lookUp(view: TableView, ids: readonly string[], shards: number, query: Query, pacer: Pacer): Slices {
+  const { filter, nowMs, after } = query;
+  const positions = ids
+    .map((id) => ({ id, partition: shardOf(id, shards), key: utf8Copy(id) }))
+    .filter((position) => after === undefined || comparePositions(position, after) > 0)
+    .sort(comparePositions);
+  let heads: SessionHead[] = [];
+  for (const { id, key } of positions) {
+    const row = view.get(key);
+    invariant(row !== undefined, 'a roster lists existing sessions');
+    // Copied, because the row may be evicted.
+    const head = plain(recordOf(row, id));
+    if (matches(head, filter, nowMs)) heads.push(head);
+    if (!pacer.spend(lookupCost)) continue;
+    yield heads;
+    heads = [];
+    await pacer.pause();
+  }
+  yield heads;
+}
+
+function comparePositions(left: ScanPosition, right: ScanPosition): number {
+  return left.partition - right.partition || compareBytes(left.key, right.key);
+}
+
+function listedData(view: TableView, head: SessionHead): Uint8Array | null {
+  const read = (id: string): Uint8Array | undefined => {
+    const row = view.get(utf8Copy(id));
+    return row && (view.overflowOf(row) ?? recordOf(row, id).data);
+  };
+  const data = head instanceof StoredRecord && !isApart(head) ? head.data : read(head.id);
+  invariant(data !== undefined, 'a view does not change');
+  return nativeData({ data: copyOf(data), collectionBytes: head.collectionBytes }, read);
+}
+
+/** The sessions that fit into one page, and whether they are the last. */
 async function pageOf(
   matching: Slices,
   limit: number,
@@ -162,7 +163,7 @@ async function pageOf(
   for await (const slice of matching) {
     for (const head of slice) {
       pageBytes += itemBytes + 3 * (head.id.length + (head.user?.length ?? 0) + head.tags.join('').length);
-      if (withData) pageBytes += head.sizeBytes;
+      if (withData) pageBytes += logicalBytes(head);
       if (heads.length > 0 && (heads.length >= limit || pageBytes > limits.listPageBytesMax)) {
         return { heads, isLast: false };
       }
@@ -172,6 +173,10 @@ async function pageOf(
   return { heads, isLast: true };
 }
 
-function itemOf(head: SessionHead, data: Uint8Array | null): ListItem {
-  return { id: head.id, data, metadata: metadataOf(head) };
+function noShard(shard: number, shards: number): RequestError {
+  return new RequestError({
+    code: 'VALIDATION',
+    problem: `shard ${shard} does not exist: this cluster has shards 0-${shards - 1}`,
+    hint: 'run holdfast stats to list the shards',
+  });
 }

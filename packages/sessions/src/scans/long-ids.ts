@@ -5,7 +5,7 @@
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
 import { murmur3, shardOf } from '../hash.ts';
 import type { SessionHead } from '../records/record-codec.ts';
-import type { Place } from './scan-order.ts';
+import type { ScanPosition } from '../tables/table-view.ts';
 
 const stemBytes = 960;
 const digestLength = 16;
@@ -19,10 +19,6 @@ function stemOf(id: string): string | undefined {
   return end < length ? textOf(bytes.subarray(0, end)) : undefined;
 }
 
-export function isLong(idOrPosition: string): boolean {
-  return stemOf(idOrPosition) !== undefined;
-}
-
 /** What a cursor holds. For a short id, the id itself. */
 export function positionOf({ id, shard }: SessionHead): string {
   const stem = stemOf(id);
@@ -33,10 +29,10 @@ export function positionOf({ id, shard }: SessionHead): string {
 }
 
 /** Where a scan resumes. For a long id, that is before all ids with its stem. */
-export function scanStartOf(position: string, shards: number): Place {
+export function scanStartOf(position: string, shards: number): ScanPosition {
   const stem = stemOf(position);
-  if (stem === undefined) return { shard: shardOf(position, shards), id: utf8Copy(position) };
-  return { shard: (Number(position.slice(stem.length + digestLength)) >>> 0) % shards, id: utf8Copy(stem) };
+  if (stem === undefined) return { partition: shardOf(position, shards), key: utf8Copy(position) };
+  return { partition: (Number(position.slice(stem.length + digestLength)) >>> 0) % shards, key: utf8Copy(stem) };
 }
 
 /** Equal for positions with the same stem and shard; undefined for a short id. */

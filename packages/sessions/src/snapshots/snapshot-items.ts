@@ -18,9 +18,11 @@ export const itemKinds = {
   staged: 7,
   tombstone: 8,
   entry: 9,
+  stagedSession: 10,
+  stagedRoster: 11,
 } as const;
-const chunkBytesMax = 262_144;
-const itemHeadBytes = 5;
+export const chunkBytesMax = 262_144;
+export const itemHeadBytes = 5;
 /** The largest is a log entry in an incremental backup. */
 const itemBytesMax = limits.entryBytesMax + 1_024;
 
@@ -70,48 +72,44 @@ export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGe
 }
 
 /**
- * Takes items out of chunks, wherever these were cut.
+ * The items that end in each chunk. Payloads are views of the chunks; only an item that spans chunks is copied.
  * @throws {RequestError} CORRUPT
  */
-export async function* fromChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<ItemBytes> {
-  let pending: Uint8Array[] = [];
-  let pendingBytes = 0;
-  // An item that spans many chunks is joined once, when it is complete.
-  let neededBytes = 0;
+export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<ItemBytes[]> {
+  let headBytes = 0;
+  let kind = 0;
+  let length = 0;
+  let partial: Uint8Array | undefined;
+  let filled = 0;
   for await (const chunk of chunks) {
-    pendingBytes += chunk.length;
-    if (pendingBytes < neededBytes) {
-      pending.push(new Uint8Array(chunk));
-      continue;
-    }
-    const rest = concat([...pending, chunk], pendingBytes);
-    let at = 0;
-    neededBytes = 0;
-    while (rest.length - at >= itemHeadBytes) {
-      const length = viewOf(rest).getUint32(at + 1);
-      if (length > itemBytesMax) throw damagedSnapshot(`invalid item size: ${length} bytes`);
-      const end = at + itemHeadBytes + length;
-      if (end > rest.length) {
-        neededBytes = end - at;
-        break;
+    const { buffer, byteOffset } = chunk;
+    const items: ItemBytes[] = [];
+    for (let at = 0; at < chunk.length; ) {
+      for (; headBytes < itemHeadBytes && at < chunk.length; headBytes += 1, at += 1) {
+        if (headBytes === 0) kind = chunk[at] as number;
+        else length = length * 256 + (chunk[at] as number);
       }
-      yield { kind: rest[at] ?? 0, payload: rest.subarray(at + itemHeadBytes, end) };
-      at = end;
+      if (headBytes < itemHeadBytes) break;
+      if (length > itemBytesMax) throw damagedSnapshot(`invalid item size: ${length} bytes`);
+      const piece = new Uint8Array(buffer, byteOffset + at, Math.min(length - filled, chunk.length - at));
+      at += piece.length;
+      if (piece.length < length) partial ??= new Uint8Array(length);
+      partial?.set(piece, filled);
+      filled += piece.length;
+      if (filled < length) break;
+      items.push({ kind, payload: partial ?? piece });
+      partial = undefined;
+      headBytes = 0;
+      length = 0;
+      filled = 0;
     }
-    pending = [rest.slice(at)];
-    pendingBytes -= at;
+    yield items;
   }
-  if (pendingBytes > 0) throw damagedSnapshot('it is truncated in the middle of an item');
+  if (headBytes > 0) throw damagedSnapshot('it is truncated in the middle of an item');
 }
 
-function concat(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
-  const joined = new Uint8Array(sizeBytes);
-  let at = 0;
-  for (const part of parts) {
-    joined.set(part, at);
-    at += part.length;
-  }
-  return joined;
+export async function* fromChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<ItemBytes> {
+  for await (const items of itemBatches(chunks)) yield* items;
 }
 
 /**

@@ -1,21 +1,40 @@
 import { RequestError } from '@holdfast/protocol';
-import { sealedItems } from './sealed-items.ts';
+import { hiddenIdByte } from '../bytes.ts';
+import type { HashBytes } from '../hash.ts';
+import { sealedBatches } from './sealed-items.ts';
 import { itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
 
+/** The offset of the ID in a session item. */
+export const itemIdAt = 6;
+const stateKinds: ReadonlySet<number> = new Set(Object.values(itemKinds).filter((kind) => kind !== itemKinds.entry));
+
 /**
- * The sessions in a state that was written out, each as its item; see `encodeRestoreChunk`. Only when the iteration ends
- * without an error is the whole state proved to be what it was.
+ * The session items of a snapshot, including hidden records. They are verified only once the iteration has ended.
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
-export async function* sessionItems(
+export async function* sessionBatches(
   chunks: AsyncIterable<Uint8Array>,
-  hashBytes: (bytes: Uint8Array, seed: number) => number,
-): AsyncGenerator<Uint8Array> {
-  for await (const { kind, payload } of sealedItems(preambles.state, chunks, hashBytes)) {
-    if (kind > itemKinds.tombstone) {
-      throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state contains items of unknown kind ${kind}` });
+  hashBytes: HashBytes,
+): AsyncGenerator<Uint8Array[]> {
+  for await (const items of sealedBatches(preambles.state, chunks, hashBytes)) {
+    const batch: Uint8Array[] = [];
+    for (const { kind, payload } of items) {
+      if (kind === itemKinds.session) batch.push(payload);
+      else if (!stateKinds.has(kind)) {
+        throw new RequestError({
+          code: 'UPGRADE_REQUIRED',
+          problem: `the state contains items of unknown kind ${kind}`,
+        });
+      }
     }
-    if (kind === itemKinds.session) yield payload;
+    yield batch;
   }
+}
+
+/** Hidden records do not count. */
+export function countSessions(items: readonly Uint8Array[]): number {
+  let count = 0;
+  for (const item of items) if (item[itemIdAt] !== hiddenIdByte) count += 1;
+  return count;
 }

@@ -1,44 +1,29 @@
-import { encodeArray } from '@holdfast/protocol';
+import { encodeArray, RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
-import type { EnginePair, EngineSnapshot } from '@holdfast/storage';
-import { textOf, viewOf } from '../bytes.ts';
-import {
-  clientKeyId,
-  clientRange,
-  dataKey,
-  rosterKeyUser,
-  rosterRange,
-  sessionKeyId,
-  sessionRange,
-  stagedKeyNumber,
-  stagedRange,
-  stateKey,
-  tombstoneKeyId,
-  tombstoneRange,
-} from '../engine/keys.ts';
+import type { Engine } from '@holdfast/storage';
+import type { Row } from '../blocks/row.ts';
+import { clientRange, keyPrefixBytes, stagedRange } from '../engine/keys.ts';
 import type { HashBytes } from '../hash.ts';
-import { decodeState, encodeState, factsOf, type StateFacts } from '../machine-state.ts';
+import { decodeState, encodeState, factsOf, type MachineState, type StateFacts } from '../machine-state.ts';
 import { MemberTable } from '../member-table.ts';
-import { dataOf, decodeSession } from '../records/record-codec.ts';
-import { rosteredCount } from '../records/user-rosters.ts';
-import { isStaged } from '../restore/restore-state.ts';
-import { decodeTombstone } from '../restore/tombstones.ts';
-import { readSlices, readSlicesAhead } from '../scans/range-reader.ts';
+import { Pacer } from '../pacer.ts';
+import { isMoving, isStaged } from '../restore/restore-state.ts';
+import type { CheckpointView } from '../tables/table-store.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
-import { type Item, itemKinds, toChunks } from './snapshot-items.ts';
+import { ItemWriter } from './item-writer.ts';
+import { writeRosterItem, writeSessionItem, writeTombstoneItem } from './row-items.ts';
+import { itemKinds } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
-import { StateAudit } from './state-audit.ts';
+import { generationsOf } from './state-audit.ts';
 
-const apartBytesMax = 1_048_576;
 const nobody = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 export interface SnapshotOptions {
-  /** Leaves out who the members are, and what they hold for backups. */
+  /** Omits the members, their backup holds and the tokens. */
   readonly withoutMembers?: boolean;
 }
 
-/** A whole state on its way out. */
 export interface StateSnapshot {
   readonly meta: SnapshotMeta;
   readonly about: StateFacts;
@@ -47,119 +32,85 @@ export interface StateSnapshot {
   readonly release: () => Promise<void>;
 }
 
-/** What reading a state needs besides the engine. */
 export interface ReadingPorts {
+  readonly engine: Engine;
   readonly hashBytes: HashBytes;
   readonly yieldTurn: () => Promise<void>;
+  /** The work between two yields. */
+  readonly sliceBytes?: number | undefined;
   readonly versions: MachineVersions;
 }
 
-/**
- * The whole state in a frozen view of the engine, as chunks. Everything is of the one applied index in `meta`. The last
- * chunk comes only if what was found is what the state says that there is.
- */
-export async function snapshotItems(
-  view: EngineSnapshot,
-  { hashBytes, yieldTurn, versions }: ReadingPorts,
-  { withoutMembers = false }: SnapshotOptions,
-): Promise<Omit<StateSnapshot, 'release'>> {
-  const value = await view.get(stateKey());
-  if (value === undefined) throw new Error('a snapshot of an engine without state');
-  const state = decodeState(value, versions);
+/** Streams a checkpoint. The last chunk is produced only if the rows match the counters and hashes. */
+export function takeSnapshot(view: CheckpointView, ports: ReadingPorts, options: SnapshotOptions): StateSnapshot {
+  const state = decodeState(view.state, ports.versions);
+  // The checkpoint may be later than the request for it.
+  if (isMoving(state.restore)) {
+    view.close();
+    throw new RequestError({ code: 'NOT_READY', problem: 'a restore is being applied' });
+  }
   const meta = { index: state.appliedIndex, term: state.appliedTerm, conf: state.members.conf };
-  const { shards } = state.counters;
-  const about = factsOf(state);
-  const { logTimeMs } = about;
-  if (withoutMembers) {
+  if (options.withoutMembers) {
     state.members = new MemberTable(nobody);
     state.holds = [];
     state.tokens = new TokenTable();
   }
-  const audit = new StateAudit(state);
-
-  /** All items but the seal, which then covers their bytes; as many at a time as the engine gives. */
-  async function* contents(): AsyncGenerator<Item[]> {
-    yield [
-      { kind: itemKinds.preamble, parts: [encodePreamble(preambles.state, state.version)] },
-      { kind: itemKinds.state, parts: [encodeState(state)] },
-    ];
-    for await (const pairs of readSlices(view, clientRange(), yieldTurn)) {
-      yield pairs.map(({ key, value: client }) => ({ kind: itemKinds.client, parts: [clientKeyId(key), client] }));
-    }
-    for await (const pairs of readSlices(view, rosterRange(), yieldTurn)) {
-      for (const { value: roster } of pairs) audit.roster(rosteredCount(roster));
-      yield pairs.map(({ key, value: roster }) => ({ kind: itemKinds.roster, parts: rosterParts(key, roster) }));
-    }
-    for await (const pairs of isStaged(state.restore) ? readSlices(view, stagedRange(), yieldTurn) : []) {
-      yield pairs.map(({ key, value: chunk }) => ({
-        kind: itemKinds.staged,
-        parts: [numberBytes(stagedKeyNumber(key)), chunk],
-      }));
-    }
-    for await (const pairs of readSlices(view, tombstoneRange(), yieldTurn)) {
-      // Each node removes the old ones in its own time: a state is the same everywhere only without them.
-      const valid = pairs.filter(({ value: tombstone }) => decodeTombstone(tombstone).untilMs > logTimeMs);
-      yield valid.map(({ key, value: tombstone }) => ({
-        kind: itemKinds.tombstone,
-        parts: [tombstone, tombstoneKeyId(key)],
-      }));
-    }
-    for await (const pairs of readSlicesAhead(view, sessionRange(), yieldTurn)) {
-      let items: Item[] = [];
-      let apartBytes = 0;
-      for (const pair of pairs) {
-        const item = await sessionItem(view, shards, hashBytes, pair, audit);
-        items.push(item);
-        apartBytes += item.parts[3]?.length ?? 0;
-        // Data that is kept apart comes on top of what the engine gave at once.
-        if (apartBytes < apartBytesMax) continue;
-        yield items;
-        items = [];
-        apartBytes = 0;
-      }
-      yield items;
-    }
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    const writer = new ItemWriter(ports.hashBytes);
+    writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));
+    writer.add(itemKinds.state, encodeState(state));
+    for await (const _slice of readRows(view, state, ports, writer)) yield* writer.takeChunks();
+    writer.add(itemKinds.seal, encodeArray([writer.hash, ...state.counters.export()]));
+    yield* writer.takeChunks(true);
   }
-  async function* items(): AsyncGenerator<Item[]> {
-    let hash = 0;
-    for await (const slice of contents()) {
-      for (const { parts } of slice) for (const part of parts) hash = hashBytes(part, hash) >>> 0;
-      yield slice;
+  return { meta, about: factsOf(state), chunks: chunks(), release: async () => view.close() };
+}
+
+/** Reads and checks everything that a snapshot would, then closes the view. @throws {StorageError} `ENGINE_DAMAGED` */
+export async function verifyState(view: CheckpointView, ports: ReadingPorts): Promise<void> {
+  try {
+    for await (const _slice of readRows(view, decodeState(view.state, ports.versions), ports)) {
+      // Reading performs the checks.
     }
-    audit.finish();
-    yield [{ kind: itemKinds.seal, parts: [encodeArray([hash, ...state.counters.export()])] }];
+  } finally {
+    view.close();
   }
-  return { meta, about, chunks: toChunks(items()) };
 }
 
-function numberBytes(number: number): Uint8Array {
-  const bytes = new Uint8Array(4);
-  viewOf(bytes).setUint32(0, number);
-  return bytes;
-}
-
-/** u16 length of the user, user, and the roster as the engine has it. */
-function rosterParts(key: Uint8Array, roster: Uint8Array): Uint8Array[] {
-  const user = rosterKeyUser(key);
-  return [Uint8Array.of(user.length >>> 8, user.length & 0xff), user, roster];
-}
-
-/** u16 length of the id, u32 length of the value, id, value, and the data when it is kept apart. */
-async function sessionItem(
-  view: EngineSnapshot,
-  shards: number,
-  hashBytes: HashBytes,
-  { key, value }: EnginePair,
-  audit: StateAudit,
-): Promise<Item> {
-  const idBytes = sessionKeyId(key);
-  const lengths = new Uint8Array(6);
-  viewOf(lengths).setUint16(0, idBytes.length);
-  viewOf(lengths).setUint32(2, value.length);
-  const parts = [lengths, idBytes, value];
-  const id = textOf(idBytes);
-  const { head, data } = decodeSession(id, shards, value);
-  audit.session(head);
-  if (data === undefined) parts.push(dataOf(head, await view.get(dataKey(head.shard, id)), hashBytes));
-  return { kind: itemKinds.session, parts };
+/** Audits all rows and passes them to the writer, if any. Yields after each slice. */
+async function* readRows(
+  { tables }: CheckpointView,
+  state: MachineState,
+  ports: ReadingPorts,
+  writer?: ItemWriter,
+): AsyncGenerator<unknown> {
+  const pacer = new Pacer(ports.yieldTurn, ports.sliceBytes);
+  const generations = generationsOf(state);
+  const emit = (kind: number, write: typeof writeSessionItem, row: Row, overflow?: Uint8Array): void => {
+    if (writer === undefined) return;
+    write(writer.begin(kind), row, overflow);
+    writer.end();
+  };
+  const systemItem = (kind: number) => (row: Row) =>
+    writer?.add(kind, row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end));
+  yield* tables.system.scan(clientRange, pacer, systemItem(itemKinds.client));
+  for (const { rosters, rosterKind, audit } of generations) {
+    yield* tables[rosters].scan({}, pacer, (row) => {
+      audit.roster(row);
+      emit(rosterKind, writeRosterItem, row);
+    });
+  }
+  if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged));
+  yield* tables.tombstones.scan({}, pacer, (row) => emit(itemKinds.tombstone, writeTombstoneItem, row));
+  for (const { sessions, sessionKind, audit } of generations) {
+    const view = tables[sessions];
+    yield* view.scan({}, pacer, (row) => {
+      const overflow = view.overflowOf(row);
+      if (overflow !== undefined) pacer.spend(8, overflow.length);
+      audit.session(row, overflow);
+      emit(sessionKind, writeSessionItem, row, overflow);
+    });
+    const problem = audit.problem();
+    if (problem !== undefined) throw ports.engine.reportDamage(`the storage engine has lost records: ${problem}`);
+  }
 }

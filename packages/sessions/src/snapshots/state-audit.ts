@@ -1,77 +1,81 @@
-import { RequestError } from '@holdfast/protocol';
+import type { Row } from '../blocks/row.ts';
+import { hiddenIdByte, textOf } from '../bytes.ts';
+import { CollectionAudit } from '../collections/collection-audit.ts';
 import type { MachineState } from '../machine-state.ts';
-import type { SessionHead } from '../records/record-codec.ts';
+import { headFlags } from '../records/record-codec.ts';
+import { hasFlag } from '../records/session-format.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
+import { recordOf } from '../records/stored-record.ts';
+import { rosteredCount } from '../records/user-rosters.ts';
+import { isMoving } from '../restore/restore-state.ts';
+import { itemKinds } from './snapshot-items.ts';
 
-/**
- * Counts what a scan of the engine finds, against the counters that every change has kept. An engine that returns a
- * record under no key, because a bit of the key flipped, looks like one in which the session was deleted: checksums
- * of values cannot tell, the sums over all of them can.
- */
-export class StateAudit {
-  readonly #state: MachineState;
-  readonly #found: ShardCounters;
-  #sessionsOfUsers = 0;
-  #rostered = 0;
-  /** Of data that is kept apart: how many, and a sum of their hashes, of those that are there less those that should be. */
-  #dataCount = 0;
-  #dataSum = 0;
-
-  constructor(state: MachineState) {
-    this.#state = state;
-    this.#found = new ShardCounters(state.counters.shards);
-  }
-
-  session(head: SessionHead): void {
-    this.#found.add(head);
-    if (head.user !== null) this.#sessionsOfUsers += 1;
-  }
-
-  /** @param count sessions that it tells of */
-  roster(count: number): void {
-    this.#rostered += count;
-  }
-
-  /** A session says that its data is kept apart. */
-  expectData(dataHash: number): void {
-    this.#dataCount -= 1;
-    this.#dataSum = (this.#dataSum - dataHash) | 0;
-  }
-
-  /** @param dataHash of data that is kept apart */
-  foundData(dataHash: number): void {
-    this.#dataCount += 1;
-    this.#dataSum = (this.#dataSum + dataHash) | 0;
-  }
-
-  /** After the last record. @throws {RequestError} CORRUPT */
-  finish(): void {
-    const { counters, restore } = this.#state;
-    // Sessions are going, and are not counted down one by one.
-    if (restore?.phase === 'clearing') return;
-    if (!this.#found.equals(counters)) {
-      const [found, should] = [this.#found.totalSessions(), counters.totalSessions()];
-      throw damagedState(
-        found === should ? `hash mismatch among ${found} sessions` : `found ${found} sessions, expected ${should}`,
-      );
-    }
-    if (this.#dataCount !== 0 || this.#dataSum !== 0) {
-      throw damagedState(
-        `separately stored session data does not match its metadata (count difference: ${this.#dataCount})`,
-      );
-    }
-    if (this.#rostered !== this.#sessionsOfUsers) {
-      throw damagedState(
-        `${this.#sessionsOfUsers} sessions have a user, but the per-user indexes list ${this.#rostered}`,
-      );
-    }
-  }
+/** The tables of one generation of sessions, and the kinds of their snapshot items. */
+interface AuditedGeneration {
+  readonly sessions: 'sessions' | 'stagedSessions';
+  readonly rosters: 'rosters' | 'stagedRosters';
+  readonly sessionKind: number;
+  readonly rosterKind: number;
+  readonly audit: StateAudit;
 }
 
-function damagedState(problem: string): RequestError {
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `the storage engine has lost records: ${problem}`,
-    hint: "this node's state must be rebuilt from a snapshot and the log",
-  });
+/** The generations that a state has, each with a new audit. */
+export function generationsOf({ counters, restore }: MachineState): AuditedGeneration[] {
+  const live: AuditedGeneration = {
+    sessions: 'sessions',
+    rosters: 'rosters',
+    sessionKind: itemKinds.session,
+    rosterKind: itemKinds.roster,
+    audit: new StateAudit(counters, !isMoving(restore)),
+  };
+  if (!restore?.generation) return [live];
+  const staged: AuditedGeneration = {
+    sessions: 'stagedSessions',
+    rosters: 'stagedRosters',
+    sessionKind: itemKinds.stagedSession,
+    rosterKind: itemKinds.stagedRoster,
+    audit: new StateAudit(restore.generation.counters, false),
+  };
+  return [live, staged];
+}
+
+/** Compares the rows of one generation with the counters and hashes that every change has maintained. */
+class StateAudit {
+  readonly #expected: ShardCounters;
+  readonly #found: ShardCounters;
+  readonly #collections: CollectionAudit | undefined;
+  #sessionsOfUsers = 0;
+  #rostered = 0;
+
+  /** @param hasWholeCollections false while a restore is still adding pages */
+  constructor(expected: ShardCounters, hasWholeCollections: boolean) {
+    this.#expected = expected;
+    this.#found = new ShardCounters(expected.shards);
+    this.#collections = hasWholeCollections ? new CollectionAudit() : undefined;
+  }
+
+  session(row: Row, overflow?: Uint8Array): void {
+    const isHidden = row.bytes[row.keyAt] === hiddenIdByte;
+    const record = recordOf(row, isHidden ? textOf(row.key) : '');
+    this.#found.add(record);
+    if (hasFlag(row.view, row.valueAt, headFlags.user)) this.#sessionsOfUsers += 1;
+    const { id, collectionBytes } = record;
+    if (isHidden || collectionBytes > 0) this.#collections?.add({ id, collectionBytes, data: overflow ?? record.data });
+  }
+
+  roster({ view, valueAt }: Row): void {
+    this.#rostered += rosteredCount(view, valueAt);
+  }
+
+  /** Call after the last row. */
+  problem(): string | undefined {
+    const [found, expected] = [this.#found, this.#expected];
+    if (!found.equals(expected)) {
+      return `state hash mismatch: found ${found.totalSessions()} sessions (${found.totalBytes()} bytes), expected ${expected.totalSessions()} (${expected.totalBytes()} bytes)`;
+    }
+    if (this.#rostered !== this.#sessionsOfUsers) {
+      return `${this.#sessionsOfUsers} sessions have a user, but the per-user indexes list ${this.#rostered}`;
+    }
+    return this.#collections?.problem();
+  }
 }

@@ -24,6 +24,8 @@ export class DiskTrouble {
   failsNextSync = false;
   /** It has refused something since the process that runs now was started. */
   hasRefused = false;
+  /** Called before each write of the engine. */
+  onEngineWrite: (() => void) | undefined;
   #isHung = false;
   #waiting: (() => void)[] = [];
 
@@ -46,6 +48,7 @@ export class DiskTrouble {
   }
 
   heal(): void {
+    this.onEngineWrite = undefined;
     this.isLow = false;
     this.isFull = false;
     this.slowMs = 0;

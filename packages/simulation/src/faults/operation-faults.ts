@@ -1,3 +1,4 @@
+import { machineVersionMax } from '@holdfast/protocol';
 import { type Fault, memberIds } from './fault.ts';
 import { NODES_MAX } from './profile.ts';
 
@@ -25,10 +26,15 @@ export const operationFaults = {
     if (action !== 'grow' && wanted.size > 1) wanted.delete(nemesis.pick([...wanted]));
     return undefined;
   },
-  /** One machine gets the newer program. When all members run it, the cluster switches over by itself. */
+
+  /** Upgrades some machines. When all members are upgraded, the cluster switches versions by itself. */
   upgrade: ({ world, cluster }) => {
-    const machine = world.random.nemesis.pick(cluster.machines);
-    machine.upgrade();
-    return () => machine.start();
+    const chosen = cluster.machines.filter(
+      ({ version }) => version < machineVersionMax && world.random.nemesis.chance(0.7),
+    );
+    for (const machine of chosen) machine.upgrade();
+    return () => {
+      for (const machine of chosen) machine.start();
+    };
   },
 } satisfies Record<string, Fault>;

@@ -13,6 +13,22 @@ export const processFaults = {
   'crash-at-effect': (target) =>
     down(target, (machine) => machine.life?.crashAtEffect(1 + target.world.random.nemesis.below(EFFECTS_MAX))),
 
+  /** A kill or a power cut between two of the engine's next writes. */
+  'crash-in-checkpoint': (target) => {
+    const { random, scheduler, counts } = target.world;
+    const machine = victim(target);
+    if (machine === undefined) return undefined;
+    machine.trouble.onEngineWrite = () => {
+      if (random.nemesis.chance(0.7)) return;
+      machine.trouble.onEngineWrite = undefined;
+      if (random.nemesis.chance(0.5)) machine.kill();
+      else machine.crash();
+      counts.crashes += 1;
+      scheduler.after(random.nemesis.between(5, 500), () => machine.start());
+    };
+    return undefined;
+  },
+
   /** Power fails for several machines at once, often for all. */
   'crash-many': (target) => {
     const { nemesis } = target.world.random;

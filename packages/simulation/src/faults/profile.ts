@@ -1,3 +1,4 @@
+import { machineVersionMax } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
 
 /** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
@@ -14,6 +15,7 @@ export const faultKinds = [
   'crash',
   'kill',
   'crash-at-effect',
+  'crash-in-checkpoint',
   'crash-many',
   'pause',
   'sleep',
@@ -33,6 +35,10 @@ export const faultKinds = [
   'lost-quorum',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
+
+/** What the clients do. `strings` and `collections` use the Redis protocol. */
+export const workloadKinds = ['sessions', 'population', 'restores', 'strings', 'collections'] as const;
+export type WorkloadKind = (typeof workloadKinds)[number];
 
 /** What one seed is like. */
 export interface Profile {
@@ -63,22 +69,45 @@ export interface Profile {
   /** 0: no session expires. */
   readonly ttlMsMax: number;
   readonly leaseReads: boolean;
+  readonly workload: WorkloadKind;
   readonly redis: boolean;
+  /** Of collections. */
+  readonly pageBytes: number;
+  /** The state machine version before any upgrade. */
+  readonly firstVersion: number;
+  /** Otherwise the memory engine, which restarts from snapshot files. */
+  readonly hasDiskEngine: boolean;
+  readonly blockBytes: number;
+  readonly checkpointBytes: number;
+  readonly engineWriteMsMax: number;
+  readonly sessionMemoryBytes: number;
 }
 
 export interface ProfileOptions {
   /** 1 to {@link NODES_MAX}. */
   readonly nodes?: number | undefined;
   readonly seconds?: number | undefined;
-  /** Adds Redis clients. */
+  readonly workload?: WorkloadKind | undefined;
+  /** Draws one of the Redis workloads. */
   readonly redis?: boolean | undefined;
   /** Exactly these faults. */
   readonly faults?: readonly FaultKind[] | undefined;
 }
 
-const SECONDS = 60;
+/** Most runs are short, which tries more fault combinations per minute. Some scenarios need a long one. */
+const SECONDS = [10, 10, 10, 10, 10, 10, 10, 20, 20, 60];
+/** These clients cost several times as much per virtual second. */
+const BUSY_SECONDS = [5, 5, 5, 10];
 /** More voters than this no cluster has: each costs every commit another answer. */
 export const NODES_MAX = 7;
+/** A restore would replace the sessions of other clients. */
+const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
+  sessions: [2, 4, 4, 6],
+  population: [1, 2],
+  restores: [0],
+  strings: [1, 2],
+  collections: [1],
+};
 const KIBIBYTE = 1_024;
 
 /** Draws the profile of a seed; `options` fix what they name. */
@@ -86,11 +115,18 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const random = new Random(seed, 'profile');
   const drawn = random.pick([3, 3, 3, 3, 5, 5, 5, 5, 1, 4, 7]);
   const nodes = options.nodes ?? drawn;
+  const workloads: WorkloadKind[] =
+    options.redis === true
+      ? ['strings', 'collections']
+      : ['sessions', 'sessions', 'sessions', 'population', 'restores'];
+  const workload = options.workload ?? random.stream('workload').pick(workloads);
   const share = random.pick([0.2, 0.5, 0.8]);
   // Rare, because a recovery also repairs whatever the other faults have left stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1);
   const isDrawn = (kind: FaultKind) => {
     if (kind === 'lost-quorum') return losesQuorum;
+    // Rare, because the newest features are disabled until the upgrade completes.
+    if (kind === 'upgrade') return random.chance(0.2);
     return (kind === 'copy' ? new Random(seed, kind) : random).chance(share);
   };
   const faults = new Set(options.faults ?? faultKinds.filter(isDrawn));
@@ -99,16 +135,18 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   return {
     nodes,
     machines: Math.min(8, nodes + 2),
-    faultMs: (options.seconds ?? SECONDS) * 1_000,
+    faultMs:
+      (options.seconds ?? random.stream('seconds').pick(workload === 'sessions' ? SECONDS : BUSY_SECONDS)) * 1_000,
     faults,
-    redis: options.redis === true,
+    workload,
+    redis: workload === 'strings' || workload === 'collections',
     faultEveryMs: random.pick([3_000, 8_000, 20_000]),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,
     cleanupIntervalMs: random.pick([0, 500, 3_000, 10_000]),
     tickMs: random.pick([50, 100, 200, 200]),
     turnMsMax: random.pick([0, 0, 0, 0, 0.5, 3]),
-    clients: random.pick([2, 4, 4, 6]),
+    clients: random.pick(SESSION_CLIENTS[workload]),
     keys: random.pick([2, 4, 8]),
     pauseMsMax: random.pick([400, 1_000, 2_500]),
     waveMs: random.pick([2_000, 5_000, 15_000]),
@@ -116,5 +154,12 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),
     // Leases count on clocks that run alike and on processes that do not stand still.
     leaseReads: random.chance(0.2) && !faults.has('pause') && !faults.has('clock-drift'),
+    firstVersion: faults.has('upgrade') ? 1 + random.stream('version').below(machineVersionMax - 1) : machineVersionMax,
+    pageBytes: random.pick([128, 128, 256]),
+    hasDiskEngine: random.chance(0.75),
+    blockBytes: random.pick([256, 512, 2_048]),
+    checkpointBytes: random.pick([4, 16, 64]) * KIBIBYTE,
+    engineWriteMsMax: random.pick([1, 10, 50]),
+    sessionMemoryBytes: random.pick([2, 2, 16, 1_024]) * KIBIBYTE,
   };
 }

@@ -42,25 +42,39 @@ export class StateDigests {
   }
 
   checkReplies(nodeId: NodeId, { index, replies }: Applied): void {
-    const text = JSON.stringify(replies, comparable);
-    const digest = crc32(text);
+    const digest = digestOf(replies);
     const known = this.#replies.get(index);
     if (known === undefined) this.#replies.set(index, { digest, nodeId });
     else if (known.digest !== digest) {
       throw new Violation(
         'equal replies',
-        `entry ${index} is answered otherwise by node ${nodeId} than by node ${known.nodeId}: ${text}`,
+        `entry ${index} is answered otherwise by node ${nodeId} than by node ${known.nodeId}: ${JSON.stringify(replies)}`,
       );
     }
   }
 }
 
-/** Data of a session that was taken: as JSON has it, an array of bytes depends on who made it. */
-/** A reply that was kept and read again may name its fields in another order. */
-function comparable(_key: string, value: unknown): unknown {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-  return Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)));
+/** Ignores the order of fields, which may differ in a reply that was stored and read back. */
+function digestOf(value: unknown): number {
+  if (typeof value === 'number') return mix(mix(1, value), value / 2 ** 32);
+  if (value instanceof Uint8Array) return value.length === 0 ? 0 : crc32(value);
+  let digest = 2;
+  if (Array.isArray(value)) for (const item of value) digest = mix(digest, digestOf(item));
+  else if (typeof value === 'object' && value !== null) {
+    for (const name in value) {
+      const field = (value as Record<string, unknown>)[name];
+      if (field !== undefined) digest = (digest + mix(digestOf(name), digestOf(field))) | 0;
+    }
+  } else {
+    const text = String(value);
+    for (let i = 0; i < text.length; i += 1) digest = mix(digest, text.charCodeAt(i));
+  }
+  return digest;
+}
+
+function mix(digest: number, word: number): number {
+  const mixed = Math.imul(digest ^ word, 0xcc9e2d51);
+  return mixed ^ (mixed >>> 15);
 }
 
 function isEqual(one: State, other: State): boolean {

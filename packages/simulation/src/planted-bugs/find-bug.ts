@@ -1,12 +1,15 @@
 import { fork } from 'node:child_process';
 import type { ProfileOptions } from '../faults/profile.ts';
-import { patchedEnvironment, type SourcePatch } from '../patching/source-patch.ts';
-import { runSeed } from '../replay.ts';
+import { withBundle } from '../patching/bundle.ts';
+import { loadSimulator } from '../patching/load-simulator.ts';
+import type { SourcePatch } from '../patching/source-patch.ts';
 import type { HuntReport, HuntTask } from './hunter.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 /** A seed takes a second or two; one that takes this long will not end by itself. */
 const SEED_TIMEOUT_MS = 180_000;
+/** A search lasts seconds, which is too short to repay eager optimization. */
+const NODE_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--no-turbo-inlining'];
 
 /** How a bug was looked for. */
 export interface Hunt {
@@ -26,16 +29,18 @@ interface Finding {
 }
 
 /**
- * Runs seeds 1 to `seedsMax` in a process with the bug in it, until one violates an invariant that the bug is known to
+ * Runs up to `seedsMax` seeds in a process with the bug in it, until one violates an invariant that the bug is known to
  * break, and keeps it without the bug.
  */
 export async function findBug(bug: PlantedBug, seedsMax: number): Promise<Hunt> {
   const startedAtMs = performance.now();
-  const { name, patches, setting = [], foundBy, options = {} } = bug;
+  const { name, patches, setting = [], foundBy, seed: first = 1 } = bug;
+  const options: ProfileOptions = { workload: 'sessions', ...bug.options };
+  const to = first + seedsMax - 1;
   const unproven: Finding[] = [];
   let found: Finding | undefined;
-  for (let from = 1; found === undefined && from <= seedsMax; ) {
-    const finding = await hunt(name, [...setting, ...patches], { from, to: seedsMax, options });
+  for (let from = first; found === undefined && from <= to; ) {
+    const finding = await hunt(name, [...setting, ...patches], { from, to, options });
     if (finding === undefined) break;
     const { seed, invariant } = finding;
     const isExpected = foundBy.includes(invariant);
@@ -49,8 +54,9 @@ export async function findBug(bug: PlantedBug, seedsMax: number): Promise<Hunt> 
 
 /** Whether a seed breaks no promise without the bug. Without a setting, too, these are the sources that run here. */
 async function holds(name: string, setting: readonly SourcePatch[], seed: number, options: ProfileOptions) {
-  if (setting.length === 0) return (await runSeed(seed, options)).violation === undefined;
-  return (await hunt(name, setting, { from: seed, to: seed, options })) === undefined;
+  if (setting.length > 0) return (await hunt(name, setting, { from: seed, to: seed, options })) === undefined;
+  const { runSeed } = await loadSimulator();
+  return (await runSeed(seed, options)).violation === undefined;
 }
 
 /**
@@ -58,9 +64,12 @@ async function holds(name: string, setting: readonly SourcePatch[], seed: number
  * @throws {Error} when the process cannot run: a patch does not fit
  */
 function hunt(name: string, patches: readonly SourcePatch[], task: HuntTask): Promise<Finding | undefined> {
-  const child = fork(new URL('./hunter.ts', import.meta.url), {
-    env: patches.length === 0 ? process.env : patchedEnvironment(patches),
-    execArgv: ['--import', 'tsx', '--conditions=@holdfast/source'],
+  return withBundle('planted-bugs/hunter.ts', patches, (program) => runHunter(name, program, task));
+}
+
+function runHunter(name: string, program: string, task: HuntTask): Promise<Finding | undefined> {
+  const child = fork(program, {
+    execArgv: NODE_FLAGS,
     stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
   });
   return new Promise((resolve, reject) => {
@@ -82,7 +91,7 @@ function hunt(name: string, patches: readonly SourcePatch[], task: HuntTask): Pr
       next = seed + 1;
     });
     child.on('error', reject);
-    child.on('exit', (code) => {
+    child.on('close', (code) => {
       clearTimeout(timer);
       if (code === 0 || found !== undefined) resolve(found);
       else reject(new Error(`a process with "${name}" ended with code ${code}: ${errors}`));

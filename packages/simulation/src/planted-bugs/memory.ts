@@ -1,47 +1,14 @@
-import type { SourcePatch } from '../patching/source-patch.ts';
+import { quiet, signsOfLoss } from './blocks.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** Entries are applied while the engine is written, and it is written often. */
-const slowWrites: readonly SourcePatch[] = [
-  {
-    file: 'packages/storage/src/engine/level-engine.ts',
-    find: 'const OPERATIONS_PER_TURN = 1_024;',
-    replace: 'const OPERATIONS_PER_TURN = 2;',
-  },
-  {
-    file: 'packages/replica/src/state/state-keeper.ts',
-    find: 'const FLUSH_DIRTY_BYTES_IN_MEMORY = 1_048_576;',
-    replace: 'const FLUSH_DIRTY_BYTES_IN_MEMORY = 4_096;',
-  },
-];
-
-/** The sessions of a client change several times while the engine is written once. */
-const verySlowWrites: readonly SourcePatch[] = [
-  ...slowWrites,
+/** Several entries are applied while one checkpoint is written. */
+const slowCheckpoints = [
   {
     file: 'packages/simulation/src/process/node.ts',
     find: 'life.after(1, resolve)',
-    replace: 'life.after(100, resolve)',
+    replace: 'life.after(30, resolve)',
   },
 ];
-
-/** As if there were millions of sessions, and memory for few. */
-const littleMemory: readonly SourcePatch[] = [
-  {
-    file: 'packages/sessions/src/session-machine.ts',
-    find: 'const defaultMemoryBytes = 256 * 1_048_576;',
-    replace: 'const defaultMemoryBytes = 2_048;',
-  },
-];
-
-/** A session is lost, older than it was, or another's: who notices first is chance. */
-const signsOfLoss = [
-  'equal states',
-  'equal replies',
-  'linearizability',
-  'durable stays durable',
-  'a node stops only for its disk',
-] as const;
 
 /** Sessions in the memory of the state machine, and their way to the engine. */
 export const memoryBugs: readonly PlantedBug[] = [
@@ -56,7 +23,8 @@ export const memoryBugs: readonly PlantedBug[] = [
         replace: 'this.#passing.push(place);',
       },
     ],
-    setting: [...slowWrites, ...littleMemory],
+    setting: slowCheckpoints,
+    options: quiet,
     foundBy: signsOfLoss,
   },
   {
@@ -77,6 +45,7 @@ export const memoryBugs: readonly PlantedBug[] = [
         replace: 'const segmentBits = 1;',
       },
     ],
+    options: quiet,
     foundBy: signsOfLoss,
   },
   {
@@ -90,21 +59,24 @@ export const memoryBugs: readonly PlantedBug[] = [
         replace: '    if (!this.isWriting) this.add(by);',
       },
     ],
-    setting: [...slowWrites, ...littleMemory],
+    setting: slowCheckpoints,
+    options: quiet,
     foundBy: signsOfLoss,
   },
   {
     name: 'a removal forgotten while it is being written',
     source: 'a tombstone dropped too early',
-    breaks: 'a session that was removed, stored and removed again comes back from the engine',
+    breaks: 'a session that is deleted during a checkpoint comes back from the engine',
     patches: [
       {
-        file: 'packages/sessions/src/records/engine-knowledge.ts',
-        find: 'this.#set(by, Number.NaN, 0, bits.stored);',
-        replace: 'this.#set(by, Number.NaN, 0, 0);',
+        file: 'packages/sessions/src/memory/changes.ts',
+        find: '    this.add(by);',
+        replace:
+          '    if (this.isWriting && entries.hasMark(by, marks.gone)) entries.remove(by);\n    else this.add(by);',
       },
     ],
-    setting: [...verySlowWrites, ...littleMemory],
-    foundBy: [...signsOfLoss, 'equal snapshots'],
+    setting: slowCheckpoints,
+    options: quiet,
+    foundBy: signsOfLoss,
   },
 ];

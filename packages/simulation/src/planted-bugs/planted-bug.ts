@@ -1,7 +1,7 @@
 import type { ProfileOptions } from '../faults/profile.ts';
 import type { SourcePatch } from '../patching/source-patch.ts';
 
-/** A bug that some implementation really had, put into ours by changing its source while a process loads it. */
+/** A bug that some implementation really had, put into ours by changing its source before it is compiled. */
 export interface PlantedBug {
   /** Unique. */
   readonly name: string;
@@ -15,6 +15,8 @@ export interface PlantedBug {
   readonly setting?: readonly SourcePatch[];
   /** Invariants that it breaks. Only these count: a violation of others may have other reasons. */
   readonly foundBy: readonly string[];
-  /** For what random profiles seldom have. Default: as the seed says. */
+  /** The search starts here, at a seed that found the bug before. Default 1. */
+  readonly seed?: number;
+  /** For what random profiles seldom have. Default: the `sessions` workload, otherwise as the seed says. */
   readonly options?: ProfileOptions;
 }

@@ -1,3 +1,5 @@
+import { blockBugs } from './blocks.ts';
+import { collectionBugs } from './collections.ts';
 import { electionBugs } from './elections.ts';
 import { membershipBugs } from './membership.ts';
 import { memoryBugs } from './memory.ts';
@@ -5,6 +7,7 @@ import type { PlantedBug } from './planted-bug.ts';
 import { readBugs } from './reads.ts';
 import { redisBugs } from './redis.ts';
 import { replicationBugs } from './replication.ts';
+import { restoreBugs } from './restores.ts';
 import { sessionBugs } from './sessions.ts';
 import { storageBugs } from './storage.ts';
 
@@ -17,5 +20,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...storageBugs,
   ...sessionBugs,
   ...memoryBugs,
+  ...blockBugs,
+  ...restoreBugs,
   ...redisBugs,
+  ...collectionBugs,
 ];

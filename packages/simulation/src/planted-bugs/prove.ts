@@ -1,7 +1,7 @@
 /** `npm run prove -- planted-bugs`: every planted bug is found by the simulation, and the sources as they are keep all seeds. */
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command-line.ts';
-import { runSeed } from '../replay.ts';
+import { loadSimulator } from '../patching/load-simulator.ts';
 import { SEED_MAX } from '../world/random.ts';
 import { findBug, type Hunt } from './find-bug.ts';
 import type { PlantedBug } from './planted-bug.ts';
@@ -29,6 +29,7 @@ async function main(): Promise<number> {
   const seeds = wholeNumber(values.seeds, 'seeds', 1, SEED_MAX);
   const processes = wholeNumber(values.processes, 'processes', 1);
   const clean = wholeNumber(values.clean, 'clean', 0, SEED_MAX);
+  const { runSeed } = await loadSimulator();
   for (let seed = 1; seed <= clean; seed += 1) {
     const { violation } = await runSeed(seed, {});
     if (violation === undefined) continue;

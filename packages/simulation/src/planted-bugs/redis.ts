@@ -25,7 +25,7 @@ export const redisBugs: readonly PlantedBug[] = [
     this.#queue.push(unit);`,
       },
     ],
-    options: { redis: true, faults: ['delay'] },
+    options: { workload: 'strings', faults: ['delay'] },
     foundBy,
   },
   {
@@ -44,7 +44,7 @@ export const redisBugs: readonly PlantedBug[] = [
     };`,
       },
     ],
-    options: { redis: true, faults: [] },
+    options: { workload: 'strings', faults: [] },
     foundBy,
   },
   {
@@ -58,7 +58,7 @@ export const redisBugs: readonly PlantedBug[] = [
         replace: 'replaced.push({ identity: undefined,',
       },
     ],
-    options: { redis: true, faults: ['loss', 'kill', 'transfer'] },
+    options: { workload: 'strings', faults: ['loss', 'kill', 'transfer'] },
     foundBy,
   },
   {
@@ -79,7 +79,7 @@ export const redisBugs: readonly PlantedBug[] = [
       },
       noRevisionCheck,
     ],
-    options: { redis: true, faults: ['isolation', 'pause', 'transfer'] },
+    options: { workload: 'strings', faults: ['isolation', 'pause', 'transfer'] },
     foundBy,
   },
   {
@@ -94,7 +94,7 @@ export const redisBugs: readonly PlantedBug[] = [
       },
     ],
     patches: [noRevisionCheck],
-    options: { redis: true, faults: ['duplication', 'delay', 'transfer'] },
+    options: { workload: 'strings', faults: ['duplication', 'delay', 'transfer'] },
     foundBy,
   },
 ];

@@ -9,8 +9,8 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/snapshots/snapshot-source.ts',
-        find: 'yield pairs.map(({ key, value: client }) => ({ kind: itemKinds.client',
-        replace: 'yield pairs.slice(0, 0).map(({ key, value: client }) => ({ kind: itemKinds.client',
+        find: 'systemItem(itemKinds.client)',
+        replace: '() => undefined',
       },
     ],
     foundBy: ['equal snapshots', 'equal states', 'equal replies'],

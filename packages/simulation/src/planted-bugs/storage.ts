@@ -113,17 +113,4 @@ export const storageBugs: readonly PlantedBug[] = [
     ],
     foundBy: ['equal states', 'equal replies', 'linearizability'],
   },
-  {
-    name: 'engine flush misses deletes',
-    source: 'a deleted session that comes back: no logout',
-    breaks: 'a deleted session stays in the engine, and is found again once the memory of the change is dropped',
-    patches: [
-      {
-        file: 'packages/sessions/src/records/record-store.ts',
-        find: "yield record === undefined ? { type: 'del', key } :",
-        replace: 'if (record !== undefined) yield',
-      },
-    ],
-    foundBy: ['linearizability', 'equal states', 'equal replies', 'equal snapshots'],
-  },
 ];

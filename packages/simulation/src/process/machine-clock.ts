@@ -35,18 +35,18 @@ export class MachineClock {
   }
 
   get wallMs(): number {
-    return WALL_START_MS + this.#wallOffsetMs + this.#uptimeMs;
+    return WALL_START_MS + this.#wallOffsetMs + this.#uptimeMs();
   }
 
-  get #awakeMs(): number {
-    return this.#awakeAtChangeMs + (this.#isAsleep ? 0 : this.#sinceChangeMs * this.#rate);
+  #awakeMs(): number {
+    return this.#awakeAtChangeMs + (this.#isAsleep ? 0 : this.#sinceChangeMs() * this.#rate);
   }
 
-  get #uptimeMs(): number {
-    return this.#awakeMs + this.#asleepMs + (this.#isAsleep ? this.#sinceChangeMs : 0);
+  #uptimeMs(): number {
+    return this.#awakeMs() + this.#asleepMs + (this.#isAsleep ? this.#sinceChangeMs() : 0);
   }
 
-  get #sinceChangeMs(): number {
+  #sinceChangeMs(): number {
     return this.#scheduler.nowMs - this.#changedAtMs;
   }
 
@@ -73,14 +73,14 @@ export class MachineClock {
 
   /** Someone has set the wall clock right. */
   setRight(): void {
-    this.#wallOffsetMs = this.#scheduler.nowMs - this.#uptimeMs;
+    this.#wallOffsetMs = this.#scheduler.nowMs - this.#uptimeMs();
   }
 
   /** These clocks as one process sees them; its timers end with it. */
   of(life: Life): Clock {
     const elapsed = new ElapsedTime({
-      awakeMs: () => this.#awakeMs,
-      uptimeMs: () => Math.floor(this.#uptimeMs / UPTIME_STEP_MS) * UPTIME_STEP_MS,
+      awakeMs: () => this.#awakeMs(),
+      uptimeMs: () => Math.floor(this.#uptimeMs() / UPTIME_STEP_MS) * UPTIME_STEP_MS,
       wallMs: () => this.wallMs,
     });
     return {
@@ -91,8 +91,8 @@ export class MachineClock {
   }
 
   #change(): void {
-    const awakeMs = this.#awakeMs;
-    if (this.#isAsleep) this.#asleepMs += this.#sinceChangeMs;
+    const awakeMs = this.#awakeMs();
+    if (this.#isAsleep) this.#asleepMs += this.#sinceChangeMs();
     this.#awakeAtChangeMs = awakeMs;
     this.#changedAtMs = this.#scheduler.nowMs;
   }

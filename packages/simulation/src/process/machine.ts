@@ -1,3 +1,4 @@
+import { machineVersionMax } from '@holdfast/protocol';
 import { NONE } from '@holdfast/raft';
 import { type DiskCopy, MemoryDisk } from '@holdfast/storage';
 import { DiskTrouble } from '../disk/disk-trouble.ts';
@@ -11,14 +12,11 @@ import { type Member, type RunningNode, startNode } from './node.ts';
 const RESTART_MS = 200;
 
 /** What a node may stop with when its disk has refused something. */
-const REFUSED: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO']);
+const REFUSED: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO', 'ENGINE_FAILED', 'ENGINE_FULL']);
 /** When its disk holds other than it wrote: no start gets over that, the member must be replaced. */
 const DAMAGED: ReadonlySet<string> = new Set(['LOG_DAMAGED', 'SNAPSHOT_DAMAGED', 'CORRUPT']);
 /** When it was removed from the cluster. */
 const REMOVED = 'NOT_AUTHORISED';
-
-/** What programs after an upgrade can run. */
-export const VERSION_MAX = 2;
 
 /** One machine: a disk and clocks that stay, and processes that come and go. */
 export class Machine {
@@ -42,12 +40,13 @@ export class Machine {
   /** Since it was last empty, its disk was given other bytes than were written, or an old copy. */
   #wasTampered = false;
   /** Newest version of the state machine that its program can run. */
-  version = 1;
+  version: number;
   readonly #deathWatch = new Set<() => void>();
 
   constructor(world: World, name: string) {
     this.#world = world;
     this.name = name;
+    this.version = world.profile.firstVersion;
     this.trouble = new DiskTrouble(world.random.disk);
     this.disk = new MemoryDisk(this.trouble.options);
     this.clock = new MachineClock(world.scheduler);
@@ -113,7 +112,7 @@ export class Machine {
   /** Puts the newer program in place of the old one; it runs from the next start on. */
   upgrade(): void {
     this.#world.trace.line(this.who, () => 'is upgraded');
-    this.version = VERSION_MAX;
+    this.version = machineVersionMax;
     this.kill();
   }
 

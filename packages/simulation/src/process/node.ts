@@ -1,5 +1,5 @@
 import { Meters } from '@holdfast/monitoring';
-import { operationCodes } from '@holdfast/protocol';
+import { operationCodes, versionNeededBy } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import {
   createLog,
@@ -10,8 +10,10 @@ import {
   type Stored,
 } from '@holdfast/replica';
 import { Ballast, checksum, type MemoryDisk, type NodeRecord } from '@holdfast/storage';
-import { RESERVE_BYTES } from '../disk/disk-trouble.ts';
+import { type DiskTrouble, RESERVE_BYTES } from '../disk/disk-trouble.ts';
+import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import type { Seen } from '../invariants/checker.ts';
+import { Violation } from '../invariants/violation.ts';
 import { SimulatedListener } from '../redis/simulated-listener.ts';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
@@ -21,9 +23,9 @@ import type { MachineClock } from './machine-clock.ts';
 const CLUSTER_ID = 'c0ffee';
 /** What waits for it runs when all that came in at once was taken in. Cheaper than `queueMicrotask`. */
 const endOfTurn = Promise.resolve();
-/** For upgrades: as if these had come with version 2. */
-const newerCodes = [operationCodes.touch, operationCodes.execute, operationCodes.effects];
-const ofCommand = (code: number): number => (newerCodes.includes(code) ? 2 : 1);
+/** Treats `touch` as a new command, so that native clients also meet refusals before an upgrade. */
+const ofCommand = (code: number, body: Uint8Array): number =>
+  code === operationCodes.touch ? 2 : versionNeededBy(code, body);
 /** Few shards: their hashes are compared after every entry. */
 const SHARDS = 4;
 
@@ -42,6 +44,7 @@ export interface Member {
 /** What a node has of its machine. */
 interface Place {
   readonly disk: MemoryDisk;
+  readonly trouble: DiskTrouble;
   readonly clock: MachineClock;
   /** Newest version of the state machine that its program can run. */
   readonly version: number;
@@ -68,6 +71,7 @@ export async function startNode(world: World, machine: Place, member: Member, li
   }
   const stored = await openStorage(ports, record);
   if (!life.isAlive) return new Promise(() => {});
+  void stored.engine.failed.then(({ code, message }) => code === 'ENGINE_DAMAGED' && ports.report?.('error', message));
   world.checker.opened(nodeId, stored.log);
   return begin(world, machine, member, life, stored);
 }
@@ -82,10 +86,29 @@ export function recordOf({ nodeId, name, nonce, hasLog, bootCounter }: Member): 
   return { ...cluster, nodeId, name, nonce, hasLog, bootCounter, backend: 'memory', listen: name, advertise: null };
 }
 
-export function storagePorts({ random, profile }: World, machine: Place, member: Member, life: Life): StorageBootPorts {
+export function storagePorts(world: World, machine: Place, member: Member, life: Life): StorageBootPorts {
   const path = directoryOf(member);
+  const { random, profile, counts } = world;
+  const { blockBytes } = profile;
+  const disk = machine.disk.mount();
+  // No fault corrupts the engine. A node would rebuild it, and so hide the bug.
+  const onDamage = (problem: string): void => {
+    if (life.isAlive) world.fail(new Violation('checkpoints are intact', `n${member.nodeId}: ${problem}`));
+  };
+  const delay = (): Promise<void> => {
+    if (life.isAlive) machine.trouble.onEngineWrite?.();
+    return life.sleep(random.disk.between(0, profile.engineWriteMsMax));
+  };
   return {
-    disk: machine.disk.mount(),
+    disk,
+    ...(profile.hasDiskEngine && {
+      openEngine: ({ directory }) => SimulatedEngine.open({ disk, directory, delay, counts }),
+    }),
+    machineOptions: { blocks: { blockBytes, segmentBytes: 8 * blockBytes, batchBytes: 8 * blockBytes, mergeWidth: 3 } },
+    sessionMemoryBytes: profile.sessionMemoryBytes,
+    report: (level, message, fields) => {
+      if (level === 'error') onDamage(`${message} ${JSON.stringify(fields ?? {})}`);
+    },
     directory: {
       path,
       logDirectory: `${path}/log`,
@@ -96,7 +119,7 @@ export function storagePorts({ random, profile }: World, machine: Place, member:
     hashBytes: checksum,
     // Entries are applied between two pieces of a long job.
     yieldTurn: () => new Promise((resolve) => life.after(1, resolve)),
-    versions: { min: 1, max: machine.version, ofCommand: profile.faults.has('upgrade') ? ofCommand : () => 1 },
+    versions: { min: 1, max: machine.version, ofCommand },
     logKeepBytes: profile.logKeepBytes,
     logSegmentBytes: profile.logSegmentBytes,
   };
@@ -122,7 +145,7 @@ function begin(world: World, machine: Place, member: Member, life: Life, stored:
     report: (_level, message, fields) => trace.line(who, () => `${message} ${JSON.stringify(fields ?? {})}`),
     meters: new Meters(() => clock.monotonicMs()),
   };
-  const redis = profile.redis ? new SimulatedListener(environment, life) : undefined;
+  const redis = profile.redis ? new SimulatedListener(environment, life, profile.pageBytes) : undefined;
   const replica: Replica = new Replica({
     identity: { clusterId: CLUSTER_ID, nodeId, name: who },
     environment,
@@ -133,6 +156,8 @@ function begin(world: World, machine: Place, member: Member, life: Life, stored:
       logKeepBytes: profile.logKeepBytes,
       backupLogBytesMax: 0,
       cleanupIntervalMs: profile.cleanupIntervalMs,
+      sweepBatchSize: 3,
+      checkpointBytes: profile.checkpointBytes,
       tickMs: profile.tickMs,
       leaseReads: profile.leaseReads,
     },

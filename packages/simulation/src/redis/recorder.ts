@@ -11,6 +11,12 @@ const idDigits = 7;
 /** Errors that promise that nothing was written. */
 const refusal = /^(LOADING|OOM) |nothing was written|wrote nothing/;
 
+const idPattern = new RegExp(`.{1,${idDigits}}`, 'g');
+
+export function idsIn(value: string): number[] {
+  return value.match(idPattern)?.map(Number) ?? [];
+}
+
 /** Turns replies into a history for `findAnomaly`. */
 export class Recorder {
   readonly history: ObservedTransaction[] = [];
@@ -70,8 +76,7 @@ export class Recorder {
   #accessOf({ type, key }: Step, reply: Resp): KeyAccess {
     if (type === 'set') return { type, key };
     if (type === 'append') return { type, key, length: Number(reply) / idDigits };
-    if (typeof reply === 'string')
-      return { type, key, ids: reply.match(new RegExp(`.{1,${idDigits}}`, 'g'))?.map(Number) ?? [] };
+    if (typeof reply === 'string') return { type, key, ids: idsIn(reply) };
     const expiry = this.#expiries.get(key);
     return { type, key, ids: expiry === undefined ? [] : [expiry] };
   }

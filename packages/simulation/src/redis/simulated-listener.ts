@@ -17,11 +17,15 @@ export class SimulatedListener {
   readonly #life: Life;
   #port: RedisPort | undefined;
 
-  constructor(environment: Environment, life: Life) {
+  constructor(environment: Environment, life: Life, collectionPageBytes: number) {
     this.#environment = environment;
     this.#life = life;
     this.requests = new RequestService({ ...environment, meter: environment.meters.requests, log: environment.report });
-    this.executor = redisExecutor(this.requests, { random: environment.random, subscriberCount: () => 0 });
+    this.executor = redisExecutor(this.requests, {
+      random: environment.random,
+      subscriberCount: () => 0,
+      collectionPageBytes,
+    });
   }
 
   attach(replica: Replica): void {

@@ -1,5 +1,5 @@
 import type { Operation } from '@holdfast/linearizability';
-import type { Answers, ClientCommand, RequestIdentity, Session, StateQuery } from '@holdfast/protocol';
+import type { Answers, ClientCommand, Command, RequestIdentity, Session, StateQuery } from '@holdfast/protocol';
 import type { Machine } from '../process/machine.ts';
 import type { World } from '../world/world.ts';
 import { type Answered, absent, type Ending, isAnswer, outputOf, valueIn } from './endings.ts';
@@ -70,6 +70,16 @@ export class Client {
     return this.#submit(this.#choose(), command);
   }
 
+  /** Retries under one identity until the write succeeds or fails for good. */
+  async submitUntilAnswered(command: Command, waitToRetry: () => Promise<void>): Promise<Outcome> {
+    for (let identity: RequestIdentity | undefined; ; await waitToRetry()) {
+      identity ??= this.#identity();
+      if (identity === undefined) continue;
+      const outcome = await this.#attempt(this.#choose(), command, identity);
+      if (outcome.ok || !(isUnknown(outcome.failure) || isRefused(outcome.failure))) return outcome;
+    }
+  }
+
   async #read(machine: Machine, key: string): Promise<Ending> {
     const query: StateQuery = this.#world.random.clients.chance(0.8)
       ? { type: 'get', id: key, stale: false }
@@ -116,7 +126,7 @@ export class Client {
   }
 
   /** Sometimes the same request goes to two nodes at once, as an impatient client does. */
-  async #attempt(machine: Machine, command: ClientCommand, identity: RequestIdentity): Promise<Outcome> {
+  async #attempt(machine: Machine, command: Command, identity: RequestIdentity): Promise<Outcome> {
     const asked: Asked = { command, identity };
     if (!this.#world.random.clients.chance(0.03)) return ask(machine, asked, this.#timeoutMs());
     const other = ask(this.#choose(), asked, this.#timeoutMs());

@@ -1,5 +1,5 @@
 import {
-  type ClientCommand,
+  type Command,
   encodeCommandBody,
   type Failure,
   operationCodes,
@@ -15,9 +15,7 @@ export type Outcome =
   | { readonly ok: false; readonly failure: Failure | { readonly code: 'CRASHED' | 'DOWN' } };
 
 /** A write or a read. Writes carry an identity, reads none. */
-export type Asked =
-  | { readonly command: ClientCommand; readonly identity: RequestIdentity }
-  | { readonly query: StateQuery };
+export type Asked = { readonly command: Command; readonly identity: RequestIdentity } | { readonly query: StateQuery };
 
 /** Gives a request to the node of a machine, as a connection of a client does. Resolves in every case. */
 export function ask(machine: Machine, asked: Asked, timeoutMs: number): Promise<Outcome> {

@@ -1,7 +1,9 @@
 import type { Operation } from '@holdfast/linearizability';
 import type { Answers } from '@holdfast/protocol';
+import { checkForOrphanPages } from '../invariants/orphan-pages.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { Machine } from '../process/machine.ts';
+import { CollectionWorkload } from '../redis/collection-workload.ts';
 import { RedisWorkload } from '../redis/redis-workload.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { World } from '../world/world.ts';
@@ -9,16 +11,20 @@ import { Client } from './client.ts';
 import { absent, valueIn } from './endings.ts';
 import { Keys, type Seen } from './keys.ts';
 import { Ledger } from './ledger.ts';
+import { MassExpiry } from './mass-expiry.ts';
 import { type Plan, planOperation } from './operations.ts';
+import { Population } from './population.ts';
 import { regenerate } from './regenerations.ts';
+import { Restores } from './restores.ts';
 import { UserDeletions } from './user-deletions.ts';
 import { UserLimits } from './user-limits.ts';
 
 const NANOSECONDS_PER_MS = 1_000_000;
+const POPULATION_PAUSE_MS_MAX = 600;
 
 /** All clients of a run, and what they have seen. */
 export class Workload {
-  readonly redis: RedisWorkload | undefined;
+  readonly redis: RedisWorkload | CollectionWorkload | undefined;
   readonly #operations: Operation[] = [];
   readonly #world: World;
   readonly #clients: Client[];
@@ -26,15 +32,22 @@ export class Workload {
   readonly #ledger: Ledger;
   readonly #userDeletions: UserDeletions;
   readonly #userLimits: UserLimits;
+  readonly #massExpiry: MassExpiry;
+  readonly #population: Population;
+  readonly #restores: Restores;
   #isOver = false;
   #running = 0;
 
   constructor(world: World, machines: readonly Machine[]) {
-    const { clients, keys } = world.profile;
+    const { clients, keys, workload } = world.profile;
     this.#world = world;
     this.#clients = Array.from({ length: clients }, (_, i) => new Client(world, machines, i + 1));
     const random = world.random.clients.stream('redis');
-    this.redis = world.profile.redis ? new RedisWorkload(simulatedTarget(world, machines, random), random) : undefined;
+    if (workload === 'strings') this.redis = new RedisWorkload(simulatedTarget(world, machines, random), random);
+    if (workload === 'collections') this.redis = new CollectionWorkload(world, machines, random);
+    this.#massExpiry = new MassExpiry(world);
+    this.#population = new Population(world, new Client(world, machines, 3_000));
+    this.#restores = new Restores(world, machines, this.#population);
     this.#keys = new Keys(world.random.clients, keys);
     this.#ledger = new Ledger(world.random.clients);
     this.#userDeletions = new UserDeletions(this.#keys);
@@ -44,6 +57,10 @@ export class Workload {
   start(): void {
     const running = this.#clients.map((client) => this.#live(client));
     if (this.redis !== undefined) running.push(this.redis.run());
+    const { workload } = this.#world.profile;
+    if (workload === 'population')
+      running.push(this.#population.run(() => this.#population.step(POPULATION_PAUSE_MS_MAX)));
+    if (workload === 'restores') running.push(this.#population.run(() => this.#restores.step()));
     for (const client of running) {
       this.#running += 1;
       client
@@ -61,6 +78,7 @@ export class Workload {
   stop(): void {
     this.#isOver = true;
     this.redis?.stop();
+    this.#population.stop();
   }
 
   get isIdle(): boolean {
@@ -105,6 +123,9 @@ export class Workload {
     await this.redis?.readAll();
     await this.#ledger.audit(client);
     await this.#userLimits.audit(client);
+    await this.#population.audit();
+    await this.#massExpiry.audit(client, machine);
+    if (machine.node !== undefined) await checkForOrphanPages(this.#world, client, machine.node);
   }
 
   async #live(client: Client): Promise<void> {
@@ -121,6 +142,7 @@ export class Workload {
       else if (dice < 0.14) await this.#userDeletions.run(client, this.#nowNs);
       else if (dice < 0.17)
         this.#operations.push(...(await regenerate(client, this.#keys, this.#keys.pick(), this.#nowNs)));
+      else if (dice < 0.19) await this.#massExpiry.run(client);
       else {
         const key = this.#keys.pick();
         const plan = planOperation(clients, this.#keys, key, profile.ttlMsMax);

@@ -3,26 +3,10 @@ import { Checker, type Seen } from '../invariants/checker.ts';
 import type { Violation } from '../invariants/violation.ts';
 import { Network } from '../network/network.ts';
 import type { MachineClock } from '../process/machine-clock.ts';
+import { type Counts, newCounts } from './counts.ts';
 import { Random } from './random.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trace, type TraceLine } from './trace.ts';
-
-/** How much happened, to see that a run was worth something. */
-export interface Counts {
-  crashes: number;
-  stops: number;
-  statesSent: number;
-  acknowledged: number;
-  redisAcknowledged: number;
-  reads: number;
-  unknown: number;
-  /** Writes refused for want of room on disks. */
-  noSpace: number;
-  membershipChanges: number;
-  /** From a survivor with every committed entry, and from one without. */
-  losslessRecoveries: number;
-  lossyRecoveries: number;
-}
 
 /** What all parts of one simulation share. Everything in it comes from one seed. */
 export class World {
@@ -39,19 +23,7 @@ export class World {
   >;
   /** Machines that something happened in since the end of the last event. */
   readonly touched = new Set<{ readonly node: { readonly seen: Seen } | undefined }>();
-  readonly counts: Counts = {
-    crashes: 0,
-    stops: 0,
-    statesSent: 0,
-    acknowledged: 0,
-    redisAcknowledged: 0,
-    reads: 0,
-    unknown: 0,
-    noSpace: 0,
-    membershipChanges: 0,
-    losslessRecoveries: 0,
-    lossyRecoveries: 0,
-  };
+  readonly counts: Counts = newCounts();
   /** Of all machines. */
   readonly clocks: MachineClock[] = [];
   /** Nobody but wall clocks could tell the time at some moment, and one was wrong: sessions may have ended at any time. */

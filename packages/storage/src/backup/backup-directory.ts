@@ -117,13 +117,17 @@ export class BackupDirectory {
     const { number, clusterId, keyId } = link;
     const { disk, keyring } = this.#ports;
     const file = this.#dataPath(number);
-    await this.checkBytes(link);
+    const envelope = this.#envelope(keyId === null ? undefined : keyring);
+    const hash = createHash('sha256');
     try {
-      yield* readSnapshot(disk, file, clusterId, this.#envelope(keyId === null ? undefined : keyring));
+      yield* readSnapshot(disk, file, clusterId, envelope, (bytes) => hash.update(bytes));
     } catch (error) {
+      // If the file does not match its manifest, that is the cause to report.
+      await this.checkBytes(link);
       const isDamage = error instanceof StorageError && /^(SNAPSHOT_|WRONG_CLUSTER|NOT_SEALED)/.test(error.code);
       throw isDamage ? damaged(file, error.message) : error;
     }
+    if (hash.digest('hex') !== link.sha256) throw damaged(file, 'checksum mismatch');
   }
 
   /** Whether the data of all links are there, and as long as they were. @throws {StorageError} `BACKUP_DAMAGED`, `IO` */
@@ -168,7 +172,7 @@ export class BackupDirectory {
   }
 
   #envelope(keyring: Keyring | undefined): SnapshotEnvelope {
-    return { compression: defaultCompression, keyring, randomBytes: this.#ports.randomBytes };
+    return { compression: defaultCompression, offThread: true, keyring, randomBytes: this.#ports.randomBytes };
   }
 
   #dataPath(number: number): string {

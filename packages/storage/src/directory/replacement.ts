@@ -17,7 +17,16 @@ import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 const FILE = 'replacement.json';
 const BEGIN_ANEW = 'move the data directory aside, then start with an empty one and --join';
 /** What is moved aside. `node.json` is copied: until the new one is there, the directory stays a known node's. */
-const DATA = ['log', 'engine', 'engine.damaged', 'engine.discarded', 'snapshots', NONCE_FILE] as const;
+const DATA = [
+  'log',
+  'engine',
+  'engine.damaged',
+  'engine.discarded',
+  'engine.old',
+  'engine.new',
+  'snapshots',
+  NONCE_FILE,
+] as const;
 
 export interface Replacement {
   /** `damaged`: this disk shows it itself, at each start. `rolled-back`: only the peers know, and have said so. */

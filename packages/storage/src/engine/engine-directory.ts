@@ -43,6 +43,34 @@ export async function dropEngineAside(directory: string): Promise<void> {
   await discard(directory, asideName(directory));
 }
 
+/** Where the engine that will replace the one in `directory` is built. */
+export function stagedEnginePath(directory: string): string {
+  return `${resolve(directory)}.new`;
+}
+
+/** Replaces an engine by the staged one. Both must be closed, and the staged one durable. The first rename commits. */
+export async function commitStagedEngine(directory: string): Promise<void> {
+  await new NodeDisk().syncDirectory(resolve(directory, '..'));
+  await move(directory, replacedName(directory));
+  await settleStagedEngine(directory);
+}
+
+/** Completes a committed replacement, or removes an uncommitted one. */
+export async function settleStagedEngine(directory: string): Promise<void> {
+  const staged = stagedEnginePath(directory);
+  if (!existsSync(replacedName(directory))) return discardEngine(staged);
+  if (existsSync(staged)) {
+    // An older release that was started in between has created an empty engine.
+    await discardEngine(directory);
+    await move(staged, directory);
+  }
+  await discard(directory, replacedName(directory));
+}
+
+function replacedName(directory: string): string {
+  return `${resolve(directory)}.old`;
+}
+
 async function discard(directory: string, unwanted: string): Promise<void> {
   await finishDiscard(directory);
   if (existsSync(unwanted)) await move(unwanted, discardedName(directory));

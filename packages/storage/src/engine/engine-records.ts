@@ -1,10 +1,10 @@
-import { type Compression, pack, unpack } from '../envelope/compression.ts';
+import { type Compression, unpack } from '../envelope/compression.ts';
 import type { EnginePair } from './engine.ts';
 import { EngineBook } from './engine-book.ts';
 import { SealedRecords } from './engine-seal.ts';
 import { unwrapValue, wrapInPassing } from './engine-values.ts';
 import type { LevelDatabase } from './level-port.ts';
-import type { RecordFormat, RecordOptions } from './record-format.ts';
+import { packValue, type RecordFormat, type RecordOptions } from './record-format.ts';
 
 /**
  * @param isNew the database holds nothing
@@ -18,12 +18,11 @@ export async function openRecords(
 ): Promise<RecordFormat> {
   const book = await EngineBook.open(database, directory, sealing?.keyring, isNew);
   if (book === undefined || sealing === undefined) return new PlainRecords(compression);
-  return new SealedRecords(book, sealing.secretParts, compression);
+  return new SealedRecords(book, sealing.secretParts ?? (() => []), compression);
 }
 
 /** Keys as they are, values with a checksum. */
 class PlainRecords implements RecordFormat {
-  readonly hidesKeys = false;
   readonly book = undefined;
   readonly #compression: Compression;
 
@@ -35,8 +34,8 @@ class PlainRecords implements RecordFormat {
     return key;
   }
 
-  encode(storedKey: Uint8Array, _key: Uint8Array, value: Uint8Array): Uint8Array {
-    return wrapInPassing(storedKey, pack(value, this.#compression));
+  encode(storedKey: Uint8Array, _key: Uint8Array, value: Uint8Array, recordBytes?: number): Uint8Array {
+    return wrapInPassing(storedKey, packValue(value, this.#compression, recordBytes));
   }
 
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string {

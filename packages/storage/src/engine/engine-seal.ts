@@ -1,9 +1,9 @@
 import { createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
-import { type Compression, pack, unpack } from '../envelope/compression.ts';
+import { type Compression, unpack } from '../envelope/compression.ts';
 import type { EnginePair, KeyPart, SecretParts } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
-import type { RecordFormat } from './record-format.ts';
+import { packValue, type RecordFormat } from './record-format.ts';
 
 /** u32 epoch, counter; what is sealed follows. */
 const HEAD_BYTES = 12;
@@ -17,7 +17,6 @@ const KEY_LENGTH_BYTES = 2;
  * back; the place of a record is the key it is stored under.
  */
 export class SealedRecords implements RecordFormat {
-  readonly hidesKeys = true;
   readonly book: EngineBook;
   readonly #secretParts: SecretParts;
   readonly #compression: Compression;
@@ -54,7 +53,7 @@ export class SealedRecords implements RecordFormat {
     return stored;
   }
 
-  encode(storedKey: Uint8Array, key: Uint8Array, value: Uint8Array): Uint8Array {
+  encode(storedKey: Uint8Array, key: Uint8Array, value: Uint8Array, recordBytes?: number): Uint8Array {
     const { number: epoch, sealer } = this.book.current;
     if (epoch !== this.#epochNumber) {
       this.#epochNumber = epoch;
@@ -62,7 +61,11 @@ export class SealedRecords implements RecordFormat {
     }
     this.#number += 1;
     const keyLength = Uint8Array.of(key.length & 0xff, key.length >>> 8);
-    const sealed = sealer.seal(this.#number, storedKey, [keyLength, key, ...pack(value, this.#compression)]);
+    const sealed = sealer.seal(this.#number, storedKey, [
+      keyLength,
+      key,
+      ...packValue(value, this.#compression, recordBytes),
+    ]);
     let length = HEAD_BYTES;
     for (const part of sealed) length += part.length;
     const stored = new Uint8Array(length);

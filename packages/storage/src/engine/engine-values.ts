@@ -7,7 +7,7 @@ import { checksum, viewOf } from '../bytes/bytes.ts';
 const CHECKSUM_BYTES = 4;
 
 /** For all but large values: memory of its own would cost more than all else about one. */
-const scratch = new Uint8Array(16_384);
+const scratch = new Uint8Array(131_072);
 
 export function wrapValue(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
   return wrapInPassing(key, parts).slice();

@@ -14,11 +14,6 @@ import type { StorageError } from '../errors.ts';
 export interface Engine {
   readonly kind: 'memory' | 'disk' | 'external';
   /**
-   * The secret parts of keys (see {@link KeyPart}) are not stored as they are: keys that are equal up to a secret part
-   * come in an order of this engine's own there. Else all keys come in byte order.
-   */
-  readonly hidesKeys: boolean;
-  /**
    * Resolves with what ended this engine, never otherwise: the first `ENGINE_DAMAGED` that is found (nothing read since
    * is to be trusted), or a write that failed. Another one after each `clear`.
    */
@@ -32,17 +27,22 @@ export interface Engine {
   /** The bytes at `key`, or undefined. Synchronous: apply must not wait. */
   get(key: Uint8Array): Uint8Array | undefined;
   /**
-   * All or nothing, also over a crash. Batches take effect in the order of the calls. From a later turn on, and until it is
-   * done, reads and new snapshots may see a part of it.
+   * Batches are atomic and ordered, also across a crash. Blocks (see `isBlockKey`) have a weaker guarantee: they are
+   * written before, and deleted after, the other keys of their batch. A batch is held in memory, so keep it small.
    */
   write(batch: Iterable<EngineWrite>): Promise<void>;
-  /** A frozen view of all that was written before the call. Release it. */
+  /**
+   * A point-in-time view. Release it before overwriting much: LevelDB may otherwise return stale values later
+   * (https://github.com/google/leveldb/issues/320).
+   */
   snapshot(): EngineSnapshot;
   /**
    * Resolves when everything written before the call would survive a power cut. Returns false when the engine keeps
    * nothing durable itself: then a snapshot file must take its place before the log is trimmed.
    */
   checkpoint(): Promise<boolean>;
+  /** Verifies the engine's files, awaiting `pause` about every 512 KiB. */
+  scrub?(pause: () => Promise<void>): Promise<void>;
   /** Removes every key, and ends all snapshots. */
   clear(): Promise<void>;
   /** Ids of the keys that records may be sealed with; empty when they are not sealed. */
@@ -61,7 +61,13 @@ export interface Engine {
 }
 
 export type EngineWrite =
-  | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
+  | {
+      readonly type: 'put';
+      readonly key: Uint8Array;
+      readonly value: Uint8Array;
+      /** Compared with the compression threshold, for a value that holds many records. Default: the value's size. */
+      readonly recordBytes?: number | undefined;
+    }
   | { readonly type: 'del'; readonly key: Uint8Array };
 
 export interface EngineSnapshot {

@@ -1,8 +1,10 @@
 import type { StorageError } from '../errors.ts';
+import { isBlockKey } from './block-keys.ts';
 import type { Engine, EnginePair, EngineRange, EngineSnapshot, EngineWrite } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
 import { BEYOND_ALL_KEYS, markerKey, RESERVED_FROM, readMarkers, writeCheckpoint } from './engine-markers.ts';
 import { openRecords } from './engine-records.ts';
+import { rewriteAll } from './engine-rewrite.ts';
 import { wrapValue } from './engine-values.ts';
 import { damaged, failed, translate, translateWrite } from './level-failures.ts';
 import { checkedMarkers, type LevelEngineOptions, openDatabase } from './level-opening.ts';
@@ -62,10 +64,6 @@ export class LevelEngine implements Engine {
     }
   }
 
-  get hidesKeys(): boolean {
-    return this.#records.hidesKeys;
-  }
-
   get(key: Uint8Array): Uint8Array | undefined {
     this.#check();
     const storedKey = this.#records.storedKey(key);
@@ -116,6 +114,10 @@ export class LevelEngine implements Engine {
     return true;
   }
 
+  async scrub(pause: () => Promise<void>): Promise<void> {
+    await this.#database.scrub?.(pause).catch((error) => Promise.reject(this.#translate(error)));
+  }
+
   clear(): Promise<void> {
     return this.#inOrder(async () => {
       try {
@@ -148,18 +150,15 @@ export class LevelEngine implements Engine {
     if (book === undefined) return;
     await this.#inOrder(() => this.#writeThrough(() => book.renew()));
     const { number } = book.current;
-    let behind: Uint8Array | undefined;
-    let records = 0;
-    for (;;) {
-      // Cleared meanwhile: everything is new.
-      if (this.#records.book !== book) return;
-      const slice = await this.#inOrder(() => this.#resealSlice(behind));
-      if (slice.length === 0) break;
-      behind = slice.at(-1);
-      records += slice.length;
-      report(records);
-      await this.#options.yieldTurn();
-    }
+    await rewriteAll({
+      database: this.#database,
+      exclusively: (work) => this.#inOrder(async () => (this.#records.book === book ? work() : undefined)),
+      decode: (storedKey, stored) => this.#decode(storedKey, stored),
+      write: (batch) => this.#write(batch),
+      translate: (error) => this.#translate(error),
+      yieldTurn: this.#options.yieldTurn,
+      report,
+    });
     this.#renewed = { book, number };
   }
 
@@ -169,30 +168,6 @@ export class LevelEngine implements Engine {
     // A book that was begun anew by `clear` knows no older keys.
     if (renewed === undefined || renewed.book !== this.#records.book) return;
     await this.#inOrder(() => this.#writeThrough(() => renewed.book.forgetBefore(renewed.number)));
-  }
-
-  /** Writes the next records behind a stored key as they are, sealed anew; returns their stored keys. */
-  async #resealSlice(behind: Uint8Array | undefined): Promise<Uint8Array[]> {
-    const iterator = this.#database.iterator({
-      ...(behind === undefined ? { gte: new Uint8Array(0) } : { gt: behind }),
-      lt: RESERVED_FROM,
-      limit: SEALED_OPERATIONS_PER_TURN,
-      highWaterMarkBytes: VALUE_BYTES_PER_TURN,
-      fillCache: false,
-      ...VIEWS,
-    });
-    let found: readonly (readonly [Uint8Array, Uint8Array])[];
-    try {
-      found = await iterator.nextv(SEALED_OPERATIONS_PER_TURN);
-    } catch (error) {
-      throw this.#translate(error);
-    } finally {
-      await iterator.close();
-    }
-    if (found.length > 0) {
-      await this.#write(found.map(([storedKey, stored]) => ({ type: 'put', ...this.#decode(storedKey, stored) })));
-    }
-    return found.map(([storedKey]) => storedKey);
   }
 
   async stats(): Promise<Record<string, number | string>> {
@@ -223,36 +198,39 @@ export class LevelEngine implements Engine {
       const chained = this.#database.batch();
       const { encoding } = this.#options;
       const records = this.#records;
-      const perTurn = records.hidesKeys ? SEALED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
-      const { copiesValues = false } = this.#database.supports;
+      const perTurn = records.book !== undefined ? SEALED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
+      const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
+      // A marker would make every table of blocks overlap all later ones.
+      let needsMarker = !ordersBlocks;
       let count = 0;
       let valueBytes = 0;
       for (const operation of batch) {
         const { key } = operation;
+        needsMarker ||= !isBlockKey(key);
         count += 1;
         if (count >= perTurn || valueBytes >= VALUE_BYTES_PER_TURN) {
           count = 0;
           valueBytes = 0;
-          await (chained.endPart?.() ?? this.#options.yieldTurn());
+          await this.#options.yieldTurn();
         }
         if (isReserved(key)) throw new RangeError('keys that begin with ff ff ff ff are reserved');
         const storedKey = records.storedKey(key);
         if (operation.type === 'put') {
           valueBytes += operation.value.length;
-          const stored = records.encode(storedKey, key, operation.value);
+          const stored = records.encode(storedKey, key, operation.value, operation.recordBytes);
           chained.put(storedKey, copiesValues ? stored : stored.slice(), encoding);
         } else chained.del(storedKey, encoding);
       }
-      if (this.#hasMarkers) {
+      if (this.#hasMarkers && needsMarker) {
         const key = markerKey(sequence);
         chained.put(key, wrapValue(key, new Uint8Array(0)), encoding);
       }
       await chained.write();
+      if (needsMarker) this.#sequence = sequence;
     } catch (error) {
       // After a failed write LevelDB may lose what it acknowledges later: nothing more goes through this handle.
       throw this.#fail(error);
     }
-    this.#sequence = sequence;
   }
 
   /** A failure stays in the database, and fails the synced write that follows. */

@@ -11,6 +11,8 @@ export interface LevelDatabase {
     readonly permanence?: boolean;
     /** A batch copies a value as it is put. Not in abstract-level. */
     readonly copiesValues?: boolean;
+    /** Blocks are durable before any later write of another key. Not in abstract-level. */
+    readonly ordersBlocks?: boolean;
     readonly additionalMethods?: Readonly<Record<string, boolean>>;
   };
   open(): Promise<void>;
@@ -23,6 +25,8 @@ export interface LevelDatabase {
   clear(options: LevelEncoding): Promise<void>;
   /** Resolves when all that was written before would survive a power cut. Not in abstract-level; modules may add it. */
   flush?(): Promise<void>;
+  /** Verifies the database's files. Not in abstract-level. */
+  scrub?(pause: () => Promise<void>): Promise<void>;
   /** LevelDB's own, in classic-level. */
   compactRange?(start: Uint8Array, end: Uint8Array, options: LevelEncoding): Promise<void>;
   approximateSize?(start: Uint8Array, end: Uint8Array, options: LevelEncoding): Promise<number>;
@@ -37,8 +41,6 @@ export interface LevelEncoding {
 export interface LevelBatch {
   put(key: Uint8Array, value: Uint8Array, options: LevelEncoding | undefined): unknown;
   del(key: Uint8Array, options: LevelEncoding | undefined): unknown;
-  /** What came since the last call is as much as one turn should do; resolves in a later one. Not in abstract-level. */
-  endPart?(): Promise<void>;
   write(options?: { readonly sync?: boolean }): Promise<void>;
 }
 

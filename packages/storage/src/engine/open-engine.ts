@@ -18,7 +18,7 @@ export interface EngineOptions {
   readonly directory: string;
   /** Value compression. Not used by the memory engine. Default: brotli for values of at least 1 KiB. */
   readonly compression?: Compression | undefined;
-  /** Encrypts records and hides the ids and user names in their keys. Not used by the memory engine. Default: none. */
+  /** Encrypts the values. Not used by the memory engine. Default: none. */
   readonly sealing?: EngineSealing | undefined;
   /** Yields to the event loop during long operations. Default: `setImmediate`. */
   readonly yieldTurn?: (() => Promise<void>) | undefined;

@@ -1,28 +1,32 @@
-import type { Compression } from '../envelope/compression.ts';
+import { type Compression, noCompression, pack } from '../envelope/compression.ts';
 import type { Keyring } from '../envelope/keyring.ts';
 import type { EnginePair, SecretParts } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
 
 /** How a record becomes what an engine stores, and back. */
 export interface RecordFormat {
-  /** As `Engine.hidesKeys`. */
-  readonly hidesKeys: boolean;
   /** Undefined when nothing is sealed. */
   readonly book: EngineBook | undefined;
   /** Also of the bounds of a range. */
   storedKey(key: Uint8Array): Uint8Array;
   /** Good until anything else is encoded. */
-  encode(storedKey: Uint8Array, key: Uint8Array, value: Uint8Array): Uint8Array;
+  encode(storedKey: Uint8Array, key: Uint8Array, value: Uint8Array, recordBytes?: number): Uint8Array;
   /** The record, or which proof of it fails. */
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string;
 }
 
 export interface EngineSealing {
   readonly keyring: Keyring;
-  readonly secretParts: SecretParts;
+  /** Only the row layout of version 0.1.0 has secrets in its keys. */
+  readonly secretParts?: SecretParts;
 }
 
 export interface RecordOptions {
   readonly compression: Compression;
   readonly sealing: EngineSealing | undefined;
+}
+
+/** Compresses a value if the records in it reach the threshold. */
+export function packValue(value: Uint8Array, compression: Compression, recordBytes = value.length): Uint8Array[] {
+  return pack(value, recordBytes >= compression.thresholdBytes ? compression : noCompression);
 }

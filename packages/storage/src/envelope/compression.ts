@@ -1,4 +1,14 @@
-import { brotliCompressSync, brotliDecompressSync, constants, deflateRawSync, inflateRawSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import {
+  type BrotliOptions,
+  brotliCompress,
+  brotliCompressSync,
+  brotliDecompress,
+  brotliDecompressSync,
+  constants,
+  deflateRawSync,
+  inflateRawSync,
+} from 'node:zlib';
 import { plainView, viewOf } from '../bytes/bytes.ts';
 
 /** How a stored payload may be made smaller. Of what is read, every codec is understood at any time. */
@@ -25,21 +35,47 @@ const COMPRESSED_HEAD_BYTES = 5;
 const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
 /** Larger payloads were never compressed; a size that speaks of one is damaged. */
 const PAYLOAD_BYTES_MAX = 16 * 1_048_576;
+const OFF_THREAD_BYTES_MIN = 65_536;
+/** An output buffer that fills up costs another trip to the thread pool and a copy. */
+const OUTPUT_SLACK_BYTES = 1_024;
 const DEFLATE_LEVEL = 1;
 const BROTLI_QUALITY = 1;
 
 /** A payload as it is stored: compressed when that makes it smaller. The payload is not copied when it is not. */
 export function pack(payload: Uint8Array, { codec, thresholdBytes }: Compression): Uint8Array[] {
   if (codec !== 'none' && payload.length >= thresholdBytes && payload.length <= COMPRESSIBLE_BYTES_MAX) {
-    const compressed = codec === 'deflate' ? deflate(payload) : brotli(payload);
-    if (compressed.length + COMPRESSED_HEAD_BYTES < payload.length + HEAD_BYTES) {
-      const head = new Uint8Array(COMPRESSED_HEAD_BYTES);
-      head[0] = FORMAT | codecs.indexOf(codec);
-      viewOf(head).setUint32(HEAD_BYTES, payload.length, true);
-      return [head, compressed];
-    }
+    return smallerOf(payload, codec, codec === 'deflate' ? deflate(payload) : brotli(payload));
   }
   return [PLAIN_HEAD, payload];
+}
+
+/** Like `pack`, but compresses large payloads with brotli in the thread pool. */
+export async function packOffThread(payload: Uint8Array, compression: Compression): Promise<Uint8Array[]> {
+  if (!suitsThreadPool(compression.codec, payload.length)) return pack(payload, compression);
+  const options = { ...brotliOptions(payload), chunkSize: payload.length + OUTPUT_SLACK_BYTES };
+  return smallerOf(payload, 'brotli', await promisify(brotliCompress)(payload, options));
+}
+
+/** Like `unpack`, but decompresses large brotli payloads in the thread pool. */
+export async function unpackOffThread(packed: Uint8Array): Promise<Uint8Array> {
+  const sizeBytes = packed.length < COMPRESSED_HEAD_BYTES ? 0 : viewOf(packed).getUint32(HEAD_BYTES, true);
+  if (!suitsThreadPool(codecs[(packed[0] ?? 0) - FORMAT], sizeBytes)) return unpack(packed);
+  const options = { maxOutputLength: sizeBytes, chunkSize: sizeBytes + OUTPUT_SLACK_BYTES };
+  const payload = await promisify(brotliDecompress)(packed.subarray(COMPRESSED_HEAD_BYTES), options).catch(() => null);
+  if (payload?.length !== sizeBytes) throw new RangeError('a compressed payload is damaged');
+  return plainView(payload);
+}
+
+function suitsThreadPool(codec: Codec | undefined, sizeBytes: number): boolean {
+  return codec === 'brotli' && sizeBytes >= OFF_THREAD_BYTES_MIN && sizeBytes <= COMPRESSIBLE_BYTES_MAX;
+}
+
+function smallerOf(payload: Uint8Array, codec: Codec, compressed: Uint8Array): Uint8Array[] {
+  if (compressed.length + COMPRESSED_HEAD_BYTES >= payload.length + HEAD_BYTES) return [PLAIN_HEAD, payload];
+  const head = new Uint8Array(COMPRESSED_HEAD_BYTES);
+  head[0] = FORMAT | codecs.indexOf(codec);
+  viewOf(head).setUint32(HEAD_BYTES, payload.length, true);
+  return [head, compressed];
 }
 
 /** What `pack` made; a view when it was not compressed. @throws {RangeError} when it cannot have been made by it */
@@ -59,10 +95,12 @@ function deflate(payload: Uint8Array): Uint8Array {
 }
 
 function brotli(payload: Uint8Array): Uint8Array {
+  return brotliCompressSync(payload, brotliOptions(payload));
+}
+
+function brotliOptions(payload: Uint8Array): BrotliOptions {
   const { BROTLI_PARAM_QUALITY, BROTLI_PARAM_SIZE_HINT } = constants;
-  return brotliCompressSync(payload, {
-    params: { [BROTLI_PARAM_QUALITY]: BROTLI_QUALITY, [BROTLI_PARAM_SIZE_HINT]: payload.length },
-  });
+  return { params: { [BROTLI_PARAM_QUALITY]: BROTLI_QUALITY, [BROTLI_PARAM_SIZE_HINT]: payload.length } };
 }
 
 /** Undefined when the bytes are no compressed payload of at most that size. */

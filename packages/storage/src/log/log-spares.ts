@@ -2,8 +2,6 @@ import type { Disk, DiskFile } from '../disk/disk.ts';
 import { errnoOf, isNoSpace, StorageError } from '../errors.ts';
 
 const SPARE_NAME = /^spare-(\d+)$/;
-/** Trimmed segments kept for reuse; more are removed. */
-const SPARES_MAX = 2;
 
 export interface Spare {
   readonly path: string;
@@ -49,7 +47,7 @@ export class SpareSegments {
       const path = `${this.#directory}/${name}`;
       const file = await this.#disk.open(path, { create: false });
       const sizeBytes = await file.sizeBytes();
-      if (sizeBytes >= this.#sizeBytes && this.#spares.length < SPARES_MAX) {
+      if (sizeBytes >= this.#sizeBytes) {
         this.#spares.push({ path, file, sizeBytes });
       } else {
         await file.close();
@@ -65,6 +63,18 @@ export class SpareSegments {
 
   get ready(): boolean {
     return this.#spares.length > 0;
+  }
+
+  get count(): number {
+    return this.#spares.length;
+  }
+
+  /** Removes the spares beyond `count`. A file that cannot be removed is adopted by the next start. */
+  async shrinkTo(count: number): Promise<void> {
+    for (const { file, path } of this.#spares.splice(count)) {
+      await file.close().catch(() => {});
+      await this.#disk.remove(path).catch(() => {});
+    }
   }
 
   take(): Spare | undefined {
@@ -118,7 +128,7 @@ export class SpareSegments {
   async #move(from: string, file: DiskFile, capacityBytes: number): Promise<Moved> {
     if (this.#moved?.from === from) return this.#moved;
     let to: string | undefined;
-    if (capacityBytes < this.#sizeBytes || this.#spares.length >= SPARES_MAX || this.#closed) {
+    if (capacityBytes < this.#sizeBytes || this.#closed) {
       await file.close();
       await this.#disk.remove(from);
     } else {

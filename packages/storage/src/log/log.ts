@@ -146,6 +146,11 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#spares.noSpace;
   }
 
+  /** Compacted segments are kept for reuse until the owner removes them. */
+  get spares(): Pick<SpareSegments, 'count' | 'shrinkTo'> {
+    return this.#spares;
+  }
+
   /** Tries again to make room for the next segment. Returns whether there is. */
   async makeSpare(): Promise<boolean> {
     await this.#spares.prepare();
@@ -281,7 +286,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
    * Trims whole segments that lie at or below `toIndex` and the last durable checkpoint, as long as the size to keep
    * remains; files sealed with an older key are not kept for it. `firstIndex` moves at once; resolves when the files are gone.
    */
-  compact(toIndex: LogIndex): Promise<void> {
+  compact(toIndex: LogIndex, keepSizeBytes: number = this.#keepSizeBytes): Promise<void> {
     const limit = Math.min(toIndex, this.#checkpoint.index);
     const { segments } = this.#writer;
     let sizeBytes = this.sizeBytes();
@@ -289,7 +294,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
       const oldest = segments[0];
       if (oldest === undefined || segments.length === 1 || oldest.indexMax > limit) break;
       const isOfOlderKey = oldest.seal !== undefined && oldest.seal.keyId !== this.#options.keyring?.newest.id;
-      if (sizeBytes - oldest.usedBytes < this.#keepSizeBytes && !isOfOlderKey) break;
+      if (sizeBytes - oldest.usedBytes < keepSizeBytes && !isOfOlderKey) break;
       segments.shift();
       sizeBytes -= oldest.usedBytes;
       if (oldest.indexMax > this.#index.base.index) {

@@ -1,5 +1,6 @@
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { errnoOf, isNoSpace, StorageError } from '../errors.ts';
+import { awaitedLater } from '../promises.ts';
 import { CHUNK_BYTES_MAX, FRAME_HEADER_BYTES, FrameChecker, FrameWriter, frameKinds } from './snapshot-frames.ts';
 import {
   decodeSnapshotHeader,
@@ -12,6 +13,8 @@ import { CHUNK_ENVELOPE_BYTES_MAX, ChunkCodec, newSeal, type SnapshotEnvelope } 
 
 /** Written chunks are synced after so many bytes: it holds the writer back to the disk's pace. */
 const SYNC_EVERY_BYTES = 4 * 1_048_576;
+/** Chunks that the thread pool works on while the caller continues. */
+const CHUNKS_AHEAD = 3;
 
 /** Writes one snapshot to a file that gets its name only when it is whole and durable. */
 export class SnapshotWriter {
@@ -22,6 +25,8 @@ export class SnapshotWriter {
   readonly #frames = new FrameWriter();
   readonly #chunks: ChunkCodec;
   readonly #onCommit: () => void;
+  readonly #compressing: Promise<readonly Uint8Array[]>[] = [];
+  #syncing: Promise<void> = Promise.resolve();
   #position = 0;
   #syncedPosition = 0;
   #isOver = false;
@@ -68,22 +73,33 @@ export class SnapshotWriter {
   }
 
   /**
-   * Adds a chunk of at most 256 KiB. Wait for each before the next.
+   * Adds a chunk of at most 256 KiB. Wait for each before the next, and do not modify it afterwards.
    * @throws {StorageError} `NO_SPACE`, `IO`; the file is gone then.
    */
   write(chunk: Uint8Array): Promise<void> {
     return this.#guard('write', async () => {
       if (chunk.length > CHUNK_BYTES_MAX) throw new RangeError(`a chunk must not exceed ${CHUNK_BYTES_MAX} bytes`);
-      this.#put(this.#frames.chunk(this.#chunks.encode(chunk, this.#frames.number)));
+      this.#compressing.push(awaitedLater(this.#chunks.compress(chunk)));
+      await this.#drain(this.#chunks.isOffThread ? CHUNKS_AHEAD : 0);
       if (this.#position - this.#syncedPosition < SYNC_EVERY_BYTES) return;
       this.#syncedPosition = this.#position;
-      await this.#file.sync();
+      await this.#syncing;
+      this.#syncing = awaitedLater(this.#file.sync());
     });
+  }
+
+  /** Writes all pending chunks except the newest `keep`. */
+  async #drain(keep: number): Promise<void> {
+    for (const packed of this.#compressing.splice(0, this.#compressing.length - keep)) {
+      this.#put(this.#frames.chunk(...this.#chunks.encrypt(await packed, this.#frames.number)));
+    }
   }
 
   /** When it resolves, the snapshot is durable under its name. @throws {StorageError} as `write` */
   async commit(): Promise<void> {
     await this.#guard('commit', async () => {
+      await this.#drain(0);
+      await this.#syncing;
       this.#put(this.#frames.footer());
       await this.#file.sync();
       await this.#file.close();
@@ -98,6 +114,7 @@ export class SnapshotWriter {
   async abort(): Promise<void> {
     if (this.#isOver) return;
     this.#isOver = true;
+    await this.#syncing.catch(() => {});
     await this.#file.close().catch(() => {});
     await this.#disk.remove(this.#temporaryPath).catch(() => {});
   }
@@ -139,6 +156,7 @@ export async function readSnapshotHeader(
 /**
  * The chunks of a snapshot file, each proved before it is handed out. Only when the iteration ends without an error is
  * the whole proved: use nothing before that for good.
+ * @param onBytes receives the bytes of the file, in order
  * @throws {StorageError} `SNAPSHOT_DAMAGED`, `SNAPSHOT_MISSING`, `WRONG_CLUSTER`, `NEWER_VERSION`, `KEY_MISSING`,
  *   `NOT_SEALED`, `IO`
  */
@@ -147,20 +165,27 @@ export async function* readSnapshot(
   path: string,
   clusterId: string,
   envelope: SnapshotEnvelope,
+  onBytes?: (bytes: Uint8Array) => void,
 ): AsyncGenerator<Uint8Array> {
   const file = await openFile(disk, path);
   try {
-    const reader = new FrameReader(file, path);
+    const reader = new FrameReader(file, path, onBytes);
     const { header, headerBytes } = await reader.header(clusterId);
     const chunks = ChunkCodec.of(path, header, headerBytes, envelope);
+    const decode = async (payload: Uint8Array, number: number): Promise<Uint8Array> => {
+      const chunk = await chunks.decode(payload, number);
+      if (typeof chunk === 'string') throw reader.damaged(chunk);
+      return chunk;
+    };
+    const decoding: Promise<Uint8Array>[] = [];
     for (;;) {
       const { kind, payload, number } = await reader.next(CHUNK_BYTES_MAX + CHUNK_ENVELOPE_BYTES_MAX);
       if (kind === frameKinds.footer) break;
       if (kind !== frameKinds.chunk) throw reader.damaged(`unknown frame kind ${kind}`);
-      const chunk = chunks.decode(payload, number);
-      if (typeof chunk === 'string') throw reader.damaged(chunk);
-      yield chunk;
+      decoding.push(awaitedLater(decode(payload, number)));
+      yield* decoding.splice(0, decoding.length - (chunks.isOffThread ? CHUNKS_AHEAD : 0));
     }
+    yield* decoding;
     await reader.end();
   } finally {
     await file.close();
@@ -171,9 +196,13 @@ class FrameReader {
   readonly #file: DiskFile;
   readonly #path: string;
   readonly #checker = new FrameChecker();
+  readonly #onBytes: ((bytes: Uint8Array) => void) | undefined;
   #position = 0;
+  /** The next frame's header is read together with the previous payload. */
+  #nextHead: Uint8Array | undefined;
 
-  constructor(file: DiskFile, path: string) {
+  constructor(file: DiskFile, path: string, onBytes?: (bytes: Uint8Array) => void) {
+    this.#onBytes = onBytes;
     this.#file = file;
     this.#path = path;
   }
@@ -201,14 +230,18 @@ class FrameReader {
 
   async next(payloadBytesMax: number): Promise<{ kind: number; payload: Uint8Array; number: number }> {
     const { number } = this.#checker;
-    const head = await this.#take(FRAME_HEADER_BYTES);
+    const head = this.#nextHead ?? (await this.#take(FRAME_HEADER_BYTES));
     const announced = this.#checker.announce(head, payloadBytesMax);
     if (typeof announced === 'string') throw this.damaged(announced);
-    const payload = await this.#take(announced.payloadBytes, FRAME_HEADER_BYTES);
+    const bytes = await this.#take(announced.payloadBytes + FRAME_HEADER_BYTES, FRAME_HEADER_BYTES);
+    const payload = bytes.subarray(0, announced.payloadBytes);
+    this.#nextHead = bytes.subarray(announced.payloadBytes);
     if (payload.length < announced.payloadBytes) throw this.damaged('the file is truncated before its footer');
     const problem = this.#checker.accept(head, payload);
     if (problem !== undefined) throw this.damaged(problem);
     this.#position += FRAME_HEADER_BYTES + payload.length;
+    this.#onBytes?.(head);
+    this.#onBytes?.(payload);
     return { kind: announced.kind, payload, number };
   }
 

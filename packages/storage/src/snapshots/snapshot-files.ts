@@ -1,6 +1,6 @@
 import type { LogIndex, SnapshotMeta } from '@holdfast/raft';
 import type { Disk } from '../disk/disk.ts';
-import { noCompression } from '../envelope/compression.ts';
+import { type Compression, noCompression } from '../envelope/compression.ts';
 import { StorageError } from '../errors.ts';
 import { readSnapshot, readSnapshotHeader, SnapshotWriter } from './snapshot-file.ts';
 import type { SnapshotEnvelope } from './snapshot-seal.ts';
@@ -77,12 +77,17 @@ export class SnapshotFiles {
    * Begins a new snapshot. `metaBytes` are the caller's own and come back with `metaBytes()`.
    * @throws {StorageError} `NO_SPACE`, `IO`
    */
-  create(meta: SnapshotMeta, metaBytes: Uint8Array = new Uint8Array(0)): Promise<SnapshotWriter> {
+  create(
+    meta: SnapshotMeta,
+    metaBytes: Uint8Array = new Uint8Array(0),
+    compression: Compression = this.#envelope.compression,
+  ): Promise<SnapshotWriter> {
     this.#number += 1;
     const temporaryPath = `${this.#directory}/${this.#number}.partial`;
     const header = { clusterId: this.#clusterId, meta, metaBytes };
     const keyId = this.#envelope.keyring?.newest.id;
-    return SnapshotWriter.begin(this.#disk, temporaryPath, this.#pathOf(meta), header, this.#envelope, () =>
+    const envelope = { ...this.#envelope, compression };
+    return SnapshotWriter.begin(this.#disk, temporaryPath, this.#pathOf(meta), header, envelope, () =>
       this.#add({ meta, metaBytes, keyId }),
     );
   }
@@ -91,8 +96,8 @@ export class SnapshotFiles {
    * Writes a whole snapshot; when it resolves, it is durable under its name.
    * @throws {StorageError} `NO_SPACE`, `IO` @throws what `chunks` throws; nothing is left of it then
    */
-  async keep(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const writer = await this.create(meta);
+  async keep(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, compression?: Compression): Promise<void> {
+    const writer = await this.create(meta, undefined, compression);
     try {
       for await (const chunk of chunks) await writer.write(chunk);
       await writer.commit();

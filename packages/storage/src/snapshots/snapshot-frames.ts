@@ -1,5 +1,5 @@
 import { checksum, getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
-import { CHUNK_ENVELOPE_BYTES_MAX } from './snapshot-seal.ts';
+import { CHUNK_ENVELOPE_BYTES_MAX, totalBytes } from './snapshot-seal.ts';
 
 /**
  * How a state snapshot is cut into frames (docs/reference/files-on-disk.md, "Snapshot"): a header, chunks, a footer with totals. Each
@@ -34,15 +34,15 @@ export class FrameWriter {
   }
 
   header(payload: Uint8Array): Uint8Array[] {
-    return this.#frame(frameKinds.header, payload);
+    return this.#frame(frameKinds.header, [payload]);
   }
 
   /** The chunk is not copied. */
-  chunk(payload: Uint8Array): Uint8Array[] {
-    if (payload.length > CHUNK_BYTES_MAX + CHUNK_ENVELOPE_BYTES_MAX)
+  chunk(...payload: readonly Uint8Array[]): Uint8Array[] {
+    if (totalBytes(payload) > CHUNK_BYTES_MAX + CHUNK_ENVELOPE_BYTES_MAX)
       throw new RangeError(`a chunk must not exceed ${CHUNK_BYTES_MAX} bytes`);
     this.#chunks += 1;
-    this.#sizeBytes += payload.length;
+    this.#sizeBytes += totalBytes(payload);
     return this.#frame(frameKinds.chunk, payload);
   }
 
@@ -50,20 +50,21 @@ export class FrameWriter {
     const payload = new Uint8Array(16);
     setCounter(viewOf(payload), 0, this.#chunks);
     setCounter(viewOf(payload), 8, this.#sizeBytes);
-    return this.#frame(frameKinds.footer, payload);
+    return this.#frame(frameKinds.footer, [payload]);
   }
 
-  #frame(kind: number, payload: Uint8Array): Uint8Array[] {
+  #frame(kind: number, payload: readonly Uint8Array[]): Uint8Array[] {
     const head = new Uint8Array(FRAME_HEADER_BYTES);
     const view = viewOf(head);
     view.setUint32(0, FRAME_MAGIC, true);
     view.setUint32(4, kind, true);
     view.setUint32(8, this.#number, true);
-    view.setUint32(12, payload.length, true);
+    view.setUint32(12, totalBytes(payload), true);
     this.#number += 1;
-    this.#previous = checksum(payload, checksum(head.subarray(0, CHECKED_BYTES), this.#previous));
+    this.#previous = checksum(head.subarray(0, CHECKED_BYTES), this.#previous);
+    for (const part of payload) this.#previous = checksum(part, this.#previous);
     view.setUint32(CHECKED_BYTES, this.#previous, true);
-    return [head, payload];
+    return [head, ...payload];
   }
 }
 

@@ -1,4 +1,11 @@
-import { type Compression, pack, unpack } from '../envelope/compression.ts';
+import {
+  type Compression,
+  noCompression,
+  pack,
+  packOffThread,
+  unpack,
+  unpackOffThread,
+} from '../envelope/compression.ts';
 import { type Keyring, SALT_BYTES, type SealedWith } from '../envelope/keyring.ts';
 import type { Sealer } from '../envelope/sealer.ts';
 import { StorageError } from '../errors.ts';
@@ -6,6 +13,8 @@ import { StorageError } from '../errors.ts';
 /** How the chunks of snapshot files are stored. */
 export interface SnapshotEnvelope {
   readonly compression: Compression;
+  /** Compress and decompress in the thread pool. Replicas do not, because their scheduling is injected. */
+  readonly offThread?: boolean;
   /** Seals each file with its newest key. Given when, and only when, snapshots are sealed. */
   readonly keyring: Keyring | undefined;
   readonly randomBytes: (count: number) => Uint8Array;
@@ -13,6 +22,9 @@ export interface SnapshotEnvelope {
 
 /** What a chunk may take beyond its own bytes: the head of its compression, and the tag. */
 export const CHUNK_ENVELOPE_BYTES_MAX = 32;
+/** After a chunk that compresses to more than this share of its size, the next few are stored uncompressed. */
+const POOR_RATIO = 0.8;
+const SKIPPED_CHUNKS = 32;
 
 /** From what the key of a new file is derived; undefined when it is not sealed. */
 export function newSeal({ keyring, randomBytes }: SnapshotEnvelope): SealedWith | undefined {
@@ -24,13 +36,14 @@ export function newSeal({ keyring, randomBytes }: SnapshotEnvelope): SealedWith 
  * the header of the file, so that neither chunks nor headers of two files can be mixed.
  */
 export class ChunkCodec {
-  readonly #compression: Compression;
+  readonly #envelope: SnapshotEnvelope;
   readonly #sealer: Sealer | undefined;
   readonly #header: Uint8Array;
+  #chunksToSkip = 0;
 
   /** @param header the payload of the header's frame */
-  constructor(compression: Compression, sealer: Sealer | undefined, header: Uint8Array) {
-    this.#compression = compression;
+  constructor(envelope: SnapshotEnvelope, sealer: Sealer | undefined, header: Uint8Array) {
+    this.#envelope = envelope;
     this.#sealer = sealer;
     this.#header = header;
   }
@@ -43,28 +56,45 @@ export class ChunkCodec {
     file: string,
     { clusterId, sealedWith }: { readonly clusterId: string; readonly sealedWith: SealedWith | undefined },
     header: Uint8Array,
-    { compression, keyring }: SnapshotEnvelope,
+    envelope: SnapshotEnvelope,
   ): ChunkCodec {
+    const { keyring } = envelope;
     if (sealedWith === undefined) {
       if (keyring !== undefined) throw new StorageError({ code: 'NOT_SEALED', file });
-      return new ChunkCodec(compression, undefined, header);
+      return new ChunkCodec(envelope, undefined, header);
     }
     const { keyId, salt } = sealedWith;
     if (keyring === undefined) throw new StorageError({ code: 'KEY_MISSING', file, keyId, givenKeyIds: [] });
-    return new ChunkCodec(compression, keyring.key(keyId, file).sealer(salt, `snapshot of ${clusterId}`), header);
+    return new ChunkCodec(envelope, keyring.key(keyId, file).sealer(salt, `snapshot of ${clusterId}`), header);
   }
 
-  encode(chunk: Uint8Array, number: number): Uint8Array {
-    const packed = pack(chunk, this.#compression);
-    return joined(this.#sealer === undefined ? packed : this.#sealer.seal(number, this.#header, packed));
+  get isOffThread(): boolean {
+    return this.#envelope.offThread === true;
   }
 
-  /** The chunk, or what is wrong with it. */
-  decode(stored: Uint8Array, number: number): Uint8Array | string {
+  /** Several calls may be in flight. */
+  async compress(chunk: Uint8Array): Promise<readonly Uint8Array[]> {
+    if (this.#chunksToSkip > 0) {
+      this.#chunksToSkip -= 1;
+      return pack(chunk, noCompression);
+    }
+    const { compression, offThread } = this.#envelope;
+    const packed = offThread ? await packOffThread(chunk, compression) : pack(chunk, compression);
+    const isPoor = chunk.length >= compression.thresholdBytes && totalBytes(packed) > POOR_RATIO * chunk.length;
+    this.#chunksToSkip = isPoor ? SKIPPED_CHUNKS : 0;
+    return packed;
+  }
+
+  encrypt(packed: readonly Uint8Array[], number: number): readonly Uint8Array[] {
+    return this.#sealer?.seal(number, this.#header, packed) ?? packed;
+  }
+
+  /** The chunk, or what is wrong with it. Several calls may be in flight. */
+  async decode(stored: Uint8Array, number: number): Promise<Uint8Array | string> {
     const packed = this.#sealer === undefined ? stored : this.#sealer.open(number, this.#header, stored);
     if (packed === undefined) return 'a chunk failed authentication';
     try {
-      return unpack(packed);
+      return this.#envelope.offThread ? await unpackOffThread(packed) : unpack(packed);
     } catch (error) {
       if (error instanceof RangeError) return error.message;
       throw error;
@@ -72,14 +102,6 @@ export class ChunkCodec {
   }
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const bytes = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
+export function totalBytes(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.length, 0);
 }

@@ -65,7 +65,7 @@ export const backupBegin = query({
   isLinearizable: () => true,
 });
 
-/** Chunks are read in order; the last one may be read again. */
+/** Up to `limits.backupReadsMax` consecutive chunks may be requested at once, or again. Before version 3, only one. */
 export interface BackupReadQuery {
   readonly type: 'backup-read';
   readonly backupId: string;

@@ -127,7 +127,7 @@ export interface RestoreOutcome {
   readonly skipped: number;
   /** Of those skipped, the ones that were deleted after `deletedAfter`. The others have expired or, when merging, are there. */
   readonly skippedDeleted: number;
-  /** Of the switch: every restored session has it. */
+  /** The revision of every restored session. While staging, it is 0 if the commit will block the cluster. */
   readonly revision: number;
 }
 

@@ -1,4 +1,5 @@
 /** Requests that the leader executes, and the effects that it logs in their place. The Redis listener uses them. */
+
 import {
   answer,
   bytes,
@@ -13,8 +14,11 @@ import {
   request,
   text,
 } from '../../bytes/parts.ts';
+import { collectionKinds } from '../../collection.ts';
 import { systemWrite } from '../definition.ts';
 import { type TxnOperation, txnOperation } from '../sessions/txn.ts';
+import { type CollectionEffect, collectionEffect } from '../shared/member-changes.ts';
+import { decodeStoreBody, encodeStoreBody } from '../shared/store-body.ts';
 
 /** Proposed like any write, but never logged. Its reply is that of the `effects` that replace it. */
 export interface ExecuteCommand {
@@ -28,7 +32,8 @@ export interface ExecuteCommand {
 }
 
 /** An unconditional change of one key. */
-export type Effect = Extract<TxnOperation, { type: 'store' | 'touch' | 'persist' | 'delete' }>;
+export type Effect = SessionEffect | CollectionEffect;
+export type SessionEffect = Extract<TxnOperation, { type: 'store' | 'touch' | 'persist' | 'delete' }>;
 /** Why a key changed, where keyspace notifications depend on it. */
 export type ChangeCause = 'rename_from' | 'rename_to' | 'flush';
 
@@ -60,6 +65,26 @@ const keptOutput: Part<Uint8Array | null> = {
   read: bytesOrNull.read,
 };
 
+/** For effects that are proposed directly. Only the leader's executor may change trees. */
+export function sessionEffect(effect: Effect): SessionEffect {
+  if (effect.type === 'collection') throw new Error('a change to a tree was proposed directly');
+  return effect;
+}
+
+const effect: Part<Effect> = {
+  write(value, to) {
+    if (value.type !== 'collection') txnOperation.write(value, to);
+    else to.push(null, value.kind, value.source, value.pageBytes, encodeStoreBody(value.store));
+  },
+  read(from, name) {
+    if (!from.skipNull()) return txnOperation.read(from, name) as SessionEffect;
+    const kind = from.choice('kind', collectionKinds);
+    const source = from.textOrNull('source');
+    const pageBytes = from.integer('pageBytes');
+    return collectionEffect(decodeStoreBody(from.bytes('body')), kind, source, pageBytes);
+  },
+};
+
 export const effects = systemWrite({
   type: 'effects',
   code: 143,
@@ -69,7 +94,7 @@ export const effects = systemWrite({
     'effects',
     {
       revision: integerOrNull,
-      operations: nested(each(txnOperation as Part<Effect>)),
+      operations: nested(each(effect)),
       causes: nested(each(members({ id: text, cause: choice('rename_from', 'rename_to', 'flush') }))),
       output: bytes,
     },

@@ -1,51 +1,72 @@
+import { appendFile, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
+import { isBlockKey } from '../block-keys.ts';
 import { translateWrite } from '../level-failures.ts';
 import {
   type LevelBatch,
   type LevelDatabase,
   type LevelIterator,
   type LevelIteratorOptions,
+  type LevelSnapshot,
   VIEWS,
 } from '../level-port.ts';
-import { BatchWriter } from './batch-writer.ts';
-import { FrozenView, FrozenViews, type Leveldb } from './frozen-views.ts';
-import { checkTables } from './level-tables.ts';
+import { finishLegacyBatch } from './legacy-batch.ts';
+import { type TableFile, tablesOf } from './level-manifest.ts';
+import { checkTable } from './level-tables.ts';
+import { TableWriter } from './table-writer.ts';
 
-/**
- * LevelDB's table cache, its memtable, and its blocks, each of which it writes with a call of the system. Values are not
- * compressed here: the CPU is scarcer than the disk.
- */
 const OPTIONS = {
   cacheSize: 8 * 1_048_576,
-  writeBufferSize: 8 * 1_048_576,
-  blockSize: 16_384,
+  // A table is synced in one piece, and an fsync of the WAL waits behind it.
+  writeBufferSize: 4 * 1_048_576,
+  maxFileSize: 4 * 1_048_576,
+  maxOpenFiles: 4_096,
+  // Smaller than our blocks, so that a read fetches only one.
+  blockSize: 4_096,
   compression: false,
 } as const;
 
-/** The database of the backend `disk`: LevelDB, with views that are safe and batches of any size. */
-export class DiskDatabase implements LevelDatabase {
-  readonly supports = { permanence: true, copiesValues: true };
-  readonly #leveldb: Leveldb;
-  readonly #views: FrozenViews;
-  readonly #writer: BatchWriter;
+/**
+ * Grows by one byte at each start, and is removed by a scrub or a clean stop. A damaged table can crash LevelDB before
+ * the scrub finds it, so after several such starts all tables are verified first.
+ */
+const STARTS_FILE = 'STARTS';
+const UNVERIFIED_STARTS_MAX = 3;
 
-  private constructor(leveldb: Leveldb, yieldTurn: () => Promise<void>) {
+/** The database of the `disk` backend: LevelDB, tuned for blocks. */
+export class DiskDatabase implements LevelDatabase {
+  readonly supports = { permanence: true, copiesValues: true, ordersBlocks: true };
+  readonly #leveldb: ClassicLevel<Uint8Array, Uint8Array>;
+  readonly #reads: LevelDatabase;
+  readonly #writer: TableWriter;
+
+  private constructor(leveldb: ClassicLevel<Uint8Array, Uint8Array>) {
     this.#leveldb = leveldb;
-    this.#views = new FrozenViews(leveldb);
-    this.#writer = new BatchWriter(leveldb, this.#views, yieldTurn);
+    this.#reads = leveldb;
+    this.#writer = new TableWriter(leveldb);
   }
 
+  /** Leaves tables of blocks to `scrub`: a block is verified when it is read, and its reader knows that it must exist. */
   static async open(directory: string, yieldTurn: () => Promise<void>): Promise<DiskDatabase> {
-    await checkTables(directory);
-    const leveldb: Leveldb = new ClassicLevel(directory, { ...OPTIONS, ...VIEWS });
+    const tables = await tablesOf(directory);
+    const startsFile = join(directory, STARTS_FILE);
+    const { size: starts } = await stat(startsFile).catch(() => ({ size: 0 }));
+    const checked = starts >= UNVERIFIED_STARTS_MAX ? tables : tables.filter((table) => !holdsBlocks(table));
+    for (const { number } of checked) await checkTable(directory, number, yieldTurn);
+    if (checked.length < tables.length) await appendFile(startsFile, '.', { mode: 0o600 });
+    else await rm(startsFile, { force: true });
+
+    const leveldb = new ClassicLevel<Uint8Array, Uint8Array>(directory, { ...OPTIONS, ...VIEWS });
     await leveldb.open();
-    const database = new DiskDatabase(leveldb, yieldTurn);
     try {
-      await database.#writer.recover();
+      await finishLegacyBatch(leveldb);
     } catch (error) {
       await leveldb.close();
       throw translateWrite({ directory }, error);
     }
+    const database = new DiskDatabase(leveldb);
+    for (const table of tables) if (holdsBlocks(table) && table.hasDeletions) database.#writer.reclaim(table);
     return database;
   }
 
@@ -57,29 +78,37 @@ export class DiskDatabase implements LevelDatabase {
     return this.#leveldb.open();
   }
 
-  /** The lock of LevelDB goes last: it stands for the whole directory. */
-  close(): Promise<void> {
-    return this.#writer.close().finally(() => this.#leveldb.close());
+  async close(): Promise<void> {
+    await this.#writer.close();
+    await this.#resetStarts();
+    await this.#leveldb.close();
+  }
+
+  async scrub(pause: () => Promise<void>): Promise<void> {
+    const directory = this.#leveldb.location;
+    try {
+      for (const { number } of await tablesOf(directory)) await checkTable(directory, number, pause);
+    } catch (error) {
+      // Otherwise, the directory may already belong to another database.
+      if (this.status === 'open') throw error;
+    }
+    await this.#resetStarts();
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     return this.#leveldb.getSync(key);
   }
 
-  get(
-    key: Uint8Array,
-    { snapshot }: typeof VIEWS & { readonly snapshot: FrozenView },
-  ): Promise<Uint8Array | undefined> {
-    return snapshot.get(key);
+  get(key: Uint8Array, options: Parameters<LevelDatabase['get']>[1]): Promise<Uint8Array | undefined> {
+    return this.#reads.get(key, options);
   }
 
-  /** One without a view is a snapshot itself: it must be closed before anything is written. */
-  iterator({ snapshot, ...range }: LevelIteratorOptions): LevelIterator {
-    return snapshot instanceof FrozenView ? snapshot.iterator(range) : this.#leveldb.iterator(range);
+  iterator(options: LevelIteratorOptions): LevelIterator {
+    return this.#reads.iterator(options);
   }
 
-  snapshot(): FrozenView {
-    return this.#views.open();
+  snapshot(): LevelSnapshot {
+    return this.#reads.snapshot();
   }
 
   batch(): LevelBatch {
@@ -88,6 +117,10 @@ export class DiskDatabase implements LevelDatabase {
 
   flush(): Promise<void> {
     return this.#writer.flush();
+  }
+
+  compactRange(first: Uint8Array, last: Uint8Array): Promise<void> {
+    return this.#writer.compact({ first, last });
   }
 
   clear(): Promise<void> {
@@ -101,4 +134,13 @@ export class DiskDatabase implements LevelDatabase {
   getProperty(name: string): string {
     return this.#leveldb.getProperty(name);
   }
+
+  /** A failure only makes a later start slower. */
+  async #resetStarts(): Promise<void> {
+    await rm(join(this.#leveldb.location, STARTS_FILE)).catch(() => {});
+  }
+}
+
+function holdsBlocks({ first, last }: TableFile): boolean {
+  return isBlockKey(first) && isBlockKey(last);
 }

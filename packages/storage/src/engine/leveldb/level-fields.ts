@@ -32,9 +32,11 @@ export class FieldReader {
     this.#at += sizeBytes;
   }
 
-  /** A length, and so many bytes. */
-  skipText(): void {
-    this.skip(this.number());
+  /** A length-prefixed string. */
+  bytes(): Uint8Array {
+    const length = this.number();
+    this.skip(length);
+    return this.#bytes.subarray(this.#at - length, this.#at);
   }
 }
 

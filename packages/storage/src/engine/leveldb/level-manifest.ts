@@ -30,13 +30,24 @@ const tags = {
   previousLogNumber: 9,
 } as const;
 
-/** Numbers of the tables, as far as the MANIFEST can be read: LevelDB itself judges whether that is all of it. */
-export async function tablesOf(directory: string): Promise<Iterable<number>> {
-  const tables = new Set<number>();
+/** A stored key ends with its type (0 for a deletion) and a sequence number. */
+const KEY_TRAILER_BYTES = 8;
+
+export interface TableFile {
+  readonly number: number;
+  readonly first: Uint8Array;
+  readonly last: Uint8Array;
+  /** Judging by its first and last key. */
+  readonly hasDeletions: boolean;
+}
+
+/** The live tables, as far as the MANIFEST is readable. LevelDB itself reports a damaged MANIFEST. */
+export async function tablesOf(directory: string): Promise<TableFile[]> {
+  const tables = new Map<number, TableFile>();
   const [name] = manifestName.exec((await readIfThere(join(directory, 'CURRENT')))?.toString() ?? '') ?? [];
   const manifest = name === undefined ? undefined : await readIfThere(join(directory, name));
   for (const change of manifest === undefined ? [] : recordsOf(manifest)) applyChange(tables, change);
-  return tables;
+  return [...tables.values()];
 }
 
 /** The records of a log of LevelDB, up to the first that is not whole. */
@@ -60,12 +71,12 @@ function* recordsOf(log: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-function applyChange(tables: Set<number>, change: Uint8Array): void {
+function applyChange(tables: Map<number, TableFile>, change: Uint8Array): void {
   const fields = new FieldReader(change);
   while (fields.at < change.length) {
     switch (fields.number()) {
       case tags.comparator:
-        fields.skipText();
+        fields.bytes();
         break;
       case tags.logNumber:
       case tags.nextFile:
@@ -75,20 +86,23 @@ function applyChange(tables: Set<number>, change: Uint8Array): void {
         break;
       case tags.compactPointer:
         fields.number();
-        fields.skipText();
+        fields.bytes();
         break;
       case tags.deletedTable:
         fields.number();
         tables.delete(fields.number());
         break;
-      case tags.newTable:
-        // Its level; then its size, and its first and last key.
-        fields.number();
-        tables.add(fields.number());
-        fields.number();
-        fields.skipText();
-        fields.skipText();
+      case tags.newTable: {
+        const [_level, number, _sizeBytes] = [fields.number(), fields.number(), fields.number()];
+        const [first, last] = [fields.bytes(), fields.bytes()];
+        tables.set(number, {
+          number,
+          first: first.subarray(0, -KEY_TRAILER_BYTES),
+          last: last.subarray(0, -KEY_TRAILER_BYTES),
+          hasDeletions: first.at(-KEY_TRAILER_BYTES) === 0 || last.at(-KEY_TRAILER_BYTES) === 0,
+        });
         break;
+      }
       default:
         return;
     }

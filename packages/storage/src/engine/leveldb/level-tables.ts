@@ -1,48 +1,38 @@
 /**
- * LevelDB's table files. Each of their blocks has a checksum, at which LevelDB does not look: neither when it reads nor
- * when it compacts, where keys out of their order end the process. To read all records proves keys and values, by
- * checksums of our own; it does not prove what a single one is found by: the index of a table, its filter, the restart
- * points within a block. A bit there hides records that a scan still sees.
+ * Verifies the checksums in LevelDB's table files, which LevelDB ignores when it reads and compacts. Our own checksums
+ * cover keys and values, but not a table's index, filter and restart points, where a flipped bit can hide a record.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { viewOf } from '../../bytes/bytes.ts';
 import { errnoOf } from '../../errors.ts';
 import { damaged } from '../level-failures.ts';
 import { FieldReader, maskedChecksum } from './level-fields.ts';
-import { tablesOf } from './level-manifest.ts';
 
 /** Where metaindex and index are, zeros, and a magic number, at which LevelDB does look. */
 const FOOTER_BYTES = 48;
 /** How a block is compressed (u8), and its checksum (u32): they follow it. */
 const TRAILER_BYTES = 5;
 /** Less than a millisecond. */
-const BYTES_PER_TURN = 262_144;
+const BYTES_PER_TURN = 524_288;
 
 interface BlockPlace {
   readonly offset: number;
   readonly sizeBytes: number;
 }
 
-/**
- * Compares all blocks of all tables of a closed database with their checksums, in slices. That a table is missing, or
- * the MANIFEST is damaged, LevelDB says itself when it opens.
- * @throws {StorageError} `ENGINE_DAMAGED` @throws what the system refused
- */
-export async function checkTables(directory: string): Promise<void> {
-  for (const number of await tablesOf(directory)) {
-    const name = `${`${number}`.padStart(6, '0')}.ldb`;
-    const table = await readFile(join(directory, name)).catch((error) => {
-      if (errnoOf(error) === 'ENOENT') return undefined;
-      throw error;
-    });
-    const problem = table && (await problemIn(table));
-    if (problem !== undefined) throw damaged({ directory }, `table file ${name}: ${problem}`);
-  }
+/** Skips a missing table: either it was compacted, or LevelDB reports it. @throws {StorageError} `ENGINE_DAMAGED` */
+export async function checkTable(directory: string, number: number, pause: () => Promise<void>): Promise<void> {
+  const name = `${`${number}`.padStart(6, '0')}.ldb`;
+  const table = await readFile(join(directory, name)).catch((error) => {
+    if (errnoOf(error) === 'ENOENT') return undefined;
+    throw error;
+  });
+  const problem = table && (await problemIn(table, pause));
+  if (problem !== undefined) throw damaged({ directory }, `table file ${name}: ${problem}`);
 }
 
-async function problemIn(table: Uint8Array): Promise<string | undefined> {
+async function problemIn(table: Uint8Array, pause: () => Promise<void>): Promise<string | undefined> {
   try {
     const footer = new FieldReader(table, table.length - FOOTER_BYTES);
     const top = [placeAt(footer), placeAt(footer)];
@@ -53,7 +43,7 @@ async function problemIn(table: Uint8Array): Promise<string | undefined> {
       checkedBytes += place.sizeBytes;
       if (checkedBytes < BYTES_PER_TURN) continue;
       checkedBytes = 0;
-      await setImmediate();
+      await pause();
     }
     return undefined;
   } catch (error) {

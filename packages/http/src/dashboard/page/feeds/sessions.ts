@@ -51,12 +51,23 @@ export async function readData(id: string): Promise<unknown> {
   return (await read<{ readonly data: unknown }>(id, '')).data;
 }
 
-async function read<T>(id: string, part: string): Promise<T & { readonly isStale: boolean }> {
+export interface MemberPage {
+  readonly type: 'hash' | 'set' | 'list' | 'zset';
+  readonly count: number;
+  readonly items: readonly object[];
+  readonly nextOffset: number | null;
+}
+
+export function readMembers(id: string, offset: number): Promise<MemberPage> {
+  return read<MemberPage>(id, '/members', `&offset=${offset}`);
+}
+
+async function read<T>(id: string, part: string, query = ''): Promise<T & { readonly isStale: boolean }> {
   try {
-    return { ...((await (await ask(pathOf(id, part))).json()) as T), isStale: false };
+    return { ...((await (await ask(pathOf(id, part) + query)).json()) as T), isStale: false };
   } catch (error) {
     if (refusalOf(error).code === 'NOT_FOUND') throw error;
-    return { ...((await (await ask(`${pathOf(id, part)}&stale`)).json()) as T), isStale: true };
+    return { ...((await (await ask(`${pathOf(id, part)}${query}&stale`)).json()) as T), isStale: true };
   }
 }
 

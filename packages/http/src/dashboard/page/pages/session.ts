@@ -1,10 +1,11 @@
 import { type Refusal, refusalOf } from '../feeds/ask.ts';
-import { deleteSession, readData, readMetadata } from '../feeds/sessions.ts';
+import { deleteSession, type MemberPage, readData, readMembers, readMetadata } from '../feeds/sessions.ts';
 import { bytes, duration, exactTime, many } from '../markup/figures.ts';
 import { notice } from '../markup/notice.ts';
 import { type Child, piece } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 import { askToLogOut } from '../parts/log-out.ts';
+import { members } from '../parts/members.ts';
 import { panel } from '../parts/panel.ts';
 import { question } from '../parts/question.ts';
 import { refused } from '../parts/refused.ts';
@@ -17,7 +18,7 @@ type Known = Awaited<ReturnType<typeof readMetadata>>;
 /** One session: what is known of it, and on demand what is in it. */
 export function sessionPage(id: string): Page {
   let known: Known | undefined;
-  let data: string | undefined;
+  let data: Child | undefined;
   let refusal: Refusal | undefined;
 
   /** Shows what has changed, or why nothing has. */
@@ -37,7 +38,16 @@ export function sessionPage(id: string): Page {
     });
   const reveal = () =>
     attempt(async () => {
-      data = JSON.stringify(await readData(id), null, 2);
+      // This fails for a session that is not a collection. Any other problem recurs when the data is read.
+      const first = await readMembers(id, 0).catch(() => undefined);
+      data =
+        first !== undefined && needsTable(first)
+          ? members(first, [0], showPage)
+          : piece('pre', { tabindex: 0 }, JSON.stringify(await readData(id), null, 2));
+    });
+  const showPage = (offsets: readonly number[]): Promise<void> =>
+    attempt(async () => {
+      data = members(await readMembers(id, offsets.at(-1) ?? 0), offsets, showPage);
     });
   const remove = async () => {
     const text = 'Its user will be logged out and its data deleted. This cannot be undone.';
@@ -60,19 +70,22 @@ export function sessionPage(id: string): Page {
       known?.isStale === true &&
         piece('p', { role: 'status' }, 'No quorum: showing the local copy, which may be stale.'),
       known !== undefined && panel('Metadata', details(known, nowMs)),
-      known !== undefined && panel('Data', contents(data, reveal)),
+      known !== undefined && panel('Data', data ?? concealed(reveal)),
       known !== undefined && actions(known.metadata.user, remove, load),
     ],
   };
 }
 
-/** It may be private, and somebody may look over one's shoulder. */
-function contents(data: string | undefined, reveal: () => unknown): Child {
-  if (data !== undefined) return piece('pre', { tabindex: 0 }, data);
+/** A small hash or set may be the object or array of a native client, which reads better as JSON. */
+function needsTable({ type, nextOffset }: MemberPage): boolean {
+  return type === 'list' || type === 'zset' || nextOffset !== null;
+}
+
+function concealed(reveal: () => unknown): Child {
   return piece(
     'div',
     { class: 'above' },
-    piece('p', {}, 'Session data may be sensitive. Viewing it counts as an access.'),
+    piece('p', {}, 'Session data may be sensitive. Viewing it can count as an access.'),
     piece('button', { type: 'button', onclick: reveal }, 'Show data'),
   );
 }

@@ -1,0 +1,59 @@
+import {
+  type Answers,
+  type CollectionKind,
+  type CollectionMember,
+  decodeStored,
+  type RequestOf,
+  textOfBytes,
+} from '@holdfast/protocol';
+import { toJson } from './documents.ts';
+
+type MemberDocument = Readonly<Record<string, unknown>>;
+
+interface MembersDocument {
+  readonly id: string;
+  readonly type: CollectionKind;
+  readonly count: number;
+  readonly revision: number;
+  readonly items: readonly MemberDocument[];
+  /** Null on the last page. */
+  readonly nextOffset: number | null;
+}
+
+/** The Redis listener stores a field name that is not plain text as this character, then one character per byte. */
+const binaryFieldPrefix = '\u0011';
+
+const documents: Readonly<Record<CollectionKind, (member: CollectionMember, index: number) => MemberDocument>> = {
+  hash: ({ name, value }) => ({ field: fieldJson(String(decodeStored(name))), value: toJson(decodeStored(value)) }),
+  set: ({ name }) => ({ member: toJson(decodeStored(name)) }),
+  list: ({ value }, index) => ({ index, value: toJson(decodeStored(value)) }),
+  zset: ({ name, score }) => ({ member: bytesJson(name), score: scoreJson(score) }),
+};
+
+export function membersDocument(
+  { id, offset }: RequestOf<'read-members'>,
+  { kind, size, revision, items }: Answers['read-members'],
+): MembersDocument {
+  const end = offset + items.length;
+  return {
+    id,
+    type: kind,
+    count: size,
+    revision,
+    items: items.map((item, i) => documents[kind](item, offset + i)),
+    nextOffset: end < size ? end : null,
+  };
+}
+
+function bytesJson(bytes: Uint8Array): unknown {
+  return textOfBytes(bytes) ?? toJson(bytes);
+}
+
+function fieldJson(name: string): unknown {
+  return name.startsWith(binaryFieldPrefix) ? bytesJson(Buffer.from(name.slice(1), 'latin1')) : name;
+}
+
+function scoreJson(score: number): number | string {
+  if (Number.isFinite(score)) return score;
+  return score > 0 ? 'inf' : '-inf';
+}

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { invalid } from '@holdfast/protocol';
+import { type BackupClient, noProgress } from '../src/ports.ts';
+import { restoreSessions } from '../src/restore-sessions.ts';
+
+describe('uploading a restore', () => {
+  let calls: string[];
+  let staged: number[];
+
+  function upload({ delayed = -1, damagedAt = -1, revision = 7 }) {
+    calls = [];
+    staged = [];
+    const execute = async ({ type, number }: { readonly type: string; readonly number?: number }) => {
+      if (number === delayed) await new Promise(setImmediate);
+      if (number === undefined) calls.push(type);
+      else if (number === staged.length) staged.push(number);
+      else if (number > staged.length) {
+        calls.push('rejected');
+        throw invalid('out of order', 'restart');
+      }
+      return { state: 'done', revision };
+    };
+    async function* chunks() {
+      for (let i = 0; i < 10; i++) {
+        if (i === damagedAt) throw new Error('damaged');
+        yield { chunk: new Uint8Array(400_000), sessions: 1 };
+      }
+    }
+    const plan = {
+      mode: 'merge',
+      deletedAfter: null,
+      onBlocking: () => calls.push(`warned at ${staged.length}`),
+    } as const;
+    return restoreSessions({ execute } as unknown as BackupClient, chunks(), plan, noProgress);
+  }
+
+  it('resends chunks that overtook an earlier one', async () => {
+    await upload({ delayed: 2 });
+    assert.equal(staged.length, 10);
+    assert.ok(calls.includes('rejected') && calls.includes('restore-commit'));
+  });
+
+  it('drops the restore if the backup turns out to be damaged', async () => {
+    await assert.rejects(upload({ damagedAt: 9 }), /damaged/);
+    assert.deepEqual(calls, ['restore-begin', 'restore-status', 'restore-drop']);
+  });
+
+  it('warns before the first chunk if the commit will block', async () => {
+    await upload({ revision: 0 });
+    assert.ok(calls.includes('warned at 0'));
+  });
+});

@@ -1,0 +1,36 @@
+/** `downgrade --data DIR`: prepares a stopped node for a rollback. */
+import type { Command } from 'commander';
+import { newCommand } from '../command.ts';
+import { printable } from '../format.ts';
+import type { Io } from '../io.ts';
+import { Output } from '../output.ts';
+import { pathOption } from '../parse.ts';
+import { stoppedNodeOptions } from '../stopped-node-options.ts';
+
+interface DowngradeOptions {
+  readonly data: string;
+  readonly encryptionKeyFile?: string;
+  readonly json?: true;
+}
+
+export function downgradeCommand(io: Io): Command {
+  return newCommand(io, 'downgrade')
+    .description(
+      "Makes a stopped node's data directory readable by version 0.1.0. " +
+        'This is possible until the cluster switches to state machine version 3.',
+    )
+    .requiredOption('--data <dir>', "the node's data directory", pathOption('--data'))
+    .option('--encryption-key-file <file>', "the node's encryption key file", pathOption('--encryption-key-file'))
+    .option('--json', 'print the result as JSON')
+    .action((options: DowngradeOptions) => downgrade(io, options));
+}
+
+async function downgrade(io: Io, options: DowngradeOptions): Promise<void> {
+  const { downgradeNode } = await import('@holdfast/node/offline');
+  const output = new Output(io, options.json === true);
+  if (!output.json) output.hint(`Reading ${printable(options.data)} …`);
+  const outcome = await downgradeNode(stoppedNodeOptions(io, options.data, options));
+  const result = outcome.changed ? `Downgraded ${outcome.sessions} sessions` : 'Nothing needed to change';
+  if (output.json) output.document({ ...outcome });
+  else output.hint(`${result}. Start this node with version 0.1.0, without --hold-upgrade.`);
+}

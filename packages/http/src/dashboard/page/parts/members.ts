@@ -1,0 +1,51 @@
+import type { MemberPage } from '../feeds/sessions.ts';
+import { many } from '../markup/figures.ts';
+import { type Child, piece } from '../markup/piece.ts';
+import { table } from './table.ts';
+
+const charactersMax = 1_000;
+const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set' } as const;
+
+/** @param offsets of this page, and of the pages that led to it: large members make a page shorter */
+export function members(
+  { type, count, items, nextOffset }: MemberPage,
+  offsets: readonly number[],
+  show: (offsets: readonly number[]) => unknown,
+): Child {
+  const offset = offsets.at(-1) ?? 0;
+  const range = items.length === 0 ? 'none on this page' : `showing ${offset + 1} to ${offset + items.length}`;
+  const columns = Object.keys(items[0] ?? {}).map((name) => ({
+    name: name.charAt(0).toUpperCase() + name.slice(1),
+    isFigure: name === 'score',
+  }));
+  const rows = items.map((item, i) => ({ key: String(i), cells: Object.values(item).map(cellOf) }));
+  const button = (label: string, disabled: boolean, to: readonly number[]): Child =>
+    piece('button', { type: 'button', disabled, onclick: () => show(to) }, label);
+  return piece(
+    'div',
+    { class: 'members' },
+    piece(
+      'div',
+      { class: 'above' },
+      piece('p', { role: 'status' }, `${typeNames[type]} of ${many(count, 'member')}, ${range}`),
+      piece(
+        'div',
+        { class: 'buttons' },
+        button('Previous', offset === 0, offsets.slice(0, -1)),
+        button('Next', nextOffset === null, [...offsets, nextOffset ?? 0]),
+      ),
+    ),
+    table('Members', columns, rows),
+  );
+}
+
+/** JSON distinguishes text from bytes. Invisible characters are escaped, so that they cannot hide or reorder text. */
+function cellOf(value: unknown): { readonly shown: string; readonly below: string | undefined } {
+  const text = JSON.stringify(value);
+  return {
+    shown: text
+      .slice(0, charactersMax)
+      .replace(/[\p{Cc}\p{Bidi_Control}]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`),
+    below: text.length > charactersMax ? `and ${many(text.length - charactersMax, 'more character')}` : undefined,
+  };
+}

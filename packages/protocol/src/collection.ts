@@ -1,0 +1,39 @@
+/** Hashes, sets, lists and sorted sets as the state machine stores them. */
+
+/** The position in this list is stored and logged. */
+export const collectionKinds = ['hash', 'set', 'list', 'zset'] as const;
+export type CollectionKind = (typeof collectionKinds)[number];
+
+/** Parts that a kind does not use are empty or 0. */
+export interface CollectionMember {
+  /** A hash field or set member in its shortest MessagePack form, or the raw bytes of a sorted set member. */
+  readonly name: Uint8Array;
+  /** A hash value or list element, as MessagePack. */
+  readonly value: Uint8Array;
+  /** In hashes and sets, a number that the collection assigns in insertion order. */
+  readonly score: number;
+}
+
+/** Lists have `insert` and `remove`. The other kinds have `put` and `delete`, and sorted sets also `remove`. */
+export type MemberChange =
+  | ({ readonly type: 'put' } & CollectionMember)
+  | { readonly type: 'delete'; readonly name: Uint8Array }
+  | { readonly type: 'insert'; readonly rank: number; readonly value: Uint8Array }
+  | { readonly type: 'remove'; readonly from: number; readonly to: number };
+
+/** A private copy-on-write view of a collection. It is valid until the next command is applied, and returns copies. */
+export interface Collection {
+  readonly kind: CollectionKind;
+  readonly size: number;
+  /** As reported in the session's metadata. */
+  readonly sizeBytes: number;
+  has(name: Uint8Array): boolean;
+  find(name: Uint8Array): CollectionMember | undefined;
+  /** By rank, excluding `to`. Both bounds are clamped. Hashes and sets are ordered by a hash of the name. */
+  range(from: number, to: number, isReverse?: boolean): Iterable<CollectionMember>;
+  /** The number of members of a sorted set that sort before a score, a name, or both. */
+  countBelow(score: number | undefined, name: Uint8Array | undefined, orEqual: boolean): number;
+  /** Not for lists. The first and last cursor is 0. */
+  scan(cursor: number, count: number): { readonly cursor: number; readonly items: readonly CollectionMember[] };
+  apply(change: MemberChange): void;
+}

@@ -1,0 +1,17 @@
+import { answer, boolean, integer, request } from '../../bytes/parts.ts';
+import { systemWrite } from '../definition.ts';
+
+/** Frees pages that deleted or trimmed collections have left behind. */
+export interface ReclaimCommand {
+  readonly type: 'reclaim';
+  /** Approximately how many pages it may touch. */
+  readonly pages: number;
+}
+
+export const reclaim = systemWrite({
+  type: 'reclaim',
+  code: 144,
+  since: 3,
+  request: request<ReclaimCommand>('reclaim', { pages: integer }),
+  answer: answer<{ readonly isDone: boolean }>({ isDone: boolean }),
+});

@@ -1,0 +1,76 @@
+import { decodeValue } from '../../bytes/decode-value.ts';
+import { encodeArray } from '../../bytes/pack.ts';
+import { choice, integer, integerOrNull, members, nestedOrNull, request, text, texts } from '../../bytes/parts.ts';
+import { textOfBytes } from '../../bytes/text.ts';
+import { type CollectionKind, type CollectionMember, collectionKinds } from '../../collection.ts';
+import { checkData, checkValue } from '../../limits/check-client.ts';
+import { checkHowMany, checkId, checkTags, checkTtl, invalid, tooLarge } from '../../limits/check-values.ts';
+import { limits } from '../../limits/limits.ts';
+import { write } from '../definition.ts';
+import { collectionMembers } from '../shared/collection-member.ts';
+import type { SessionMetadata } from '../shared/session.ts';
+import { metadataAnswer } from '../shared/session-body.ts';
+
+/** Stores a collection that consists of `base` and `members`. An import builds large collections with it in steps. */
+export interface LoadMembersCommand {
+  readonly type: 'load-members';
+  readonly id: string;
+  /** Null: the session must not exist. */
+  readonly ifRevision: number | null;
+  readonly kind: CollectionKind;
+  /** The result of the previous step. If it has another ID, it is moved. */
+  readonly base: { readonly id: string; readonly revision: number } | null;
+  readonly ttlMs: number | null;
+  readonly tags: readonly string[];
+  readonly members: readonly CollectionMember[];
+}
+
+/** Added by `load-members`. It matches the session's metadata until the session is written or touched again. */
+export function loadedTag({ revision, expiresAt }: Pick<SessionMetadata, 'revision' | 'expiresAt'>): string {
+  return `loaded:${revision}:${expiresAt ?? '-'}`;
+}
+
+export const loadMembers = write({
+  type: 'load-members',
+  code: 33,
+  access: 'write',
+  keys: 'named',
+  since: 3,
+  grows: true,
+  idsOf: ({ id, base }: LoadMembersCommand) => (base === null || base.id === id ? [id] : [id, base.id]),
+  request: request<LoadMembersCommand>('load-members', {
+    id: text,
+    ifRevision: integerOrNull,
+    kind: choice(...collectionKinds),
+    base: nestedOrNull(members({ id: text, revision: integer })),
+    ttlMs: integerOrNull,
+    tags: texts,
+    members: collectionMembers,
+  }),
+  check(command) {
+    checkId(command.id);
+    if (command.base !== null) checkId(command.base.id);
+    checkTtl(command.ttlMs);
+    checkTags([...command.tags, loadedTag({ revision: 0, expiresAt: null })]);
+    checkHowMany(command.members.length, 'the request', 'member');
+    for (const member of command.members) checkMember(command.kind, member);
+  },
+  answer: metadataAnswer,
+});
+
+function checkMember(kind: CollectionKind, { name, value }: CollectionMember): void {
+  if (kind === 'hash' || kind === 'list') {
+    checkData(value);
+    checkValue('value', value);
+  }
+  if (kind === 'zset' && name.length > limits.valueBytesMax)
+    throw tooLarge('a member', name.length, limits.valueBytesMax);
+  if (kind === 'zset' || kind === 'list') return;
+  checkData(name);
+  // Names are compared as bytes, so each must have only one encoding.
+  const decoded = decodeValue(name);
+  const isBinary = kind === 'set' && decoded instanceof Uint8Array && textOfBytes(decoded) === undefined;
+  if ((typeof decoded === 'string' || isBinary) && Buffer.compare(encodeArray([decoded]).subarray(1), name) === 0)
+    return;
+  throw invalid(`a name in the ${kind} is not in its shortest MessagePack form`, 'encode UTF-8 as a string');
+}

@@ -1,0 +1,16 @@
+import { bytes, each, members, nested, type Part } from '../../bytes/parts.ts';
+import type { CollectionMember } from '../../collection.ts';
+
+/** As text, because numbers in a body are finite and lose the sign of zero. */
+const score: Part<number> = {
+  write: (value, to) => void to.push(Object.is(value, -0) ? '-0' : String(value)),
+  read(from, name) {
+    const value = Number(from.text(name));
+    if (Number.isNaN(value)) throw from.wrong(name, 'a number');
+    return value;
+  },
+};
+
+export const collectionMembers: Part<readonly CollectionMember[]> = nested(
+  each(nested(members<CollectionMember>({ name: bytes, value: bytes, score }))),
+);

@@ -1,0 +1,96 @@
+/** A hash, set, list or sorted set of the source, assembled from pages. */
+import { createHash } from 'node:crypto';
+import {
+  type CollectionKind,
+  type CollectionMember,
+  dataOfFields,
+  encodeArray,
+  isRequestError,
+  legacyLimits,
+  textOfBytes,
+} from '@holdfast/protocol';
+import { encodeField, encodeMember, encodeText, fieldNameOf } from '@holdfast/redis/values';
+
+const empty = new Uint8Array(0);
+const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
+
+/** Holds bytes as Latin-1 strings, which take far less memory than buffers. */
+export class SourceCollection {
+  readonly kind: CollectionKind;
+  sizeBytes = 0;
+  /** The members, or the fields of a hash. */
+  readonly #names: string[] = [];
+  /** Hash values and scores. It also removes the duplicates that a scan may return. Lists do not use it. */
+  readonly #values = new Map<string, string>();
+  #digest: Buffer | undefined;
+
+  constructor(kind: CollectionKind) {
+    this.kind = kind;
+  }
+
+  get size(): number {
+    return this.#names.length;
+  }
+
+  /** @param items as Redis returns them */
+  add(items: readonly Buffer[]): void {
+    const isPaired = this.kind === 'hash' || this.kind === 'zset';
+    for (let i = 0; i < items.length; i += isPaired ? 2 : 1) {
+      const name = items[i]?.toString('latin1') ?? '';
+      const value = isPaired ? (items[i + 1]?.toString('latin1') ?? '') : '';
+      if (!this.#values.has(name)) {
+        this.#names.push(name);
+        this.sizeBytes += name.length + value.length;
+      }
+      if (this.kind !== 'list') this.#values.set(name, value);
+    }
+  }
+
+  /** Equal for equal collections, in whatever order they were scanned. */
+  get digest(): Uint8Array {
+    if (this.#digest !== undefined) return this.#digest;
+    const hash = createHash('sha1').update(this.kind);
+    for (const name of this.kind === 'list' ? this.#names : this.#names.sort()) {
+      const value = this.#values.get(name) ?? '';
+      hash.update(`${name.length},${value.length},${name}${value}`, 'latin1');
+    }
+    this.#digest = hash.digest();
+    return this.#digest;
+  }
+
+  /** A hash or set of up to 1 MiB as one value, which every cluster version accepts. Sorted, for a stable digest. */
+  toValue(): Uint8Array | undefined {
+    if (this.kind === 'list' || this.kind === 'zset' || this.sizeBytes + this.size > legacyLimits.valueBytesMax)
+      return undefined;
+    try {
+      const data = this.kind === 'hash' ? this.#toMap() : this.#toArray();
+      return data.length <= legacyLimits.valueBytesMax ? data : undefined;
+    } catch (error) {
+      // The encoded value has too many items.
+      if (isRequestError(error)) return undefined;
+      throw error;
+    }
+  }
+
+  #toArray(): Uint8Array {
+    return encodeArray(this.#names.sort().map((name) => textOfBytes(bytesOf(name)) ?? bytesOf(name)));
+  }
+
+  #toMap(): Uint8Array {
+    const fields = Array.from(
+      this.#values,
+      ([name, value]) => [fieldNameOf(bytesOf(name)), encodeText(bytesOf(value))] as const,
+    );
+    return dataOfFields(new Map(fields.sort(([left], [right]) => (left < right ? -1 : 1))));
+  }
+
+  *members(): Generator<CollectionMember> {
+    for (const text of this.#names) {
+      const [name, value] = [bytesOf(text), this.#values.get(text) ?? ''];
+      if (this.kind === 'hash') yield { name: encodeField(name), value: encodeText(bytesOf(value)), score: 0 };
+      else if (this.kind === 'set') yield { name: encodeMember(name), value: empty, score: 0 };
+      else if (this.kind === 'list') yield { name: empty, value: encodeText(name), score: 0 };
+      else yield { name, value: empty, score: Number(value.replace('inf', 'Infinity')) };
+    }
+  }
+}

@@ -1,0 +1,56 @@
+/** Writes a collection in bounded steps. All but the last go to a staging session, so no reader sees a partial copy. */
+import { randomUUID } from 'node:crypto';
+import { type CollectionMember, isRequestError, RequestError, type RequestOf } from '@holdfast/protocol';
+import { databaseSign } from '@holdfast/redis/values';
+import type { SourceCollection } from '../source/collection.ts';
+import { type ImportClient, requestOptions } from './client.ts';
+
+type Load = RequestOf<'load-members'>;
+type Destination = Pick<Load, 'id' | 'ifRevision' | 'ttlMs' | 'tags'>;
+
+const stepMembersMax = 1_000;
+const stepBytesMax = 256 * 1_024;
+/** Restarted by each step. The staging session of an import that is killed expires. */
+const stagingTtlMs = 120_000;
+
+/**
+ * @param destination called right before the last step
+ * @throws {RequestError} CONFLICT if the destination is not at the expected revision
+ */
+export async function uploadCollection(
+  client: ImportClient,
+  collection: SourceCollection,
+  destination: () => Destination,
+): Promise<void> {
+  const stagingId = `${databaseSign}import-staging:${randomUUID()}`;
+  let base: Load['base'] = null;
+  let members: CollectionMember[] = [];
+  let sizeBytes = 0;
+  const send = (to: Destination) =>
+    client.execute<'load-members'>(
+      { type: 'load-members', kind: collection.kind, base, members, ...to },
+      requestOptions,
+    );
+  try {
+    for (const member of collection.members()) {
+      const memberBytes = member.name.length + member.value.length;
+      if (members.length === stepMembersMax || (members.length > 0 && sizeBytes + memberBytes > stepBytesMax)) {
+        const { revision } = await send({
+          id: stagingId,
+          ifRevision: base?.revision ?? null,
+          ttlMs: stagingTtlMs,
+          tags: [],
+        });
+        base = { id: stagingId, revision };
+        [members, sizeBytes] = [[], 0];
+      }
+      members.push(member);
+      sizeBytes += memberBytes;
+    }
+    await send(destination());
+  } catch (error) {
+    if (base !== null) await client.execute<'delete'>({ type: 'delete', ids: [stagingId] }).catch(() => {});
+    if (!isRequestError(error) || error.code !== 'NOT_FOUND') throw error;
+    throw new RequestError({ code: 'NOT_READY', problem: 'a partly copied collection expired or was deleted' });
+  }
+}

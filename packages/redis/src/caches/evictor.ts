@@ -1,0 +1,119 @@
+/**
+ * Evicts the keys of one cache. Its size comes from running totals, so a cache within its limit is not scanned for it.
+ * Two scans free at least a tenth of the cache, which makes the work per evicted byte constant.
+ */
+import type { Requester } from '@holdfast/frontend';
+import { type Answers, type ListItem, limits } from '@holdfast/protocol';
+import type { RedisBackend } from '../backend.ts';
+import type { CacheSettings } from '../settings.ts';
+import { databaseOf, prefixOf } from '../values/ids.ts';
+import { AgeHistogram } from './age-histogram.ts';
+
+/** Eviction shrinks a cache to this share of its limit. */
+const targetShare = 0.9;
+/** Scans for idle keys are apart by at least this share of the idle timeout, and this multiple of their duration. */
+const idleIntervalShare = 0.01;
+const idlePauseFactor = 20;
+/** Other requests wait while a deletion is applied. */
+const keysPerCommand = 250;
+
+export interface CacheNode {
+  readonly requester: Requester;
+  /** The cluster's time. */
+  readonly nowMs: () => number;
+  readonly isLeader: () => boolean;
+  readonly report: RedisBackend['report'];
+}
+
+export class Evictor {
+  readonly #settings: CacheSettings;
+  readonly #node: CacheNode;
+  #nextIdleScanMs = 0;
+
+  constructor(settings: CacheSettings, node: CacheNode) {
+    this.#settings = settings;
+    this.#node = node;
+  }
+
+  async run(): Promise<void> {
+    const { database, sizeBytesMax, unusedMsMax } = this.#settings;
+    const { requester, nowMs } = this.#node;
+    const { state } = requester.service;
+    const totals = (await state.totals(databaseOf)).get(database);
+    if (totals === undefined) return;
+    if (unusedMsMax !== undefined && totals.count > totals.expiring && nowMs() >= this.#nextIdleScanMs) {
+      await this.#evictIdle(unusedMsMax);
+    }
+    if (totals.sizeBytes <= sizeBytesMax) return;
+    // Removing expired keys may be enough.
+    const sizeBytes = (await state.totals(databaseOf, nowMs())).get(database)?.sizeBytes ?? 0;
+    if (sizeBytes > sizeBytesMax) await this.#evictLeastRecentlyUsed();
+  }
+
+  async #evictIdle(unusedMsMax: number): Promise<void> {
+    const { nowMs, report } = this.#node;
+    const startedMs = nowMs();
+    let keys = 0;
+    for await (const items of this.#unusedSince(startedMs - unusedMsMax)) {
+      keys += await this.#delete(items.filter(({ metadata }) => metadata.expiresAt === null));
+    }
+    this.#nextIdleScanMs = nowMs() + Math.max(idleIntervalShare * unusedMsMax, idlePauseFactor * (nowMs() - startedMs));
+    if (keys > 0) report('debug', 'evicted idle cache keys', { database: this.#settings.database, keys });
+  }
+
+  async #evictLeastRecentlyUsed(): Promise<void> {
+    const { database, sizeBytesMax } = this.#settings;
+    const { requester, nowMs, report } = this.#node;
+    const startedMs = nowMs();
+    const ages = new AgeHistogram();
+    await requester.service.state.visitIds(prefixOf(database), startedMs, (id, sizeBytes, lastAccessedAt) =>
+      ages.add(startedMs - lastAccessedAt, id.length + sizeBytes),
+    );
+    if (ages.totalBytes <= sizeBytesMax) return;
+    const { youngestMs, oldestMs, excessBytes } = ages.cutoff(sizeBytesMax * targetShare);
+    let tiedBytes = excessBytes;
+    const isEvicted = ({ id, metadata }: ListItem): boolean => {
+      if (startedMs - metadata.lastAccessedAt >= oldestMs) return true;
+      if (tiedBytes <= 0) return false;
+      tiedBytes -= id.length + metadata.sizeBytes;
+      return true;
+    };
+    let keys = 0;
+    for await (const items of this.#unusedSince(startedMs - youngestMs))
+      keys += await this.#delete(items.filter(isEvicted));
+    report('info', 'cache size limit exceeded; evicted least recently used keys', { database, keys });
+  }
+
+  /** Pages of the keys that were last used at or before a time. Ends early if another node takes over. */
+  async *#unusedSince(timeMs: number): AsyncGenerator<readonly ListItem[], undefined> {
+    const filter = { prefix: prefixOf(this.#settings.database), accessedBefore: Math.max(0, Math.floor(timeMs) + 1) };
+    let cursor: string | null = null;
+    do {
+      // If few keys match, one page scans the whole cache.
+      const page: Answers['list'] = await this.#node.requester.list(filter, {
+        limit: limits.idsPerCommandMax,
+        cursor,
+        timeoutMs: limits.timeoutMsMax,
+      });
+      yield page.items;
+      cursor = page.cursor;
+    } while (cursor !== null && this.#node.isLeader());
+  }
+
+  /** Skips keys that were written since they were listed. */
+  async #delete(items: readonly ListItem[]): Promise<number> {
+    let count = 0;
+    for (let at = 0; at < items.length; ) {
+      const sessions = items
+        .slice(at, at + keysPerCommand)
+        .map(({ id, metadata }) => ({ id, revision: metadata.revision }));
+      const { deleted, left } = await this.#node.requester.execute<'delete-unchanged'>({
+        type: 'delete-unchanged',
+        sessions,
+      });
+      count += deleted;
+      at += sessions.length - left;
+    }
+    return count;
+  }
+}

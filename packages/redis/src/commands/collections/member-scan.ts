@@ -1,0 +1,66 @@
+/** HSCAN, SSCAN and ZSCAN. */
+import type { Keyspace } from '../../execution/keyspace.ts';
+import { type Reply, ReplyError } from '../../protocol/reply.ts';
+import type { ScanPage } from '../../values/collections.ts';
+import type { Call, KeyCommand } from '../call.ts';
+import { syntaxError } from '../expiry-options.ts';
+import { checkPattern, matches } from '../glob.ts';
+import { type Item, sizeOf, workOf } from './work-limit.ts';
+
+/** COUNT is a hint. A reply ends at these bounds, so that a scan stays within the work limit. */
+const countMax = 10_000;
+const replyBytesMax = 4 * 1_048_576;
+/** Members are fetched a few at a time, because each may have 8 MiB. */
+const batchSize = 7;
+
+interface Scannable<T> {
+  readonly size: number;
+  scan(cursor: number, count: number): ScanPage<T>;
+}
+
+/** @param repliesOf the name that MATCH applies to, followed by its value or score */
+export function memberScan<T extends Item>(
+  open: (keyspace: Keyspace, id: string) => Scannable<T>,
+  repliesOf: (item: T) => readonly [Buffer, ...Reply[]],
+): KeyCommand['run'] {
+  return (keyspace, call) => {
+    let cursor = cursorOf(call.word(2));
+    const collection = open(keyspace, call.key);
+    if (collection.size === 0) return ['0', []];
+    const { pattern, count } = optionsOf(call);
+    const work = workOf(keyspace, call);
+    const onRetry = (): void => work.step();
+    const found: Reply[] = [];
+    let [left, sizeBytes] = [Math.min(count, countMax), 0];
+    do {
+      const page = collection.scan(cursor, Math.min(left, batchSize));
+      for (const item of page.items) {
+        const replies = repliesOf(work.visit(item));
+        sizeBytes += sizeOf(item);
+        work.step(pattern?.length);
+        if (pattern === undefined || matches(pattern, replies[0], onRetry)) found.push(...replies);
+      }
+      left -= Math.max(page.items.length, batchSize);
+      cursor = page.cursor;
+    } while (cursor !== 0 && left > 0 && sizeBytes < replyBytesMax);
+    return [String(cursor), found];
+  };
+}
+
+function cursorOf(text: string): number {
+  if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 2n ** 64n) throw new ReplyError('ERR invalid cursor');
+  return Number(text);
+}
+
+function optionsOf(call: Call): { pattern: Buffer | undefined; count: number } {
+  let pattern: Buffer | undefined;
+  let count = 10;
+  for (let at = 3; at < call.args.length; at += 2) {
+    const option = at + 1 < call.args.length ? call.word(at) : '';
+    if (option === 'MATCH') pattern = call.bytes(at + 1);
+    else if (option === 'COUNT' && call.number(at + 1) >= 1) count = call.number(at + 1);
+    else throw new ReplyError(syntaxError);
+  }
+  if (pattern !== undefined) checkPattern(pattern);
+  return { pattern, count };
+}

@@ -1,0 +1,135 @@
+/** Bounds what a command, transaction or script does with collections, because it blocks the node's event loop. */
+import type { Clock } from '@holdfast/base';
+import { Abort, WorkTimeExceeded } from '../../execution/interruptions.ts';
+import type { Keyspace } from '../../execution/keyspace.ts';
+import { requestStall, stallTicksMax } from '../../execution/stalls.ts';
+import type { HashEntry, ScoredMember } from '../../values/collections.ts';
+import type { Call } from '../call.ts';
+
+export type Item = Buffer | HashEntry | ScoredMember;
+
+/** What one command may read. */
+export const visitedMembersMax = 250_000;
+export const visitedBytesMax = 64 * 1_048_576;
+/** An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
+const ticksMax = 6;
+const tickMsMin = 50;
+/** The clock is read after this many steps. Each KiB counts as a further step. */
+const stepsPerCheck = 128;
+const largeSteps = 4_096;
+const advice = 'and nothing was written: use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN';
+
+export class WorkLimit {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #tickMs: number;
+  readonly #requestStall: () => boolean;
+  #mayStall: boolean | undefined;
+  #call: Call | undefined;
+  #members = 0;
+  #sizeBytes = 0;
+  #steps = 0;
+  #checkedSteps = 0;
+  #lastMs: number | undefined;
+  #elapsedMs = 0;
+  #longestGapMs = 0;
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, tickMs: number, requestStall: () => boolean) {
+    this.#clock = clock;
+    this.#tickMs = Math.max(tickMs, tickMsMin);
+    this.#requestStall = requestStall;
+  }
+
+  /** Only the time carries over from earlier commands, and small commands use none of it. */
+  enter(call: Call): this {
+    if (call === this.#call) return this;
+    this.#call = call;
+    this.#members = 0;
+    this.#sizeBytes = 0;
+    this.#steps = 0;
+    this.#checkedSteps = 0;
+    this.#lastMs = undefined;
+    return this;
+  }
+
+  /** Whether the current command has done enough work to earn a pause. */
+  get isLarge(): boolean {
+    return this.#steps >= largeSteps;
+  }
+
+  /** Refuses at once if that many more members would exceed the limit. */
+  expect(members: number): void {
+    if (this.#members + members > visitedMembersMax) throw pastReadLimit(`${visitedMembersMax} members`);
+  }
+
+  /** Counts a member that was read. Null stands for a lookup that found nothing. */
+  visit<T extends Item | null>(item: T): T {
+    const sizeBytes = item === null ? 0 : sizeOf(item);
+    this.expect(1);
+    this.#members += 1;
+    this.#sizeBytes += sizeBytes;
+    if (this.#sizeBytes > visitedBytesMax) throw pastReadLimit(`${visitedBytesMax} bytes of members`);
+    this.step(sizeBytes);
+    return item;
+  }
+
+  collect<T extends Item>(count: number, read: () => Iterable<T>): T[] {
+    this.expect(count);
+    const items: T[] = [];
+    if (count > 0) for (const item of read()) items.push(this.visit(item));
+    return items;
+  }
+
+  /** Enforces the time limit during other work, such as lookups, comparisons and writes. */
+  step(sizeBytes = 0): void {
+    this.#steps += 1 + (sizeBytes >>> 10);
+    if (this.#steps - this.#checkedSteps < stepsPerCheck) return;
+    this.#checkedSteps = this.#steps;
+    const nowMs = this.#clock.monotonicMs();
+    const gapMs = nowMs - (this.#lastMs ?? nowMs);
+    this.#lastMs = nowMs;
+    this.#elapsedMs += gapMs;
+    // One pause of the process must not fail a short command.
+    this.#longestGapMs = Math.max(this.#longestGapMs, gapMs);
+    const workedMs = this.#elapsedMs - this.#longestGapMs;
+    if (workedMs < this.#tickMs) return;
+    this.#mayStall ??= this.#requestStall();
+    const limitMs = this.#tickMs * (this.#mayStall ? stallTicksMax : ticksMax);
+    if (workedMs > limitMs)
+      throw new WorkTimeExceeded(`ERR work on large collections ran longer than ${limitMs} ms, ${advice}`);
+  }
+
+  /** `Array.map` under the time limit. */
+  map<T, Result>(items: readonly T[], action: (item: T) => Result): Result[] {
+    return items.map((item) => {
+      this.step();
+      return action(item);
+    });
+  }
+
+  /** Runs an action for each item under the time limit, and counts how often it returned true. */
+  count<T>(items: readonly T[], action: (item: T) => boolean): number {
+    return this.map(items, action).filter(Boolean).length;
+  }
+}
+
+/** The units of a run share one. A unit that exceeds it is executed again on its own. */
+const workLimits = new WeakMap<Keyspace, WorkLimit>();
+
+export function workOf(keyspace: Keyspace, call: Call): WorkLimit {
+  let work = workLimits.get(keyspace);
+  if (work === undefined) {
+    const { environment, view } = keyspace;
+    work = new WorkLimit(call.requester.service.clock, environment.tickMs ?? 0, () => requestStall(view));
+    workLimits.set(keyspace, work);
+  }
+  return work.enter(call);
+}
+
+export function sizeOf(item: Item): number {
+  if (item instanceof Uint8Array) return item.length;
+  return 'member' in item ? item.member.length : item.field.length + item.value.length;
+}
+
+function pastReadLimit(limit: string): Abort {
+  return new Abort(`ERR a command may read at most ${limit}, ${advice}`);
+}

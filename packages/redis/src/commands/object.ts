@@ -1,0 +1,33 @@
+/** OBJECT, which key browsers call. Its encodings are the names that Redis uses for small and large values. */
+import type { Keyspace } from '../execution/keyspace.ts';
+import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import type { ValueType } from '../values/value.ts';
+import type { Call, KeyCommand } from './call.ts';
+import { integerIn } from './numbers-in-text.ts';
+import { unknownSubcommand } from './server.ts';
+
+const embeddedBytesMax = 44;
+const listpackBytesMax = 4_096;
+const largeEncodings = { hash: 'hashtable', set: 'hashtable', list: 'quicklist', zset: 'skiplist' } as const;
+const help = ['OBJECT ENCODING <key>: the closest Redis encoding.', 'OBJECT REFCOUNT <key>: always 1.'];
+
+function encodingOf(keyspace: Keyspace, id: string, type: ValueType): string {
+  if (type !== 'string') return (keyspace.valueBytes(id) ?? 0) <= listpackBytesMax ? 'listpack' : largeEncodings[type];
+  const value = keyspace.string(id) ?? Buffer.alloc(0);
+  if (integerIn(value) !== undefined) return 'int';
+  return value.length <= embeddedBytesMax ? 'embstr' : 'raw';
+}
+
+function run(keyspace: Keyspace, call: Call): Reply {
+  const subcommand = call.word(1).toLowerCase();
+  if (subcommand === 'help') return help.map((line) => new Status(line));
+  if (!['encoding', 'refcount', 'idletime', 'freq'].includes(subcommand)) throw unknownSubcommand('object', call.args);
+  if (call.args.length !== 3) throw new ReplyError(`ERR wrong number of arguments for 'object|${subcommand}' command`);
+  const type = keyspace.typeOf(call.key);
+  if (type === undefined) return null;
+  if (subcommand === 'encoding') return encodingOf(keyspace, call.key, type);
+  if (subcommand === 'refcount') return 1;
+  throw new ReplyError('ERR access times and frequencies are not reported, because reads are not replicated');
+}
+
+export const object: KeyCommand = { kind: 'keys', name: 'object', arity: -2, keys: [2, 2, 1], access: 'read', run };

@@ -1,0 +1,51 @@
+import { type Collection, type CollectionMember, limits, type MemberChange } from '@holdfast/protocol';
+import { Abort } from '../execution/interruptions.ts';
+import { tooLong } from '../execution/problems.ts';
+
+/** The longest value with its MessagePack header. */
+const partBytesMax = limits.valueBytesMax + 5;
+/** Redis keeps the insertion order only up to a few hundred members. */
+const orderedMembersMax = 1_024;
+
+/** A collection that is stored as a tree, with the changes to log for it. */
+export class PagedValue {
+  readonly collection: Collection;
+  /** The ID that it was read from. Null: it is new. */
+  readonly source: string | null;
+  readonly changes: MemberChange[] = [];
+
+  constructor(collection: Collection, source: string | null) {
+    this.collection = collection;
+    this.source = source;
+  }
+
+  get size(): number {
+    return this.collection.size;
+  }
+
+  /** @throws {Abort} past a limit */
+  apply(change: MemberChange): void {
+    const { collection } = this;
+    collection.apply(checkChange(change));
+    this.changes.push(change);
+    if (collection.size <= limits.collectionMembersMax && collection.sizeBytes <= limits.collectionBytesMax) return;
+    throw new Abort(
+      `ERR a ${collection.kind} is limited to ${limits.collectionMembersMax} members and ${limits.collectionBytesMax} bytes, and nothing was written: split it over several keys`,
+    );
+  }
+
+  /** A hash or set of up to `sortedMax` members is returned in insertion order. */
+  members(sortedMax = orderedMembersMax): Iterable<CollectionMember> {
+    const { size, sizeBytes } = this.collection;
+    const members = this.collection.range(0, size);
+    if (size > sortedMax || sizeBytes > limits.commandBytesMax) return members;
+    return [...members].sort((left, right) => left.score - right.score || 0);
+  }
+}
+
+/** @throws {Abort} for a name or value that is too long */
+export function checkChange(change: MemberChange): MemberChange {
+  if (change.type === 'put' && change.name.length > partBytesMax) throw new Abort(tooLong);
+  if ('value' in change && change.value.length > partBytesMax) throw new Abort(tooLong);
+  return change;
+}

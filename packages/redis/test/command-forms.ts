@@ -1,0 +1,60 @@
+/** Templates of commands. `random-commands.ts` replaces the lower-case placeholders. */
+
+function forms(text: string): readonly (readonly string[])[] {
+  return text
+    .trim()
+    .split(/\s*[|\n]\s*/)
+    .map((form) => form.split(' '));
+}
+
+export const keyForms = forms(`
+  GET k|SET k v|SET k v|SET k i|SET k v NX|SET k v XX|SET k v GET|SET k v NX GET|SET k v EX t|SET k v KEEPTTL|SET k v PX 0
+  SET k v EX x|SET k v NX XX|SETEX k t v|SETEX k 0 v|PSETEX k 900000 v|SETNX k v|GETSET k v|GETDEL k|GETEX k
+  GETEX k EX t|GETEX k PERSIST|MGET k k k|MSET k v k v|MSET k v k|MSETNX k v k v|APPEND k v|STRLEN k|GETRANGE k i i
+  SETRANGE k 3 v|SETRANGE k -1 v|INCR k|DECR k|INCRBY k i|DECRBY k i|INCRBY k 9223372036854775807|INCRBYFLOAT number 0.5
+  DEL k|DEL k k|UNLINK k|EXISTS k k|TYPE k|TOUCH k k|RENAME k k|RENAMENX k k|COPY k k|COPY k k REPLACE
+  EXPIRE k t|EXPIRE k -1|EXPIRE k t NX|EXPIRE k t XX|EXPIRE k 500 GT|EXPIRE k 9000 LT|EXPIRE k t NX XX|EXPIRE k t WHAT
+  PEXPIREAT k 1|PERSIST k|TTL k|HSET k f v|HSET k f v f i|HSET k f|HSETNX k f v|HMSET k f v|HGET k f|HMGET k f f|HDEL k f f
+  HEXISTS k f|HLEN k|HINCRBY k f i|HINCRBYFLOAT k f 1.5|HSTRLEN k f|SADD k v v|SREM k v|SISMEMBER k v|SMISMEMBER k v v
+  SCARD k|SMOVE k k v|SINTERSTORE k k k|SUNIONSTORE k k k|SDIFFSTORE k k k|DBSIZE|KEYS k|PUBLISH k v|ECHO v
+  RPUSH k v v|LPOP k|LRANGE k 0 -1|ZADD k i v|ZPOPMIN k|MOVE k 1|MOVE k i|COPY k k DB 1|COPY k k REPLACE DB 0|COPY k k DB v
+`);
+
+/** Chosen more often than the others, most of which shrink a collection. */
+export const growingForms = forms('HSET h fields|SADD s members|RPUSH l members|ZADD z scored');
+
+/** These are also sent with a wrong, missing or extra argument. */
+export const collectionForms = forms(`
+  HSET h fields|HSET h m m|HSET h m i|HSETNX h m v|HDEL h members|HDEL h m|HGET h m|HMGET h m m m|HEXISTS h m|HLEN h
+  HSTRLEN h m|HINCRBY h m i|HGETALL h|HKEYS h|HVALS h|HRANDFIELD h|HRANDFIELD h r|HRANDFIELD h r WITHVALUES
+  SADD s members|SADD s m|SREM s members|SREM s m|SMOVE s s m|SCARD s|SISMEMBER s m|SMISMEMBER s m m|SMEMBERS s
+  SRANDMEMBER s|SRANDMEMBER s r|SUNION s s|SINTER s s|SDIFF s s s|SINTERCARD 2 s s|SINTERCARD 2 s s LIMIT i
+  SUNIONSTORE s s s|SINTERSTORE s s s|SDIFFSTORE s s s
+  LPUSH l members|RPUSH l members|LPUSH l i i|RPUSH l m|LPUSHX l m m|RPUSHX l m|LPOP l|RPOP l|LPOP l r|RPOP l r
+  LLEN l|LINDEX l r|LSET l r m|LRANGE l r r|LRANGE l 0 -1|LTRIM l r r|LREM l i m|LINSERT l BEFORE m m|LINSERT l AFTER m m
+  LPOS l m|LPOS l m RANK i|LPOS l m COUNT 0|LPOS l m RANK i COUNT 2 MAXLEN r|LMOVE l l side side|RPOPLPUSH l l
+  LMPOP 2 l l side|LMPOP 2 l l side COUNT r
+  ZADD z scored|ZADD z flag scored|ZADD z flag CH scored|ZADD z d m|ZADD z flag flag d m|ZADD z flag INCR d m
+  ZINCRBY z d m|ZREM z members|ZREM z m|ZCARD z|ZSCORE z m|ZMSCORE z m m|ZRANK z m|ZREVRANK z m|ZCOUNT z b b
+  ZRANGE z r r|ZRANGE z 0 -1 WITHSCORES|ZRANGE z r r REV|ZREVRANGE z r r WITHSCORES|ZRANGE z r r LIMIT i -1
+  ZRANGE z b b BYSCORE LIMIT i r|ZRANGE z b b BYSCORE REV WITHSCORES|ZRANGEBYSCORE z b b|ZREVRANGEBYSCORE z b b LIMIT i r
+  ZRANGESTORE z z r r|ZRANGESTORE z z b b BYSCORE REV|ZREMRANGEBYRANK z r r|ZREMRANGEBYSCORE z b b
+  ZPOPMIN z|ZPOPMAX z|ZPOPMIN z r|ZPOPMAX z r|ZMPOP 2 z z MIN|ZMPOP 2 z z MAX COUNT r
+  ZRANDMEMBER z|ZRANDMEMBER z r|ZRANDMEMBER z r WITHSCORES
+  ZUNION 2 z s WITHSCORES|ZUNION 2 z z WEIGHTS i i AGGREGATE how WITHSCORES|ZINTER 2 z z|ZDIFF 2 z z WITHSCORES|ZDIFF 2 s z
+  ZINTER 2 z z WEIGHTS i i AGGREGATE how WITHSCORES|ZINTERCARD 2 z s|ZINTERCARD 2 z z LIMIT i
+  ZUNIONSTORE z 3 z z s|ZINTERSTORE z 2 z z WEIGHTS i d|ZDIFFSTORE z 2 z s
+  SORT l|SORT c ALPHA DESC LIMIT i r|SORT c ALPHA STORE l|SORT_RO c BY weight:* GET # GET weight:* GET hash:*->1
+`);
+
+/** With other arguments, their result would be random or unspecified. */
+export const exactCollectionForms = forms(`
+  SPOP s 0|SPOP s 100000|SPOP s -1|SORT lex BY nosort DESC LIMIT i r|SORT c BY nosort LIMIT i r STORE l
+  ZADD lex unscored|ZADD lex unscored|ZRANGEBYLEX lex e e|ZREVRANGEBYLEX lex e e LIMIT i r|ZRANGE lex e e BYLEX REV
+  ZLEXCOUNT lex e e|ZREMRANGEBYLEX lex e e|ZRANGESTORE z lex e e BYLEX|MSET weight:1 i weight:2 d
+  HSCAN h 0 COUNT 9999|SSCAN s 0 COUNT 9999 MATCH *1*|ZSCAN z 0 MATCH ?? COUNT 9999|SSCAN s 0 COUNT 0|ZSCAN z x
+  DEL c|TYPE c|EXPIRE c t|EXPIRE c t|TTL c|TTL c|PERSIST c|GET c
+  RENAME h h|RENAME l l|RENAME s s|RENAME z z|COPY h h REPLACE|COPY l l REPLACE|COPY s s REPLACE|COPY z z REPLACE
+`);
+
+export const redis72Forms = forms('ZRANK z m WITHSCORE|ZREVRANK z m WITHSCORE');

@@ -1,0 +1,58 @@
+import { type Message, NONE, type RawNode } from '@holdfast/raft';
+import type { HeartbeatPauses } from './heartbeat-pauses.ts';
+
+/** Added to the election timeout of a follower that has received a notice. */
+const GRACE_TICKS = 40;
+/** Covers executing, appending and applying one write. A stall of any length counts as one tick. */
+const NOTICE_TICKS = 10;
+
+/**
+ * Lets a leader warn its followers before it blocks its event loop for a bulk write. The notice travels in the otherwise
+ * unused `rejectHint` of heartbeats, and followers skip that many ticks. Raft is safe under any delay of ticks. A crash
+ * still starts an election at once, because the broken connection makes followers forget the leader.
+ */
+export class StallNotices {
+  readonly #raft: RawNode;
+  readonly #heartbeats: HeartbeatPauses;
+  readonly #hasLease: boolean;
+  /** The term in which the notice was sent or received. */
+  #term = 0;
+  #ticksLeft = 0;
+
+  constructor(raft: RawNode, heartbeats: HeartbeatPauses, hasLease: boolean) {
+    this.#raft = raft;
+    this.#heartbeats = heartbeats;
+    this.#hasLease = hasLease;
+  }
+
+  get #isActive(): boolean {
+    return this.#ticksLeft > 0 && this.#term === this.#raft.term && this.#raft.lead !== NONE;
+  }
+
+  /** See `LeaderView.requestStall`. A leader with a lease steps down after any long stall, so it is refused. */
+  request(): boolean | Promise<void> {
+    if (!this.#raft.isLeader || this.#hasLease) return false;
+    const wasActive = this.#isActive;
+    this.#term = this.#raft.term;
+    this.#ticksLeft = NOTICE_TICKS;
+    return wasActive || this.#heartbeats.pause();
+  }
+
+  attachTo(message: Message): Message {
+    return message.type === 'MsgHeartbeat' && this.#isActive ? { ...message, rejectHint: GRACE_TICKS } : message;
+  }
+
+  /** Called after Raft has processed the message. */
+  receive({ type, term, rejectHint }: Message): void {
+    if (type !== 'MsgHeartbeat' || term !== this.#raft.term) return;
+    this.#term = term;
+    this.#ticksLeft = Math.min(rejectHint, GRACE_TICKS);
+  }
+
+  /** Returns whether a notice was in effect during this tick. */
+  tick(): boolean {
+    if (!this.#isActive) return false;
+    this.#ticksLeft -= 1;
+    return true;
+  }
+}

@@ -1,0 +1,50 @@
+/** Makes a data directory readable by version 0.1.0, which rebuilds a missing engine from a snapshot file and the log. */
+import { invalid } from '@holdfast/protocol';
+import { discardEngine, type NodeRecord } from '@holdfast/storage';
+import { openStorage } from '../state/storage-boot.ts';
+import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
+import { openSurvivor } from './survivor.ts';
+
+const MACHINE_VERSION_MAX = 2;
+
+export interface DowngradeOutcome {
+  /** False if version 0.1.0 could already read the directory. */
+  readonly changed: boolean;
+  readonly machineVersion: number;
+  readonly sessions: number;
+}
+
+/** Safe to interrupt and to repeat. @throws {RequestError} VALIDATION after the version switch */
+export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Promise<DowngradeOutcome> {
+  // The switch may be in the part of the log that no checkpoint covers.
+  const survivor = await openSurvivor(ports, record);
+  const { version: machineVersion, sessions } = survivor.machine.facts;
+  await survivor.close();
+  if (machineVersion > MACHINE_VERSION_MAX) {
+    throw invalid(
+      `the cluster has switched to state machine version ${machineVersion}, which version 0.1.0 cannot run`,
+      'nothing was changed. To go back, restore a backup from before the upgrade into a new cluster',
+    );
+  }
+  const changed = record.backend !== 'memory' && !survivor.hasRowLayout;
+  if (changed) {
+    await writeSnapshotFile(ports, record);
+    await discardEngine(ports.directory.engineDirectory);
+  }
+  return { changed, machineVersion, sessions };
+}
+
+async function writeSnapshotFile(ports: StorageBootPorts, record: NodeRecord): Promise<void> {
+  const { machine, engine, log, snapshotFiles } = await openStorage(ports, record);
+  try {
+    await machine.restores.finish(() => false);
+    const { meta, chunks, release } = await machine.snapshotChunks();
+    await snapshotFiles.keep(meta, chunks).finally(release);
+    // It is about to become the only copy.
+    await snapshotFiles.verify(meta);
+  } finally {
+    await machine.close();
+    await engine.close();
+    await log.close();
+  }
+}

@@ -1,0 +1,76 @@
+import type { SessionMachine } from '@holdfast/sessions';
+import type { Clock } from '../time/clock.ts';
+
+const MEBIBYTE = 1_048_576;
+/** About 190,000 changed sessions of 512 bytes. A wider interval coalesces more changes, but lengthens recovery. */
+const CHECKPOINT_BYTES = 128 * MEBIBYTE;
+const CHECKPOINT_BYTES_MIN = 16 * MEBIBYTE;
+/** Replaying a repeated change is cheaper than the first, which reads its session from the engine. */
+const REPLAY_WEIGHT = 0.5;
+/** The fixed cost of replaying a command, expressed in log bytes. */
+const COMMAND_BYTES = 256;
+const INTERVAL_MS = 60_000;
+/** Checkpoints start up to this much earlier, at random, so that the nodes do not all slow down together. */
+const SPREAD = 0.15;
+/** Applying slows down gradually between these multiples of the checkpoint size, and stops at the second. */
+const SLOWDOWN = 1.5;
+const STOP = 2.5;
+const THROTTLE_WINDOW_MS = 40;
+
+export interface CheckpointPacePorts {
+  readonly clock: Clock;
+  /** In [0, 1). */
+  readonly random: () => number;
+  readonly machine: () => SessionMachine;
+  readonly checkpointBytes?: number | undefined;
+}
+
+/** Measures the work that a crash would have to replay, and decides when to checkpoint and when to throttle. */
+export class CheckpointPace {
+  readonly #ports: CheckpointPacePorts;
+  #replayBytes = 0;
+  #finishedAtMs: number;
+  #share: number;
+
+  constructor(ports: CheckpointPacePorts) {
+    this.#ports = ports;
+    this.#finishedAtMs = ports.clock.monotonicMs();
+    this.#share = 1 - SPREAD * ports.random();
+  }
+
+  onApplied(entryBytes: number, commands: number): void {
+    this.#replayBytes += REPLAY_WEIGHT * (entryBytes + commands * COMMAND_BYTES);
+  }
+
+  get isDue(): boolean {
+    return this.#backlog() >= this.#share;
+  }
+
+  /** Changes have waited long, however few they are. */
+  get isOverdue(): boolean {
+    return this.#backlog() > 0 && this.#ports.clock.monotonicMs() - this.#finishedAtMs >= INTERVAL_MS;
+  }
+
+  /** True for a share of the time that grows with the backlog. */
+  get isThrottled(): boolean {
+    const share = (this.#backlog() - SLOWDOWN) / (STOP - SLOWDOWN);
+    return share > 0 && this.#ports.clock.monotonicMs() % THROTTLE_WINDOW_MS < share * THROTTLE_WINDOW_MS;
+  }
+
+  /** Runs a flush. Entries that are applied meanwhile count towards the next. */
+  async during(flush: () => Promise<void>): Promise<void> {
+    const coveredBytes = this.#replayBytes;
+    await flush();
+    this.#replayBytes -= coveredBytes;
+    this.#finishedAtMs = this.#ports.clock.monotonicMs();
+    this.#share = 1 - SPREAD * this.#ports.random();
+  }
+
+  /** In multiples of the checkpoint size. */
+  #backlog(): number {
+    const { machine, checkpointBytes = CHECKPOINT_BYTES } = this.#ports;
+    const { dirtyBytes, memory } = machine();
+    const dirtyBytesMax = Math.min(checkpointBytes, Math.max(CHECKPOINT_BYTES_MIN, memory.budgetBytes / 2));
+    return Math.max(dirtyBytes / dirtyBytesMax, this.#replayBytes / checkpointBytes);
+  }
+}

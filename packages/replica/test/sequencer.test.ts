@@ -1,0 +1,192 @@
+import assert from 'node:assert/strict';
+import {
+  decodeBatchHeader,
+  decodeValue,
+  type Effects,
+  type Executor,
+  encodeBatch,
+  encodeCommandBody,
+  encodeValue,
+  operationCodes,
+  stampTime,
+  storeCommand,
+} from '@holdfast/protocol';
+import type { Message } from '@holdfast/raft';
+import { SessionMachine } from '@holdfast/sessions';
+import { checksum, openEngine } from '@holdfast/storage';
+import { Sequencer, type SequencerPorts } from '../src/writes/sequencer.ts';
+import { ManualClock, settled } from './manual-clock.ts';
+
+const nothing = new Uint8Array(0);
+const nowMs = 1_700_000_000_000;
+
+function batch(batchNumber: number, command: Parameters<typeof encodeCommandBody>[0]): Uint8Array {
+  const identity = { clientId: new Uint8Array(16), bornMs: nowMs, sequence: batchNumber, lowestUnanswered: 1 };
+  const header = { originNode: 1, originIncarnation: 1, batchNumber, timeMs: 0 };
+  return encodeBatch(
+    header,
+    [{ identity, operationCode: operationCodes[command.type], body: encodeCommandBody(command) }],
+    1,
+  );
+}
+
+const increment = (batchNumber: number) =>
+  batch(batchNumber, { type: 'execute', input: nothing, commands: 1, reads: 0 });
+const set = (batchNumber: number, value: number) => batch(batchNumber, storeCommand('n', encodeValue(value), {}));
+const forwarded = (data: Uint8Array) => ({ entries: [{ type: 'EntryNormal', data }] }) as unknown as Message;
+
+/** A sequencer with a real state machine. Every request increments the session `n`. */
+async function newLeader() {
+  const conf = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+  const machine = await SessionMachine.open(await openEngine({ backend: 'memory', directory: '' }), {
+    shards: 1,
+    hashBytes: checksum,
+    founding: { index: 1, term: 1, conf },
+    versions: { min: 1, max: 1, ofCommand: () => 1 },
+  });
+  const log: Uint8Array[] = [];
+  const warnings: string[] = [];
+  const raft = { isLeader: true, term: 1, lastIndex: 1 };
+  const controls = {
+    isReady: true,
+    isLogFull: false,
+    executions: 0,
+    finish: (effects: Effects): Effects | Promise<Effects> => effects,
+  };
+  const append = (payload: Uint8Array): boolean => {
+    if (controls.isLogFull) return false;
+    stampTime(payload, nowMs);
+    raft.lastIndex += 1;
+    log.push(payload);
+    return true;
+  };
+  const executor: Executor = (_input, view) => {
+    controls.executions += 1;
+    const value = Number(decodeValue(view.read('n', true)?.data ?? encodeValue(0)));
+    return controls.finish({
+      operations: [storeCommand('n', encodeValue(value + 1), {})],
+      causes: [],
+      output: nothing,
+    });
+  };
+  const sequencer = new Sequencer({
+    raft,
+    executor,
+    driver: {
+      propose: (payload: Uint8Array) => (append(payload) ? 'appended' : 'overloaded'),
+      appendHeld: append,
+      heartbeats: { pauseFor: () => undefined },
+    },
+    machine: () => machine,
+    clock: new ManualClock(),
+    clusterClock: { nowMs: () => nowMs },
+    accesses: () => ({ count: () => {} }),
+    isFull: () => false,
+    isReady: () => controls.isReady,
+    report: (_level: string, message: string) => warnings.push(message),
+    onFatal: assert.ifError,
+  } as unknown as SequencerPorts);
+  /** Ends a turn, and returns the numbers of the batches that wait in the log. */
+  const flush = (): number[] => {
+    sequencer.flush();
+    return log.map((payload) => decodeBatchHeader(payload).batchNumber);
+  };
+  /** Applies the log, and returns `n`. */
+  const apply = (): unknown => {
+    for (const payload of log.splice(0)) machine.apply({ index: machine.appliedIndex + 1, term: 1, payload });
+    return decodeValue(machine.get('n')?.data ?? encodeValue(0));
+  };
+  return { sequencer, raft, controls, warnings, flush, apply };
+}
+
+describe('the sequencer', () => {
+  it('passes proposals through while no request waits, and on a follower', async () => {
+    const { sequencer, raft } = await newLeader();
+    assert.equal(sequencer.propose(set(1, 5)), 'appended');
+    assert.equal(sequencer.holdsForwarded(forwarded(set(2, 5))), false);
+    raft.isLeader = false;
+    assert.equal(sequencer.holdsForwarded(forwarded(increment(3))), false);
+  });
+
+  it('executes requests on top of each other, once the log is applied and the state is ready', async () => {
+    const { sequencer, controls, flush, apply } = await newLeader();
+    sequencer.propose(set(1, 10));
+    sequencer.propose(increment(2));
+    assert.ok(sequencer.holdsForwarded(forwarded(increment(3))));
+    assert.deepEqual(flush(), [1]);
+    apply();
+    controls.isReady = false;
+    assert.deepEqual(flush(), []);
+    controls.isReady = true;
+    assert.deepEqual(flush(), [2, 3]);
+    assert.equal(apply(), 12);
+  });
+
+  it('appends effects before the other writes that it held', async () => {
+    const { sequencer, flush } = await newLeader();
+    for (const payload of [increment(1), set(2, 10), increment(3), set(4, 20)]) sequencer.propose(payload);
+    assert.deepEqual(flush(), [1, 3, 2, 4]);
+    assert.equal(sequencer.propose(set(5, 0)), 'appended');
+  });
+
+  it('executes a resent request once, whether it is still held or already applied', async () => {
+    const { sequencer, controls, flush, apply } = await newLeader();
+    for (let round = 0; round < 2; round += 1) {
+      sequencer.propose(increment(1));
+      sequencer.propose(increment(1));
+      assert.deepEqual(flush(), [1]);
+      assert.equal(apply(), 1);
+    }
+    assert.equal(controls.executions, 1);
+    assert.equal(sequencer.propose(set(2, 0)), 'appended');
+  });
+
+  it('drops what it holds when it loses leadership', async () => {
+    const { sequencer, raft, flush } = await newLeader();
+    sequencer.propose(increment(1));
+    sequencer.propose(set(2, 10));
+    raft.isLeader = false;
+    flush();
+    raft.isLeader = true;
+    sequencer.propose(increment(3));
+    assert.deepEqual(flush(), [3]);
+  });
+
+  for (const [term, appended] of [
+    [1, [1, 2]],
+    [3, [2]],
+  ] as const) {
+    it(`holds writes during a slow request, and ${term === 1 ? 'appends its effects in the same' : 'drops its effects in a later'} term`, async () => {
+      const { sequencer, raft, controls, flush } = await newLeader();
+      controls.finish = async (effects) => effects;
+      sequencer.propose(increment(1));
+      flush();
+      sequencer.propose(set(2, 10));
+      assert.deepEqual(flush(), []);
+      raft.term = term;
+      await settled();
+      assert.deepEqual(flush(), appended);
+    });
+  }
+
+  it('drops a batch that throws, and executes the next one in a new round', async () => {
+    const { sequencer, controls, warnings, flush, apply } = await newLeader();
+    controls.finish = (effects) => (controls.executions === 1 ? assert.fail('bad input') : effects);
+    sequencer.propose(increment(1));
+    sequencer.propose(increment(2));
+    assert.deepEqual(flush(), []);
+    assert.match(warnings.join(), /dropped: bad input/);
+    assert.deepEqual(flush(), [2]);
+    assert.equal(apply(), 1);
+  });
+
+  it('retries held writes that the log refused, but never effects', async () => {
+    const { sequencer, controls, flush } = await newLeader();
+    sequencer.propose(increment(1));
+    sequencer.propose(set(2, 10));
+    controls.isLogFull = true;
+    assert.deepEqual(flush(), []);
+    controls.isLogFull = false;
+    assert.deepEqual(flush(), [2]);
+  });
+});

@@ -1,0 +1,147 @@
+import { RequestError } from '@holdfast/protocol';
+import type { Engine, EngineWrite } from '@holdfast/storage';
+import { firstWhere } from '../binary-search.ts';
+import { viewOf } from '../bytes.ts';
+import { blockKey } from '../engine/keys.ts';
+import { ByteBuffer } from '../memory/byte-buffer.ts';
+
+/** Local tuning: nodes may differ, and stored blocks stay readable when it changes. */
+export interface BlockOptions {
+  /** The unit of reading. A larger record gets a block of its own. */
+  readonly blockBytes: number;
+  /** The unit of deletion. */
+  readonly segmentBytes: number;
+  /** The size of an engine write, and the work between two yields. */
+  readonly batchBytes: number;
+  /** How many runs of similar size are merged. At least 2. */
+  readonly mergeWidth: number;
+}
+
+const defaultOptions: BlockOptions = {
+  blockBytes: 8_192,
+  segmentBytes: 8 * 1_048_576,
+  batchBytes: 1_048_576,
+  mergeWidth: 16,
+};
+/** Enough for the blocks between an expiry scan and the commands that delete what it found. */
+const cachedBlocksMax = 1_024;
+/** The fixed cost of an engine operation, which limits the number of deletions in a batch. */
+const operationBytes = 256;
+
+export interface Block {
+  readonly number: number;
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+class Batch {
+  writes: EngineWrite[] = [];
+  sizeBytes = 0;
+  readonly blocks = new Map<number, Uint8Array>();
+  readonly buffer = new ByteBuffer();
+}
+
+/**
+ * Stores immutable blocks as engine values under consecutive numbers. One batch is filled while the previous one is
+ * written. A block is readable as soon as it is appended.
+ */
+export class BlockIo {
+  readonly engine: Engine;
+  readonly options: BlockOptions;
+  nextNumber = 0;
+  #filling = new Batch();
+  #sent = new Batch();
+  #written: Promise<void> = Promise.resolve();
+  readonly #cache = new Map<number, Block>();
+  #isClosed = false;
+
+  constructor(engine: Engine, options: Partial<BlockOptions> = {}) {
+    this.engine = engine;
+    this.options = { ...defaultOptions, ...options };
+  }
+
+  /** The caller should `send` before it adds more. */
+  get isFull(): boolean {
+    return this.#filling.sizeBytes >= this.options.batchBytes;
+  }
+
+  /** @throws {StorageError} `ENGINE_DAMAGED` if the block is missing or fails the engine's check */
+  read(number: number): Block {
+    // Another machine may have cleared the engine and reused the number.
+    if (this.#isClosed) throw closed();
+    const unwritten = this.#filling.blocks.get(number) ?? this.#sent.blocks.get(number);
+    const value = unwritten?.slice() ?? this.engine.get(blockKey(number));
+    if (value === undefined) throw this.engine.reportDamage(`block ${number} is missing`);
+    const view = viewOf(value);
+    return { number, bytes: new Uint8Array(view.buffer, view.byteOffset, view.byteLength), view };
+  }
+
+  readCached(number: number): Block {
+    const slot = number % cachedBlocksMax;
+    const cached = this.#cache.get(slot);
+    if (cached?.number === number) return cached;
+    const block = this.read(number);
+    if (block.bytes.length <= this.options.blockBytes) this.#cache.set(slot, block);
+    return block;
+  }
+
+  /** Copies the block. @param recordBytes the mean size of its records, which decides whether it is compressed */
+  append(block: Uint8Array, recordBytes: number): void {
+    const { buffer, blocks } = this.#filling;
+    const isLarge = block.length > this.options.batchBytes;
+    if (!isLarge) buffer.append(block);
+    const value = isLarge ? block.slice() : buffer.bytes.subarray(buffer.length - block.length, buffer.length);
+    blocks.set(this.nextNumber, value);
+    this.add({ type: 'put', key: blockKey(this.nextNumber), value, recordBytes });
+    this.nextNumber += 1;
+  }
+
+  /** Writes that are added without a `send` between them are atomic. */
+  add(write: EngineWrite): void {
+    this.#filling.writes.push(write);
+    this.#filling.sizeBytes += operationBytes + (write.type === 'put' ? write.value.length : 0);
+  }
+
+  /** Waits for the previous batch and starts to write the current one. After a failure every call fails. */
+  async send(): Promise<void> {
+    await this.#written;
+    const batch = this.#filling;
+    if (batch.writes.length === 0) return;
+    this.#filling = this.#sent;
+    this.#sent = batch;
+    this.#written = this.engine.write(batch.writes).then(() => {
+      batch.writes = [];
+      batch.sizeBytes = 0;
+      batch.blocks.clear();
+      batch.buffer.length = 0;
+    });
+    // The next `send` or `drain` reports it.
+    this.#written.catch(() => {});
+  }
+
+  async drain(): Promise<void> {
+    await this.send();
+    await this.#written;
+  }
+
+  has(number: number): boolean {
+    return this.engine.get(blockKey(number)) !== undefined;
+  }
+
+  /** How many blocks an interrupted checkpoint left. They are consecutive, because a crash keeps a prefix of the batches. */
+  countOrphans(): number {
+    let bound = 0;
+    while (this.has(this.nextNumber + bound)) bound = 2 * bound + 1;
+    return firstWhere(0, bound, (offset) => !this.has(this.nextNumber + offset));
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#written.catch(() => {});
+  }
+}
+
+/** The error of a machine whose engine was taken over by another. */
+export function closed(): RequestError {
+  return new RequestError({ code: 'NOT_READY', problem: 'this node is installing a snapshot' });
+}

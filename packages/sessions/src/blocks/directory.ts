@@ -1,0 +1,157 @@
+/**
+ * The directory of a segment describes its rows, which are numbered by ordinals. It stays in memory as it is stored:
+ *
+ *     header    u32 rows, u32 blocks, u32 postings, u32 bytes per row entry
+ *     rows      u32 key hash, u32 end offset in the segment, f64 expiry if the table has any
+ *     blocks    u32 first ordinal, u32 end offset of its fence
+ *     postings  u32, ascending: the high bits of a label hash and an ordinal
+ *     fences    the beginning of each block's first key
+ */
+import { firstWhere } from '../binary-search.ts';
+import { viewOf } from '../bytes.ts';
+import { ByteBuffer } from '../memory/byte-buffer.ts';
+import { never } from '../memory/expiry-bounds.ts';
+import { compareRanges, type Row, type RowFormat } from './row.ts';
+
+export const ordinalBits = 14;
+export const ordinalMask = (1 << ordinalBits) - 1;
+const postingsMax = 49_152;
+const fenceBytesMax = 64;
+const headerBytes = 16;
+const entryBytes = { plain: 8, expiring: 16, block: 8, posting: 4 } as const;
+
+export class Directory {
+  readonly rows: number;
+  readonly blocks: number;
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  readonly #postings: number;
+  readonly #rowBytes: number;
+  readonly #blocksAt: number;
+  readonly #postingsAt: number;
+  readonly #fencesAt: number;
+
+  /** @throws {RangeError} if the bytes are not a directory */
+  constructor(bytes: Uint8Array) {
+    const view = viewOf(bytes);
+    this.#bytes = bytes;
+    this.#view = view;
+    this.rows = view.getUint32(0);
+    this.blocks = view.getUint32(4);
+    this.#postings = view.getUint32(8);
+    this.#rowBytes = view.getUint32(12);
+    this.#blocksAt = headerBytes + this.rows * this.#rowBytes;
+    this.#postingsAt = this.#blocksAt + this.blocks * entryBytes.block;
+    this.#fencesAt = this.#postingsAt + this.#postings * entryBytes.posting;
+    if (this.#fenceAt(this.blocks) !== bytes.length) throw new RangeError('a directory has the wrong length');
+  }
+
+  hashOf(ordinal: number): number {
+    return this.#view.getUint32(headerBytes + ordinal * this.#rowBytes);
+  }
+
+  /** The total size of the rows before this one. */
+  offsetOf(ordinal: number): number {
+    return ordinal === 0 ? 0 : this.#view.getUint32(headerBytes + (ordinal - 1) * this.#rowBytes + 4);
+  }
+
+  sizeOf(ordinal: number): number {
+    return this.offsetOf(ordinal + 1) - this.offsetOf(ordinal);
+  }
+
+  expiryOf(ordinal: number): number {
+    if (this.#rowBytes === entryBytes.plain) return never;
+    return this.#view.getFloat64(headerBytes + ordinal * this.#rowBytes + 8);
+  }
+
+  /** Changes only the copy in memory. */
+  clearExpiry(ordinal: number): void {
+    this.#view.setFloat64(headerBytes + ordinal * this.#rowBytes + 8, never);
+  }
+
+  firstOrdinalOf(block: number): number {
+    return block === this.blocks ? this.rows : this.#view.getUint32(this.#blocksAt + block * entryBytes.block);
+  }
+
+  blockOf(ordinal: number): number {
+    return firstWhere(1, this.blocks, (block) => this.firstOrdinalOf(block) > ordinal) - 1;
+  }
+
+  /** Compares the first key of a block with `key`. Undefined if the fence is too short to decide. */
+  compareFence(block: number, key: Uint8Array): number | undefined {
+    const from = this.#fenceAt(block);
+    const order = compareRanges(
+      this.#bytes,
+      from,
+      this.#fenceAt(block + 1),
+      key,
+      0,
+      Math.min(key.length, fenceBytesMax),
+    );
+    return order === 0 && key.length >= fenceBytesMax ? undefined : order;
+  }
+
+  /** The first ordinal at or after `from` that may have this label, or `rows` if there is none. */
+  nextWith(labelHash: number, from: number): number {
+    const label = labelHash >>> ordinalBits;
+    const postingAt = (i: number) => this.#view.getUint32(this.#postingsAt + i * entryBytes.posting);
+    const wanted = label * (ordinalMask + 1) + from;
+    const i = firstWhere(0, this.#postings, (at) => postingAt(at) >= wanted);
+    return i < this.#postings && postingAt(i) >>> ordinalBits === label ? postingAt(i) & ordinalMask : this.rows;
+  }
+
+  #fenceAt(block: number): number {
+    return this.#fencesAt + (block === 0 ? 0 : this.#view.getUint32(this.#blocksAt + block * entryBytes.block - 4));
+  }
+}
+
+export class DirectoryBuilder {
+  rows = 0;
+  /** Of the rows. */
+  sizeBytes = 0;
+  readonly #format: RowFormat;
+  readonly #rows = new ByteBuffer();
+  readonly #blocks = new ByteBuffer();
+  readonly #fences = new ByteBuffer();
+  readonly #postings: number[] = [];
+  readonly #addLabel = (labelHash: number): void => {
+    this.#postings.push((labelHash & ~ordinalMask) | this.rows);
+  };
+
+  constructor(format: RowFormat) {
+    this.#format = format;
+  }
+
+  get isFull(): boolean {
+    return this.rows > ordinalMask || this.#postings.length >= postingsMax;
+  }
+
+  beginBlock({ bytes, keyAt, valueAt }: Row): void {
+    this.#fences.append(bytes, keyAt, Math.min(valueAt, keyAt + fenceBytesMax));
+    this.#blocks.uint32(this.rows);
+    this.#blocks.uint32(this.#fences.length);
+  }
+
+  add({ hash, view, valueAt }: Row, sizeBytes: number): void {
+    const { expiryOf, labelsOf } = this.#format;
+    this.sizeBytes += sizeBytes;
+    this.#rows.uint32(hash);
+    this.#rows.uint32(this.sizeBytes);
+    if (expiryOf !== undefined) this.#rows.float64(expiryOf(view, valueAt));
+    labelsOf?.(view, valueAt, this.#addLabel);
+    this.rows += 1;
+  }
+
+  finish(): Uint8Array {
+    const out = new ByteBuffer();
+    out.uint32(this.rows);
+    out.uint32(this.#blocks.length / entryBytes.block);
+    out.uint32(this.#postings.length);
+    out.uint32(this.#format.expiryOf === undefined ? entryBytes.plain : entryBytes.expiring);
+    out.append(this.#rows.contents);
+    out.append(this.#blocks.contents);
+    for (const posting of new Uint32Array(this.#postings).sort()) out.uint32(posting);
+    out.append(this.#fences.contents);
+    return out.contents.slice();
+  }
+}

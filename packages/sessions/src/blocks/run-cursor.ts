@@ -1,0 +1,99 @@
+import { firstWhere } from '../binary-search.ts';
+import type { Pacer } from '../pacer.ts';
+import type { Block } from './block-io.ts';
+import { type Cursor, noKey, Row } from './row.ts';
+import { isSet, type SegmentView } from './segment.ts';
+
+export type RunView = readonly SegmentView[];
+
+/** Iterates over the live rows of a run. Blocks without a wanted row are not read. */
+export class RunCursor implements Cursor {
+  readonly #run: RunView;
+  readonly #pacer: Pacer;
+  readonly #labelHash: number | undefined;
+  readonly #row = new Row();
+  #segment = 0;
+  #ordinal = 0;
+  #partition: number | undefined;
+  #from = noKey;
+  #block: Block | undefined;
+  /** The ordinal at which `#block` ends, or 0 if it must be looked up. */
+  #blockEnd = 0;
+
+  /** @param labelHash skips rows that certainly lack this label */
+  constructor(run: RunView, pacer: Pacer, labelHash?: number) {
+    this.#pacer = pacer;
+    this.#run = run;
+    this.#labelHash = labelHash;
+  }
+
+  /** Restricts the cursor to one partition, starting at a key. */
+  seek(partition: number, from: Uint8Array): this {
+    this.#segment = segmentFor(this.#run, partition, from);
+    const segment = this.#run[this.#segment]?.segment;
+    this.#ordinal = segment?.directory.firstOrdinalOf(segment.blockFor(partition, from)) ?? 0;
+    this.#partition = partition;
+    this.#from = from;
+    this.#blockEnd = 0;
+    return this;
+  }
+
+  next(): Row | undefined {
+    for (; this.#segment < this.#run.length; this.#segment += 1) {
+      const { segment, live } = this.#run[this.#segment] as SegmentView;
+      const { directory } = segment;
+      if (this.#partition !== undefined && segment.partitionOf(0) > this.#partition) return undefined;
+      for (let ordinal = this.#ordinal; ; ordinal += 1) {
+        if (this.#labelHash !== undefined) ordinal = directory.nextWith(this.#labelHash, ordinal);
+        if (ordinal >= directory.rows) break;
+        if (!isSet(live, ordinal)) continue;
+        const order = this.#partition === undefined ? 0 : segment.partitionOf(ordinal) - this.#partition;
+        if (order > 0) return undefined;
+        if (order < 0) continue;
+        if (this.#block === undefined || ordinal >= this.#blockEnd) {
+          const block = directory.blockOf(ordinal);
+          if (this.#block?.number !== segment.firstBlock + block) {
+            this.#block = segment.readBlock(block, false);
+            this.#pacer.spend(0, this.#block.bytes.length);
+          }
+          this.#blockEnd = directory.firstOrdinalOf(block + 1);
+        }
+        const row = segment.point(this.#row, this.#block, ordinal);
+        if (row.compareKey(this.#from) < 0) continue;
+        this.#from = noKey;
+        this.#ordinal = ordinal + 1;
+        return row;
+      }
+      this.#ordinal = 0;
+      this.#blockEnd = 0;
+    }
+    return undefined;
+  }
+}
+
+/** Looks up a key without the index, which only describes the present. */
+export function findInRuns(
+  runs: readonly RunView[],
+  partition: number,
+  hash: number,
+  key: Uint8Array,
+): Row | undefined {
+  for (const run of runs) {
+    const view = run[segmentFor(run, partition, key)];
+    if (view === undefined) continue;
+    const { segment, live } = view;
+    const { directory } = segment;
+    const block = segment.blockFor(partition, key);
+    const end = directory.firstOrdinalOf(block + 1);
+    for (let ordinal = directory.firstOrdinalOf(block); ordinal < end; ordinal += 1) {
+      if (directory.hashOf(ordinal) !== hash || !isSet(live, ordinal)) continue;
+      const row = segment.rowAt(ordinal);
+      if (row.compareKey(key) === 0) return row;
+    }
+  }
+  return undefined;
+}
+
+function segmentFor(run: RunView, partition: number, key: Uint8Array): number {
+  return firstWhere(1, run.length, (i) => (run[i] as SegmentView).segment.beginsAfter(0, partition, key)) - 1;
+}

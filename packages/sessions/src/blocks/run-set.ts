@@ -1,0 +1,163 @@
+import { invariant } from '../invariant.ts';
+import { endOfGroup } from '../memory/expiry-bounds.ts';
+import { PlaceTable } from '../memory/place-table.ts';
+import type { Pacer } from '../pacer.ts';
+import type { BlockIo } from './block-io.ts';
+import { type Directory, ordinalBits, ordinalMask } from './directory.ts';
+import { noKey, type Row, type RowFormat } from './row.ts';
+import { findInRuns, type RunView } from './run-cursor.ts';
+import { Segment } from './segment.ts';
+
+const slotsMax = 2 ** (32 - ordinalBits);
+/** Each hash collision costs a read. After this many, a lookup searches the runs by key instead. */
+const collisionsMax = 2;
+
+/** Segments with ascending, disjoint key ranges. */
+export class Run {
+  segments: Segment[] = [];
+  /** It is an input or the output of a compaction. */
+  isCompacting = false;
+
+  /** Not frozen. See `RunSet.pin`. */
+  get view(): RunView {
+    return this.segments.map((segment) => ({ segment, live: segment.live }));
+  }
+
+  get liveBytes(): number {
+    return this.segments.reduce((sum, segment) => sum + segment.liveBytes, 0);
+  }
+
+  get sizeBytes(): number {
+    return this.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
+  }
+}
+
+/**
+ * Sorted runs and a hash index of their live rows. Each key is live in at most one run. Runs therefore have no order of
+ * precedence, deletions need no markers, and any runs can be merged.
+ */
+export class RunSet {
+  readonly io: BlockIo;
+  readonly format: RowFormat;
+  runs: Run[] = [];
+  /** By slot. Slot 0 is unused, so that no location is 0. */
+  readonly #segments: (Segment | undefined)[] = [undefined];
+  readonly #freeSlots: number[] = [];
+  readonly #index = new PlaceTable((location) => this.#endsSearch(location));
+  #wantedKey = noKey;
+  #wantedFrom = 0;
+  #wantedTo = 0;
+  #collisions = 0;
+  #found: Row | undefined;
+
+  constructor(io: BlockIo, format: RowFormat) {
+    this.io = io;
+    this.format = format;
+  }
+
+  get segments(): Segment[] {
+    return this.#segments.filter((segment) => segment !== undefined);
+  }
+
+  /** Reads a block only if the index has the hash. */
+  find(hash: number, key: Uint8Array, from: number, to: number): Row | undefined {
+    this.#wantedKey = key;
+    this.#wantedFrom = from;
+    this.#wantedTo = to;
+    this.#collisions = 0;
+    if (this.#index.find(hash) === 0) return undefined;
+    if (this.#collisions < collisionsMax) return this.#found;
+    const runs = this.runs.map((run) => run.view);
+    return findInRuns(runs, hash % this.format.partitions, hash, key.subarray(from, to));
+  }
+
+  /** The location of the live row with this hash, or 0 unless there is exactly one. */
+  onlyLocation(hash: number): number {
+    return this.#index.only(hash);
+  }
+
+  /** Removes the row with the same key, if any. @param isPresent it is known to exist, which usually saves a read */
+  removeKey({ hash, bytes, keyAt, valueAt }: Row, isPresent: boolean, pacer: Pacer): void {
+    let location = isPresent ? this.onlyLocation(hash) : 0;
+    if (location === 0) {
+      const row = this.find(hash, bytes, keyAt, valueAt);
+      invariant(row !== undefined || !isPresent, 'a stored row is in the index');
+      if (row === undefined) return;
+      pacer.spend(0, row.bytes.length);
+      location = row.location;
+    }
+    this.#remove(hash, location);
+  }
+
+  async removeExpired(timeMs: number, pacer: Pacer): Promise<void> {
+    for (const segment of this.segments) {
+      for (const ordinal of segment.due(() => timeMs)) {
+        if (ordinal !== endOfGroup) this.#remove(segment.directory.hashOf(ordinal), segment.locationOf(ordinal));
+        if (pacer.spend(1)) await pacer.pause();
+      }
+    }
+  }
+
+  addSegment(run: Run, firstBlock: number, directory: Directory): Segment {
+    const slot = this.#freeSlots.pop() ?? this.#segments.length;
+    invariant(slot < slotsMax, 'a location fits into 32 bits');
+    const segment = new Segment(this.io, this.format.partitions, slot, firstBlock, directory);
+    this.#segments[slot] = segment;
+    if (!this.runs.includes(run)) this.runs.push(run);
+    run.segments.push(segment);
+    return segment;
+  }
+
+  /** Makes a row live. @param source the location of the row that it is a copy of, or 0 */
+  activate(segment: Segment, ordinal: number, source: number): void {
+    const hash = segment.directory.hashOf(ordinal);
+    segment.setLive(ordinal, true);
+    if (source === 0) {
+      this.#index.add(hash, segment.locationOf(ordinal));
+      return;
+    }
+    this.#index.replace(hash, source, segment.locationOf(ordinal));
+    this.#segmentOf(source).setLive(source & ordinalMask, false);
+  }
+
+  /** Removes and returns the segments that have no live rows. */
+  prune(): Segment[] {
+    const empty = this.segments.filter((segment) => segment.liveRows === 0);
+    for (const { slot } of empty) {
+      this.#segments[slot] = undefined;
+      this.#freeSlots.push(slot);
+    }
+    for (const run of this.runs) run.segments = run.segments.filter((segment) => segment.liveRows > 0);
+    this.runs = this.runs.filter((run) => run.segments.length > 0);
+    const liveRows = this.segments.reduce((sum, segment) => sum + segment.liveRows, 0);
+    invariant(liveRows === this.#index.size, 'the index has one entry for each live row');
+    return empty;
+  }
+
+  /** The rows that are live now stay readable until `unpin`. */
+  pin(): RunView[] {
+    return this.runs.map((run) => run.segments.map((segment) => segment.pin()));
+  }
+
+  #remove(hash: number, location: number): void {
+    this.#index.remove(hash, location);
+    this.#segmentOf(location).setLive(location & ordinalMask, false);
+  }
+
+  #endsSearch(location: number): boolean {
+    this.#found = this.#segmentOf(location).rowAt(location & ordinalMask);
+    if (this.#found.compareKey(this.#wantedKey, this.#wantedFrom, this.#wantedTo) === 0) return true;
+    this.#collisions += 1;
+    return this.#collisions === collisionsMax;
+  }
+
+  #segmentOf(location: number): Segment {
+    const segment = this.#segments[location >>> ordinalBits];
+    invariant(segment !== undefined, 'the index refers to existing segments');
+    return segment;
+  }
+}
+
+export function unpin(runs: readonly RunView[]): void {
+  for (const run of runs) for (const { segment } of run) segment.pins -= 1;
+}

@@ -1,0 +1,138 @@
+import { firstWhere } from '../binary-search.ts';
+import { hashIdAt } from '../hash.ts';
+import { invariant } from '../invariant.ts';
+import { ExpiryBounds, never } from '../memory/expiry-bounds.ts';
+import type { Block, BlockIo } from './block-io.ts';
+import { type Directory, ordinalMask } from './directory.ts';
+import { Row } from './row.ts';
+
+/** A row in a block is a u16 key length, the key and the value. */
+export const keyLengthBytes = 2;
+
+/** A segment with the rows that were live at one point in time. */
+export interface SegmentView {
+  readonly segment: Segment;
+  readonly live: Uint8Array;
+}
+
+export function isSet(bitmap: Uint8Array, ordinal: number): boolean {
+  return ((bitmap[ordinal >>> 3] as number) & (1 << (ordinal & 7))) !== 0;
+}
+
+/** Consecutive blocks of sorted rows, followed by their directory. Only the bitmap of live rows ever changes. */
+export class Segment {
+  readonly firstBlock: number;
+  readonly directory: Directory;
+  /** Its number in the locations of the index. */
+  readonly slot: number;
+  readonly bounds = new ExpiryBounds();
+  live: Uint8Array;
+  liveRows = 0;
+  liveBytes = 0;
+  /** `liveRows` according to the engine. A segment without dead rows has no stored bitmap. */
+  committedRows: number;
+  /** Open views. The blocks are not deleted while there are any. */
+  pins = 0;
+  readonly #io: BlockIo;
+  readonly #partitions: number;
+  #isBitmapShared = false;
+
+  /** No row is live at first. */
+  constructor(io: BlockIo, partitions: number, slot: number, firstBlock: number, directory: Directory) {
+    this.#io = io;
+    this.#partitions = partitions;
+    this.slot = slot;
+    this.firstBlock = firstBlock;
+    this.directory = directory;
+    this.live = new Uint8Array(Math.ceil(directory.rows / 8));
+    this.committedRows = directory.rows;
+  }
+
+  get lastBlock(): number {
+    return this.firstBlock + this.directory.blocks;
+  }
+
+  get sizeBytes(): number {
+    return this.directory.offsetOf(this.directory.rows);
+  }
+
+  locationOf(ordinal: number): number {
+    return this.slot * (ordinalMask + 1) + ordinal;
+  }
+
+  partitionOf(ordinal: number): number {
+    return this.directory.hashOf(ordinal) % this.#partitions;
+  }
+
+  setLive(ordinal: number, isLive: boolean): void {
+    const { directory } = this;
+    invariant(ordinal < directory.rows && isSet(this.live, ordinal) !== isLive, 'a row is added and removed once');
+    if (this.#isBitmapShared && this.pins > 0) this.live = this.live.slice();
+    this.#isBitmapShared = false;
+    this.live[ordinal >>> 3] = (this.live[ordinal >>> 3] as number) ^ (1 << (ordinal & 7));
+    const sign = isLive ? 1 : -1;
+    this.liveRows += sign;
+    this.liveBytes += sign * directory.sizeOf(ordinal);
+    if (isLive) this.bounds.note(ordinal, directory.expiryOf(ordinal));
+  }
+
+  pin(): SegmentView {
+    this.pins += 1;
+    this.#isBitmapShared = true;
+    return { segment: this, live: this.live };
+  }
+
+  /** See `ExpiryBounds.scan`. */
+  due(nowMs: () => number): Generator<number> {
+    const { directory } = this;
+    return this.bounds.scan(nowMs, (ordinal) =>
+      ordinal < directory.rows && isSet(this.live, ordinal) ? directory.expiryOf(ordinal) : never,
+    );
+  }
+
+  /** Whether the first row of a block sorts after the given position. */
+  beginsAfter(block: number, partition: number, key: Uint8Array): boolean {
+    const ordinal = this.directory.firstOrdinalOf(block);
+    const order = this.partitionOf(ordinal) - partition || this.directory.compareFence(block, key);
+    return (order ?? this.rowAt(ordinal).compareKey(key)) > 0;
+  }
+
+  /** The only block that can contain the given position. */
+  blockFor(partition: number, key: Uint8Array): number {
+    return firstWhere(1, this.directory.blocks, (block) => this.beginsAfter(block, partition, key)) - 1;
+  }
+
+  readBlock(block: number, isCached: boolean): Block {
+    const { directory } = this;
+    const number = this.firstBlock + block;
+    const read = isCached ? this.#io.readCached(number) : this.#io.read(number);
+    const end = directory.offsetOf(directory.firstOrdinalOf(block + 1));
+    if (read.bytes.length !== end - directory.offsetOf(directory.firstOrdinalOf(block))) throw this.#mismatch(number);
+    return read;
+  }
+
+  rowAt(ordinal: number): Row {
+    return this.point(new Row(), this.readBlock(this.directory.blockOf(ordinal), true), ordinal);
+  }
+
+  /** Points `row` to a row of the block, and checks its key against the directory. */
+  point(row: Row, { number, bytes, view }: Block, ordinal: number): Row {
+    const { directory } = this;
+    const base = directory.offsetOf(directory.firstOrdinalOf(number - this.firstBlock));
+    const start = directory.offsetOf(ordinal) - base;
+    row.bytes = bytes;
+    row.view = view;
+    row.keyAt = start + keyLengthBytes;
+    row.valueAt = row.keyAt + view.getUint16(start);
+    row.end = directory.offsetOf(ordinal + 1) - base;
+    row.hash = directory.hashOf(ordinal);
+    row.partition = row.hash % this.#partitions;
+    row.location = this.locationOf(ordinal);
+    if (row.valueAt > row.end || hashIdAt(view, row.keyAt, row.valueAt) !== row.hash) throw this.#mismatch(number);
+    return row;
+  }
+
+  #mismatch(number: number): Error {
+    return this.#io.engine.reportDamage(`block ${number} does not match its directory`);
+  }
+}

@@ -1,0 +1,73 @@
+import { isHiddenId } from '../bytes.ts';
+import { finish, foldNumber, mix } from '../hash.ts';
+import type { SessionRecord } from '../types.ts';
+import { type Child, firstEntry, overflowChild, Page, pageTypes } from './page.ts';
+import { openCollection } from './paged-collection.ts';
+import { namesLiveCollection } from './reclaimer.ts';
+import { collectionIdOf, isPageId, pageNumberOf } from './record-ids.ts';
+
+const float = new DataView(new ArrayBuffer(8));
+
+/**
+ * Checks that every page has exactly one reference, with the right first key, count and size. It compares a sum of
+ * hashes over the references with one over the pages, so it takes records in any order and needs no memory.
+ */
+export class CollectionAudit {
+  /** References less pages. */
+  #balance = 0;
+  #sum = 0;
+  #problem: string | undefined;
+
+  /** Ignores records that are not part of a collection. */
+  add(record: Pick<SessionRecord, 'id' | 'data' | 'collectionBytes'>): void {
+    const { id, collectionBytes } = record;
+    if (collectionBytes === 0 && !isHiddenId(id)) return;
+    const { data } = record;
+    if (isPageId(id)) this.#addPage(collectionIdOf(record), pageNumberOf(id), data);
+    else if (!namesLiveCollection(data)) this.#addHead(data, collectionBytes);
+  }
+
+  /** Over all parts of a consistent state, the checksums add up to 0 modulo 2^32. */
+  get checksum(): number {
+    return this.#sum >>> 0;
+  }
+
+  /** After the last record. */
+  problem(): string | undefined {
+    if (this.#balance > 0) return `pages of collections are missing (${this.#balance})`;
+    if (this.#balance < 0) return `pages belong to no collection (${-this.#balance})`;
+    return this.#sum === 0 ? this.#problem : 'pages of collections do not match the references to them';
+  }
+
+  #addHead(data: Uint8Array, collectionBytes: number): void {
+    const { kind, size, sizeBytes, pager } = openCollection(data, () => undefined);
+    const { id, garbage, members, index } = pager.head;
+    for (const root of [garbage, members, index]) this.#addEntries(id, root);
+    if (collectionBytes > 0 && collectionBytes !== sizeBytes) this.#problem = `collection ${id} has the wrong size`;
+    const stale = kind === 'zset' ? index.summary(0).count - size : 0;
+    if (stale < 0 || (stale > 0 && garbage.isEmpty)) this.#problem = `the index of collection ${id} is wrong`;
+  }
+
+  #addPage(id: number, number: number, data: Uint8Array): void {
+    const page = data[0] === pageTypes.overflow ? undefined : new Page(data);
+    this.#count(id, page?.summary(number) ?? overflowChild(number, data.length - 1), -1);
+    if (page !== undefined) this.#addEntries(id, page);
+  }
+
+  #addEntries(id: number, page: Page): void {
+    for (const child of page.references()) this.#count(id, child, 1);
+    // Branches of the garbage stack have no order.
+    if (page.isBranch) return;
+    for (let at = firstEntry, last = Number.NEGATIVE_INFINITY; at < page.end; at = page.next(at)) {
+      if (page.keyAt(at) < last) this.#problem = `a page of collection ${id} is out of order`;
+      last = page.keyAt(at);
+    }
+  }
+
+  #count(id: number, { key, page, count, bytes }: Child, sign: 1 | -1): void {
+    float.setFloat64(0, key);
+    const words = [foldNumber(id), foldNumber(page), float.getInt32(0), float.getInt32(4), count, bytes];
+    this.#sum = (this.#sum + sign * finish(words.reduce(mix, 0))) | 0;
+    this.#balance += sign;
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * A collection as native clients see it: a hash is a map, a set or list is an array, and a sorted set is an array of
+ * [member, score] pairs. A hash or set gives the same value as if it were stored in one record.
+ */
+import { legacyLimits, limits, textAt, tooLarge } from '@holdfast/protocol';
+import { viewOf } from '../bytes.ts';
+import type { SessionRecord } from '../types.ts';
+import { type Page, type Part, parts } from './page.ts';
+import { openCollection, type PagedCollection } from './paged-collection.ts';
+import type { ReadPage } from './pager.ts';
+
+type Stored = Pick<SessionRecord, 'data' | 'collectionBytes'>;
+
+/** Up to this length, a loop copies faster than a native call. No page size moves so few bytes to an overflow page. */
+const shortBytesMax = 32;
+const radix = 1_024;
+
+/** The data of any session. Null for a collection that exceeds the limits of one value. */
+export function nativeData({ data, collectionBytes }: Stored, read: ReadPage): Uint8Array | null {
+  if (collectionBytes === 0) return data;
+  const collection = openCollection(data, read);
+  return collectionBytes > bytesMaxOf(collection) ? null : encode(collection);
+}
+
+/** @throws {RequestError} TOO_LARGE */
+export function requireNativeData({ data, collectionBytes }: Stored, read: ReadPage): Uint8Array {
+  if (collectionBytes === 0) return data;
+  const collection = openCollection(data, read);
+  if (collectionBytes <= bytesMaxOf(collection)) return encode(collection);
+  const what = `this Redis ${collection.kind} of ${collection.size} members, read as one value,`;
+  throw tooLarge(what, collectionBytes, bytesMaxOf(collection));
+}
+
+function bytesMaxOf({ size }: PagedCollection): number {
+  return size > limits.largeValueMembersMax ? legacyLimits.valueBytesMax : limits.valueBytesMax;
+}
+
+function encode({ kind, size, sizeBytes, members, pager }: PagedCollection): Uint8Array {
+  const data = new Uint8Array(sizeBytes);
+  const view = viewOf(data);
+  let end = writeHeader(view, kind === 'hash', size);
+  const append = (leaf: Page, at: number, part: Part): void => {
+    const length = leaf.lengthOf(at, part);
+    if (length > shortBytesMax) data.set(pager.content(leaf, at, part), end);
+    else copy(leaf.buffer, leaf.startOf(at, part), length, data, end);
+    end += length;
+  };
+  const starts = new Uint32Array(size + 1).fill(sizeBytes);
+  const scores = new Float64Array(size);
+  let rank = 0;
+  members.visitAll((leaf, at) => {
+    const start = end;
+    starts[rank] = start;
+    scores[rank++] = leaf.scoreAt(at);
+    if (kind === 'zset') end += 6;
+    append(leaf, at, parts.name);
+    append(leaf, at, parts.value);
+    if (kind !== 'zset') return;
+    // A pair of a str32 or bin32, and a float64.
+    data[start] = 0x92;
+    data[start + 1] = textAt(data, start + 6, end) === undefined ? 0xc6 : 0xdb;
+    view.setUint32(start + 2, end - start - 6);
+    data[end] = 0xcb;
+    view.setFloat64(end + 1, leaf.scoreAt(at));
+    end += 9;
+  });
+  if (end !== sizeBytes) throw new Error('the size of a collection does not match its members');
+  if (kind === 'list' || kind === 'zset') return data;
+  return reordered(data, starts, sortedIndices(scores, pager.head.nextSequence));
+}
+
+function copy(source: Uint8Array, from: number, length: number, target: Uint8Array, to: number): void {
+  if (length > shortBytesMax) target.set(source.subarray(from, from + length), to);
+  else for (let i = 0; i < length; i++) target[to + i] = source[from + i] as number;
+}
+
+function writeHeader(view: DataView, isMap: boolean, size: number): number {
+  if (size <= 0x0f) {
+    view.setUint8(0, (isMap ? 0x80 : 0x90) | size);
+    return 1;
+  }
+  if (size <= 0xffff) {
+    view.setUint8(0, isMap ? 0xde : 0xdc);
+    view.setUint16(1, size);
+    return 3;
+  }
+  view.setUint8(0, isMap ? 0xdf : 0xdd);
+  view.setUint32(1, size);
+  return 5;
+}
+
+/** @param starts the offset of each member in `data`, and that of its end */
+function reordered(data: Uint8Array, starts: Uint32Array, order: Uint32Array): Uint8Array {
+  const result = data.slice();
+  for (let i = 0, end = starts[0] as number; i < order.length; i++) {
+    const index = order[i] as number;
+    const start = starts[index] as number;
+    const length = (starts[index + 1] as number) - start;
+    copy(data, start, length, result, end);
+    end += length;
+  }
+  return result;
+}
+
+/** A radix sort of integers below `bound`. Deleting a set waits for it, and a comparison sort is much slower. */
+function sortedIndices(numbers: Float64Array, bound: number): Uint32Array {
+  let order: Uint32Array = new Uint32Array(numbers.length).map((_, index) => index);
+  for (let unit = 1; unit < bound; unit *= radix) order = sortedByDigit(numbers, order, unit);
+  return order;
+}
+
+function sortedByDigit(numbers: Float64Array, order: Uint32Array, unit: number): Uint32Array {
+  const digitOf = (index: number): number => ((numbers[index] as number) / unit) & (radix - 1);
+  const ends = new Uint32Array(radix);
+  for (let index = 0; index < order.length; index++) (ends[digitOf(index)] as number)++;
+  for (let digit = 1; digit < radix; digit++) (ends[digit] as number) += ends[digit - 1] as number;
+  const sorted = new Uint32Array(order.length);
+  for (let i = order.length - 1; i >= 0; i--) {
+    const index = order[i] as number;
+    sorted[--(ends[digitOf(index)] as number)] = index;
+  }
+  return sorted;
+}

@@ -1,0 +1,192 @@
+/**
+ * The four kinds of collection on top of `Tree`. Hashes and sets are sorted by a hash of the name, which doubles as the
+ * scan cursor. A sorted set has a tree by score and an index by name. After a long range is removed, the index keeps
+ * stale entries until the discarded leaves are reclaimed, so its entries count only if the tree by score has them too.
+ */
+import {
+  type Collection,
+  type CollectionKind,
+  type CollectionMember,
+  invalid,
+  type MemberChange,
+  passingCopy,
+} from '@holdfast/protocol';
+import { murmur3 } from '../hash.ts';
+import { decodeHead, type Head, leafTypes, newHead } from './head.ts';
+import { firstEntry, type Page, type Part, pageTypes, parts } from './page.ts';
+import { Pager, type ReadPage } from './pager.ts';
+import { type Bound, type Position, Tree } from './tree.ts';
+
+const none = new Uint8Array(0);
+/** MessagePack around a member of a sorted set: the headers of a pair and a string, and a float. */
+const scoredMemberBytes = 15;
+
+export function openCollection(head: Uint8Array, read: ReadPage): PagedCollection {
+  return new PagedCollection(decodeHead(head), read);
+}
+
+export function newCollection(kind: CollectionKind, pageBytes: number, id = 0): PagedCollection {
+  return new PagedCollection(newHead(id, kind, pageBytes), () => undefined);
+}
+
+export class PagedCollection implements Collection {
+  readonly kind: CollectionKind;
+  readonly pager: Pager;
+  readonly members: Tree;
+  /** The same tree as `members`, except in a sorted set. */
+  readonly #byName: Tree;
+
+  constructor(head: Head, read: ReadPage) {
+    this.kind = head.kind;
+    this.pager = new Pager(head, read);
+    this.members = new Tree(this.pager, 'members', leafTypes[head.kind]);
+    this.#byName = head.kind === 'zset' ? new Tree(this.pager, 'index', pageTypes.hashed) : this.members;
+  }
+
+  get size(): number {
+    return this.members.count;
+  }
+
+  /** As one MessagePack value. */
+  get sizeBytes(): number {
+    const { count, bytes } = this.members;
+    const headerBytes = count <= 0x0f ? 1 : count <= 0xffff ? 3 : 5;
+    return headerBytes + bytes + (this.kind === 'zset' ? count * scoredMemberBytes : 0);
+  }
+
+  has(name: Uint8Array): boolean {
+    const found = this.#lookUp(name);
+    return found.isEqual && !this.#isStale(found.leaf.scoreAt(found.at), name);
+  }
+
+  find(name: Uint8Array): CollectionMember | undefined {
+    const { isEqual, leaf, at } = this.#lookUp(name);
+    if (!isEqual || this.#isStale(leaf.scoreAt(at), name)) return undefined;
+    return { name, value: this.#copy(leaf, at, parts.value), score: leaf.scoreAt(at) };
+  }
+
+  *range(from: number, to: number, isReverse = false): Generator<CollectionMember> {
+    for (const position of this.members.range(from, to, isReverse)) yield this.#memberAt(position);
+  }
+
+  countBelow(score: number | undefined, name: Uint8Array | undefined, orEqual: boolean): number {
+    return this.members.bound(score, name, orEqual).count;
+  }
+
+  scan(cursor: number, count: number): ReturnType<Collection['scan']> {
+    const tree = this.#byName;
+    const items: CollectionMember[] = [];
+    let left = Math.max(1, count);
+    let lastHash = -1;
+    for (const position of tree.range(tree.bound(cursor, undefined, false).count, tree.count)) {
+      const hash = position.leaf.keyAt(position.at);
+      // A cursor cannot point between members with the same hash.
+      if (left <= 0 && hash !== lastHash) return { cursor: hash, items };
+      const member = this.#memberAt(position);
+      if (!this.#isStale(member.score, member.name)) items.push(member);
+      lastHash = hash;
+      left -= 1;
+    }
+    return { cursor: 0, items };
+  }
+
+  /** @throws {RequestError} VALIDATION */
+  apply(change: MemberChange): void {
+    if (!this.#accepts(change)) {
+      throw invalid(`this ${change.type} does not fit a ${this.kind} of ${this.size} members`, 'read the key again');
+    }
+    if (change.type === 'put') this.#put(change);
+    else if (change.type === 'delete') this.#delete(this.#lookUp(change.name), change.name);
+    else if (change.type === 'remove') this.#removeRange(change.from, change.to);
+    else this.members.insert(change.rank, { hash: 0, score: 0, name: none, value: change.value });
+  }
+
+  discardAll(): void {
+    this.members.discardAll();
+    this.#byName.discardAll();
+  }
+
+  /** Frees discarded pages until about `budget` pages have been touched. Returns that number. */
+  reclaim(budget: number): number {
+    const { head } = this.pager;
+    let cost = 0;
+    while (cost < budget && !head.garbage.isEmpty) {
+      const page = this.pager.freeDiscarded();
+      cost += typeof page === 'number' ? Math.ceil(page / head.pageBytes) : 1;
+      if (typeof page === 'number' || page.type !== pageTypes.scored) continue;
+      for (let at = firstEntry; at < page.end && this.#byName.count > this.size; at = page.next(at)) {
+        const name = this.#copy(page, at, parts.name);
+        const found = this.#lookUp(name);
+        if (found.isEqual && this.#isStale(found.leaf.scoreAt(found.at), name)) removeFound(this.#byName, found);
+        cost += 1;
+      }
+    }
+    if (head.garbage.isEmpty && this.#byName.count !== this.size) {
+      throw new Error('the index of a sorted set does not match its members');
+    }
+    return cost;
+  }
+
+  #accepts(change: MemberChange): boolean {
+    const { kind, size } = this;
+    switch (change.type) {
+      case 'put':
+        return kind !== 'list' && !Number.isNaN(change.score) && (kind === 'hash') === change.value.length > 0;
+      case 'delete':
+        return kind !== 'list';
+      case 'insert':
+        return kind === 'list' && change.rank >= 0 && change.rank <= size;
+      case 'remove':
+        return change.from >= 0 && change.from < change.to && change.to <= size;
+    }
+  }
+
+  #put(member: CollectionMember): void {
+    const { name, value } = member;
+    const hash = hashOf(name);
+    const found = this.#byName.bound(hash, name, true);
+    let { score } = member;
+    if (this.kind !== 'zset') score = found.isEqual ? found.leaf.scoreAt(found.at) : this.pager.head.nextSequence++;
+    this.#delete(found, name);
+    const entry = { hash, score, name, value };
+    this.#byName.insert(found.isEqual ? found.count - 1 : found.count, entry);
+    if (this.kind === 'zset') this.members.insert(this.countBelow(score, name, false), entry);
+  }
+
+  #delete(found: Bound, name: Uint8Array): void {
+    if (!found.isEqual) return;
+    if (this.kind === 'zset') removeFound(this.members, this.members.bound(found.leaf.scoreAt(found.at), name, true));
+    removeFound(this.#byName, found);
+  }
+
+  #removeRange(from: number, to: number): void {
+    const unindex = (leaf: Page, at: number): void =>
+      removeFound(this.#byName, this.#lookUp(this.#copy(leaf, at, parts.name)));
+    this.members.remove(from, to, this.kind === 'zset' ? unindex : undefined);
+  }
+
+  #lookUp(name: Uint8Array): Bound {
+    return this.#byName.bound(hashOf(name), name, true);
+  }
+
+  #isStale(score: number, name: Uint8Array): boolean {
+    return this.#byName.count > this.size && !this.members.bound(score, name, true).isEqual;
+  }
+
+  #memberAt({ leaf, at }: Position): CollectionMember {
+    const name = this.#copy(leaf, at, parts.name);
+    return { name, value: this.#copy(leaf, at, parts.value), score: leaf.scoreAt(at) };
+  }
+
+  #copy(leaf: Page, at: number, part: Part): Uint8Array {
+    return leaf.lengthOf(at, part) === 0 ? none : passingCopy(this.pager.content(leaf, at, part));
+  }
+}
+
+function removeFound(tree: Tree, { isEqual, count }: Bound): void {
+  if (isEqual) tree.remove(count - 1, count);
+}
+
+function hashOf(name: Uint8Array): number {
+  return murmur3(name, name.length, 0);
+}

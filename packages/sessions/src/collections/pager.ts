@@ -1,0 +1,126 @@
+import { passingBytes, RequestError } from '@holdfast/protocol';
+import type { Head } from './head.ts';
+import { type Child, childBytes, overflowChild, Page, type Part, pageTypes } from './page.ts';
+import { pageId } from './record-ids.ts';
+
+/** The data of a hidden record. It need only be valid until the next call. */
+export type ReadPage = (id: string) => Uint8Array | undefined;
+/** Undefined removes the record. */
+export type WritePage = (id: string, data: Uint8Array | undefined) => void;
+
+/** Overflow pages of more than this many times the page size are freed in the background. */
+const freedAtOncePagesMax = 16;
+
+/** The pages of one collection. Changes are private until `commit`. */
+export class Pager {
+  readonly head: Head;
+  readonly #read: ReadPage;
+  /** Bytes: a new overflow page. */
+  readonly #pages = new Map<number, Page | Uint8Array>();
+  readonly #freed: number[] = [];
+  readonly #firstNewPage: number;
+
+  constructor(head: Head, read: ReadPage) {
+    this.head = head;
+    this.#read = read;
+    this.#firstNewPage = head.nextPage;
+  }
+
+  get(number: number): Page {
+    const page = this.#load(number);
+    if (page instanceof Page) return page;
+    throw this.#damaged(number, 'has the wrong type');
+  }
+
+  add(page: Page): Child {
+    const number = this.head.nextPage++;
+    page.isChanged = true;
+    this.#pages.set(number, page);
+    return page.summary(number);
+  }
+
+  free(number: number): void {
+    this.#pages.delete(number);
+    if (number < this.#firstNewPage) this.#freed.push(number);
+  }
+
+  /** A name or value. Valid until the next call of any method. */
+  content(page: Page, at: number, part: Part): Uint8Array {
+    const overflow = page.overflowOf(at, part);
+    if (overflow === undefined) {
+      const start = page.startOf(at, part);
+      return page.buffer.subarray(start, start + page.lengthOf(at, part));
+    }
+    const data = this.#load(overflow.page);
+    if (data instanceof Page) throw this.#damaged(overflow.page, 'has the wrong type');
+    return data.subarray(1);
+  }
+
+  /** Moves a long name or value to an overflow page. */
+  inlineOrOverflow(content: Uint8Array): Uint8Array | Child {
+    if (content.length <= this.head.pageBytes / 4) return content;
+    const data = passingBytes(1 + content.length);
+    data[0] = pageTypes.overflow;
+    data.set(content, 1);
+    const number = this.head.nextPage++;
+    this.#pages.set(number, data);
+    return overflowChild(number, content.length);
+  }
+
+  freeOverflow(overflow: Child): void {
+    const isLarge = overflow.bytes > freedAtOncePagesMax * this.head.pageBytes;
+    if (isLarge && overflow.page < this.#firstNewPage) this.discard(overflow);
+    else this.free(overflow.page);
+  }
+
+  /** Leaves a subtree to be freed later. A full stack becomes the bottom entry of a new one. */
+  discard(child: Child): void {
+    const { head } = this;
+    if (head.garbage.end + childBytes > head.pageBytes) {
+      const full = this.add(head.garbage);
+      head.garbage = Page.empty(pageTypes.branch);
+      head.garbage.insertChild(head.garbage.end, full);
+    }
+    head.garbage.insertChild(head.garbage.end, child);
+  }
+
+  /** Frees the top page of the garbage, and discards the pages below it. Returns it, or the size of an overflow page. */
+  freeDiscarded(): Page | number {
+    const { garbage } = this.head;
+    const number = garbage.pageAt(garbage.end - childBytes);
+    garbage.remove(garbage.end - childBytes, garbage.end);
+    const page = this.#load(number);
+    this.free(number);
+    if (!(page instanceof Page)) return page.length;
+    for (const child of page.references()) this.discard(child);
+    return page;
+  }
+
+  commit(write: WritePage): void {
+    const { id } = this.head;
+    for (const number of this.#freed) write(pageId(id, number), undefined);
+    for (const [number, page] of this.#pages) {
+      if (!(page instanceof Page)) write(pageId(id, number), page);
+      else if (page.isChanged) write(pageId(id, number), page.data);
+    }
+  }
+
+  #load(number: number): Page | Uint8Array {
+    const cached = this.#pages.get(number);
+    if (cached !== undefined) return cached;
+    const data = this.#read(pageId(this.head.id, number));
+    if (data === undefined) throw this.#damaged(number, 'is missing');
+    if (data[0] === pageTypes.overflow) return data;
+    const page = new Page(data);
+    this.#pages.set(number, page);
+    return page;
+  }
+
+  #damaged(number: number, problem: string): RequestError {
+    return new RequestError({
+      code: 'CORRUPT',
+      problem: `page ${number} of collection ${this.head.id} ${problem}`,
+      hint: "this node's state must be rebuilt from a snapshot and the log",
+    });
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * Frees the pages of collections in bounded steps, from a replicated queue of jobs. A job is either the last head of a
+ * deleted collection, or names a live collection that has garbage: f64 collection ID, u8 255, session ID.
+ */
+import { copyOf, textOf, utf8Copy, viewOf } from '../bytes.ts';
+import type { SessionRecord } from '../types.ts';
+import { encodeHead, hasGarbage, headAt, mayHavePages } from './head.ts';
+import type { HiddenRecords } from './hidden-records.ts';
+import { openCollection } from './paged-collection.ts';
+import { collectionIdOf, isPageId, jobId } from './record-ids.ts';
+
+const liveMarker = 0xff;
+
+export function namesLiveCollection(job: Uint8Array): boolean {
+  return job[headAt.kind] === liveMarker;
+}
+
+export class Reclaimer {
+  readonly #records: HiddenRecords;
+  /** By collection ID: how many heads the current command has added less those it has removed, and the last of them. */
+  readonly #moves = new Map<number, { readonly balance: number; readonly head: Uint8Array }>();
+
+  constructor(records: HiddenRecords) {
+    this.#records = records;
+  }
+
+  get hasJobs(): boolean {
+    const { firstJob, nextJob } = this.#records.counters;
+    return firstJob < nextJob;
+  }
+
+  /** Must be called for every change of a session, and be followed by `settle`. */
+  replaced(before: SessionRecord | undefined, after: SessionRecord | undefined): void {
+    const old = before !== undefined && before.collectionBytes > 0 ? before : undefined;
+    const current = after !== undefined && after.collectionBytes > 0 ? after : undefined;
+    const isSame = old !== undefined && current !== undefined && collectionIdOf(old) === collectionIdOf(current);
+    if (old !== undefined && !isSame) this.#move(old, -1);
+    if (current === undefined) return;
+    if (!isSame) this.#move(current, 1);
+    const isQueued = isSame && hasGarbage(old.data);
+    if (hasGarbage(current.data) && !isQueued) this.#enqueue(liveJobOf(current));
+  }
+
+  /** Queues the collections that have lost their head. Before the end of a command, a rename looks the same. */
+  settle(): void {
+    if (this.#moves.size === 0) return;
+    for (const { balance, head } of this.#moves.values()) if (balance < 0) this.#enqueue(head);
+    this.#moves.clear();
+  }
+
+  /** Stores a hidden record from a backup. */
+  adopt({ id, data }: SessionRecord): void {
+    if (isPageId(id)) this.#records.write(id, data);
+    else this.#enqueue(data);
+  }
+
+  /** Touches about `budget` pages. An unfinished job goes to the end of the queue, so that it delays no other. */
+  step(budget: number): void {
+    const records = this.#records;
+    for (let left = budget; left > 0 && this.hasJobs; left--) {
+      const id = jobId(records.counters.firstJob++);
+      const stored = records.read(id);
+      // A restore or recovery that drops all sessions drops their jobs too.
+      if (stored === undefined) continue;
+      const job = copyOf(stored);
+      records.write(id, undefined);
+      left -= namesLiveCollection(job) ? this.#reclaimLive(job, left) : this.#reclaimDeleted(job, left);
+    }
+  }
+
+  #reclaimDeleted(job: Uint8Array, budget: number): number {
+    const collection = openCollection(job, this.#records.read);
+    const { pager } = collection;
+    collection.discardAll();
+    const cost = collection.reclaim(budget);
+    pager.commit(this.#records.write);
+    if (!pager.head.garbage.isEmpty) this.#enqueue(encodeHead(pager.head));
+    return cost;
+  }
+
+  #reclaimLive(job: Uint8Array, budget: number): number {
+    const record = this.#records.get(textOf(job, headAt.kind + 1));
+    // A collection that was deleted or renamed has a newer job.
+    if (!record?.collectionBytes || collectionIdOf(record) !== viewOf(job).getFloat64(0)) return 0;
+    const collection = openCollection(record.data, this.#records.read);
+    const { pager } = collection;
+    const cost = collection.reclaim(budget);
+    this.#records.rewriteHead(record, encodeHead(pager.head));
+    pager.commit(this.#records.write);
+    if (!pager.head.garbage.isEmpty) this.#enqueue(job);
+    return cost;
+  }
+
+  #move(record: SessionRecord, sign: 1 | -1): void {
+    if (!mayHavePages(record.data)) return;
+    const id = collectionIdOf(record);
+    this.#moves.set(id, { balance: (this.#moves.get(id)?.balance ?? 0) + sign, head: copyOf(record.data) });
+  }
+
+  #enqueue(job: Uint8Array): void {
+    this.#records.write(jobId(this.#records.counters.nextJob++), job);
+  }
+}
+
+function liveJobOf(record: SessionRecord): Uint8Array {
+  const id = utf8Copy(record.id);
+  const job = new Uint8Array(headAt.kind + 1 + id.length);
+  viewOf(job).setFloat64(0, collectionIdOf(record));
+  job[headAt.kind] = liveMarker;
+  job.set(id, headAt.kind + 1);
+  return job;
+}

@@ -1,0 +1,54 @@
+/** The hidden records of collections: pages, and the jobs that free them. */
+import { copyOf, hiddenIdPrefix, viewOf } from '../bytes.ts';
+import { type HashBytes, hashId } from '../hash.ts';
+import { plain } from '../records/session-record.ts';
+import type { SessionRecord } from '../types.ts';
+
+const pagePrefix = `${hiddenIdPrefix}p`;
+const jobPrefix = `${hiddenIdPrefix}j`;
+const radix = 36;
+
+/** Replicated. Jobs form a queue, from `firstJob` up to but excluding `nextJob`. */
+export interface CollectionCounters {
+  nextId: number;
+  firstJob: number;
+  nextJob: number;
+}
+
+export function newCollectionCounters(): CollectionCounters {
+  return { nextId: 0, firstJob: 0, nextJob: 0 };
+}
+
+export function pageId(collectionId: number, page: number): string {
+  return `${pagePrefix}${collectionId.toString(radix)}.${page.toString(radix)}`;
+}
+
+export function jobId(job: number): string {
+  return jobPrefix + job.toString(radix);
+}
+
+export function isPageId(id: string): boolean {
+  return id.startsWith(pagePrefix);
+}
+
+export function pageNumberOf(id: string): number {
+  return Number.parseInt(id.slice(id.indexOf('.') + 1), radix);
+}
+
+/** Of a head, a page or a job. The data of heads and jobs begins with it. */
+export function collectionIdOf({ id, data }: Pick<SessionRecord, 'id' | 'data'>): number {
+  return isPageId(id) ? Number.parseInt(id.slice(pagePrefix.length), radix) : viewOf(data).getFloat64(0);
+}
+
+/** A head or hidden record with `offset` added to its collection ID. */
+export function renumbered(record: SessionRecord, offset: number, shards: number, hashBytes: HashBytes): SessionRecord {
+  const collectionId = collectionIdOf(record) + offset;
+  if (isPageId(record.id)) {
+    const id = pageId(collectionId, pageNumberOf(record.id));
+    const idHash = hashId(id);
+    return { ...plain(record), id, idHash, shard: idHash % shards };
+  }
+  const data = copyOf(record.data);
+  viewOf(data).setFloat64(0, collectionId);
+  return { ...plain(record), data, dataHash: hashBytes(data, 0) >>> 0 };
+}

@@ -1,0 +1,255 @@
+/**
+ * A counted B+tree: entries are found by key or rank, and changed by rank. Pages are part of the replicated state, so a
+ * change to the rules for splitting and merging needs a new state machine version.
+ */
+import { collectionPageBytes } from '@holdfast/protocol';
+import { compareBytes } from '../bytes.ts';
+import { type Child, childBytes, type Entry, firstEntry, Page, pageTypes, parts } from './page.ts';
+import type { Pager } from './pager.ts';
+
+export interface Position {
+  readonly leaf: Page;
+  readonly at: number;
+}
+
+/** The position is that of the last entry counted, if there is one. */
+export interface Bound extends Position {
+  readonly count: number;
+  readonly isEqual: boolean;
+}
+
+/** Scratch space for searching a leaf. */
+const candidates = new Uint16Array(collectionPageBytes.max / 4);
+
+type Visit = (leaf: Page, at: number) => void;
+
+interface Insertion {
+  readonly entry: Entry<Uint8Array | Child>;
+  readonly bytes: number;
+  /** The share of a full page that stays in its left half. */
+  readonly leftShare: number;
+}
+
+export class Tree {
+  count: number;
+  /** Of all names and values. */
+  bytes: number;
+  readonly #pager: Pager;
+  readonly #root: 'members' | 'index';
+  readonly #leafType: number;
+
+  constructor(pager: Pager, root: 'members' | 'index', leafType: number) {
+    this.#pager = pager;
+    this.#root = root;
+    this.#leafType = leafType;
+    const { count, bytes } = pager.head[root].summary(0);
+    this.count = count;
+    this.bytes = bytes;
+  }
+
+  /** Counts the entries that sort before a key and a name. A part that is undefined equals any other. */
+  bound(key: number | undefined, name: Uint8Array | undefined, orEqual: boolean): Bound {
+    const limit = orEqual ? 1 : 0;
+    let page = this.#pager.head[this.#root];
+    let count = 0;
+    while (page.isBranch) {
+      let low = 0;
+      for (let high = (page.end - firstEntry) / childBytes; high - low > 1; ) {
+        const middle = (low + high) >>> 1;
+        if (this.#compare(page, firstEntry + middle * childBytes, key, name) < limit) low = middle;
+        else high = middle;
+      }
+      const chosen = firstEntry + low * childBytes;
+      count += page.countBefore(chosen);
+      page = this.#pager.get(page.pageAt(chosen));
+    }
+    let low = 0;
+    let isEqual = false;
+    for (let high = page.offsetsUpTo(key ?? Number.POSITIVE_INFINITY, candidates); low < high; ) {
+      const middle = (low + high) >>> 1;
+      const order = this.#compare(page, candidates[middle] as number, key, name);
+      if (order >= limit) high = middle;
+      else {
+        low = middle + 1;
+        isEqual = order === 0;
+      }
+    }
+    return { leaf: page, at: low === 0 ? 0 : (candidates[low - 1] as number), count: count + low, isEqual };
+  }
+
+  /** Both bounds are clamped. */
+  *range(from: number, to: number, isReverse = false): Generator<Position> {
+    let [low, high] = [Math.max(0, from), Math.min(to, this.count)];
+    while (low < high) {
+      const { leaf, firstRank } = this.#leafOf(isReverse ? high - 1 : low);
+      const offsets: number[] = [];
+      for (let at = firstEntry, rank = firstRank; at < leaf.end && rank < high; at = leaf.next(at), rank++) {
+        if (rank >= low) offsets.push(at);
+      }
+      if (offsets.length === 0) throw new Error('a leaf has fewer entries than its parent counts');
+      if (isReverse) high -= offsets.length;
+      else low += offsets.length;
+      for (const at of isReverse ? offsets.reverse() : offsets) yield { leaf, at };
+    }
+  }
+
+  /** Visits all entries in order, much faster than `range`. */
+  visitAll(visit: Visit, page = this.#pager.head[this.#root]): void {
+    for (let at = firstEntry; at < page.end; at = page.next(at)) {
+      if (page.isBranch) this.visitAll(visit, this.#pager.get(page.pageAt(at)));
+      else visit(page, at);
+    }
+  }
+
+  insert(rank: number, { hash, score, name, value }: Entry): void {
+    const pager = this.#pager;
+    const entry = { hash, score, name: pager.inlineOrOverflow(name), value: pager.inlineOrOverflow(value) };
+    const bytes = name.length + value.length;
+    // Growth at either end leaves full pages behind.
+    const leftShare = rank === this.count ? 1 : rank === 0 ? 0 : 0.5;
+    const root = pager.head[this.#root];
+    const right = this.#insert(root, rank, { entry, bytes, leftShare });
+    this.count += 1;
+    this.bytes += bytes;
+    if (right === undefined) return;
+    const parent = Page.empty(pageTypes.branch);
+    for (const half of [root, right]) parent.insertChild(parent.end, pager.add(half));
+    pager.head[this.#root] = parent;
+  }
+
+  /**
+   * Removes a range that is not empty. Subtrees within a long range are discarded without being read.
+   * @param visit called for each removed entry outside those subtrees
+   */
+  remove(from: number, to: number, visit?: Visit): void {
+    const pager = this.#pager;
+    let root = pager.head[this.#root];
+    this.bytes -= this.#remove(root, from, to, to - from > pager.head.pageBytes / 16, visit);
+    this.count -= to - from;
+    while (root.isBranch && root.end === firstEntry + childBytes) {
+      const only = root.pageAt(firstEntry);
+      root = pager.get(only);
+      pager.free(only);
+    }
+    if (root.isEmpty !== (this.count === 0)) throw new Error('the count of a tree does not match its root');
+    pager.head[this.#root] = root.isEmpty ? Page.empty(this.#leafType) : root;
+  }
+
+  discardAll(): void {
+    const { head } = this.#pager;
+    for (const child of head[this.#root].references()) this.#pager.discard(child);
+    head[this.#root] = Page.empty(this.#leafType);
+    this.count = 0;
+    this.bytes = 0;
+  }
+
+  /** Branches hold no names, which may be megabytes long. On a tie, the first leaf below the entry decides. */
+  #compare(page: Page, at: number, key: number | undefined, name: Uint8Array | undefined): number {
+    const own = page.keyAt(at);
+    if (key !== undefined && own !== key) return own < key ? -1 : 1;
+    if (name === undefined) return 0;
+    if (page.isBranch) return this.#compare(this.#pager.get(page.pageAt(at)), firstEntry, undefined, name);
+    if (page.overflowOf(at, parts.name) === undefined) return page.compareName(at, name);
+    return compareBytes(this.#pager.content(page, at, parts.name), name);
+  }
+
+  #leafOf(rank: number): { readonly leaf: Page; readonly firstRank: number } {
+    let page = this.#pager.head[this.#root];
+    let firstRank = 0;
+    while (page.isBranch) {
+      const child = page.childWithRank(rank - firstRank);
+      firstRank += child.firstRank;
+      page = this.#pager.get(page.pageAt(child.at));
+    }
+    return { leaf: page, firstRank };
+  }
+
+  /** Returns the right half if the page was split. */
+  #insert(page: Page, rank: number, insertion: Insertion): Page | undefined {
+    const pager = this.#pager;
+    const isAppended = insertion.leftShare === 1;
+    if (page.isBranch) {
+      const { at, firstRank } = page.childWithRank(rank - 1);
+      const number = page.pageAt(at);
+      const child = pager.get(number);
+      const right = this.#insert(child, rank - firstRank, insertion);
+      if (right === undefined) page.adjustChild(at, child, 1, insertion.bytes);
+      else {
+        page.setChild(at, child.summary(number));
+        page.insertChild(at + childBytes, pager.add(right));
+      }
+    } else page.insertEntry(isAppended ? page.end : page.skip(firstEntry, rank), insertion.entry);
+    return page.end > pager.head.pageBytes ? split(page, insertion.leftShare) : undefined;
+  }
+
+  /** Returns the bytes removed. */
+  #remove(page: Page, from: number, to: number, discards: boolean, visit: Visit | undefined): number {
+    if (!page.isBranch) return this.#removeEntries(page, from, to, visit);
+    const pager = this.#pager;
+    const shrunk: number[] = [];
+    let removedBytes = 0;
+    let { at, firstRank: rank } = page.childWithRank(from);
+    while (rank < to) {
+      const reference = page.childAt(at);
+      const [low, high] = [Math.max(0, from - rank), Math.min(reference.count, to - rank)];
+      rank += reference.count;
+      if (discards && high - low === reference.count) {
+        removedBytes += reference.bytes;
+        pager.discard(reference);
+        page.remove(at, at + childBytes);
+        continue;
+      }
+      const child = pager.get(reference.page);
+      const bytes = this.#remove(child, low, high, discards, visit);
+      removedBytes += bytes;
+      if (child.isEmpty) {
+        pager.free(reference.page);
+        page.remove(at, at + childBytes);
+        continue;
+      }
+      page.adjustChild(at, child, low - high, -bytes);
+      if (child.end < pager.head.pageBytes / 3) shrunk.unshift(at);
+      at += childBytes;
+    }
+    for (const small of shrunk) if (!this.#merge(page, small)) this.#merge(page, small - childBytes);
+    return removedBytes;
+  }
+
+  #removeEntries(leaf: Page, from: number, to: number, visit: Visit | undefined): number {
+    const start = leaf.skip(firstEntry, from);
+    const end = leaf.skip(start, to - from);
+    if (end > leaf.end) throw new Error('a leaf has fewer entries than its parent counts');
+    let removedBytes = 0;
+    for (let at = start; at < end; at = leaf.next(at)) {
+      removedBytes += leaf.bytesAt(at);
+      visit?.(leaf, at);
+    }
+    for (const overflow of leaf.references(start, end)) this.#pager.freeOverflow(overflow);
+    leaf.remove(start, end);
+    return removedBytes;
+  }
+
+  /** Merges a child with the next one, if both exist and fit in one page. */
+  #merge(parent: Page, at: number): boolean {
+    const pager = this.#pager;
+    const nextAt = at + childBytes;
+    if (at < firstEntry || nextAt >= parent.end) return false;
+    const [left, right] = [pager.get(parent.pageAt(at)), pager.get(parent.pageAt(nextAt))];
+    if (left.type !== right.type) throw new Error('the leaves of a tree are at different depths');
+    if (left.end + right.end > pager.head.pageBytes) return false;
+    left.takeFrom(right, firstEntry);
+    parent.adjustChild(at, left, parent.countAt(nextAt), parent.bytesAt(nextAt));
+    pager.free(parent.pageAt(nextAt));
+    parent.remove(nextAt, nextAt + childBytes);
+    return true;
+  }
+}
+
+/** Splits at the entry boundary nearest to the share. No entry fills a page, so each half gets at least one. */
+function split(page: Page, leftShare: number): Page {
+  let at = page.next(firstEntry);
+  while (page.next(at) < page.end && at + page.next(at) < 2 * leftShare * page.end) at = page.next(at);
+  const right = Page.empty(page.type);
+  right.takeFrom(page, at);
+  return right;
+}

@@ -1,0 +1,60 @@
+import {
+  type CollectionEffect,
+  collectionPageBytes,
+  decodeMemberChanges,
+  type Effect,
+  invalid,
+  limits,
+  type RequestOf,
+  type SystemAnswers,
+  tooLarge,
+} from '@holdfast/protocol';
+import { collectionKindOf } from '../collections/head.ts';
+import { newCollection, openCollection, type PagedCollection } from '../collections/paged-collection.ts';
+import { hashId } from '../hash.ts';
+import type { Reply } from '../types.ts';
+import type { Context } from './context.ts';
+
+/**
+ * Applies the member changes among some effects to private copies of their collections, in order.
+ * @throws {RequestError} VALIDATION or TOO_LARGE, with nothing changed
+ */
+export function draftCollections(context: Context, operations: readonly Effect[]): PagedCollection[] {
+  const drafts: PagedCollection[] = [];
+  let { nextId } = context.pages.counters;
+  for (const effect of operations) {
+    if (effect.type !== 'collection') continue;
+    const draft = effect.source === null ? create(effect, nextId++) : open(context, effect, effect.source);
+    for (const change of decodeMemberChanges(effect.store.data)) draft.apply(change);
+    const { kind, size, sizeBytes } = draft;
+    if (sizeBytes > limits.collectionBytesMax) throw tooLarge(`the ${kind}`, sizeBytes, limits.collectionBytesMax);
+    if (size === 0 || size > limits.collectionMembersMax) {
+      throw invalid(`the ${kind} would have ${size} members`, `keep 1 to ${limits.collectionMembersMax} under one key`);
+    }
+    drafts.push(draft);
+  }
+  context.pages.counters.nextId = nextId;
+  return drafts;
+}
+
+function create({ kind, pageBytes }: CollectionEffect, id: number): PagedCollection {
+  const { min, max } = collectionPageBytes;
+  if (pageBytes < min || pageBytes > max) throw invalid(`the page size is ${pageBytes}`, `use ${min} to ${max} bytes`);
+  return newCollection(kind, pageBytes, id);
+}
+
+function open({ changes, pages }: Context, { kind }: CollectionEffect, source: string): PagedCollection {
+  const record = changes.get(source, hashId(source));
+  if (!record?.collectionBytes || collectionKindOf(record.data) !== kind) {
+    throw invalid(`the key does not hold a ${kind}`, 'read the key again');
+  }
+  return openCollection(record.data, pages.read);
+}
+
+export function runReclaim({ state, reclaimer }: Context, { pages }: RequestOf<'reclaim'>): Reply {
+  // The hashes change, and one revision stands for one state.
+  if (reclaimer.hasJobs) state.revision += 1;
+  reclaimer.step(pages);
+  const answer: SystemAnswers['reclaim'] = { isDone: !reclaimer.hasJobs };
+  return { ok: true, operation: 'reclaim', answer };
+}

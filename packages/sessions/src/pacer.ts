@@ -1,0 +1,26 @@
+/** The fixed cost of handling a record, expressed in bytes copied. */
+const recordCostBytes = 384;
+
+/** Divides a long job into slices by the work done, so that short jobs never yield. */
+export class Pacer {
+  readonly #yieldTurn: () => Promise<void>;
+  readonly #sliceBytes: number;
+  #spentBytes = 0;
+
+  /** @param sliceBytes 1 MiB takes a few milliseconds */
+  constructor(yieldTurn: () => Promise<void>, sliceBytes = 1_048_576) {
+    this.#sliceBytes = sliceBytes;
+    this.#yieldTurn = yieldTurn;
+  }
+
+  /** @returns whether the caller should `pause` now */
+  spend(records: number, sizeBytes = 0): boolean {
+    this.#spentBytes += records * recordCostBytes + sizeBytes;
+    return this.#spentBytes >= this.#sliceBytes;
+  }
+
+  pause(): Promise<void> {
+    this.#spentBytes = 0;
+    return this.#yieldTurn();
+  }
+}

@@ -1,0 +1,49 @@
+import type { TableStore } from '../tables/table-store.ts';
+import { RecordStore } from './record-store.ts';
+import { UserRosters } from './user-rosters.ts';
+
+interface Generation {
+  readonly records: RecordStore;
+  readonly rosters: UserRosters;
+}
+
+/** The sessions that are served, and those that a restore is staging. Switching takes constant time. */
+export class Contents {
+  readonly live: Generation;
+  readonly staged: Generation;
+  readonly #store: TableStore;
+
+  constructor(store: TableStore) {
+    const { sessions, rosters, stagedSessions, stagedRosters } = store.tables;
+    this.#store = store;
+    this.live = { records: new RecordStore(sessions), rosters: new UserRosters(rosters) };
+    this.staged = { records: new RecordStore(stagedSessions), rosters: new UserRosters(stagedRosters) };
+  }
+
+  promoteStaged(): void {
+    const store = this.#store;
+    store.replace('sessions', store.tables.stagedSessions);
+    store.replace('rosters', store.tables.stagedRosters);
+    this.clearStaged();
+  }
+
+  clearStaged(): void {
+    this.#store.replace('stagedSessions');
+    this.#store.replace('stagedRosters');
+    this.#rebind();
+  }
+
+  clearLive(): void {
+    this.#store.replace('sessions');
+    this.#store.replace('rosters');
+    this.#rebind();
+  }
+
+  #rebind(): void {
+    const { tables } = this.#store;
+    this.live.records.table = tables.sessions;
+    this.live.rosters.table = tables.rosters;
+    this.staged.records.table = tables.stagedSessions;
+    this.staged.rosters.table = tables.stagedRosters;
+  }
+}

@@ -1,0 +1,42 @@
+/** How the session table indexes its rows. */
+import { type HashBytes, hashIdAt } from '../hash.ts';
+import { never } from '../memory/expiry-bounds.ts';
+import type { TableFormat } from '../tables/table-parts.ts';
+import { headAt, headFlags, labelsAt } from './record-codec.ts';
+import { recordHeadAt } from './stored-record.ts';
+
+export function sessionFormat(shards: number, hashBytes: HashBytes): TableFormat {
+  return {
+    partitions: shards,
+    expiryOf,
+    labelsOf,
+    overflow: {
+      sizeOf: overflowBytesOf,
+      belongsTo: ({ view, valueAt }, data) =>
+        hashBytes(data, 0) >>> 0 === view.getUint32(valueAt + recordHeadAt + headAt.dataHash),
+    },
+  };
+}
+
+export function hasFlag(view: DataView, valueAt: number, flag: number): boolean {
+  return (view.getUint8(valueAt + recordHeadAt + headAt.flags) & flag) !== 0;
+}
+
+export function expiryOf(view: DataView, valueAt: number): number {
+  return hasFlag(view, valueAt, headFlags.expires) ? view.getFloat64(valueAt + recordHeadAt + headAt.expiresAt) : never;
+}
+
+function overflowBytesOf(view: DataView, valueAt: number): number {
+  return hasFlag(view, valueAt, headFlags.apart) ? view.getUint32(valueAt + recordHeadAt + headAt.sizeBytes) : 0;
+}
+
+function labelsOf(view: DataView, valueAt: number, add: (labelHash: number) => void): void {
+  const head = valueAt + recordHeadAt;
+  let at = head + labelsAt + view.getUint16(head + headAt.userBytes);
+  if (hasFlag(view, valueAt, headFlags.user)) add(hashIdAt(view, head + labelsAt, at));
+  for (let left = view.getUint8(head + headAt.tags); left > 0; left -= 1) {
+    const end = at + 1 + view.getUint8(at);
+    add(hashIdAt(view, at + 1, end));
+    at = end;
+  }
+}

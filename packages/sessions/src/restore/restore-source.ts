@@ -1,0 +1,74 @@
+/** The client's side of a restore: converts a snapshot to restore chunks. */
+import { hiddenIdByte, utf8Copy, viewOf } from '../bytes.ts';
+import { collectionIdOf, renumbered } from '../collections/record-ids.ts';
+import type { HashBytes } from '../hash.ts';
+import { headAt, headBytesOf, headFlags, isApart, writeHead } from '../records/record-codec.ts';
+import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
+import { countSessions, itemIdAt, sessionBatches } from '../snapshots/snapshot-sessions.ts';
+import type { SessionRecord } from '../types.ts';
+import { encodeRestoreChunk, restoreItemBytes } from './restore-chunk.ts';
+
+/** Collection IDs are renumbered in ranges of this size, which keeps the mapping small. */
+const rangeSize = 256;
+
+export interface RestoreChunk {
+  readonly chunk: Uint8Array;
+  readonly sessions: number;
+}
+
+/**
+ * The snapshot is verified only once the iteration has ended, so do not commit before that.
+ * @param chunkBytes only a chunk with a single record can be larger
+ * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
+ */
+export async function* restoreChunks(
+  snapshot: AsyncIterable<Uint8Array>,
+  hashBytes: HashBytes,
+  chunkBytes: number,
+): AsyncGenerator<RestoreChunk> {
+  const ranges = new Map<number, number>();
+  let group: Uint8Array[] = [];
+  let bytes = 0;
+  const chunkOfGroup = (): RestoreChunk => ({ chunk: encodeRestoreChunk(group), sessions: countSessions(group) });
+  for await (const items of sessionBatches(snapshot, hashBytes)) {
+    for (const original of items) {
+      const item = isOfCollection(original) ? withSmallCollectionId(original, ranges, hashBytes) : original;
+      if (group.length > 0 && bytes + restoreItemBytes(item) > chunkBytes) {
+        yield chunkOfGroup();
+        group = [];
+        bytes = 0;
+      }
+      group.push(item);
+      bytes += restoreItemBytes(item);
+    }
+  }
+  if (group.length > 0) yield chunkOfGroup();
+}
+
+function isOfCollection(item: Uint8Array): boolean {
+  const idBytes = ((item[0] ?? 0) << 8) | (item[1] ?? 0);
+  const flags = item[itemIdAt + idBytes + headAt.flags] ?? 0;
+  return item[itemIdAt] === hiddenIdByte || (flags & headFlags.collection) !== 0;
+}
+
+/** A backup's collection IDs are sparse, and must fit into the range that the cluster reserves for a restore. */
+function withSmallCollectionId(item: Uint8Array, ranges: Map<number, number>, hashBytes: HashBytes): Uint8Array {
+  const record = decodeSessionItem(item, 1, hashBytes);
+  const from = Math.floor(collectionIdOf(record) / rangeSize);
+  const to = ranges.get(from) ?? ranges.size;
+  ranges.set(from, to);
+  return encodeItem(renumbered(record, (to - from) * rangeSize, 1, hashBytes));
+}
+
+function encodeItem(record: SessionRecord): Uint8Array {
+  const id = utf8Copy(record.id);
+  const headBytes = headBytesOf(record);
+  const bytes = new Uint8Array(itemIdAt + id.length + headBytes + record.sizeBytes);
+  const view = viewOf(bytes);
+  view.setUint16(0, id.length);
+  view.setUint32(2, headBytes + (isApart(record) ? 0 : record.sizeBytes));
+  bytes.set(id, itemIdAt);
+  writeHead(record, { bytes, view }, itemIdAt + id.length);
+  bytes.set(record.data, bytes.length - record.sizeBytes);
+  return bytes;
+}

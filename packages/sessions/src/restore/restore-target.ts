@@ -1,0 +1,104 @@
+import { isHiddenId } from '../bytes.ts';
+import { HiddenRecords } from '../collections/hidden-records.ts';
+import { Reclaimer } from '../collections/reclaimer.ts';
+import { renumbered } from '../collections/record-ids.ts';
+import { allChanged } from '../commands/field-revisions.ts';
+import type { HashBytes } from '../hash.ts';
+import type { RecordStore } from '../records/record-store.ts';
+import { isLive } from '../records/session-record.ts';
+import type { UserRosters } from '../records/user-rosters.ts';
+import type { SessionRecord } from '../types.ts';
+import type { GenerationCounters, RestoreState } from './restore-state.ts';
+import { latestExpirySince, type Tombstones } from './tombstones.ts';
+
+interface RestoreTargetPorts {
+  readonly restore: RestoreState;
+  readonly totals: GenerationCounters;
+  readonly records: RecordStore;
+  readonly rosters: UserRosters;
+  readonly tombstones: Tombstones;
+  readonly hashBytes: HashBytes;
+  readonly version: number;
+  readonly timeMs: number;
+}
+
+/** `skipped` means that the session has expired or already exists. */
+type Verdict = 'restored' | 'skipped' | 'deleted';
+
+/** The live or staged generation that receives a backup's records. Changes cause no events or tombstones. */
+export class RestoreTarget {
+  readonly #ports: RestoreTargetPorts;
+  readonly reclaimer: Reclaimer;
+
+  constructor(ports: RestoreTargetPorts) {
+    this.#ports = ports;
+    this.reclaimer = new Reclaimer(new HiddenRecords(ports.totals, ports.records, ports.hashBytes));
+  }
+
+  /** Restores or skips a decoded record, and takes ownership of it. Pages may come before or after their head. */
+  add(decoded: SessionRecord): void {
+    const { restore, totals, records, hashBytes } = this.#ports;
+    const isHidden = isHiddenId(decoded.id);
+    const offset = isHidden || decoded.collectionBytes > 0 ? restore.collections?.firstId : undefined;
+    const record = offset === undefined ? decoded : renumbered(decoded, offset, totals.counters.shards, hashBytes);
+    if (isHidden) {
+      this.reclaimer.adopt(record);
+      return;
+    }
+    const before = records.get(record.id, record.idHash);
+    const verdict = this.#judge(record, before);
+    if (verdict !== 'restored') {
+      this.skip(record, verdict);
+      return;
+    }
+    if (before !== undefined) this.#freePages(before);
+    const { revision } = restore;
+    this.replace(before, Object.assign(record, { createdRevision: revision, revision }, allChanged(revision)));
+    restore.restored += 1;
+  }
+
+  /** Accounts for a session of the backup that is left out. */
+  skip(record: SessionRecord, verdict: Exclude<Verdict, 'restored'>): void {
+    const { restore } = this.#ports;
+    restore.skipped += 1;
+    if (verdict === 'deleted') restore.skippedDeleted += 1;
+    this.#freePages(record);
+  }
+
+  replace(before: SessionRecord | undefined, after: SessionRecord | undefined): void {
+    const { totals, records, rosters } = this.#ports;
+    const record = after ?? before;
+    if (record === undefined) return;
+    rosters.move(record.id, before?.user ?? null, after?.user ?? null);
+    if (before !== undefined) totals.counters.remove(before);
+    if (after === undefined) records.remove(record);
+    else {
+      totals.counters.add(after);
+      records.put(after, before);
+    }
+  }
+
+  staysDeleted(session: Pick<SessionRecord, 'id' | 'idHash'>): boolean {
+    const { restore, tombstones, timeMs } = this.#ports;
+    return restore.deletedAfter !== null && (tombstones.get(session, timeMs)?.revision ?? 0) > restore.deletedAfter;
+  }
+
+  #judge(record: SessionRecord, before: SessionRecord | undefined): Verdict {
+    const { restore, version, timeMs } = this.#ports;
+    if (!isLive(record, timeMs)) return 'skipped';
+    if (this.staysDeleted(record)) return 'deleted';
+    if (before === undefined) return 'restored';
+    if (restore.mode === 'merge' && isLive(before, timeMs)) return 'skipped';
+    // It expired early and has not been swept yet.
+    const hasEnded = restore.deletedAfter !== null && before.revision > restore.deletedAfter;
+    if (hasEnded && version >= latestExpirySince) return 'deleted';
+    // A copy of a live session belongs to the live generation, which frees its pages.
+    return restore.generation === null ? 'restored' : 'skipped';
+  }
+
+  /** Only queues a job. Jobs run after the restore, when all pages are present. */
+  #freePages(record: SessionRecord): void {
+    this.reclaimer.replaced(record, undefined);
+    this.reclaimer.settle();
+  }
+}

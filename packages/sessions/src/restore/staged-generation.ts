@@ -1,0 +1,98 @@
+import { isHiddenId } from '../bytes.ts';
+import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
+import type { HashBytes } from '../hash.ts';
+import { hashId } from '../hash.ts';
+import type { MachineState } from '../machine-state.ts';
+import type { Contents } from '../records/contents.ts';
+import { plain } from '../records/session-record.ts';
+import type { SessionRecord } from '../types.ts';
+import type { GenerationCounters, RestoreState } from './restore-state.ts';
+import { RestoreTarget } from './restore-target.ts';
+import type { Tombstones } from './tombstones.ts';
+
+interface StagedGenerationPorts {
+  readonly state: MachineState;
+  readonly contents: Contents;
+  readonly tombstones: Tombstones;
+  readonly hashBytes: HashBytes;
+}
+
+const noData = new Uint8Array(0);
+
+/**
+ * The contents that a non-blocking restore builds beside the live ones. After every log entry they are what a commit
+ * should produce, so the commit only has to swap them in.
+ */
+export class StagedGeneration {
+  readonly #ports: StagedGenerationPorts;
+  readonly #restore: RestoreState;
+  readonly #totals: GenerationCounters;
+  readonly #target: RestoreTarget;
+
+  private constructor(ports: StagedGenerationPorts, restore: RestoreState, totals: GenerationCounters) {
+    const { state, contents, tombstones, hashBytes } = ports;
+    const { version, logTimeMs: timeMs } = state;
+    const { records, rosters } = contents.staged;
+    this.#ports = ports;
+    this.#restore = restore;
+    this.#totals = totals;
+    this.#target = new RestoreTarget({ restore, totals, records, rosters, tombstones, hashBytes, version, timeMs });
+  }
+
+  /** Valid during the current entry. Undefined unless a non-blocking restore is in progress. */
+  static of(ports: StagedGenerationPorts): StagedGeneration | undefined {
+    const { restore } = ports.state;
+    return restore?.generation ? new StagedGeneration(ports, restore, restore.generation) : undefined;
+  }
+
+  add(records: readonly SessionRecord[]): void {
+    for (const record of records) this.#target.add(record);
+  }
+
+  /** Carries over the live changes that outlast the commit: all of them in a merge, and otherwise only deletions. */
+  follow(changedIds: Iterable<string>): void {
+    const { live } = this.#ports.contents;
+    for (const id of changedIds) {
+      const idHash = hashId(id);
+      if (this.#restore.mode === 'replace') {
+        if (this.#target.staysDeleted({ id, idHash })) this.#supersede(id, idHash, undefined);
+      } else if (!isHiddenId(id) || (isPageId(id) && this.#isOfNewCollection({ id, data: noData }))) {
+        this.#supersede(id, idHash, live.records.get(id, idHash));
+      }
+    }
+  }
+
+  /** Makes this the live generation. */
+  promote(): void {
+    const { state, contents } = this.#ports;
+    if (this.#restore.mode === 'merge') this.#adoptLiveJobs();
+    contents.promoteStaged();
+    state.counters = this.#totals.counters;
+    state.collections = { ...this.#totals.collections, nextId: state.collections.nextId };
+    this.#restore.generation = null;
+  }
+
+  #supersede(id: string, idHash: number, current: SessionRecord | undefined): void {
+    const staged = this.#ports.contents.staged.records.get(id, idHash);
+    if (staged?.revision === this.#restore.revision) {
+      this.#restore.restored -= 1;
+      this.#target.skip(staged, current === undefined ? 'deleted' : 'skipped');
+    }
+    this.#target.replace(staged, current && plain(current));
+  }
+
+  /** Each generation numbers its own cleanup jobs, so `follow` cannot copy them. */
+  #adoptLiveJobs(): void {
+    const { state, contents } = this.#ports;
+    for (let number = state.collections.firstJob; number < state.collections.nextJob; number++) {
+      const id = jobId(number);
+      const job = contents.live.records.get(id, hashId(id));
+      if (job !== undefined && this.#isOfNewCollection(job)) this.#target.reclaimer.adopt(job);
+    }
+  }
+
+  /** The cluster was empty when the merge began, so older collections are garbage. */
+  #isOfNewCollection(record: Pick<SessionRecord, 'id' | 'data'>): boolean {
+    return collectionIdOf(record) >= (this.#restore.collections?.firstId ?? 0);
+  }
+}

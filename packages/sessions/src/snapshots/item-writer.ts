@@ -1,0 +1,46 @@
+import type { HashBytes } from '../hash.ts';
+import { ByteBuffer } from '../memory/byte-buffer.ts';
+import { chunkBytesMax, itemHeadBytes } from './snapshot-items.ts';
+
+/** Encodes snapshot items directly into a buffer, and cuts it into chunks. */
+export class ItemWriter {
+  /** Of all payloads so far. */
+  hash = 0;
+  readonly #buffer = new ByteBuffer();
+  readonly #hashBytes: HashBytes;
+  #start = 0;
+
+  constructor(hashBytes: HashBytes) {
+    this.#hashBytes = hashBytes;
+  }
+
+  /** The caller appends the payload to the result, then calls `end`. */
+  begin(kind: number): ByteBuffer {
+    this.#start = this.#buffer.extend(itemHeadBytes);
+    this.#buffer.bytes[this.#start] = kind;
+    return this.#buffer;
+  }
+
+  end(): void {
+    const { bytes, view, length } = this.#buffer;
+    const payload = bytes.subarray(this.#start + itemHeadBytes, length);
+    view.setUint32(this.#start + 1, payload.length);
+    this.hash = this.#hashBytes(payload, this.hash) >>> 0;
+  }
+
+  add(kind: number, payload: Uint8Array): void {
+    this.begin(kind).append(payload);
+    this.end();
+  }
+
+  /** Removes the full chunks, and at the end of the stream also the rest. */
+  takeChunks(isEnd = false): Uint8Array[] {
+    const { contents } = this.#buffer;
+    const end = isEnd ? contents.length : contents.length - (contents.length % chunkBytesMax);
+    const chunks: Uint8Array[] = [];
+    for (let at = 0; at < end; at += chunkBytesMax) chunks.push(contents.slice(at, at + chunkBytesMax));
+    contents.copyWithin(0, end);
+    this.#buffer.length -= end;
+    return chunks;
+  }
+}

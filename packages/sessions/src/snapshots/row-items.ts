@@ -1,0 +1,233 @@
+/** Converts between table rows and snapshot items without decoding them. */
+import { limits, RequestError, textAt } from '@holdfast/protocol';
+import { Row } from '../blocks/row.ts';
+import { hiddenIdByte } from '../bytes.ts';
+import { foldNumber, type HashBytes, hashIdAt, mix } from '../hash.ts';
+import { ByteBuffer, copyBytes } from '../memory/byte-buffer.ts';
+import { headAt, headFlags, isApart, labelsAt, recordFormat } from '../records/record-codec.ts';
+import { recordHeadAt, writePreface } from '../records/stored-record.ts';
+import { idLengthBytes, rosterAt } from '../records/user-rosters.ts';
+import { tombstoneBytes } from '../restore/tombstones.ts';
+import { pointToEntry } from '../tables/change-cursor.ts';
+import type { Table } from '../tables/table.ts';
+import { damagedSnapshot } from './snapshot-items.ts';
+
+/** MessagePack headers: the short form and its limit, then the forms with 8, 16 and 32 bits. */
+interface Header {
+  readonly short: number;
+  readonly shortMax: number;
+  readonly long: readonly [number | undefined, number, number];
+}
+const integer: Header = { short: 0, shortMax: 127, long: [0xcc, 0xcd, 0xce] };
+const array: Header = { short: 0x90, shortMax: 15, long: [undefined, 0xdc, 0xdd] };
+const text: Header = { short: 0xa0, shortMax: 31, long: [0xd9, 0xda, 0xdb] };
+
+/** u16 ID length, u32 value length, ID, value, and the data if the value does not contain it. */
+export function writeSessionItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row, overflow?: Uint8Array): void {
+  out.uint16(valueAt - keyAt);
+  out.uint32(end - valueAt - recordHeadAt);
+  out.append(bytes, keyAt, valueAt);
+  out.append(bytes, valueAt + recordHeadAt, end);
+  if (overflow !== undefined) out.append(overflow);
+}
+
+/** u16 user length, user, and `[untracked, [ID, ...]]` in MessagePack. */
+export function writeRosterItem(out: ByteBuffer, { bytes, view, keyAt, valueAt, end }: Row): void {
+  out.uint16(valueAt - keyAt);
+  out.append(bytes, keyAt, valueAt);
+  writeHeader(out, array, 2);
+  writeHeader(out, integer, view.getUint32(valueAt + rosterAt.untracked));
+  writeHeader(out, array, view.getUint16(valueAt + rosterAt.count));
+  for (let at = valueAt + rosterAt.ids; at < end; ) {
+    const from = at + idLengthBytes;
+    at = from + view.getUint16(at);
+    writeHeader(out, text, at - from);
+    out.append(bytes, from, at);
+  }
+}
+
+/** The value, then the ID. */
+export function writeTombstoneItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row): void {
+  out.append(bytes, valueAt, end);
+  out.append(bytes, keyAt, valueAt);
+}
+
+function writeHeader(out: ByteBuffer, { short, shortMax, long }: Header, value: number): void {
+  if (value <= shortMax) out.uint8(short + value);
+  else if (value <= 0xff && long[0] !== undefined) out.uint16((long[0] << 8) | value);
+  else if (value <= 0xffff) {
+    out.uint8(long[1]);
+    out.uint16(value);
+  } else {
+    out.uint8(long[2]);
+    out.uint32(value);
+  }
+}
+
+/**
+ * Validates items and inserts them into tables. A returned row is valid until the next call.
+ * Its methods throw {@link RequestError} CORRUPT or UPGRADE_REQUIRED.
+ */
+export class ItemLoader {
+  readonly #hashBytes: HashBytes;
+  readonly #row = new Row();
+  readonly #roster = new ByteBuffer();
+  /** The whole buffer behind the item, which many items share. */
+  #bytes: Uint8Array = new Uint8Array(0);
+  #view: DataView = new DataView(this.#bytes.buffer);
+  #at = 0;
+  #end = 0;
+  #what = '';
+
+  constructor(hashBytes: HashBytes) {
+    this.#hashBytes = hashBytes;
+  }
+
+  session(table: Table, item: Uint8Array): Row {
+    const view = this.#begin(item, 'a session');
+    const idBytes = view.getUint16(this.#take(2));
+    const valueBytes = view.getUint32(this.#take(4));
+    const id = this.#at;
+    const isHidden = idBytes > 1 && this.#bytes[id] === hiddenIdByte;
+    if (isHidden) this.#take(1);
+    this.#text(isHidden ? idBytes - 1 : idBytes);
+    const head = this.#take(labelsAt);
+    if (view.getUint8(head) !== recordFormat) {
+      throw new RequestError({
+        code: 'UPGRADE_REQUIRED',
+        problem: `a session is stored in format ${view.getUint8(head)}`,
+      });
+    }
+    const flags = view.getUint8(head + headAt.flags);
+    const hashes = { labelsHash: this.#hashLabels(head), fieldsHash: this.#hashFields(head) };
+    if ((flags & headFlags.collection) !== 0) this.#take(4);
+    const sizeBytes = view.getUint32(head + headAt.sizeBytes);
+    const data = this.#take(sizeBytes);
+    const apart = (flags & headFlags.apart) !== 0;
+    if (
+      this.#at !== this.#end ||
+      apart !== isApart({ sizeBytes }) ||
+      head + valueBytes !== (apart ? data : this.#end)
+    ) {
+      throw this.#damaged('does not have its declared size');
+    }
+    if (this.#hashBytes(this.#bytes.subarray(data, this.#end), 0) >>> 0 !== view.getUint32(head + headAt.dataHash)) {
+      throw this.#damaged('does not match its checksum');
+    }
+    const row = this.#make(table, id, idBytes, recordHeadAt + this.#end - head);
+    writePreface(row, row.valueAt, hashes, data - head);
+    copyBytes(this.#bytes, head, this.#end, row.bytes, row.valueAt + recordHeadAt);
+    return this.#insert(table, row);
+  }
+
+  roster(table: Table, item: Uint8Array): Row {
+    const userBytes = this.#begin(item, 'a per-user index').getUint16(this.#take(2));
+    const user = this.#text(userBytes);
+    const roster = this.#roster;
+    roster.length = 0;
+    if (this.#header(array) !== 2) throw this.#damaged('is malformed');
+    roster.uint32(this.#header(integer));
+    const count = this.#header(array);
+    roster.uint16(count);
+    for (let left = count; left > 0; left -= 1) {
+      const idBytes = this.#header(text);
+      if (idBytes > limits.idBytesMax) throw this.#damaged('is malformed');
+      roster.uint16(idBytes);
+      roster.append(this.#bytes, this.#text(idBytes), this.#at);
+    }
+    if (this.#at !== this.#end || count > limits.sessionsPerUserMax) throw this.#damaged('is malformed');
+    const row = this.#make(table, user, userBytes, roster.length);
+    copyBytes(roster.bytes, 0, roster.length, row.bytes, row.valueAt);
+    return this.#insert(table, row);
+  }
+
+  tombstone(table: Table, item: Uint8Array): void {
+    this.#begin(item, 'a tombstone');
+    const value = this.#take(tombstoneBytes);
+    const idBytes = item.length - tombstoneBytes;
+    if (idBytes === 0 || idBytes > limits.idBytesMax) throw this.#damaged('is malformed');
+    const row = this.#make(table, this.#text(idBytes), idBytes, tombstoneBytes);
+    copyBytes(this.#bytes, value, value + tombstoneBytes, row.bytes, row.valueAt);
+    this.#insert(table, row);
+  }
+
+  #begin({ buffer, byteOffset, length }: Uint8Array, what: string): DataView {
+    if (buffer !== this.#bytes.buffer) {
+      this.#bytes = new Uint8Array(buffer);
+      this.#view = new DataView(buffer);
+    }
+    this.#at = byteOffset;
+    this.#end = byteOffset + length;
+    this.#what = what;
+    return this.#view;
+  }
+
+  /** @returns the offset of the consumed bytes */
+  #take(length: number): number {
+    if (this.#at + length > this.#end) throw this.#damaged('is too short');
+    this.#at += length;
+    return this.#at - length;
+  }
+
+  #text(length: number): number {
+    const bytes = this.#bytes;
+    const from = this.#take(length);
+    let bits = 0;
+    for (let i = from; i < from + length; i += 1) bits |= bytes[i] as number;
+    if (bits >= 0x80 && textAt(bytes, from, from + length) === undefined)
+      throw this.#damaged('has a name that is not text');
+    return from;
+  }
+
+  #header({ short, shortMax, long }: Header): number {
+    const view = this.#view;
+    const first = view.getUint8(this.#take(1));
+    if (first >= short && first <= short + shortMax) return first - short;
+    if (first === long[0]) return view.getUint8(this.#take(1));
+    if (first === long[1]) return view.getUint16(this.#take(2));
+    if (first === long[2]) return view.getUint32(this.#take(4));
+    throw this.#damaged('is malformed');
+  }
+
+  /** Equals `hashLabels`. */
+  #hashLabels(head: number): number {
+    const view = this.#view;
+    const hasUser = (view.getUint8(head + headAt.flags) & headFlags.user) !== 0;
+    const tags = view.getUint8(head + headAt.tags);
+    const userHash = this.#hashText(view.getUint16(head + headAt.userBytes), 2);
+    if (!hasUser && tags === 0) return 0;
+    let hash = hasUser ? userHash : 1;
+    for (let left = tags; left > 0; left -= 1) hash = this.#hashText(view.getUint8(this.#take(1)), hash);
+    return hash;
+  }
+
+  /** Equals `hashFields`. */
+  #hashFields(head: number): number {
+    const view = this.#view;
+    let hash = 0;
+    for (let left = view.getUint16(head + headAt.fields); left > 0; left -= 1) {
+      hash = this.#hashText(view.getUint16(this.#take(2)), hash);
+      hash = mix(hash, foldNumber(view.getFloat64(this.#take(8))));
+    }
+    return hash >>> 0;
+  }
+
+  #hashText(length: number, seed: number): number {
+    return hashIdAt(this.#view, this.#text(length), this.#at, seed);
+  }
+
+  #make(table: Table, key: number, keyBytes: number, valueBytes: number): Row {
+    const hash = hashIdAt(this.#view, key, key + keyBytes);
+    if (table.find(hash, this.#bytes, this.#view, key, key + keyBytes) !== 0) throw this.#damaged('occurs twice');
+    return pointToEntry(this.#row, table, table.make(hash, this.#bytes, keyBytes, valueBytes, key));
+  }
+
+  #insert(table: Table, row: Row): Row {
+    table.insert(row.place, 0);
+    return row;
+  }
+
+  #damaged(problem: string): RequestError {
+    return damagedSnapshot(`${this.#what} ${problem}`);
+  }
+}

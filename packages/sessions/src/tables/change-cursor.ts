@@ -1,0 +1,66 @@
+import { type Cursor, Row } from '../blocks/row.ts';
+import type { Entries } from '../memory/entries.ts';
+import type { Place } from '../memory/heap.ts';
+import { sortByKey, sortLengthMax } from '../memory/key-order.ts';
+import type { Pacer } from '../pacer.ts';
+import type { TableParts } from './table-parts.ts';
+
+/** Points `row` to an entry. */
+export function pointToEntry(row: Row, { changes: { entries }, format }: TableParts, place: Place): Row {
+  const { bytes, view } = entries.slabOf(place);
+  row.bytes = bytes;
+  row.view = view;
+  row.valueAt = entries.valueAt(place);
+  row.keyAt = row.valueAt - entries.keyBytesOf(place);
+  row.end = row.valueAt + entries.valueBytesOf(place);
+  row.hash = entries.hashOf(place);
+  row.partition = row.hash % format.partitions;
+  row.place = place;
+  return row;
+}
+
+class ChangeCursor implements Cursor {
+  readonly #table: TableParts;
+  readonly #places: Uint32Array;
+  readonly #row = new Row();
+  #next = 0;
+
+  constructor(table: TableParts, places: Uint32Array) {
+    this.#table = table;
+    this.#places = places;
+  }
+
+  next(): Row | undefined {
+    if (this.#next === this.#places.length) return undefined;
+    return pointToEntry(this.#row, this.#table, this.#places[this.#next++] as number);
+  }
+}
+
+/** Sorts the frozen changes of one partition in pieces of bounded size, and returns a cursor for each piece. */
+export async function changeCursors(
+  table: TableParts,
+  lists: readonly Uint32Array[],
+  pacer: Pacer,
+  isWanted: (entries: Entries, place: Place) => boolean = () => true,
+): Promise<Cursor[]> {
+  const { entries } = table.changes;
+  const cursors: Cursor[] = [];
+  for (const list of lists) {
+    for (let from = 0; from < list.length; ) {
+      const piece: Place[] = [];
+      let keyBytes = 0;
+      const first = from;
+      for (; from < list.length && from - first < sortLengthMax && keyBytes < 64 * sortLengthMax; from += 1) {
+        const place = list[from] as number;
+        if (place === 0 || !isWanted(entries, place)) continue;
+        piece.push(place);
+        keyBytes += entries.keyBytesOf(place);
+      }
+      const places = new Uint32Array(piece);
+      sortByKey(entries, places);
+      cursors.push(new ChangeCursor(table, places));
+      if (pacer.spend((from - first) / 4, keyBytes)) await pacer.pause();
+    }
+  }
+  return cursors;
+}

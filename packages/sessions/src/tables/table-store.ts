@@ -1,0 +1,180 @@
+import type { Engine, EngineWrite } from '@holdfast/storage';
+import { BlockIo, type BlockOptions } from '../blocks/block-io.ts';
+import { type EncodedState, Manifest, type Root } from '../blocks/manifest.ts';
+import type { RunSet } from '../blocks/run-set.ts';
+import type { HashBytes } from '../hash.ts';
+import { encodeState, type MachineState } from '../machine-state.ts';
+import { Pacer } from '../pacer.ts';
+import { sessionFormat } from '../records/session-format.ts';
+import { tombstoneFormat } from '../restore/tombstones.ts';
+import { keyOf, Table } from './table.ts';
+import type { TableFormat } from './table-parts.ts';
+import { TableView } from './table-view.ts';
+import { writeChanges } from './write-changes.ts';
+
+const defaultMemoryBytes = 256 * 1_048_576;
+const stagedRosterBytesMax = 128 * 1_048_576;
+/** Bytes that compaction may move for each byte that a checkpoint wrote. */
+const compactionFactor = 2;
+
+/** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
+const tableNames = ['sessions', 'rosters', 'stagedSessions', 'stagedRosters', 'tombstones', 'system'] as const;
+type TableName = (typeof tableNames)[number];
+type Tables = Record<TableName, Table>;
+
+export interface TableStoreOptions {
+  readonly hashBytes: HashBytes;
+  readonly memoryBytes?: number;
+  readonly blocks?: Partial<BlockOptions>;
+  readonly yieldTurn?: () => Promise<void>;
+}
+
+/** The last checkpoint, frozen until it is closed. */
+export interface CheckpointView {
+  readonly state: Uint8Array;
+  readonly tables: Readonly<Record<TableName, TableView>>;
+  readonly close: () => void;
+}
+
+/** All tables of a machine. `checkpoint`, `compact` and `openCheckpoint` must not overlap. */
+export class TableStore {
+  readonly io: BlockIo;
+  readonly tables: Tables;
+  readonly pacer: Pacer;
+  readonly #manifest: Manifest;
+  readonly #specs: Readonly<Record<TableName, readonly [format: TableFormat, memoryBytes: number]>>;
+  #committed: { readonly state: EncodedState; readonly tables: Tables } | undefined;
+  /** By table: bytes written by checkpoints since the last compaction step. */
+  readonly #writtenBytes = byName(() => 0);
+
+  constructor(engine: Engine, shards: number, options: TableStoreOptions) {
+    const { memoryBytes = defaultMemoryBytes, yieldTurn = () => Promise.resolve() } = options;
+    this.io = new BlockIo(engine, options.blocks);
+    this.pacer = new Pacer(yieldTurn, this.io.options.batchBytes);
+    this.#manifest = new Manifest(this.io);
+    const sessions = sessionFormat(shards, options.hashBytes);
+    const plain = { partitions: 1 };
+    this.#specs = {
+      sessions: [sessions, memoryBytes],
+      rosters: [plain, memoryBytes / 16],
+      stagedSessions: [sessions, 0],
+      // A restore visits users in random order.
+      stagedRosters: [plain, Math.min(memoryBytes / 4, stagedRosterBytesMax)],
+      tombstones: [tombstoneFormat, 0],
+      system: [plain, 0],
+    };
+    this.tables = byName((name) => new Table(this.io, ...this.#specs[name]));
+  }
+
+  /** Memory held by changes since the last checkpoint. */
+  get dirtyBytes(): number {
+    let sizeBytes = 0;
+    for (const name of tableNames) sizeBytes += this.tables[name].changes.sizeBytes;
+    return sizeBytes;
+  }
+
+  /** Whether the tables differ from the last checkpoint, or there is none. */
+  get hasChanges(): boolean {
+    return this.dirtyBytes > 0 || tableNames.some((name) => this.tables[name] !== this.#committed?.tables[name]);
+  }
+
+  /** The most that the next `compact` writes. 0 if there is nothing to compact. */
+  compactionBytes(isIdle: boolean): number {
+    return this.#compactions(isIdle).reduce((sum, { budgetBytes }) => sum + budgetBytes, 0);
+  }
+
+  /** Whether blocks that were kept for a view can be deleted now. */
+  get hasGarbage(): boolean {
+    return this.#manifest.hasGarbage;
+  }
+
+  /** Frees and evicts entries. Nobody may hold a place or a value across this call. */
+  tidy(): void {
+    for (const name of tableNames) this.tables[name].entries.tidy();
+  }
+
+  /** Replaces a table in constant time. Open views and a running checkpoint keep the old one. */
+  replace(name: TableName, by = new Table(this.io, ...this.#specs[name])): void {
+    this.tables[name].freezeViews();
+    this.tables[name] = by;
+    by.entries.memoryBytes = this.#specs[name][1];
+  }
+
+  async load(root: Root): Promise<void> {
+    await this.#manifest.load(root, runSetsOf(this.tables), this.pacer);
+    this.#committed = { state: root.state, tables: { ...this.tables } };
+  }
+
+  /**
+   * Writes the state and the tables as they are at the call. They may change while it runs.
+   * @param systemWrites changes to the system table, which must not be changed in any other way meanwhile
+   */
+  async checkpoint(machine: MachineState, systemWrites: readonly Iterable<EngineWrite>[] = []): Promise<void> {
+    const { pacer } = this;
+    const { logTimeMs } = machine;
+    const state = { version: machine.version, bytes: encodeState(machine) };
+    const tables = { ...this.tables };
+    const freeze = ({ changes }: Table) => (changes.sizeBytes > 0 ? changes.begin() : undefined);
+    const frozen = byName((name) => (name === 'system' ? undefined : freeze(tables[name])));
+    for (const writes of systemWrites) {
+      for (const write of writes) {
+        const value = write.type === 'put' ? write.value : undefined;
+        tables.system.set(keyOf(write.key), value);
+        if (pacer.spend(4, value?.length)) await pacer.pause();
+      }
+    }
+    frozen.system = freeze(tables.system);
+    for (const name of tableNames) {
+      const [table, changes] = [tables[name], frozen[name]];
+      if (changes !== undefined) this.#writtenBytes[name] += await writeChanges(table, changes, pacer);
+      if (table.format.discardsExpired) await table.stored.removeExpired(logTimeMs, pacer);
+    }
+    await this.#manifest.commit(state, runSetsOf(tables));
+    this.#committed = { state, tables };
+  }
+
+  /** Writes the changes without committing them, for a bulk load that does not fit into memory. */
+  async spill(): Promise<void> {
+    for (const table of Object.values(this.tables)) await writeChanges(table, table.changes.begin(), this.pacer);
+    await this.io.drain();
+  }
+
+  /** One step of compaction, in proportion to what checkpoints wrote since the previous step. */
+  async compact(isIdle: boolean, isInterrupted: () => boolean): Promise<void> {
+    const compactions = isInterrupted() ? [] : this.#compactions(isIdle);
+    for (const name of tableNames) this.#writtenBytes[name] = 0;
+    if (this.#committed === undefined || (compactions.length === 0 && !this.hasGarbage)) return;
+    for (const { compactor, budgetBytes } of compactions) {
+      await compactor.step(budgetBytes, { isIdle, isInterrupted, pacer: this.pacer });
+    }
+    await this.#manifest.commit(this.#committed.state, runSetsOf(this.#committed.tables));
+  }
+
+  openCheckpoint(): CheckpointView | undefined {
+    const committed = this.#committed;
+    if (committed === undefined) return undefined;
+    const tables = byName((name) => new TableView(committed.tables[name]));
+    const close = () => {
+      for (const name of tableNames) tables[name].close();
+    };
+    return { state: committed.state.bytes, tables, close };
+  }
+
+  #compactions(isIdle: boolean) {
+    return tableNames.flatMap((name) => {
+      const budgetBytes = compactionFactor * Math.max(this.#writtenBytes[name], this.io.options.segmentBytes);
+      const compactors = this.#committed?.tables[name].compactors ?? [];
+      return compactors
+        .filter((compactor) => compactor.hasWork(isIdle))
+        .map((compactor) => ({ compactor, budgetBytes: Math.min(budgetBytes, compactor.liveBytes + 1) }));
+    });
+  }
+}
+
+function byName<Value>(make: (name: TableName) => Value): Record<TableName, Value> {
+  return Object.fromEntries(tableNames.map((name) => [name, make(name)])) as Record<TableName, Value>;
+}
+
+function runSetsOf(tables: Tables): RunSet[] {
+  return tableNames.flatMap((name) => [tables[name].stored, tables[name].overflow]);
+}

@@ -1,0 +1,163 @@
+import { MergeCursor } from '../blocks/merge-cursor.ts';
+import { noKey, Row } from '../blocks/row.ts';
+import { findInRuns, RunCursor, type RunView } from '../blocks/run-cursor.ts';
+import { unpin } from '../blocks/run-set.ts';
+import { compareBytes, viewOf } from '../bytes.ts';
+import { murmur3 } from '../hash.ts';
+import { invariant } from '../invariant.ts';
+import type { ChangesView } from '../memory/changes.ts';
+import { type Entries, marks } from '../memory/entries.ts';
+import type { Place } from '../memory/heap.ts';
+import type { Pacer } from '../pacer.ts';
+import { changeCursors, pointToEntry } from './change-cursor.ts';
+import { checkedOverflow, overflowBytesOf, type TableParts } from './table-parts.ts';
+
+export interface ScanPosition {
+  readonly partition: number;
+  readonly key: Uint8Array;
+}
+
+interface ScanRange {
+  /** Default: all partitions. */
+  readonly partition?: number | undefined;
+  /** The keys wanted in each partition. `to` is exclusive. */
+  readonly from?: Uint8Array;
+  readonly to?: Uint8Array;
+  /** Skips everything up to and including this position. */
+  readonly after?: ScanPosition | undefined;
+  /** Allows the scan to skip rows without this label. */
+  readonly labelHash?: number | undefined;
+  /** The most results in one slice. */
+  readonly sliceLength?: number;
+}
+
+interface Frozen {
+  readonly changes: ChangesView | undefined;
+  readonly stored: readonly RunView[];
+  readonly overflow: readonly RunView[];
+}
+
+/**
+ * A point-in-time view of a table. Lookups read the table itself until it is about to change, so a short-lived view
+ * costs nothing. A row from `get` is valid until the caller yields, and the bytes of a scanned row until `close`.
+ */
+export class TableView {
+  readonly #table: TableParts;
+  readonly #unfrozen: Set<TableView> | undefined;
+  #frozen: Frozen | undefined;
+  /** The hashes of frozen changes, collected by the first lookup in their list. */
+  readonly #hashes = new Map<Uint32Array, Uint32Array>();
+  #isClosed = false;
+
+  /** @param unfrozen the views that the table freezes before it changes. Without it, only stored rows are visible. */
+  constructor(table: TableParts, unfrozen?: Set<TableView>) {
+    this.#table = table;
+    this.#unfrozen = unfrozen;
+    if (unfrozen === undefined) this.freeze();
+    else unfrozen.add(this);
+  }
+
+  freeze(): Frozen {
+    invariant(!this.#isClosed, 'a closed view is not read');
+    const { changes, stored, overflow } = this.#table;
+    this.#unfrozen?.delete(this);
+    this.#frozen ??= { changes: this.#unfrozen && changes.open(), stored: stored.pin(), overflow: overflow.pin() };
+    return this.#frozen;
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#unfrozen?.delete(this);
+    if (this.#frozen === undefined) return;
+    const { changes, stored, overflow } = this.#frozen;
+    if (changes !== undefined) this.#table.changes.entries.closeView(changes.view);
+    unpin([...stored, ...overflow]);
+  }
+
+  get(key: Uint8Array): Row | undefined {
+    const table = this.#table;
+    const hash = murmur3(key, key.length, 0);
+    const partition = hash % table.format.partitions;
+    const place = this.#findEntry(partition, hash, key);
+    if (place !== 0) {
+      return table.changes.entries.hasMark(place, marks.gone) ? undefined : pointToEntry(new Row(), table, place);
+    }
+    if (this.#frozen === undefined) return table.stored.find(hash, key, 0, key.length);
+    return findInRuns(this.#frozen.stored, partition, hash, key);
+  }
+
+  /** The rest of a row's value, or undefined if the row has all of it. */
+  overflowOf(row: Row): Uint8Array | undefined {
+    const table = this.#table;
+    if (row.place !== 0 || overflowBytesOf(table.format, row) === 0) return undefined;
+    const found =
+      this.#frozen === undefined
+        ? table.overflow.find(row.hash, row.bytes, row.keyAt, row.valueAt)
+        : findInRuns(this.#frozen.overflow, row.partition, row.hash, row.key);
+    return checkedOverflow(table, row, found);
+  }
+
+  /** Visits rows in order and yields the defined results. It also yields before every pause, even with no results. */
+  async *scan<Result>(
+    range: ScanRange,
+    pacer: Pacer,
+    visit: (row: Row) => Result | undefined,
+  ): AsyncGenerator<Result[]> {
+    const table = this.#table;
+    const { changes, stored } = this.freeze();
+    const { to, after, sliceLength = Number.POSITIVE_INFINITY } = range;
+    const runs = stored.map((run) => new RunCursor(run, pacer, range.labelHash));
+    const last = range.partition ?? table.format.partitions - 1;
+    let results: Result[] = [];
+    for (let partition = Math.max(range.partition ?? 0, after?.partition ?? 0); partition <= last; partition += 1) {
+      const from = startOf(range, partition);
+      const isInRange = (entries: Entries, place: Place) =>
+        entries.compareKey(place, from) >= 0 && (to === undefined || entries.compareKey(place, to) < 0);
+      const lists = changes?.lists[partition];
+      const changed = lists === undefined ? [] : await changeCursors(table, lists, pacer, isInRange);
+      const cursor = new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from))]);
+      for (let isDone = false; !isDone; ) {
+        const row = cursor.next();
+        if (row === undefined || (to !== undefined && row.compareKey(to) >= 0)) isDone = true;
+        else if (row.place === 0 || !table.changes.entries.hasMark(row.place, marks.gone)) {
+          const result = visit(row);
+          if (result !== undefined) results.push(result);
+        }
+        const mustPause = row === undefined ? pacer.spend(runs.length) : pacer.spend(1, row.valueAt - row.keyAt);
+        if (!mustPause && results.length < sliceLength) continue;
+        yield results;
+        results = [];
+        if (mustPause) await pacer.pause();
+        // Its blocks may be gone, which must not be mistaken for damage.
+        if (this.#isClosed) throw new Error('the view was released during a scan');
+      }
+    }
+    yield results;
+  }
+
+  #findEntry(partition: number, hash: number, key: Uint8Array): Place {
+    const { entries } = this.#table.changes;
+    const current = entries.find(hash, viewOf(key), key.length);
+    if (this.#frozen === undefined) return current;
+    const { changes } = this.#frozen;
+    if (changes === undefined) return 0;
+    if (current !== 0 && entries.isSeenBy(changes.view, current)) return current;
+    for (const list of changes.lists[partition] ?? []) {
+      const hashes = this.#hashes.get(list) ?? list.map((place) => place && entries.hashOf(place));
+      this.#hashes.set(list, hashes);
+      for (let i = hashes.indexOf(hash); i >= 0; i = hashes.indexOf(hash, i + 1)) {
+        const place = list[i] as number;
+        if (place !== 0 && entries.compareKey(place, key) === 0) return place;
+      }
+    }
+    return 0;
+  }
+}
+
+function startOf({ from = noKey, after }: ScanRange, partition: number): Uint8Array {
+  if (after?.partition !== partition || compareBytes(after.key, from) < 0) return from;
+  const successor = new Uint8Array(after.key.length + 1);
+  successor.set(after.key);
+  return successor;
+}

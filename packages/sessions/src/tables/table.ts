@@ -1,0 +1,158 @@
+import type { BlockIo } from '../blocks/block-io.ts';
+import { Compactor } from '../blocks/compactor.ts';
+import { noKey } from '../blocks/row.ts';
+import { RunSet } from '../blocks/run-set.ts';
+import { viewOf } from '../bytes.ts';
+import { hashIdAt } from '../hash.ts';
+import { copyBytes } from '../memory/byte-buffer.ts';
+import { Changes } from '../memory/changes.ts';
+import { type Entries, marks } from '../memory/entries.ts';
+import type { Place } from '../memory/heap.ts';
+import { checkedOverflow, overflowBytesOf, type TableFormat, type TableParts } from './table-parts.ts';
+import { TableView } from './table-view.ts';
+
+/** The first `length` bytes are the key. */
+export interface Key {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  readonly length: number;
+}
+
+export function keyOf(bytes: Uint8Array): Key {
+  return { bytes, view: viewOf(bytes), length: bytes.length };
+}
+
+const storageMarks = marks.stored | marks.storedOverflow | marks.sameOverflow;
+
+/**
+ * A map from bytes to bytes: a write-back cache in slabs over sorted runs in the engine. Reads and writes are
+ * synchronous. Places and values are valid until the next `tidy`.
+ */
+export class Table implements TableParts {
+  readonly format: TableFormat;
+  readonly changes: Changes;
+  readonly entries: Entries;
+  readonly stored: RunSet;
+  readonly overflow: RunSet;
+  readonly compactors: readonly Compactor[];
+  readonly #unfrozen = new Set<TableView>();
+
+  constructor(io: BlockIo, format: TableFormat, memoryBytes: number) {
+    this.format = format;
+    this.changes = new Changes(memoryBytes, format.partitions);
+    this.entries = this.changes.entries;
+    this.stored = new RunSet(io, format);
+    this.overflow = new RunSet(io, { partitions: format.partitions });
+    this.compactors = [new Compactor(this.stored), new Compactor(this.overflow)];
+  }
+
+  get(key: Key, hash = hashIdAt(key.view, 0, key.length)): Uint8Array | undefined {
+    const place = this.find(hash, key.bytes, key.view, 0, key.length);
+    return place === 0 ? undefined : this.entries.valueOf(place);
+  }
+
+  /** @param value undefined deletes the key */
+  set(key: Key, value: Uint8Array | undefined, hash = hashIdAt(key.view, 0, key.length)): void {
+    const { entries } = this;
+    const place = this.make(hash, key.bytes, key.length, value?.length ?? 0);
+    if (value === undefined) entries.mark(place, marks.gone);
+    else entries.slabOf(place).bytes.set(value, entries.valueAt(place));
+    this.insert(place, entries.find(hash, key.view, key.length));
+  }
+
+  /** The entry of a key, loaded if necessary. 0 if the key does not exist. */
+  find(hash: number, bytes: Uint8Array, view: DataView, from: number, to: number): Place {
+    const { entries } = this;
+    const place = entries.find(hash, view, to - from, from);
+    if (place === 0) return this.#load(hash, bytes, from, to);
+    if (entries.hasMark(place, marks.gone)) return 0;
+    entries.mark(place, marks.used);
+    return place;
+  }
+
+  /** Allocates an entry for `insert`. Views are frozen first, because they see every entry that is older than they are. */
+  make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Place {
+    this.freezeViews();
+    return this.entries.make(hash, key, keyBytes, valueBytes, keyFrom);
+  }
+
+  /**
+   * Publishes an entry from `make`, once its value is written.
+   * @param old the cached entry with the same key, or 0
+   * @param hasSameOverflow the overflow of the value is that of `old`
+   */
+  insert(place: Place, old: Place, hasSameOverflow = false): void {
+    if (old === 0) {
+      this.entries.add(place);
+      this.changes.add(place);
+    } else {
+      this.entries.mark(place, this.#marksAfter(old) & (hasSameOverflow ? storageMarks : ~marks.sameOverflow));
+      this.changes.replace(old, place);
+    }
+    this.#noteExpiry(place);
+  }
+
+  /**
+   * Returns an entry with the same value, truncated or extended to `valueBytes`, that the caller may modify. It is a
+   * copy only if necessary. The expiry and the overflow must stay the same.
+   */
+  edit(place: Place, valueBytes = this.entries.valueBytesOf(place)): Place {
+    const { entries, changes } = this;
+    this.freezeViews();
+    const isFresh = changes.isFresh(place);
+    const isShared = entries.isSeen(place) || (!isFresh && entries.hasMark(place, marks.changed));
+    if (isShared || !entries.resize(place, valueBytes)) {
+      const copy = entries.make(entries.hashOf(place), entries.keyOf(place), entries.keyBytesOf(place), valueBytes);
+      entries.slabOf(copy).bytes.set(entries.valueOf(place).subarray(0, valueBytes), entries.valueAt(copy));
+      this.insert(copy, place, true);
+      return copy;
+    }
+    if (!isFresh) {
+      entries.mark(place, storageMarks, false);
+      entries.mark(place, this.#marksAfter(place));
+      changes.add(place);
+      this.#noteExpiry(place);
+    }
+    return place;
+  }
+
+  /** The caller must close the view. */
+  openView(): TableView {
+    return new TableView(this, this.#unfrozen);
+  }
+
+  /** Must precede every change to the contents. */
+  freezeViews(): void {
+    if (this.#unfrozen.size > 0) for (const view of this.#unfrozen) view.freeze();
+  }
+
+  /** What the runs will hold for this key when the successor of `old` is written. */
+  #marksAfter(old: Place): number {
+    const { entries } = this;
+    if (this.changes.isFresh(old)) return entries.marksOf(old) & storageMarks;
+    if (entries.hasMark(old, marks.gone)) return 0;
+    const overflowBytes = this.format.overflow?.sizeOf(entries.slabOf(old).view, entries.valueAt(old)) ?? 0;
+    return overflowBytes > 0 ? storageMarks : marks.stored;
+  }
+
+  #noteExpiry(place: Place): void {
+    const { entries, format } = this;
+    if (format.expiryOf === undefined || entries.hasMark(place, marks.gone)) return;
+    this.changes.noteExpiry(place, format.expiryOf(entries.slabOf(place).view, entries.valueAt(place)));
+  }
+
+  #load(hash: number, key: Uint8Array, from: number, to: number): Place {
+    const row = this.stored.find(hash, key, from, to);
+    if (row === undefined) return 0;
+    const { entries } = this;
+    const hasOverflow = overflowBytesOf(this.format, row) > 0;
+    const rest = hasOverflow ? checkedOverflow(this, row, this.overflow.find(hash, key, from, to)) : noKey;
+    const inlineBytes = row.end - row.valueAt;
+    const place = entries.make(hash, key, to - from, inlineBytes + rest.length, from);
+    const { bytes } = entries.slabOf(place);
+    copyBytes(row.bytes, row.valueAt, row.end, bytes, entries.valueAt(place));
+    if (hasOverflow) bytes.set(rest, entries.valueAt(place) + inlineBytes);
+    entries.add(place);
+    return place;
+  }
+}

@@ -1,0 +1,52 @@
+import { MergeCursor } from '../blocks/merge-cursor.ts';
+import { Row } from '../blocks/row.ts';
+import { RunWriter } from '../blocks/run-writer.ts';
+import type { ChangesView } from '../memory/changes.ts';
+import { marks } from '../memory/entries.ts';
+import { PlaceList } from '../memory/place-list.ts';
+import type { Pacer } from '../pacer.ts';
+import { changeCursors, pointToEntry } from './change-cursor.ts';
+import { overflowBytesOf, type TableParts } from './table-parts.ts';
+
+/**
+ * Writes a frozen generation of changes as a run, and removes the rows that they replace. Readers never see the
+ * intermediate states, because the changed entries hide those rows until the end.
+ * @returns the bytes written
+ */
+export async function writeChanges(table: TableParts, frozen: ChangesView, pacer: Pacer): Promise<number> {
+  const { format, changes, stored, overflow } = table;
+  const { entries } = changes;
+  const writer = new RunWriter(stored, pacer);
+  const overflowing = new PlaceList();
+  for (const lists of frozen.lists) {
+    if (lists === undefined) continue;
+    const cursor = new MergeCursor(await changeCursors(table, lists, pacer));
+    for (let row = cursor.next(); row !== undefined; row = cursor.next()) {
+      const { place } = row;
+      const isDeleted = entries.hasMark(place, marks.gone);
+      const overflowBytes = isDeleted ? 0 : overflowBytesOf(format, row);
+      // An expired row may have been discarded after the entry was marked.
+      stored.removeKey(row, entries.hasMark(place, marks.stored) && format.discardsExpired !== true, pacer);
+      if (!entries.hasMark(place, marks.sameOverflow)) {
+        overflow.removeKey(row, entries.hasMark(place, marks.storedOverflow), pacer);
+        if (overflowBytes > 0) overflowing.push(place);
+      }
+      if (isDeleted ? pacer.spend(1) : writer.add(row, row.valueAt, row.end - overflowBytes)) await writer.catchUp();
+    }
+  }
+  await writer.endSegment();
+  const overflowBytes = await writeOverflow(table, overflowing, pacer);
+  await changes.end(frozen, pacer);
+  return writer.writtenBytes + overflowBytes;
+}
+
+async function writeOverflow(table: TableParts, places: PlaceList, pacer: Pacer): Promise<number> {
+  const writer = new RunWriter(table.overflow, pacer);
+  const row = new Row();
+  for (let i = 0; i < places.length; i += 1) {
+    pointToEntry(row, table, places.at(i));
+    if (writer.add(row, row.end - overflowBytesOf(table.format, row))) await writer.catchUp();
+  }
+  await writer.endSegment();
+  return writer.writtenBytes;
+}

@@ -1,0 +1,46 @@
+import type { Answers } from '@holdfast/protocol';
+import { restoreChunks } from '@holdfast/sessions';
+import { checksum } from '@holdfast/storage';
+import type { RunningNode } from '../process/node.ts';
+import type { Client } from '../workload/client.ts';
+import type { World } from '../world/world.ts';
+import { Violation } from './violation.ts';
+
+const RETRY_MS = 100;
+
+/** Deletes every collection through `node`, after which no page may remain. */
+export async function checkForOrphanPages(
+  { scheduler, counts }: World,
+  client: Client,
+  node: RunningNode,
+): Promise<void> {
+  const pages = await countPages(node);
+  if (pages === 0) return;
+  const { replica } = node;
+  const retry = () => scheduler.sleep(RETRY_MS);
+  for (; ; await retry()) {
+    const answer = await client.ask({ type: 'list', filter: {}, limit: 1_000, cursor: null });
+    if (answer === undefined) continue;
+    const ids = (answer as Answers['list']).items
+      .map(({ id }) => id)
+      .filter((id) => replica.machine.get(id)?.collectionBytes);
+    if (ids.length === 0) break;
+    await client.submit({ type: 'delete', ids });
+  }
+  // Expired collections are not listed.
+  while ((await client.ask({ type: 'cleanup' })) === undefined) await retry();
+  while (replica.machine.hasGarbage) await retry();
+  const orphans = await countPages(node);
+  if (orphans > 0) throw new Violation('no orphan pages', `${orphans} pages remain after all collections were deleted`);
+  counts.pagesFreed += pages;
+}
+
+/** Counts the records in a snapshot that are not sessions. */
+async function countPages({ replica }: RunningNode): Promise<number> {
+  const { chunks, release } = await replica.machine.snapshotChunks();
+  let pages = 0;
+  // With this chunk size, each record is a chunk of its own.
+  for await (const { sessions } of restoreChunks(chunks, checksum, 1)) pages += 1 - sessions;
+  await release();
+  return pages;
+}

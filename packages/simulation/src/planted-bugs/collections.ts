@@ -1,0 +1,95 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+const options = { workload: 'collections', nodes: 1, seconds: 10, faults: [] } as const;
+/** The product audits pages whenever it reads a snapshot, and may notice first. */
+const audit = ['a node stops only for its disk', 'checkpoints are intact'];
+const wrongMembers = ['collections match the model'];
+const orphans = ['no orphan pages', ...audit];
+
+/** Bugs in paged hashes, sets, lists and sorted sets. */
+export const collectionBugs: readonly PlantedBug[] = [
+  {
+    name: 'page split puts the halves in the wrong order',
+    source: 'B+tree: the new page follows the old one',
+    breaks: 'a list changes its order when it grows',
+    patches: [
+      {
+        file: 'packages/sessions/src/collections/tree.ts',
+        find: 'page.insertChild(at + childBytes, pager.add(right));',
+        replace: "page.insertChild(pager.head.kind === 'list' ? at : at + childBytes, pager.add(right));",
+      },
+    ],
+    options,
+    foundBy: wrongMembers,
+  },
+  {
+    name: 'page merge leaks a page',
+    source: 'B+tree: a merge frees the right page',
+    breaks: 'the emptied page stays stored forever',
+    patches: [
+      {
+        file: 'packages/sessions/src/collections/tree.ts',
+        find: 'pager.free(parent.pageAt(nextAt));',
+        replace: '',
+      },
+    ],
+    options,
+    foundBy: orphans,
+  },
+  {
+    name: 'overflow page outlives its member',
+    source: 'SQLite: deleting a cell frees its overflow chain',
+    breaks: 'a long member stays stored after its removal',
+    patches: [
+      {
+        file: 'packages/sessions/src/collections/tree.ts',
+        find: 'this.#pager.freeOverflow(overflow);',
+        replace: 'void overflow;',
+      },
+    ],
+    options,
+    foundBy: orphans,
+  },
+  {
+    name: 'deleted collection is not reclaimed',
+    source: 'Redis lazy freeing',
+    breaks: 'the pages of a deleted, expired or overwritten key stay stored',
+    patches: [
+      {
+        file: 'packages/sessions/src/collections/reclaimer.ts',
+        find: 'if (balance < 0)',
+        replace: 'if (balance < -1)',
+      },
+    ],
+    options,
+    foundBy: orphans,
+  },
+  {
+    name: 'rename frees the pages that it moved',
+    source: 'use after free',
+    breaks: 'the old name of a collection counts as deleted, so its pages are reclaimed',
+    patches: [
+      {
+        file: 'packages/sessions/src/collections/reclaimer.ts',
+        find: 'if (balance < 0)',
+        replace: 'if (balance <= 0)',
+      },
+    ],
+    options,
+    foundBy: [...wrongMembers, ...audit],
+  },
+  {
+    name: 'sorted set trusts a stale index entry',
+    source: 'a secondary index that is cleaned up lazily',
+    breaks: 'a member is still found by name after its range was removed',
+    patches: [
+      {
+        file: 'packages/sessions/src/collections/paged-collection.ts',
+        find: 'if (!isEqual || this.#isStale(leaf.scoreAt(at), name))',
+        replace: 'if (!isEqual)',
+      },
+    ],
+    options,
+    foundBy: wrongMembers,
+  },
+];

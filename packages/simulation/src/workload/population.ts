@@ -1,0 +1,153 @@
+import {
+  type Answers,
+  type Command,
+  collectionEffect,
+  decodeValue,
+  encodeMemberChanges,
+  encodeValue,
+  machineVersionMax,
+  type StateQuery,
+  storeCommand,
+  type TxnOperation,
+} from '@holdfast/protocol';
+import { Violation } from '../invariants/violation.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import type { Client } from './client.ts';
+
+const PREFIX = 'population/';
+const SESSIONS = 48;
+const USERS = ['ann', 'bob', 'eve'];
+const RETRY_MS = 200;
+
+export type Sessions = Map<string, { readonly user: string; readonly value: unknown }>;
+
+/** The outcome of a write cannot be determined, so the model no longer applies. */
+class OutcomeLost extends Error {}
+
+/**
+ * Enough sessions to fill many blocks. One client changes them, and retries each write until it is answered, so a map
+ * predicts every read exactly.
+ */
+export class Population {
+  sessions: Sessions = new Map();
+  /** Sessions that were deleted since this set was last cleared. */
+  readonly deleted = new Set<string>();
+  readonly #world: World;
+  readonly #client: Client;
+  readonly #random: Random;
+  #values = 0;
+  #isStopped = false;
+  #isModelValid = true;
+
+  constructor(world: World, client: Client) {
+    this.#world = world;
+    this.#client = client;
+    this.#random = world.random.clients.stream('population');
+  }
+
+  /** Repeats `step` until `stop` is called. */
+  async run(step: () => Promise<void>): Promise<void> {
+    try {
+      while (!this.#isStopped) await step();
+    } catch (error) {
+      if (!(error instanceof OutcomeLost)) throw error;
+      this.#isModelValid = false;
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Pauses, then makes a random change or checks a listing. */
+  async step(pauseMsMax: number): Promise<void> {
+    const { scheduler, profile } = this.#world;
+    const random = this.#random;
+    await scheduler.sleep(random.between(0, pauseMsMax));
+    const dice = random.next();
+    if (dice < 0.15) await this.verify(random.chance(0.5) ? random.pick(USERS) : undefined);
+    else if (dice < 0.25 && profile.firstVersion === machineVersionMax) await this.#storeList();
+    else await this.#change();
+  }
+
+  async audit(): Promise<void> {
+    if (this.#isModelValid && this.#values > 0) for (const user of [undefined, ...USERS]) await this.verify(user);
+  }
+
+  /** Lists all sessions, or those of one user. They must equal one of the `allowed` states. */
+  async verify(user?: string, allowed: readonly Sessions[] = [this.sessions]): Promise<void> {
+    const filter = user === undefined ? { prefix: PREFIX } : { user };
+    const { items } = await this.query({ type: 'list', filter, limit: 1_000, cursor: null, withData: true });
+    const found = items.map(({ id, data }) => JSON.stringify([id, data && decodeValue(data)]));
+    const problems = allowed.map((sessions) => {
+      const expected = [...sessions]
+        .filter(([, session]) => user === undefined || session.user === user)
+        .map(([id, { value }]) => JSON.stringify([id, value]));
+      const missing = expected.filter((line) => !found.includes(line));
+      if (missing.length === 0 && expected.length === found.length) return undefined;
+      return `missing: ${missing}; unexpected: ${found.filter((line) => !expected.includes(line))}`;
+    });
+    if (!problems.includes(undefined))
+      throw new Violation('sessions match the model', `${JSON.stringify(filter)}: ${problems.join('\n')}`);
+  }
+
+  async write(command: Command): Promise<void> {
+    const outcome = await this.#client.submitUntilAnswered(command, () => this.#waitToRetry());
+    if (outcome.ok) return;
+    // A jump of log time expires client identities and unfinished restores.
+    if (this.#world.isTimeInDoubt) throw new OutcomeLost();
+    throw new Violation('valid writes succeed', `${command.type}: ${JSON.stringify(outcome.failure)}`);
+  }
+
+  async query<Q extends StateQuery>(query: Q): Promise<Answers[Q['type']]> {
+    for (;;) {
+      const answer = await this.#client.ask(query);
+      if (answer !== undefined) return answer as Answers[Q['type']];
+      await this.#waitToRetry();
+    }
+  }
+
+  async #waitToRetry(): Promise<void> {
+    // Clients stop before healing only if the cluster has lost data with its quorum.
+    if (this.#isStopped && !this.#world.hasHealed) throw new OutcomeLost();
+    await this.#world.scheduler.sleep(RETRY_MS);
+  }
+
+  async #change(): Promise<void> {
+    const random = this.#random;
+    const count = this.sessions.size === 0 ? SESSIONS / 2 : 1 + random.below(8);
+    const ids = new Set(Array.from({ length: count }, () => this.#pickId()));
+    const thenDo = [...ids].map((id): TxnOperation => {
+      if (random.chance(0.3) && this.sessions.delete(id)) {
+        this.deleted.add(id);
+        return { type: 'delete', ids: [id] };
+      }
+      const [user, value] = [random.pick(USERS), this.#newValue()];
+      this.sessions.set(id, { user, value });
+      return storeCommand(id, encodeValue(value), { user });
+    });
+    await this.write({ type: 'txn', guards: [], thenDo, elseDo: [] });
+  }
+
+  /** Gives checkpoints and restores a collection of several pages, also in runs without Redis clients. */
+  async #storeList(): Promise<void> {
+    const [id, user] = [this.#pickId(), this.#random.pick(USERS)];
+    const value = Array.from({ length: 8 }, () => this.#newValue());
+    this.sessions.set(id, { user, value });
+    const changes = encodeMemberChanges(
+      value.map((item, rank) => ({ type: 'insert', rank, value: encodeValue(item) })),
+    );
+    const effect = collectionEffect(storeCommand(id, changes, { user }), 'list', null, this.#world.profile.pageBytes);
+    await this.write({ type: 'effects', revision: null, operations: [effect], causes: [], output: new Uint8Array(0) });
+  }
+
+  #pickId(): string {
+    return `${PREFIX}${this.#random.below(SESSIONS)}`;
+  }
+
+  #newValue(): string {
+    this.#values += 1;
+    return String(this.#values).padEnd(this.#random.below(40), '.');
+  }
+}

@@ -1,0 +1,106 @@
+import { type Answers, machineVersionMax } from '@holdfast/protocol';
+import { restoreChunks } from '@holdfast/sessions';
+import { checksum } from '@holdfast/storage';
+import type { Machine } from '../process/machine.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import type { Population, Sessions } from './population.ts';
+import { ask } from './request.ts';
+
+const CHUNK_BYTES = 1_024;
+const PAUSE_MS_MAX = 600;
+const TIMEOUT_MS = 2_000;
+
+interface Backup {
+  readonly revision: number;
+  readonly chunks: readonly Uint8Array[];
+  readonly sessions: Sessions;
+}
+
+/** Backs up the population, and restores it while it keeps changing. */
+export class Restores {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #population: Population;
+  readonly #random: Random;
+  #count = 0;
+
+  constructor(world: World, machines: readonly Machine[], population: Population) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#population = population;
+    this.#random = world.random.clients.stream('restores');
+  }
+
+  async step(): Promise<void> {
+    const population = this.#population;
+    await population.step(PAUSE_MS_MAX);
+    const running = this.#machines.filter(({ node }) => node !== undefined);
+    if (running.length === 0) return;
+    const backup = await this.#backUp(this.#random.pick(running));
+    if (backup === undefined) return;
+    population.deleted.clear();
+    await population.step(PAUSE_MS_MAX);
+    const mayEmpty = this.#world.profile.firstVersion === machineVersionMax && population.sessions.size > 0;
+    if (mayEmpty && this.#random.chance(0.25)) {
+      await population.write({ type: 'delete', ids: [...population.sessions.keys()] });
+      population.sessions.clear();
+      population.deleted.clear();
+      await this.#restore(backup, 'merge', null);
+    } else await this.#restore(backup, this.#random.pick(['replace', 'replace', 'merge'] as const), backup.revision);
+    await population.audit();
+  }
+
+  async #restore({ chunks, sessions }: Backup, mode: 'replace' | 'merge', deletedAfter: number | null): Promise<void> {
+    const population = this.#population;
+    const restoreId = `restore-${this.#count++}`;
+    await population.write({ type: 'restore-begin', restoreId, mode, deletedAfter });
+    for (const [number, chunk] of chunks.entries()) {
+      await population.write({ type: 'restore-chunk', restoreId, number, chunk });
+      await population.step(PAUSE_MS_MAX);
+    }
+    if (this.#random.chance(0.1)) {
+      await population.write({ type: 'restore-drop', restoreId });
+      return;
+    }
+    const before = population.sessions;
+    const restored = [...sessions].filter(([id]) => !population.deleted.has(id));
+    population.sessions = new Map(mode === 'replace' ? restored : [...restored, ...before]);
+    await Promise.all([
+      population.write({ type: 'restore-commit', restoreId, chunks: chunks.length }),
+      this.#world.scheduler
+        .sleep(this.#random.between(0, 6))
+        .then(() => population.verify(undefined, [before, population.sessions])),
+    ]);
+    this.#world.counts[
+      deletedAfter === null ? 'emptyRestores' : mode === 'merge' ? 'mergingRestores' : 'replacingRestores'
+    ] += 1;
+  }
+
+  /** Undefined if a fault interrupts it. */
+  async #backUp(machine: Machine): Promise<Backup | undefined> {
+    const begun = await ask(machine, { query: { type: 'backup-begin', since: null } }, TIMEOUT_MS);
+    if (!begun.ok) return undefined;
+    const { backupId, revision } = begun.answer as Answers['backup-begin'];
+    const snapshot: Uint8Array[] = [];
+    for (;;) {
+      const read = await ask(
+        machine,
+        { query: { type: 'backup-read', backupId, number: snapshot.length } },
+        TIMEOUT_MS,
+      );
+      if (!read.ok) return undefined;
+      const { chunk } = read.answer as Answers['backup-read'];
+      if (chunk === null) break;
+      snapshot.push(Uint8Array.from(chunk));
+    }
+    await ask(machine, { query: { type: 'backup-end', backupId } }, TIMEOUT_MS);
+    const chunks: Uint8Array[] = [];
+    for await (const { chunk } of restoreChunks(streamOf(snapshot), checksum, CHUNK_BYTES)) chunks.push(chunk);
+    return { revision, chunks, sessions: new Map(this.#population.sessions) };
+  }
+}
+
+async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* chunks;
+}

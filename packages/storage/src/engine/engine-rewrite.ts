@@ -1,0 +1,63 @@
+import type { EnginePair, EngineWrite } from './engine.ts';
+import { RESERVED_FROM } from './engine-markers.ts';
+import { type LevelDatabase, VIEWS } from './level-port.ts';
+
+const SLICE_VALUES = 96;
+const SLICE_BYTES = 393_216;
+/** Old copies are compacted away as the rewrite proceeds, so that it needs little extra space. */
+const SLICES_PER_COMPACTION = 32;
+
+interface RewritePorts {
+  readonly database: LevelDatabase;
+  /** Runs `work` between other writes. Resolves to undefined instead if the engine has been cleared. */
+  readonly exclusively: <T>(work: () => Promise<T>) => Promise<T | undefined>;
+  readonly decode: (storedKey: Uint8Array, stored: Uint8Array) => EnginePair;
+  readonly write: (batch: readonly EngineWrite[]) => Promise<void>;
+  readonly translate: (error: unknown) => Error;
+  readonly yieldTurn: () => Promise<void>;
+  readonly report: (values: number) => void;
+}
+
+/** Writes every value again, which encrypts it with the current key. */
+export async function rewriteAll(ports: RewritePorts): Promise<void> {
+  const { database, exclusively, report, yieldTurn } = ports;
+  let last: Uint8Array | undefined;
+  let compactedTo: Uint8Array = Uint8Array.of(0);
+  let values = 0;
+  for (let slices = 1; ; slices += 1) {
+    const keys = (await exclusively(() => rewriteSlice(ports, last))) ?? [];
+    const end = keys.at(-1) ?? RESERVED_FROM;
+    if (keys.length === 0 || slices % SLICES_PER_COMPACTION === 0) {
+      await exclusively(async () => database.compactRange?.(compactedTo, end, VIEWS));
+      compactedTo = end;
+    }
+    if (keys.length === 0) return;
+    last = end;
+    values += keys.length;
+    report(values);
+    await yieldTurn();
+  }
+}
+
+/** @returns the stored keys of the slice */
+async function rewriteSlice(ports: RewritePorts, after: Uint8Array | undefined): Promise<Uint8Array[]> {
+  const iterator = ports.database.iterator({
+    ...(after === undefined ? { gte: new Uint8Array(0) } : { gt: after }),
+    lt: RESERVED_FROM,
+    limit: SLICE_VALUES,
+    highWaterMarkBytes: SLICE_BYTES,
+    fillCache: false,
+    ...VIEWS,
+  });
+  const found = await iterator
+    .nextv(SLICE_VALUES)
+    .catch((error) => Promise.reject(ports.translate(error)))
+    .finally(() => iterator.close());
+  const batch = found.map(([storedKey, stored]): EngineWrite => {
+    const { key, value } = ports.decode(storedKey, stored);
+    const wasCompressed = stored.length < value.length;
+    return { type: 'put', key, value, recordBytes: wasCompressed ? value.length : 0 };
+  });
+  if (batch.length > 0) await ports.write(batch);
+  return found.map(([storedKey]) => storedKey);
+}

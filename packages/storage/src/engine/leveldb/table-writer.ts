@@ -1,0 +1,144 @@
+/**
+ * Keeps blocks, deletions of blocks and all other keys in separate table files, by flushing the memtable between them.
+ * Tables of blocks then overlap nothing, so LevelDB moves them between levels without rewriting them. The flushes also
+ * make blocks durable before the root that refers to them.
+ */
+import type { ClassicLevel } from 'classic-level';
+import { blockNumberOf, isBlockKey } from '../block-keys.ts';
+import { BEYOND_ALL_KEYS } from '../engine-markers.ts';
+import type { LevelBatch } from '../level-port.ts';
+
+/** Limits what one compaction unlinks. LevelDB does that while holding the mutex that reads need. */
+const RANGE_BLOCKS_MAX = 1_024;
+/** A compaction rewrites the live blocks in its range, so a larger gap starts a new range. */
+const RANGE_GAP_MAX = 128;
+const RECLAIM_PAUSE_MS = 50;
+
+/** The internal interface allows reuse. A public batch holds its native memory until it is garbage collected. */
+interface NativeBatch {
+  _put(key: Uint8Array, value: Uint8Array): void;
+  _del(key: Uint8Array): void;
+  _clear(): void;
+  _write(options: { readonly sync: boolean }): Promise<void>;
+}
+
+/** Inclusive. */
+interface KeyRange {
+  readonly first: Uint8Array;
+  readonly last: Uint8Array;
+}
+
+type Contents = 'blocks' | 'deletions' | 'metadata';
+
+export class TableWriter {
+  readonly #leveldb: ClassicLevel<Uint8Array, Uint8Array>;
+  /** Only one batch with blocks may be open at a time. */
+  readonly #blocks: NativeBatch;
+  readonly #others: NativeBatch;
+  readonly #deletedRanges: KeyRange[] = [];
+  #memtable: Contents | undefined;
+  /** Work is serialized, so it occupies one thread of the pool that the WAL's fsync shares. */
+  #last: Promise<void> = Promise.resolve();
+  #reclaimTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(leveldb: ClassicLevel<Uint8Array, Uint8Array>) {
+    this.#leveldb = leveldb;
+    this.#blocks = leveldb.batch() as unknown as NativeBatch;
+    this.#others = leveldb.batch() as unknown as NativeBatch;
+  }
+
+  batch(): LevelBatch {
+    const metadata: (readonly [key: Uint8Array, value?: Uint8Array])[] = [];
+    const deletions: Uint8Array[] = [];
+    let hasBlocks = false;
+    return {
+      put: (key, value) => {
+        if (isBlockKey(key)) {
+          hasBlocks = true;
+          this.#blocks._put(key, value);
+        } else metadata.push([key, value.slice()]);
+      },
+      del: (key) => (isBlockKey(key) ? deletions.push(key) : metadata.push([key])),
+      write: () =>
+        this.#enqueue(async () => {
+          if (hasBlocks) await this.#write(this.#blocks, 'blocks');
+          for (const [key, value] of metadata) {
+            if (value === undefined) this.#others._del(key);
+            else this.#others._put(key, value);
+          }
+          if (metadata.length > 0) await this.#write(this.#others, 'metadata');
+          await this.#deleteBlocks(deletions.sort(Buffer.compare));
+        }),
+    };
+  }
+
+  /** Makes all earlier writes durable. If that fails, so does the next write. */
+  flush(): Promise<void> {
+    return this.#enqueue(() => this.#flush());
+  }
+
+  compact({ first, last }: KeyRange): Promise<void> {
+    return this.#enqueue(() => this.#leveldb.compactRange(first, last));
+  }
+
+  /** Compacts a range of deleted blocks in the background. LevelDB would not: deletions are too small to trigger it. */
+  reclaim(range: KeyRange): void {
+    this.#deletedRanges.push(range);
+    if (this.#reclaimTimer === undefined) this.#reclaimNext();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#reclaimTimer);
+    await this.#last;
+  }
+
+  #reclaimNext(): void {
+    this.#reclaimTimer = undefined;
+    const range = this.#deletedRanges.shift();
+    if (range === undefined || this.#isClosed) return;
+    // LevelDB reports a failed compaction through the next write.
+    const next = () => this.#reclaimNext();
+    this.#reclaimTimer = setTimeout(() => this.compact(range).then(next, next), RECLAIM_PAUSE_MS).unref();
+  }
+
+  async #deleteBlocks(keys: readonly Uint8Array[]): Promise<void> {
+    let first: Uint8Array | undefined;
+    for (const [i, key] of keys.entries()) {
+      first ??= key;
+      this.#others._del(key);
+      const next = keys[i + 1];
+      const limit = Math.min(blockNumberOf(first) + RANGE_BLOCKS_MAX, blockNumberOf(key) + RANGE_GAP_MAX);
+      if (next !== undefined && blockNumberOf(next) < limit) continue;
+      await this.#write(this.#others, 'deletions');
+      await this.#flush();
+      this.reclaim({ first, last: key });
+      first = undefined;
+    }
+  }
+
+  async #write(batch: NativeBatch, contents: Contents): Promise<void> {
+    try {
+      if (this.#memtable !== contents) await this.#flush();
+      this.#memtable = contents;
+      // Without the sync, a power cut could keep a later batch and lose an earlier one.
+      await batch._write({ sync: contents === 'metadata' });
+    } finally {
+      batch._clear();
+    }
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#memtable !== undefined) await this.#leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
+    this.#memtable = undefined;
+  }
+
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    // Native batches do not check this.
+    if (this.#isClosed) return Promise.reject(new Error('the database is closed'));
+    const done = this.#last.then(work);
+    this.#last = done.catch(() => {});
+    return done;
+  }
+}
