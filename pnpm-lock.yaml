@@ -666,6 +666,10 @@ importers:
       '@holdfast/storage':
         specifier: workspace:*
         version: link:../storage
+    devDependencies:
+      esbuild:
+        specifier: 0.28.2
+        version: 0.28.2
 
   packages/storage:
     dependencies:

@@ -14,7 +14,7 @@ import {
 import { openCollection } from '../src/index.ts';
 import { Driven } from './harness.ts';
 
-export const none = new Uint8Array(0);
+const none = new Uint8Array(0);
 
 export async function openAtVersion3(options: Parameters<typeof Driven.open>[0] = {}): Promise<Driven> {
   const node = await Driven.open(options);

@@ -53,15 +53,6 @@ export interface DecodedSession {
   readonly data: Uint8Array | undefined;
 }
 
-/** The value of a session; its data is in it unless it is kept apart. */
-export function encodeSession(record: SessionRecord): Uint8Array {
-  const headBytes = headBytesOf(record);
-  const bytes = new Uint8Array(headBytes + (isApart(record) ? 0 : record.sizeBytes));
-  writeHead(record, { bytes, view: viewOf(bytes) }, 0);
-  if (!isApart(record)) bytes.set(record.data, headBytes);
-  return bytes;
-}
-
 /** What a session takes without its data. */
 export function headBytesOf({ user, tags, fields, collectionBytes }: SessionRecord): number {
   let total = labelsAt + (user === null ? 0 : utf8Length(user));
@@ -143,7 +134,7 @@ export function fieldsIn({ bytes, view }: ViewedBytes, start: number): readonly 
 }
 
 /** Where user and tags end. */
-export function labelsEnd({ bytes, view }: ViewedBytes, start: number): number {
+function labelsEnd({ bytes, view }: ViewedBytes, start: number): number {
   let at = start + labelsAt + view.getUint16(start + headAt.userBytes);
   for (let left = view.getUint8(start + headAt.tags); left > 0; left -= 1) at += 1 + (bytes[at] as number);
   return at;
@@ -217,7 +208,7 @@ export function decodeSession(id: string, shards: number, bytes: Uint8Array): De
  * The data that belongs to a head: what was found for it.
  * @throws {RequestError} CORRUPT when nothing was, or other data
  */
-export function dataOf({ sizeBytes, dataHash }: SessionHead, found: Uint8Array | undefined, hashBytes: HashBytes) {
+function dataOf({ sizeBytes, dataHash }: SessionHead, found: Uint8Array | undefined, hashBytes: HashBytes) {
   if (found?.length !== sizeBytes || hashBytes(found, 0) >>> 0 !== dataHash) throw damaged();
   return found;
 }

@@ -11,7 +11,7 @@ export const signsOfLoss = [
   'a node stops only for its disk',
 ];
 export const quiet = { workload: 'population', nodes: 1, seconds: 20, faults: [] } as const;
-export const restarts = { ...quiet, faults: ['kill', 'crash', 'crash-in-checkpoint'] } as const;
+const restarts = { ...quiet, faults: ['kill', 'crash', 'crash-in-checkpoint'] } as const;
 
 /** Bugs in the block store and its checkpoints. */
 export const blockBugs: readonly PlantedBug[] = [

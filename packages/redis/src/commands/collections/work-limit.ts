@@ -9,8 +9,8 @@ import type { Call } from '../call.ts';
 export type Item = Buffer | HashEntry | ScoredMember;
 
 /** What one command may read. */
-export const visitedMembersMax = 250_000;
-export const visitedBytesMax = 64 * 1_048_576;
+const visitedMembersMax = 250_000;
+const visitedBytesMax = 64 * 1_048_576;
 /** An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
 const ticksMax = 6;
 const tickMsMin = 50;
