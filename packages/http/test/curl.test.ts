@@ -36,6 +36,7 @@ describe('plain curl', () => {
     const { revision } = (await curl('PUT /v1/sessions/s1?user=ann&ttlMs=60000', '-d', '{"visits":1}')).metadata;
     assert.deepEqual((await curl('GET /v1/sessions/s1')).data, { visits: 1 });
     assert.equal((await curl('GET /v1/sessions/s1/metadata')).metadata.user, 'ann');
+    assert.deepEqual((await curl('GET /v1/sessions/s1/members')).items, [{ field: 'visits', value: 1 }]);
     const patch = ['-H', `If-Match: "${revision}"`, '-d', '{"set":{"theme":"dark"}}'];
     await curl('PATCH /v1/sessions/s1', ...patch);
     assert.equal((await curl('PATCH /v1/sessions/s1', ...patch)).error.code, 'CONFLICT');

@@ -46,9 +46,9 @@ describe('a node whose engine fails', () => {
     for (const name of await readdir(engine)) {
       if (!name.endsWith('.ldb')) continue;
       const table = await readFile(join(engine, name));
-      // The filter is before its name, and has ten bits for each key.
-      const filterEnd = table.indexOf('filter.leveldb') - 40;
-      await writeFile(join(engine, name), table.fill(0, filterEnd - 100, filterEnd));
+      // The filter precedes its name, and has at least eight bytes.
+      const filterEnd = table.indexOf('filter.leveldb') - 18;
+      await writeFile(join(engine, name), table.fill(0, filterEnd - 8, filterEnd));
     }
     const node = await start('disk');
     const found = await Promise.all(ids.map((id) => node.client().get(id)));
@@ -66,14 +66,14 @@ describe('a node whose engine fails', () => {
     // In its second life it has nothing in memory.
     const node = await start();
     const damaged = databases.at(-1) ?? assert.fail('the engine is not the one of this test');
-    // Keys of data that is kept apart from its session.
-    await damaged.clear({ gte: Uint8Array.of(0x80), lt: Uint8Array.of(0xff) });
+    // All blocks.
+    await damaged.clear({ gte: Uint8Array.of(0xff, 0xfe), lt: Uint8Array.of(0xff, 0xff) });
     const session = await node.client().get('s');
     assert.equal(session?.data, value);
     assert.notEqual(databases.at(-1), damaged);
     assert.equal(told.length, 1);
     assert.match(told[0]?.message ?? '', /the storage engine is damaged; restarting the node to rebuild it/);
-    assert.match(told[0]?.problem ?? '', /the stored bytes of a session are damaged/);
+    assert.match(told[0]?.problem ?? '', /block \d+ is missing/);
     await node.stop();
   });
 
