@@ -66,9 +66,8 @@ export const storageBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/replica/src/state/state-keeper.ts',
-        find: 'const checkpoint = (await engine.checkpoint()) ? at : await this.#writeSnapshotFile();',
-        replace:
-          'const checkpoint = (await engine.checkpoint()) || at.index > 0 ? at : await this.#writeSnapshotFile();',
+        find: 'const checkpoint = isDurable ? at : await this.#writeSnapshotFile();',
+        replace: 'const checkpoint = isDurable || at.index > 0 ? at : await this.#writeSnapshotFile();',
       },
     ],
     foundBy: ['durable stays durable', 'liveness', 'a node stops only for its disk'],

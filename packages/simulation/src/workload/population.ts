@@ -97,6 +97,9 @@ export class Population {
     if (outcome.ok) return;
     // A jump of log time expires client identities and unfinished restores.
     if (this.#world.isTimeInDoubt) throw new OutcomeLost();
+    // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
+    const { losslessRecoveries, lossyRecoveries } = this.#world.counts;
+    if (command.type.startsWith('restore-') && losslessRecoveries + lossyRecoveries > 0) throw new OutcomeLost();
     throw new Violation('valid writes succeed', `${command.type}: ${JSON.stringify(outcome.failure)}`);
   }
 
