@@ -115,6 +115,20 @@ describe('entries in memory', () => {
     for (let i = 3_900; i < 4_000; i += 1) assert.notEqual(shown.find(`id ${i}`), 0);
   });
 
+  it('stay near their budget when large values follow many small ones', () => {
+    const memoryBytes = 8_000_000;
+    const shown = new Shown(memoryBytes);
+    const load = (key: string, value: string): void => {
+      shown.put(key, value);
+      shown.entries.mark(shown.find(key), marks.changed, false);
+      shown.entries.tidy();
+      assert.ok(shown.entries.usedBytes < 2 * memoryBytes, `${shown.entries.usedBytes} bytes after ${key}`);
+    };
+    for (let i = 0; i < 20_000; i += 1) load(`small ${i}`, 'x'.repeat(400));
+    const large = 'x'.repeat(500_000);
+    for (let i = 0; i < 100; i += 1) load(`large ${i}`, large);
+  });
+
   it('give memory back when sizes have drifted', () => {
     const shown = new Shown(1e9);
     const count = 60_000;

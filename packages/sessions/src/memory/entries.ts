@@ -45,6 +45,8 @@ export interface View {
 const freedPerTurn = 2_048;
 const clockStepsPerTurn = 256;
 const stepsPerPlace = 8;
+/** A large entry may have to displace many small ones. */
+const bytesPerStep = 64;
 const movesPerTurn = 64;
 /** Memory is put in order when so much of it, and a quarter, is free in slabs that are in use. */
 const spareBytes = 32 * 1_048_576;
@@ -74,8 +76,8 @@ export class Entries {
   /** Places that only the running entry of the log may still know. */
   readonly #passing = new PlaceList();
   #clock = 0;
-  /** Places since the last turn. */
-  #made = 0;
+  /** The work that the places made since the last turn call for. */
+  #stepsOwed = 0;
   /** Of entries that were not given up. */
   #currentBytes = 0;
   /** Of a slab that is being emptied. */
@@ -98,7 +100,7 @@ export class Entries {
 
   /** Places were taken since the last `tidy`. */
   get hasNew(): boolean {
-    return this.#made > 0;
+    return this.#stepsOwed > 0;
   }
 
   /** @param key `keyBytes` of its bytes count. @returns 0 when there is none */
@@ -152,8 +154,9 @@ export class Entries {
     view.setUint32(start + at.valueBytes, valueBytes);
     view.setUint16(start + at.keyBytes, keyBytes);
     view.setUint16(start + at.marks, marks.used << 8);
-    this.#made += 1;
-    this.#currentBytes += this.sizeOf(place);
+    const sizeBytes = this.sizeOf(place);
+    this.#stepsOwed += Math.max(stepsPerPlace, Math.floor(sizeBytes / bytesPerStep));
+    this.#currentBytes += sizeBytes;
     copyBytes(key, keyFrom, keyFrom + keyBytes, bytes, start + headBytes);
     return place;
   }
@@ -320,12 +323,12 @@ export class Entries {
    */
   tidy(): void {
     if (this.#heap.usedBytes === 0) return;
-    this.#giveBack(freedPerTurn + stepsPerPlace * this.#made);
+    this.#giveBack(freedPerTurn + this.#stepsOwed);
     if (this.#isFull() && this.#currentBytes > this.#options.changedBytes()) {
-      const steps = clockStepsPerTurn + stepsPerPlace * this.#made;
+      const steps = clockStepsPerTurn + this.#stepsOwed;
       this.#clock = this.#table.walk(this.#clock, steps, (place) => this.#letGo(place));
     }
-    this.#made = 0;
+    this.#stepsOwed = 0;
     const freeBytes = this.#heap.heldBytes - this.#heap.usedBytes;
     if (this.#toMove.length === 0 && freeBytes > spareBytes && freeBytes * 4 > this.#heap.heldBytes) {
       this.#toMove = [...(this.#heap.closeSparse() ?? [])];
