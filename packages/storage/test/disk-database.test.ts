@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { appendFile, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { skip } from '../../base/test/skip.ts';
 import { isBlockKey } from '../src/engine/block-keys.ts';
 import { tablesOf } from '../src/engine/leveldb/level-manifest.ts';
 import { type Engine, type EngineWrite, Keyring, MasterKey, openEngine } from '../src/index.ts';
@@ -23,6 +24,7 @@ describe('blocks in the disk engine', () => {
   const open = () => openEngine({ backend: 'disk', directory, sealing: { keyring } });
   const storedBlocks = async () => Math.floor(Number((await engine.stats()).tableSizeBytes) / BLOCK_BYTES);
   const blockTables = async () => (await tablesOf(directory)).filter(({ first }) => isBlockKey(first));
+  const manifestPath = async () => join(directory, (await readFile(join(directory, 'CURRENT'), 'utf8')).trim());
 
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'holdfast-engine-'));
@@ -84,6 +86,30 @@ describe('blocks in the disk engine', () => {
     await assert.rejects(async () => engine.scrub?.(async () => {}), /checksum mismatch in the block/);
     assert.equal((await engine.failed).code, 'ENGINE_DAMAGED');
     assert.throws(() => engine.get(keyOf(0)), { code: 'ENGINE_DAMAGED' });
+  });
+
+  it('are scrubbed without reading the MANIFEST, which grows until the next start', async () => {
+    await flipBit();
+    engine = await open();
+    await truncate(await manifestPath());
+    await assert.rejects(async () => engine.scrub?.(async () => {}), /checksum mismatch in the block/);
+  });
+
+  it('are found in a MANIFEST that is too large to read at once', async function () {
+    if (process.platform === 'win32') skip(this, 'needs sparse files');
+    await engine.close();
+    const tables = await tablesOf(directory);
+    await truncate(await manifestPath(), 2 ** 31);
+    assert.deepEqual(await tablesOf(directory), tables);
+  });
+
+  it("do not fill the disk with LevelDB's diagnostic log", async function () {
+    if (process.platform === 'win32') skip(this, 'needs sparse files');
+    const path = join(directory, 'LOG');
+    await appendFile(path, Buffer.alloc(9 * 1_048_576, '.'));
+    await engine.checkpoint();
+    const { blocks: sectors } = await stat(path);
+    assert.ok(sectors * 512 < 1_048_576, `${sectors} sectors`);
   });
 
   it('are verified at startup after repeated crashes', async () => {

@@ -1,4 +1,4 @@
-import { appendFile, rm, stat } from 'node:fs/promises';
+import { appendFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { isBlockKey } from '../block-keys.ts';
@@ -33,6 +33,9 @@ const OPTIONS = {
  */
 const STARTS_FILE = 'STARTS';
 const UNVERIFIED_STARTS_MAX = 3;
+/** LevelDB describes every flush and compaction here, and begins a new file only at startup. */
+const DIAGNOSTICS_FILE = 'LOG';
+const DIAGNOSTICS_BYTES_MAX = 8 * 1_048_576;
 
 /** The database of the `disk` backend: LevelDB, tuned for blocks. */
 export class DiskDatabase implements LevelDatabase {
@@ -40,6 +43,7 @@ export class DiskDatabase implements LevelDatabase {
   readonly #leveldb: ClassicLevel<Uint8Array, Uint8Array>;
   readonly #reads: LevelDatabase;
   readonly #writer: TableWriter;
+  #trimmedBytes = 0;
 
   private constructor(leveldb: ClassicLevel<Uint8Array, Uint8Array>) {
     this.#leveldb = leveldb;
@@ -87,7 +91,9 @@ export class DiskDatabase implements LevelDatabase {
   async scrub(pause: () => Promise<void>): Promise<void> {
     const directory = this.#leveldb.location;
     try {
-      for (const { number } of await tablesOf(directory)) await checkTable(directory, number, pause);
+      // The MANIFEST has the same list, but also every change since startup.
+      const tables = this.#leveldb.getProperty('leveldb.sstables').matchAll(/^ (\d+):/gm);
+      for (const [, number] of tables) await checkTable(directory, Number(number), pause);
     } catch (error) {
       // Otherwise, the directory may already belong to another database.
       if (this.status === 'open') throw error;
@@ -115,8 +121,9 @@ export class DiskDatabase implements LevelDatabase {
     return this.#writer.batch();
   }
 
-  flush(): Promise<void> {
-    return this.#writer.flush();
+  async flush(): Promise<void> {
+    await this.#writer.flush();
+    await this.#trimDiagnostics().catch(() => {});
   }
 
   compactRange(first: Uint8Array, last: Uint8Array): Promise<void> {
@@ -133,6 +140,15 @@ export class DiskDatabase implements LevelDatabase {
 
   getProperty(name: string): string {
     return this.#leveldb.getProperty(name);
+  }
+
+  /** LevelDB keeps writing at its old offset, so the file becomes sparse. Windows would fill the gap with zeros. */
+  async #trimDiagnostics(): Promise<void> {
+    const path = join(this.#leveldb.location, DIAGNOSTICS_FILE);
+    const { size } = await stat(path);
+    if (process.platform === 'win32' || size - this.#trimmedBytes < DIAGNOSTICS_BYTES_MAX) return;
+    this.#trimmedBytes = size;
+    await truncate(path);
   }
 
   /** A failure only makes a later start slower. */

@@ -2,6 +2,7 @@
  * Which table files are LevelDB's, as its MANIFEST tells: others are what a process left that ended in the middle of
  * writing them. The MANIFEST is a log of changes in LevelDB's format of logs (its `log_format.md`, `version_edit.cc`).
  */
+import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { viewOf } from '../../bytes/bytes.ts';
@@ -10,6 +11,7 @@ import { FieldReader, maskedChecksum } from './level-fields.ts';
 
 const manifestName = /^MANIFEST-\d+/;
 const BLOCK_BYTES = 32_768;
+const BLOCKS_PER_READ = 8;
 /** Checksum (u32) over the rest, length (u16), kind (u8). */
 const HEADER_BYTES = 7;
 const LENGTH_AT = 4;
@@ -44,30 +46,36 @@ export interface TableFile {
 /** The live tables, as far as the MANIFEST is readable. LevelDB itself reports a damaged MANIFEST. */
 export async function tablesOf(directory: string): Promise<TableFile[]> {
   const tables = new Map<number, TableFile>();
-  const [name] = manifestName.exec((await readIfThere(join(directory, 'CURRENT')))?.toString() ?? '') ?? [];
-  const manifest = name === undefined ? undefined : await readIfThere(join(directory, name));
-  for (const change of manifest === undefined ? [] : recordsOf(manifest)) applyChange(tables, change);
+  try {
+    const [name] = manifestName.exec(await readFile(join(directory, 'CURRENT'), 'utf8')) ?? [];
+    if (name !== undefined) await readRecords(join(directory, name), (change) => applyChange(tables, change));
+  } catch (error) {
+    if (errnoOf(error) !== 'ENOENT') throw error;
+  }
   return [...tables.values()];
 }
 
-/** The records of a log of LevelDB, up to the first that is not whole. */
-function* recordsOf(log: Uint8Array): Generator<Uint8Array> {
-  const view = viewOf(log);
+/** Visits the records up to the first that is not whole. The file grows for as long as LevelDB stays open. */
+async function readRecords(path: string, visit: (record: Uint8Array) => void): Promise<void> {
   let pieces: Uint8Array[] = [];
-  for (let at = 0; at + HEADER_BYTES <= log.length; ) {
-    const leftInBlock = BLOCK_BYTES - (at % BLOCK_BYTES);
-    if (leftInBlock < HEADER_BYTES) {
-      at += leftInBlock;
-      continue;
+  for await (const blocks of createReadStream(path, { highWaterMark: BLOCKS_PER_READ * BLOCK_BYTES })) {
+    const view = viewOf(blocks);
+    for (let at = 0; at + HEADER_BYTES <= blocks.length; ) {
+      const leftInBlock = BLOCK_BYTES - (at % BLOCK_BYTES);
+      if (leftInBlock < HEADER_BYTES) {
+        at += leftInBlock;
+        continue;
+      }
+      const end = at + HEADER_BYTES + view.getUint16(at + LENGTH_AT, true);
+      if (end > blocks.length || maskedChecksum(blocks.subarray(at + KIND_AT, end)) !== view.getUint32(at, true))
+        return;
+      const kind = view.getUint8(at + KIND_AT);
+      pieces.push(blocks.subarray(at + HEADER_BYTES, end));
+      at = end;
+      if (kind !== WHOLE && kind !== LAST) continue;
+      visit(Buffer.concat(pieces));
+      pieces = [];
     }
-    const end = at + HEADER_BYTES + view.getUint16(at + LENGTH_AT, true);
-    if (end > log.length || maskedChecksum(log.subarray(at + KIND_AT, end)) !== view.getUint32(at, true)) return;
-    const kind = log[at + KIND_AT];
-    pieces.push(log.subarray(at + HEADER_BYTES, end));
-    at = end;
-    if (kind !== WHOLE && kind !== LAST) continue;
-    yield Buffer.concat(pieces);
-    pieces = [];
   }
 }
 
@@ -106,14 +114,5 @@ function applyChange(tables: Map<number, TableFile>, change: Uint8Array): void {
       default:
         return;
     }
-  }
-}
-
-async function readIfThere(path: string): Promise<Buffer | undefined> {
-  try {
-    return await readFile(path);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return undefined;
-    throw error;
   }
 }
