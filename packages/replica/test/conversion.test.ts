@@ -121,6 +121,21 @@ describe('a data directory of version 0.1.0', () => {
     });
   }
 
+  for (const hasRun of [false, true]) {
+    it(`is converted if the old version ${hasRun ? 'ran' : 'failed to start'} after an interrupted switch`, async () => {
+      await create(idle);
+      await cp(at('engine'), at('rows'), { recursive: true });
+      await assertOpensAs(idle);
+      await rename(at('engine'), at('engine.new'));
+      await rename(at('rows'), at('engine.old'));
+      if (hasRun) {
+        await rm(at('log'), { recursive: true });
+        await create(samples.moving);
+      } else await (await openEngine({ backend: 'disk', directory: at('engine') })).close();
+      await assertOpensAs(hasRun ? samples.moving : idle);
+    });
+  }
+
   it('is unchanged by a full disk or an aborted start', async () => {
     await create(idle);
     const full = new StorageError({ code: 'ENGINE_FULL', directory: path, problem: 'full', errno: 'ENOSPC' });

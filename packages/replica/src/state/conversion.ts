@@ -1,9 +1,38 @@
 import { RequestError } from '@holdfast/protocol';
-import { readEventRows, rowSnapshot, SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
-import { discardEngine, type Engine, type EngineOptions, openEngine, StorageError } from '@holdfast/storage';
+import {
+  hasRowLayout,
+  readEventRows,
+  rowSnapshot,
+  SessionMachine,
+  type SessionMachineOptions,
+} from '@holdfast/sessions';
+import {
+  discardEngine,
+  type Engine,
+  type EngineOptions,
+  openEngine,
+  StorageError,
+  settleStagedEngine,
+} from '@holdfast/storage';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 const SESSIONS_PER_REPORT = 100_000;
+
+/** Completes or undoes a conversion that a crash interrupted. */
+export function settleConversion(ports: StorageBootPorts, options: EngineOptions): Promise<void> {
+  return settleStagedEngine(options.directory, async () => {
+    let engine: Engine | undefined;
+    try {
+      engine = await (ports.openEngine ?? openEngine)(options);
+      return hasRowLayout(engine);
+    } catch (error) {
+      if (error instanceof StorageError && error.code === 'ENGINE_DAMAGED') return false;
+      throw error;
+    } finally {
+      await engine?.close();
+    }
+  });
+}
 
 /**
  * Copies an engine in the row layout of version 0.1.0 into a new one, which is durable and closed afterwards. The source

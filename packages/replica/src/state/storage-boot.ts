@@ -17,11 +17,10 @@ import {
   SnapshotFiles,
   StorageError,
   setEngineAside,
-  settleStagedEngine,
   stagedEnginePath,
 } from '@holdfast/storage';
 import { PeerMemoryFile } from '../members/peer-memory-file.ts';
-import { convertEngine } from './conversion.ts';
+import { convertEngine, settleConversion } from './conversion.ts';
 import { keepFoundingState } from './founding-state.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
@@ -126,7 +125,7 @@ async function openState(
   const sealing = keyring === undefined ? undefined : { keyring, secretParts };
   const { backend } = record;
   const engineOptions = { backend, directory: directory.engineDirectory, compression, sealing, yieldTurn };
-  if (isStored(engineOptions)) await settleStagedEngine(engineOptions.directory);
+  if (isStored(engineOptions)) await settleConversion(ports, engineOptions);
   const kept = await openKept(ports, engineOptions, log, options);
   return kept ?? rebuild(ports, engineOptions, log, snapshotFiles, options);
 }

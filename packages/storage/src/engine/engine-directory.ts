@@ -52,15 +52,19 @@ export function stagedEnginePath(directory: string): string {
 export async function commitStagedEngine(directory: string): Promise<void> {
   await new NodeDisk().syncDirectory(resolve(directory, '..'));
   await move(directory, replacedName(directory));
-  await settleStagedEngine(directory);
+  await settleStagedEngine(directory, async () => false);
 }
 
-/** Completes a committed replacement, or removes an uncommitted one. */
-export async function settleStagedEngine(directory: string): Promise<void> {
+/**
+ * Completes a committed replacement, or removes an uncommitted one.
+ * @param hasState whether the engine in `directory` holds a state. It is asked if an older release created one between
+ *   the two renames: if that release went on to serve, the staged engine is outdated.
+ */
+export async function settleStagedEngine(directory: string, hasState: () => Promise<boolean>): Promise<void> {
   const staged = stagedEnginePath(directory);
   if (!existsSync(replacedName(directory))) return discardEngine(staged);
+  if (existsSync(staged) && existsSync(directory) && (await hasState())) await discardEngine(staged);
   if (existsSync(staged)) {
-    // An older release that was started in between has created an empty engine.
     await discardEngine(directory);
     await move(staged, directory);
   }
