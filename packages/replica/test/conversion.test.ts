@@ -10,7 +10,7 @@ import { hasRowLayout, secretParts } from '@holdfast/sessions';
 import { Keyring, Log, MasterKey, NodeDisk, type NodeRecord, openEngine, StorageError } from '@holdfast/storage';
 import { fromChunks, itemKinds } from '../../sessions/src/snapshots/snapshot-items.ts';
 import { downgrade, openStorage, openSurvivor, type StorageBootPorts } from '../src/index.ts';
-import { logOptions } from '../src/state/storage-boot.ts';
+import { createLog, logOptions } from '../src/state/storage-boot.ts';
 import { founding } from './founded-log.ts';
 
 /** Engine rows that version 0.1.0 wrote, and its snapshot and events after finishing any committed restore. */
@@ -171,6 +171,18 @@ describe('a data directory of version 0.1.0', () => {
       assert.deepEqual(await engines(), []);
     }
     await assertOpensAs(samples.moving);
+  });
+
+  it('is downgraded if its node stopped before it received the data', async () => {
+    const joiner = { ...record, nodeId: 2 };
+    await createLog(ports, joiner);
+    const { machine, engine, log } = await openStorage(ports, joiner);
+    await machine.flush();
+    await engine.close();
+    await log.close();
+    await assert.rejects(openSurvivor(ports, joiner), /never received/);
+    assert.equal((await downgrade(ports, joiner)).changed, true);
+    assert.deepEqual([await engines(), await readdir(at('snapshots'))], [[], []]);
   });
 
   it('is not downgraded once its log contains the version switch', async () => {

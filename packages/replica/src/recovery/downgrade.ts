@@ -17,7 +17,7 @@ export interface DowngradeOutcome {
 /** Safe to interrupt and to repeat. @throws {RequestError} VALIDATION after the version switch */
 export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Promise<DowngradeOutcome> {
   // The switch may be in the part of the log that no checkpoint covers.
-  const survivor = await openSurvivor(ports, record);
+  const survivor = await openSurvivor(ports, record, { allowsEmpty: true });
   const { version: machineVersion, sessions } = survivor.machine.facts;
   await survivor.close();
   if (machineVersion > MACHINE_VERSION_MAX) {
@@ -37,6 +37,7 @@ export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Pr
 async function writeSnapshotFile(ports: StorageBootPorts, record: NodeRecord): Promise<void> {
   const { machine, engine, log, snapshotFiles } = await openStorage(ports, record);
   try {
+    if (machine.appliedIndex === 0) return;
     await machine.restores.finish(() => false);
     const { meta, chunks, release } = await machine.snapshotChunks();
     await snapshotFiles.keep(meta, chunks).finally(release);

@@ -27,9 +27,14 @@ export interface Survivor {
 /**
  * Applies the whole log, because the leader may have acknowledged entries that this node did not know to be committed.
  * A leader may also still overwrite them, so they are applied to a copy: the node can rejoin its cluster afterwards.
+ * @param options.allowsEmpty accepts a joining node that has not received a state yet
  * @throws {StorageError | RequestError}
  */
-export async function openSurvivor(ports: StorageBootPorts, record: NodeRecord): Promise<Survivor> {
+export async function openSurvivor(
+  ports: StorageBootPorts,
+  record: NodeRecord,
+  { allowsEmpty = false } = {},
+): Promise<Survivor> {
   const { replay } = recoveryWorkPaths(ports.directory.path);
   const stored = await openStorage({ ...ports, convertInto: replay }, record);
   const hasRowLayout = stored.isConverted === true;
@@ -42,7 +47,7 @@ export async function openSurvivor(ports: StorageBootPorts, record: NodeRecord):
     await ports.disk.remove(replay);
   };
   try {
-    if (machine.appliedIndex === 0) {
+    if (machine.appliedIndex === 0 && !allowsEmpty) {
       throw invalid(
         `${ports.directory.path} never received the cluster's data`,
         'use another node, or restore a backup',
