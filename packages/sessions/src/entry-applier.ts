@@ -18,7 +18,7 @@ interface ApplierParts {
   readonly events: EventLog;
   readonly restores: Restores;
   /** What hands out places in memory: once an entry is applied, nobody looks at those that it gave up. */
-  readonly memory: readonly { tidy(): void }[];
+  readonly memory: { tidy(): void };
 }
 
 /** Takes the entries of the log in order: log time, what ends with it, and every command once. */
@@ -67,7 +67,7 @@ export class EntryApplier {
       );
     }
     afterEntry(context, events, revisionMax);
-    for (const part of memory) part.tidy();
+    memory.tidy();
     this.#isApplying = false;
     this.#advance(index, term);
     return { index, header, replies };

@@ -80,13 +80,11 @@ export class SessionMachine {
   #isClosed = false;
 
   private constructor(engine: Engine, options: SessionMachineOptions, { state, store, clients, events }: Loaded) {
-    const { versions = builtInVersions } = options;
+    const { versions = builtInVersions, hashBytes, cursorSecret = '', yieldTurn = () => Promise.resolve() } = options;
     owners.set(engine, this);
     this.#store = store;
     this.#state = state;
     this.#clients = clients;
-    const { hashBytes, cursorSecret = '', yieldTurn = () => Promise.resolve() } = options;
-    const { shards } = state.counters;
     const contents = new Contents(store);
     const { records, rosters } = contents.live;
     this.#records = records;
@@ -107,19 +105,12 @@ export class SessionMachine {
     const endedBytesMax = limits.endedBytesPerCommandMax;
     const context = { ...kept, versions, changes, staging, times, hashBytes, endedBytesMax, recent, ...trees };
     this.#context = context;
-    const flush = () => this.flush();
-    const mover = new RestoreMover({ ...kept, ...this.#reading, staging, flush });
+    const mover = new RestoreMover({ ...kept, ...this.#reading, staging, flush: () => this.flush() });
     this.restores = new Restores(state, mover);
     this.#runner = new CommandRunner(this.#context, changes);
-    this.#applier = new EntryApplier({
-      context,
-      runner: this.#runner,
-      clients,
-      events: this.#events,
-      restores: this.restores,
-      memory: [store],
-    });
-    this.#lister = new Lister({ records, rosters, shards, cursorSecret, yieldTurn });
+    const applied = { context, clients, events: this.#events, restores: this.restores };
+    this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store });
+    this.#lister = new Lister({ records, rosters, shards: this.shards, cursorSecret, yieldTurn });
     this.treeCheck = new TreeCheck(state, records, yieldTurn);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());
     this.#due = new DueFinder(records, yieldTurn);
@@ -292,7 +283,7 @@ export class SessionMachine {
   }
 
   /**
-   * One page of sessions in engine order, as of one moment at or after the call. Expired ones are left out.
+   * One page of sessions, ordered by shard and ID, as of one moment at or after the call. Expired ones are left out.
    * @param nowMs time for expiry, default log time
    * @throws {RequestError} VALIDATION for a cursor that is not ours or of another filter
    */

@@ -47,7 +47,7 @@ class EngineRepairs {
     this.#log = log;
   }
 
-  /** Again if the start itself finds damage: it reads the whole engine. */
+  /** Starts again if the start itself finds damage. */
   async start(signal: AbortSignal | undefined): Promise<NodeLife> {
     for (;;) {
       try {

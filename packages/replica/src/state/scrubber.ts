@@ -3,7 +3,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Engine } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** After each 512 KiB, so at most 20 MiB are read per second. */
+/** After each slice of up to 1 MiB, so at most 40 MiB are read per second. */
 const PAUSE_MS = 25;
 const INTERVAL_MS = 86_400_000;
 

@@ -29,7 +29,6 @@ interface EnginePorts {
  */
 export class SimulatedEngine implements Engine {
   readonly kind = 'disk';
-  readonly hidesKeys = false;
   readonly keyIds = [];
   #onFailure: (error: StorageError) => void = () => {};
   readonly failed = new Promise<StorageError>((resolve) => {

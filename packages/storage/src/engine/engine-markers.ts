@@ -5,8 +5,8 @@ import { type LevelDatabase, VIEWS } from './level-port.ts';
 /**
  * How an engine notices that it lost something. Its batches are not synced, and LevelDB after a power cut may have lost
  * a batch in the middle and kept a later one. So each batch also writes a marker with its number; when the engine is
- * opened, the markers since the last checkpoint must have no gap. Lost batches at the end are no damage: the applied
- * index is in each batch, and the log has what is missing.
+ * opened, the markers since the last checkpoint must have no gap. Lost batches at the end are no damage: the root
+ * holds its applied index, and the log has what is missing.
  */
 
 /** Keys from here on belong to the engine itself. */
