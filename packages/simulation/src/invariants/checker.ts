@@ -236,7 +236,8 @@ export class Checker {
       const problem = `node ${nodeId} has applied ${appliedIndex}, committed is ${replica.raft.commitIndex}`;
       throw new Violation('only what is committed is applied', problem);
     }
-    this.#digests.checkState(nodeId, machine);
+    // A blocking restore is applied in steps, between which nothing is read.
+    if (!machine.restores.isMoving) this.#digests.checkState(nodeId, machine);
   }
 }
 

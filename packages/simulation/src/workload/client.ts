@@ -76,7 +76,10 @@ export class Client {
       identity ??= this.#identity();
       if (identity === undefined) continue;
       const outcome = await this.#attempt(this.#choose(), command, identity);
-      if (outcome.ok || !(isUnknown(outcome.failure) || isRefused(outcome.failure))) return outcome;
+      if (outcome.ok) return outcome;
+      const { failure } = outcome;
+      // NOT_SUPPORTED: the node has not yet applied the version switch.
+      if (!isUnknown(failure) && !isRefused(failure) && failure.code !== 'NOT_SUPPORTED') return outcome;
     }
   }
 
