@@ -30,6 +30,7 @@ export async function restoreSessions(
 ): Promise<RestoreOutcome> {
   const restoreId = randomBytes(16).toString('hex');
   await client.execute<'restore-begin'>({ type: 'restore-begin', restoreId, ...plan }, timeout);
+  const drop = () => client.execute<'restore-drop'>({ type: 'restore-drop', restoreId }, timeout).catch(() => {});
   const upload = new Upload(client, restoreId);
   try {
     const { revision } = await client.execute<'restore-status'>({ type: 'restore-status', restoreId }, timeout);
@@ -44,12 +45,15 @@ export async function restoreSessions(
     }
     await upload.drain(0);
   } catch (error) {
-    await client.execute<'restore-drop'>({ type: 'restore-drop', restoreId }, timeout).catch(() => undefined);
+    await drop();
     throw error;
   } finally {
     progress.end();
   }
-  return commitRestore(client, { restoreId, chunks: upload.count }, progress);
+  return commitRestore(client, { restoreId, chunks: upload.count }, progress).catch(async (error: unknown) => {
+    if (isRequestError(error) && error.code !== 'OUTCOME_UNKNOWN') await drop();
+    throw error;
+  });
 }
 
 /** Sends the chunks of a restore, several at a time. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { invalid } from '@holdfast/protocol';
+import { invalid, RequestError } from '@holdfast/protocol';
 import { type BackupClient, noProgress } from '../src/ports.ts';
 import { restoreSessions } from '../src/restore-sessions.ts';
 
@@ -7,7 +7,7 @@ describe('uploading a restore', () => {
   let calls: string[];
   let staged: number[];
 
-  function upload({ delayed = -1, damagedAt = -1, revision = 7 }) {
+  function upload({ delayed = -1, damagedAt = -1, revision = 7, refused = '' }) {
     calls = [];
     staged = [];
     const execute = async ({ type, number }: { readonly type: string; readonly number?: number }) => {
@@ -18,6 +18,7 @@ describe('uploading a restore', () => {
         calls.push('rejected');
         throw invalid('out of order', 'restart');
       }
+      if (type === refused) throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is nearly full' });
       return { state: 'done', revision };
     };
     async function* chunks() {
@@ -43,6 +44,11 @@ describe('uploading a restore', () => {
   it('drops the restore if the backup turns out to be damaged', async () => {
     await assert.rejects(upload({ damagedAt: 9 }), /damaged/);
     assert.deepEqual(calls, ['restore-begin', 'restore-status', 'restore-drop']);
+  });
+
+  it('drops the restore if its commit is refused', async () => {
+    await assert.rejects(upload({ refused: 'restore-commit' }), { code: 'NO_SPACE' });
+    assert.deepEqual(calls.slice(-2), ['restore-commit', 'restore-drop']);
   });
 
   it('warns before the first chunk if the commit will block', async () => {
