@@ -9,6 +9,8 @@ import type { BackupClient, ProgressSink } from './ports.ts';
 /** Enough to keep the cluster busy. Other writes queue behind these bytes. */
 const inFlightBytesMax = 1_500_000;
 const timeout = { timeoutMs: 60_000 };
+/** Below the minute after which another restore may take over. */
+const sweepTimeoutMs = 30_000;
 
 export interface RestorePlan {
   readonly mode: 'replace' | 'merge';
@@ -44,6 +46,7 @@ export async function restoreSessions(
       progress.at(sessions, `${formatBytes(bytes)}  ${sessions} sessions`);
     }
     await upload.drain(0);
+    if (plan.mode === 'replace' && plan.deletedAfter !== null) await sweep(client);
   } catch (error) {
     await drop();
     throw error;
@@ -54,6 +57,14 @@ export async function restoreSessions(
     if (isRequestError(error) && error.code !== 'OUTCOME_UNKNOWN') await drop();
     throw error;
   });
+}
+
+/**
+ * A session that expired earlier than its backup says counts as deleted only once it is swept, which `stats` does. A
+ * sweep that takes too long must not prevent the restore.
+ */
+async function sweep(client: BackupClient): Promise<void> {
+  await client.execute<'stats'>({ type: 'stats' }, { timeoutMs: sweepTimeoutMs }).catch(() => {});
 }
 
 /** Sends the chunks of a restore, several at a time. */

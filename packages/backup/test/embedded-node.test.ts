@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { startNode } from '@holdfast/node';
 import { createBackup, linksOf, openBackup, restoreBackup, verifyBackup } from '../src/index.ts';
 
@@ -50,5 +51,25 @@ describe('backups of an embedded node', () => {
     assert.deepEqual([restored.restored, restored.backupRevision], [1, revision]);
     assert.equal((await client.get('a'))?.data, 2);
     assert.equal(await client.get('b'), undefined);
+  });
+
+  it('do not revive a session whose shortened TTL ran out before a sweep', async () => {
+    const dataDirectory = join(directory, 'n1');
+    const node = await startNode({
+      dataDirectory,
+      listen: '127.0.0.1:0',
+      join: [],
+      log: () => {},
+      cleanupIntervalMs: 0,
+    });
+    stop = () => node.stop();
+    const client = node.client();
+    const backup = join(directory, 'monday');
+    await client.store('a', 1, { ttlMs: 3_600_000 });
+    await createBackup(client, backup);
+    await client.touch('a', { ttlMs: 1 });
+    await sleep(20);
+    const { restored, skippedDeleted } = await restoreBackup(client, backup, { mode: 'replace' });
+    assert.deepEqual([restored, skippedDeleted, await client.get('a')], [0, 1, undefined]);
   });
 });
