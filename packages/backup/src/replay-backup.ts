@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { formatBytes } from '@holdfast/base';
 import { decodeBatchHeader, RequestError } from '@holdfast/protocol';
-import { type RestoreChunk, readLogRange, restoreChunks, SessionMachine } from '@holdfast/sessions';
+import { type RestoreChunk, readLogRange, restoreChunks, SessionMachine, snapshotFacts } from '@holdfast/sessions';
 import {
   type BackupDirectory,
   type BackupLink,
@@ -30,6 +30,8 @@ export interface StateAtPoint {
   /** Log time, ms since 1970. */
   readonly logTimeMs: number;
   readonly sessions: number;
+  /** Of the sessions' data, uncompressed. */
+  readonly sizeBytes: number;
   /** Verified only once the iteration has ended. */
   readonly chunks: AsyncIterable<RestoreChunk>;
   readonly close: () => Promise<void>;
@@ -47,7 +49,9 @@ export async function stateAt(
 ): Promise<StateAtPoint> {
   if (point.replayed.length > 0) return replay(backup, point, progress);
   const { revision, logTimeMs, sessions } = point.full;
-  return { revision, logTimeMs, sessions, chunks: chunksOfFull(backup, point.full), close: () => Promise.resolve() };
+  const { sizeBytes } = await snapshotFacts(backup.read(point.full), checksum);
+  const chunks = chunksOfFull(backup, point.full);
+  return { revision, logTimeMs, sessions, sizeBytes, chunks, close: () => Promise.resolve() };
 }
 
 async function* chunksOfFull(backup: BackupDirectory, full: BackupLink): AsyncGenerator<RestoreChunk> {
@@ -78,10 +82,10 @@ async function replay(backup: BackupDirectory, point: RestorePoint, progress: Pr
     const machine = await SessionMachine.install(engine, backup.read(point.full), { hashBytes: checksum, yieldTurn });
     opened.push(() => machine.close());
     await replayLinks(machine, backup, point, progress);
-    const { revision, logTimeMs, sessions } = machine.facts;
+    const { revision, logTimeMs, sessions, sizeBytes } = machine.facts;
     const { chunks, release } = await machine.snapshotChunks({ withoutMembers: true });
     opened.push(release);
-    return { revision, logTimeMs, sessions, chunks: restoreChunks(chunks, checksum, chunkBytes), close };
+    return { revision, logTimeMs, sessions, sizeBytes, chunks: restoreChunks(chunks, checksum, chunkBytes), close };
   } catch (error) {
     await close();
     throw error;

@@ -1,17 +1,19 @@
 import { formatTime } from '@holdfast/base';
-import { invalid, type RestoreOutcome } from '@holdfast/protocol';
+import { invalid, type NodeStatus, type RestoreOutcome } from '@holdfast/protocol';
 import { tombstoneKeptMs } from '@holdfast/sessions';
 import { bytesOf, type KeyOptions, linksOf, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
-import { stateAt } from './replay-backup.ts';
+import { type StateAtPoint, stateAt } from './replay-backup.ts';
 import { requireQuorum } from './require-quorum.ts';
 import { type PointOptions, restorePoint } from './restore-point.ts';
 import { restoreSessions } from './restore-sessions.ts';
 import { verifyLinks } from './verify-backup.ts';
 
-/** The approximate cost of a merge, per session and per byte of the backup. */
+/** The approximate cost of a merge, per session and per byte of data. */
 const mergeSessionsPerSecond = 100_000;
 const mergeBytesPerSecond = 200_000_000;
+/** Nodes of version 0.1.0 take this many times as long. */
+const oldReleaseFactor = 5;
 
 export interface RestoreBackupOptions extends KeyOptions, PointOptions {
   /**
@@ -53,14 +55,14 @@ export async function restoreBackup(
   await verifyLinks(backup, incremental, full, progressOf('verify', bytesOf(incremental)));
   await requireQuorum(client);
   if (mode === undefined) await refuseOverwrite(client);
-  const { clusterId } = await client.execute<'status'>({ type: 'status' });
+  const { clusterId, nodes } = await client.execute<'status'>({ type: 'status' });
   const entries = (point.replayed.at(-1)?.index ?? 0) - point.full.index;
   const state = await stateAt(backup, point, progressOf('replay', entries));
   try {
     // Deleted in this same cluster after that moment: that counts, unless it is not to.
     const deletedAfter = clusterId === point.full.clusterId && !includeDeleted ? state.revision : null;
     if (!includeDeleted) warnOfUndoneLogouts(state.logTimeMs, clusterId !== point.full.clusterId, options);
-    const onBlocking = () => options.warn?.(blockingWarning(state.sessions, bytesOf(links)));
+    const onBlocking = () => options.warn?.(blockingWarning(state, nodes));
     const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking };
     const outcome = await restoreSessions(client, state.chunks, plan, progressOf('restore', state.sessions));
     return {
@@ -74,8 +76,9 @@ export async function restoreBackup(
   }
 }
 
-function blockingWarning(sessions: number, bytes: number): string {
-  const seconds = sessions / mergeSessionsPerSecond + bytes / mergeBytesPerSecond;
+function blockingWarning({ sessions, sizeBytes }: StateAtPoint, nodes: readonly NodeStatus[]): string {
+  const factor = nodes.some(({ version }) => version === '0.1.0') ? oldReleaseFactor : 1;
+  const seconds = factor * (sessions / mergeSessionsPerSecond + sizeBytes / mergeBytesPerSecond);
   const duration = seconds < 0.5 ? 'less than a second' : `about ${Math.ceil(seconds)} s`;
   return `after the upload, the cluster will serve no requests for ${duration} while it applies the restore`;
 }

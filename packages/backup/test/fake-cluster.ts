@@ -19,6 +19,8 @@ export class FakeCluster {
   readonly asked: string[] = [];
   clusterId = 'c';
   isSealed = false;
+  /** The size of the sessions that `store` writes. */
+  dataBytes = 1;
   /** From this chunk on there is no answer. */
   failsAtChunk = Number.POSITIVE_INFINITY;
   failsToHold = false;
@@ -51,7 +53,7 @@ export class FakeCluster {
 
   store(timeMs: number, ...ids: string[]): void {
     const commands = ids.map((id) => {
-      const body = encodeCommandBody(storeOf(id, this.machine.revision));
+      const body = encodeCommandBody(storeOf(id, new Uint8Array(this.dataBytes).fill(this.machine.revision)));
       return { identity: undefined, operationCode: operationCodes.store, body };
     });
     const index = this.machine.appliedIndex + 1;
@@ -121,7 +123,7 @@ export const leader: NodeStatus = {
   backup: null,
 };
 
-function storeOf(id: string, value: number): RequestOf<'store'> {
+function storeOf(id: string, data: Uint8Array): RequestOf<'store'> {
   const nothing = { ttlMs: null, lifetimeMs: null, user: null, tags: [], userLimit: null, ifRevision: null };
-  return { type: 'store', id, data: Uint8Array.of(value), ...nothing, ifAbsent: false, keepTtl: false };
+  return { type: 'store', id, data, ...nothing, ifAbsent: false, keepTtl: false };
 }

@@ -20,11 +20,16 @@ describe('restoring a backup', () => {
   });
   afterEach(() => rm(directory, { recursive: true, force: true }));
 
-  async function restored(skipped: number, skippedDeleted: number, mode: string, clusterId = 'c'): Promise<string> {
+  async function restored(
+    skipped: number,
+    skippedDeleted: number,
+    mode: string,
+    { clusterId = 'c', revision = 9, version = '0.2.0' } = {},
+  ): Promise<string> {
     const io = new FakeIo();
-    const outcome = { state: 'done', restored: 1, skipped, skippedDeleted, revision: 9 };
+    const outcome = { state: 'done', restored: 1, skipped, skippedDeleted, revision };
     const answers: Record<string, unknown> = {
-      status: { clusterId },
+      status: { clusterId, nodes: [{ version }] },
       stats: { totalSessions: 0 },
       'restore-status': outcome,
     };
@@ -36,7 +41,7 @@ describe('restoring a backup', () => {
 
   it('warns of logouts that it undoes', async () => {
     assert.match(
-      await restored(0, 0, '--merge', 'new'),
+      await restored(0, 0, '--merge', { clusterId: 'new' }),
       /^warning: .*logouts and deletions after 1970\S+ are undone$/m,
     );
     assert.match(await restored(0, 0, '--merge'), /^warning: sessions without an expiry are restored/m);
@@ -52,5 +57,21 @@ describe('restoring a backup', () => {
     );
     assert.match(await restored(1, 0, '--merge'), /^sessions skipped because they have expired or already exist: 1$/m);
     assert.doesNotMatch(await restored(0, 0, '--replace'), /skipped because/);
+  });
+
+  it('does not suggest --include-deleted for deletions that it cannot undo', async () => {
+    const during = /^sessions skipped because they were deleted during the restore: 2$/m;
+    assert.match(await restored(2, 2, '--include-deleted'), during);
+    assert.match(await restored(2, 2, '--replace', { clusterId: 'new' }), during);
+  });
+
+  it('estimates the pause of a merge from the uncompressed size and the release of the nodes', async () => {
+    const cluster = await FakeCluster.start();
+    cluster.dataBytes = 1_000_000;
+    for (let i = 0; i < 24; i++) cluster.store(1_000, `s${i}`);
+    await rm(directory, { recursive: true });
+    await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
+    assert.match(await restored(0, 0, '--merge', { revision: 0 }), /no requests for less than a second/);
+    assert.match(await restored(0, 0, '--merge', { revision: 0, version: '0.1.0' }), /no requests for about 1 s/);
   });
 });

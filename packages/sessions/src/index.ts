@@ -15,6 +15,6 @@ export { tombstoneKeptMs } from './restore/tombstones.ts';
 export { SessionMachine } from './session-machine.ts';
 export { logRangeChunks, readLogRange } from './snapshots/log-range.ts';
 export { recoveredSnapshot } from './snapshots/recovered-snapshot.ts';
-export { countSessions, sessionBatches } from './snapshots/snapshot-sessions.ts';
+export { countSessions, sessionBatches, snapshotFacts } from './snapshots/snapshot-sessions.ts';
 export type { Applied, LogEntry, MemberRecord, Reply, SessionMachineOptions, SessionRecord } from './types.ts';
 export { builtInVersions, firstVersion, type MachineVersions, refuseAbove } from './versions.ts';

@@ -72,7 +72,7 @@ function printOutcome(
     backupTimeMs,
     isOtherCluster,
   }: Awaited<ReturnType<typeof restoreBackup>>,
-  { replace }: RestoreOptions,
+  { replace, includeDeleted }: RestoreOptions,
 ): void {
   const backupTime = formatTime(backupTimeMs);
   if (output.json) {
@@ -94,6 +94,10 @@ function printOutcome(
   if (others > 0)
     output.hint(`sessions skipped because they have expired${replace ? '' : ' or already exist'}: ${others}`);
   if (skippedDeleted === 0) return;
+  if (includeDeleted || isOtherCluster) {
+    output.hint(`sessions skipped because they were deleted during the restore: ${skippedDeleted}`);
+    return;
+  }
   const which = `sessions skipped because they were deleted after revision ${backupRevision}: ${skippedDeleted}`;
   output.hint(`${which}; use --include-deleted to restore them`);
 }

@@ -1,8 +1,9 @@
 import { RequestError } from '@holdfast/protocol';
 import { hiddenIdByte } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
-import { sealedBatches } from './sealed-items.ts';
-import { itemKinds } from './snapshot-items.ts';
+import { decodeState, factsOf, type StateFacts } from '../machine-state.ts';
+import { sealedBatches, sealedItems } from './sealed-items.ts';
+import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
 
 /** The offset of the ID in a session item. */
@@ -30,6 +31,14 @@ export async function* sessionBatches(
     }
     yield batch;
   }
+}
+
+/** Reads only the beginning of a snapshot. @throws {RequestError} CORRUPT, UPGRADE_REQUIRED */
+export async function snapshotFacts(chunks: AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<StateFacts> {
+  for await (const { kind, payload } of sealedItems(preambles.state, chunks, hashBytes)) {
+    if (kind === itemKinds.state) return factsOf(decodeState(payload));
+  }
+  throw damagedSnapshot('the state record is missing');
 }
 
 /** Hidden records do not count. */
