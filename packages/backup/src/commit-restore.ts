@@ -1,4 +1,4 @@
-/** The last step of a restore. Nodes answer nothing while they apply it, which takes as long as the backup is large. */
+/** The last step of a restore. Nodes answer nothing while they apply a blocking one, which can take minutes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { BackupClient, ProgressSink } from './ports.ts';

@@ -286,7 +286,7 @@ describe('a restore', () => {
     );
   });
 
-  it('passes a check of the engine when a crash interrupts the removal of what was there', async () => {
+  it('passes a check of the engine after a crash between the commit and the removal of what was there', async () => {
     const source = await original();
     const node = await Driven.open();
     for (let i = 0; i < 600; i += 1) node.done(1_000, store(`old${i}`));

@@ -1,6 +1,7 @@
 /**
  * A snapshot is a stream of items, u8 kind | u32 length | payload, cut into chunks wherever a chunk is full. First the
- * preamble and the state, then clients, rosters, staged chunks, tombstones and sessions, last a seal with the counters of all that came before.
+ * preamble and the state, then clients, rosters, staged chunks, tombstones and sessions, last a seal with the counters of
+ * all that came before. The rosters and sessions of a staged generation follow the live ones.
  */
 import { limits, RequestError } from '@holdfast/protocol';
 import { textOf, viewOf } from '../bytes.ts';

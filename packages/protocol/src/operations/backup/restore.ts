@@ -17,7 +17,7 @@ export interface RestoreBeginCommand {
   readonly mode: 'replace' | 'merge';
   /**
    * Revision of a backup of this same cluster: sessions deleted after it stay deleted. Null: the backup is of another
-   * cluster, or they shall come back.
+   * cluster, or they shall come back. A restore that does not block always honors deletions after its begin.
    */
   readonly deletedAfter: number | null;
 }
