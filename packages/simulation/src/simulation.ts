@@ -159,6 +159,7 @@ export class Simulation {
         this.#workload.isIdle &&
         this.#operator.isSettled &&
         this.cluster.hasConverged &&
+        this.cluster.running.every(({ node }) => node.replica.diskRoom === 'ok') &&
         this.#runsVersion(machineVersionMax)
       );
     };
