@@ -7,7 +7,7 @@ import { SourceCollection } from './source/collection.ts';
 import { collectionTooLarge, type SourceKey } from './source/key-reader.ts';
 import type { Source } from './source/source.ts';
 import { ignoring } from './target/client.ts';
-import type { SessionWriter } from './target/session-writer.ts';
+import type { SessionWriter, WriteResult } from './target/session-writer.ts';
 import { forEachConcurrently } from './task-pool.ts';
 
 type Pages = AsyncIterable<readonly Buffer[]> | Iterable<readonly Buffer[]>;
@@ -109,13 +109,25 @@ export class KeyCopier {
     }
     const result = applicationWrites.has(id)
       ? 'kept'
-      : await this.#writer.write(id, found, isFirstCopy).catch((error) => refusalOf(error, found));
+      : await this.#writeInAnyForm(id, found, isFirstCopy).catch((error) => refusalOf(error, found));
     if (typeof result === 'object') {
       await ignoring('TOO_LARGE', this.#writer.write(id, { key, expiresAt: null }, false));
       return tally.setSkipped(database, key, isPresent(found) ? result.reason : undefined);
     }
     tally.setSkipped(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
     if (result !== 'foreign' && result !== 'absent') tally.outcomes[result] += 1;
+  }
+
+  /** Until the cluster upgrade is complete, a hash or set can be stored only as one value. */
+  async #writeInAnyForm(id: string, found: SourceKey, isFirstCopy: boolean): Promise<WriteResult> {
+    try {
+      return await this.#writer.write(id, found, isFirstCopy);
+    } catch (error) {
+      const isUnsupported = isRequestError(error) && error.code === 'NOT_SUPPORTED';
+      const data = isUnsupported && found.data instanceof SourceCollection ? found.data.toValue() : undefined;
+      if (data === undefined) throw error;
+      return this.#writer.write(id, { ...found, data }, isFirstCopy);
+    }
   }
 }
 

@@ -71,15 +71,29 @@ describe('import: collections', () => {
     await assertCopied('');
   });
 
-  it('reports lists and sorted sets as skipped before the cluster upgrade', async () => {
-    await addToCollections(t.source, '', ['a']);
-    const { skipped } = await t.run(
-      t.intercept(async (request) => {
-        if (request.type === 'load-members') throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'version 2' });
-        return request;
-      }),
-    );
-    assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['list', 'zset']);
+  it('stores hashes and sets beyond one page as trees, so that a lookup does not decode all members', async () => {
+    await addToCollections(t.source, '', numbered('m', 500));
+    await t.run();
+    await assertCopied('');
+    // Only a tree is scanned in pages.
+    assert.notEqual((await t.target.hscan('hash', 0))[0], '0');
+    assert.notEqual((await t.target.sscan('set', 0))[0], '0');
+    assert.equal((await t.run()).outcomes.unchanged, 4);
+  });
+
+  it('copies only hashes and sets before the cluster upgrade, and the rest after it', async () => {
+    const beforeUpgrade = t.intercept(async (request) => {
+      if (request.type === 'load-members') throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'version 2' });
+      return request;
+    });
+    for (const count of [1, 500, 501]) {
+      await addToCollections(t.source, '', numbered('m', count));
+      const { skipped } = await t.run(beforeUpgrade);
+      assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['list', 'zset']);
+      assert.deepEqual([await t.target.hlen('hash'), await t.target.scard('set')], [count, count]);
+    }
+    const { created, unchanged } = (await t.run()).outcomes;
+    assert.deepEqual([created, unchanged], [2, 2]);
   });
 
   it('has its malformed steps refused with nothing written', async () => {

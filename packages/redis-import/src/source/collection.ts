@@ -11,6 +11,8 @@ import {
 } from '@holdfast/protocol';
 import { encodeField, encodeMember, encodeText, fieldNameOf } from '@holdfast/redis/values';
 
+/** As in the Redis port. Every lookup in a single value decodes all its members. */
+const inlineMembersMax = 128;
 const empty = new Uint8Array(0);
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
 
@@ -22,7 +24,7 @@ export class SourceCollection {
   readonly #names: string[] = [];
   /** Hash values and scores. It also removes the duplicates that a scan may return. Lists do not use it. */
   readonly #values = new Map<string, string>();
-  #digest: Buffer | undefined;
+  #content: Uint8Array | undefined;
 
   constructor(kind: CollectionKind) {
     this.kind = kind;
@@ -46,16 +48,24 @@ export class SourceCollection {
     }
   }
 
-  /** Equal for equal collections, in whatever order they were scanned. */
-  get digest(): Uint8Array {
-    if (this.#digest !== undefined) return this.#digest;
+  /** Equal for equal collections, in whatever order they were scanned and in whichever form they are stored. */
+  get content(): Uint8Array {
+    this.#content ??= this.toValue() ?? this.#hash();
+    return this.#content;
+  }
+
+  /** The form in which it is best stored. */
+  get data(): Uint8Array | SourceCollection {
+    return (this.size <= inlineMembersMax ? this.toValue() : undefined) ?? this;
+  }
+
+  #hash(): Uint8Array {
     const hash = createHash('sha1').update(this.kind);
     for (const name of this.kind === 'list' ? this.#names : this.#names.sort()) {
       const value = this.#values.get(name) ?? '';
       hash.update(`${name.length},${value.length},${name}${value}`, 'latin1');
     }
-    this.#digest = hash.digest();
-    return this.#digest;
+    return hash.digest();
   }
 
   /** A hash or set of up to 1 MiB as one value, which every cluster version accepts. Sorted, for a stable digest. */

@@ -111,7 +111,7 @@ export class KeyReader implements SourceClock {
       if (cursor === '0') break;
       page = await this.#connection.call(readCommand(entry, cursor));
     }
-    return collection.size === 0 ? undefined : { data: collection.toValue() ?? collection };
+    return collection.size === 0 ? undefined : { data: collection.data };
   }
 
   async #hasExpiringField(key: Buffer, fieldsAndValues: readonly Buffer[]): Promise<boolean> {

@@ -17,7 +17,7 @@ import type { ImportLock } from './import-lock.ts';
 import { deletionTag, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
 
 /** `absent`: the key exists on neither side. `foreign`: the session came from another source. */
-type WriteResult = Outcome | 'absent' | 'foreign';
+export type WriteResult = Outcome | 'absent' | 'foreign';
 
 type CollectionKey = SourceKey & { readonly data: SourceCollection };
 
@@ -99,10 +99,10 @@ export class SessionWriter {
 
   /** False if the session is not at this revision. */
   async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
-    const { digest } = data;
+    const { content } = data;
     const upload = uploadCollection(this.#client, data, () => {
       this.#lock.assertHeld();
-      return { id, ifRevision, ...this.#attributes(id, digest, expiresAt) };
+      return { id, ifRevision, ...this.#attributes(id, content, expiresAt) };
     });
     return (
       (await ignoring(
@@ -145,5 +145,5 @@ export class SessionWriter {
 }
 
 function contentOf(data: Uint8Array | SourceCollection): Uint8Array {
-  return data instanceof SourceCollection ? data.digest : data;
+  return data instanceof SourceCollection ? data.content : data;
 }
