@@ -110,6 +110,7 @@ describe('a command of Redis', () => {
 
   it('CONFIG SET takes what is so already, and nothing else', async () => {
     assert.equal(await wire.ask('CONFIG SET save "" maxmemory 0\r\n', '\r\n'), '+OK\r\n');
+    assert.equal(await wire.ask('CONFIG SET list-compress-depth 1 set-max-intset-entries 1\r\n', '\r\n'), '+OK\r\n');
     assert.match(await wire.ask('CONFIG SET save "" maxmemory 1000\r\n', '\r\n'), /^-ERR CONFIG SET failed/);
   });
 

@@ -22,7 +22,7 @@ const settings: Readonly<Record<string, string>> = {
 const eventsSetting = 'notify-keyspace-events';
 
 /** How Redis lays values out in its memory: nobody would see a difference. */
-const layout = /^(hash|list|set|stream|zset)-max-[a-z-]+$/i;
+const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
 
 async function info({ port, requester }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
   return new VerbatimText(
