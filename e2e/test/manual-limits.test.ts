@@ -62,6 +62,10 @@ function limitsInCode(): Record<string, string> {
     'Lua execution': `${luaMs('redis/lua/time-limit', 'baseTicks')} to ${luaMs('redis/execution/stalls', 'stallTicksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
     'Keys changed by one atomic write': count(writtenKeysMax),
     'Members changed by one atomic write': count(changedMembersMax),
+    'Members read by one command': [
+      count(constant('redis/commands/collections/work-limit', 'visitedMembersMax')),
+      size(constant('redis/commands/collections/work-limit', 'visitedBytesMax')),
+    ].join(', '),
     'Members of a collection': count(limits.collectionMembersMax),
     'Size of a collection': size(limits.collectionBytesMax),
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
