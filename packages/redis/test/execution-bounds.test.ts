@@ -106,6 +106,7 @@ describe('the limits of Redis execution', () => {
   it('refuse an atomic write of too many keys, but let DEL remove them in steps', async () => {
     const keys = Array.from({ length: writtenKeysMax + 1 }, (_, i) => `k${i}`);
     const pairs = keys.flatMap((key) => [key, 'v']);
+    await assert.rejects(redis.mset(pairs), /limited to 25000 keys/);
     await assert.rejects(redis.msetnx(pairs), /limited to 25000 keys/);
     const refused = await redis.multi().mset(pairs.slice(0, 2)).mset(pairs.slice(2)).exec();
     assert.match(String(refused?.[0]?.[0]), /limited to 25000 keys/);

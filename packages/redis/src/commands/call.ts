@@ -39,6 +39,8 @@ export interface KeyCommand extends Named {
   /** For more keys than one atomic write holds. `isNeeded` applies the limits of a guarded write. */
   readonly inParts?: {
     readonly isNeeded: (call: Call) => boolean;
+    /** It also runs in steps, instead of being refused, if it exceeds the key limit of state machine version 3. */
+    readonly hasNoKeyLimit: boolean;
     readonly run: (call: Call) => Promise<Reply>;
   };
 }

@@ -1,4 +1,4 @@
-/** MSET and DEL with too many keys for one atomic write run in steps. Before state machine version 3 that limit is low. */
+/** Before state machine version 3, an atomic write holds few keys, so MSET and DEL run in steps. After it, only DEL does. */
 import { isRequestError, limits, storeCommand } from '@holdfast/protocol';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { encodeText } from '../values/text-value.ts';
@@ -13,6 +13,8 @@ const stepBytesMax = 524_288;
 export const deleteMany: InParts = {
   // A guarded write needs an operation for each key; a plain delete takes many keys, and counts them.
   isNeeded: ({ keys }) => keys.length > 1,
+  // The `clear()` of connect-redis deletes all sessions with one DEL.
+  hasNoKeyLimit: true,
   run: async ({ requester, keys: ids }) => {
     let deleted = 0;
     for (let from = 0; from < ids.length; from += limits.idsPerCommandMax) {
@@ -27,6 +29,7 @@ export const setMany: InParts = {
   isNeeded: ({ keys, args }) =>
     args.length % 2 === 1 &&
     (keys.length > limits.txnOperationsMax || args.reduce((sum, { length }) => sum + length, 0) > stepBytesMax),
+  hasNoKeyLimit: false,
   run: async (call) => {
     let step: Store[] = [];
     let stepBytes = 0;

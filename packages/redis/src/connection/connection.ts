@@ -270,12 +270,13 @@ export class Connection implements ClientSession {
   #call(call: Call): void {
     const { inParts } = call.command;
     const { requestBytes } = this.#socket.reader;
+    const needsParts = inParts?.hasNoKeyLimit === true && call.hasTooManyKeys;
     if (this.transaction !== undefined) {
       this.transaction.add(call, requestBytes);
       this.#answer(queued);
-    } else if (inParts?.isNeeded(call) && (call.hasTooManyKeys || !this.#ports.requests.state.canExecute())) {
+    } else if (inParts?.isNeeded(call) && (needsParts || !this.#ports.requests.state.canExecute())) {
       this.#alone(async () => {
-        if (call.hasTooManyKeys || !(await canExecute(call.requester))) return inParts.run(call);
+        if (needsParts || !(await canExecute(call.requester))) return inParts.run(call);
         this.#ports.flushSoon(this);
         return new Promise<Reply>((resolve) => this.#enter([call], undefined, requestBytes, resolve));
       });
