@@ -7,16 +7,25 @@ import { listOf, type Suite, type SuiteRun, summaryOf } from './suite.ts';
 const typeUnits = ['string', 'incr', 'hash', 'set', 'list', 'list-2', 'list-3', 'zset'];
 const otherUnits = ['sort', 'expire', 'keyspace', 'scan', 'multi', 'protocol', 'pubsub', 'quit', 'scripting'];
 
-/** The scripting unit runs its tests twice under the same names, with FUNCTION and with EVAL. This copy keeps EVAL. */
-function scriptingUnit(folder: string): string {
-  const unit = 'tmp/scripting';
-  const text = readFileSync(join(folder, 'tests/unit/scripting.tcl'), 'utf8');
-  writeFileSync(join(folder, `tests/${unit}.tcl`), text.replace('is_eval {0 1}', 'is_eval {1}'));
-  return unit;
+/** These units run from a copy with one replacement. */
+const replacements: Readonly<Record<string, readonly [original: string, replacement: string]>> = {
+  // It runs its tests twice under the same names, with FUNCTION and with EVAL.
+  scripting: ['is_eval {0 1}', 'is_eval {1}'],
+  // The tests of MOVE rely on the FLUSHDB of a stream test.
+  keyspace: ['test {MOVE basic usage}', 'r flushdb; $&'],
+};
+
+function prepareUnit(name: string, folder: string): string {
+  const unit = `unit/${typeUnits.includes(name) ? 'type/' : ''}${name}`;
+  const replacement = replacements[name];
+  if (replacement === undefined) return unit;
+  const text = readFileSync(join(folder, `tests/${unit}.tcl`), 'utf8');
+  writeFileSync(join(folder, `tests/tmp/${name}.tcl`), text.replace(...replacement));
+  return `tmp/${name}`;
 }
 
 async function runUnit(name: string, folder: string, port: number): Promise<SuiteRun> {
-  const unit = name === 'scripting' ? scriptingUnit(folder) : `unit/${typeUnits.includes(name) ? 'type/' : ''}${name}`;
+  const unit = prepareUnit(name, folder);
   const words = ['./runtest', '--host', '127.0.0.1', '--port', `${port}`, '--clients', '1', '--durable'];
   words.push('--single', unit, '--skipfile', listOf('valkey'));
   // These inspect Redis's memory layout, or need DEBUG, its replication stream, RDB files or values of gigabytes.
