@@ -1,8 +1,10 @@
 /** What the differential test cannot compare: random choices, cursors, limits and unsupported commands. */
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { Redis } from 'ioredis';
 import type { Call } from '../src/commands/call.ts';
 import { WorkLimit } from '../src/commands/collections/work-limit.ts';
+import { WorkTimeExceeded } from '../src/execution/interruptions.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 
 describe('commands on collections', () => {
@@ -65,6 +67,18 @@ describe('commands on collections', () => {
     const replies = await redis.multi().del('h').zunionstore('s', 500, new Array(500).fill('z')).exec();
     assert.match(String(replies?.[1]?.[0]), /at most 250000 members, and nothing was written/);
     assert.deepEqual([await redis.hlen('h'), await redis.scard('s')], [600, 600]);
+  });
+
+  it('COPY obeys the time limit', async () => {
+    const step = mock.method(WorkLimit.prototype, 'step', () => {
+      throw new WorkTimeExceeded('ERR too slow');
+    });
+    try {
+      for (const key of ['h', 's', 'z']) await assert.rejects(redis.copy(key, 'copy'), /too slow/);
+    } finally {
+      step.mock.restore();
+    }
+    assert.equal(await redis.exists('copy'), 0);
   });
 
   it('refuse a reply that repeats a large member too often', async () => {

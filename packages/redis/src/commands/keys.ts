@@ -5,6 +5,7 @@ import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { checkLegacyId, idOf } from '../values/ids.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
+import { workOf } from './collections/work-limit.ts';
 import { databaseIn } from './connection.ts';
 import { syntaxError } from './expiry-options.ts';
 import { deleteMany } from './many-keys.ts';
@@ -60,7 +61,8 @@ function copy(keyspace: Keyspace, call: Call): Reply {
   }
   const [from, to] = [call.key, destinationOf(call, database, call.bytes(2))];
   if (!keyspace.has(from) || (!isReplace && keyspace.has(to))) return 0;
-  keyspace.copy(from, to);
+  const work = workOf(keyspace, call);
+  keyspace.copy(from, to, () => work.step());
   return 1;
 }
 
@@ -84,7 +86,7 @@ export const keys: readonly KeyCommand[] = [
   { ...readsKey, name: 'type', arity: 2, run: type },
   { ...two, name: 'rename', access: 'write', run: rename },
   { ...two, name: 'renamenx', access: 'write', run: renamenx },
-  { ...two, name: 'copy', arity: -3, access: 'write', run: copy },
+  { ...two, name: 'copy', arity: -3, access: 'write', isLinear: true, run: copy },
   { ...writesKey, name: 'move', arity: 3, run: move },
   object,
 ];

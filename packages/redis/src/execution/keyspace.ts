@@ -220,8 +220,11 @@ export class Keyspace {
     this.delete(from, 'rename_from');
   }
 
-  /** Copies the value and expiry time of a key that exists to another key. */
-  copy(from: string, to: string): void {
+  /**
+   * Copies the value and expiry time of a key that exists to another key.
+   * @param onMember called for each member of a tree
+   */
+  copy(from: string, to: string, onMember: () => void): void {
     const value = this.#get(from);
     if (value === undefined) return;
     const expiresAt = this.expiresAt(from);
@@ -233,9 +236,12 @@ export class Keyspace {
     const { kind, size, sizeBytes } = value.collection;
     if (size * treesOf(value) > changedMembersMax) throw pastMemberLimit();
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
+    // Restoring the insertion order is one long step.
+    if (size >= bulkMembers) requestStall(this.view);
     const copy = new PagedValue(this.view.newCollection(kind), null);
     this.set(to, copy, expiresAt);
     for (const member of value.members(size)) {
+      onMember();
       if (kind === 'list') this.#apply(to, copy, { type: 'insert', rank: copy.size, value: member.value });
       else this.#apply(to, copy, { type: 'put', ...member, score: kind === 'zset' ? member.score : 0 });
     }

@@ -36,10 +36,10 @@ export class PagedValue {
 
   /** A hash or set of up to `sortedMax` members is returned in insertion order. */
   members(sortedMax = orderedMembersMax): Iterable<CollectionMember> {
-    const { size, sizeBytes } = this.collection;
+    const { kind, size, sizeBytes } = this.collection;
     const members = this.collection.range(0, size);
-    if (size > sortedMax || sizeBytes > limits.commandBytesMax) return members;
-    return [...members].sort((left, right) => left.score - right.score || 0);
+    if (kind === 'list' || kind === 'zset' || size > sortedMax || sizeBytes > limits.commandBytesMax) return members;
+    return [...members].sort((left, right) => left.score - right.score);
   }
 }
 
