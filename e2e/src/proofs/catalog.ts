@@ -213,7 +213,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   },
   'redis-scripts': {
     does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
-    passesIf: 'they are aborted and write nothing, a slow script of 10,000 writes succeeds, and no election occurs',
+    passesIf: 'they are aborted and write nothing, bulk writes of keys and members succeed, and no election occurs',
     minutes: 1,
     size: 3,
     load: async () => (await import('./redis-scripts.ts')).proveRedisScripts,

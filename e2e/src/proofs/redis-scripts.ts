@@ -3,6 +3,8 @@ import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess, holdfast } from '../cluster-process.ts';
 import { print } from './telling.ts';
 
+/** The most that one write may change. */
+const membersMax = 300_000;
 const endless = [
   'while true do pcall(function() while true do end end) end',
   'return ("a"):rep(80):find(("a*"):rep(40) .. "b")',
@@ -54,8 +56,20 @@ export async function proveRedisScripts(rounds: number): Promise<boolean> {
     return redis.dbsize();
   });
   print(`a slow script and a transaction wrote ${bulkKeys} of 20000 keys`);
+  const members = await through(1, writeLargestCollections);
+  print(`three commands added ${members} of ${2.5 * membersMax} members`);
   const after = await term();
   for (const reply of unexpected) print(`unexpected reply: ${reply}`);
   print(`${replies.length - unexpected.length} aborted; ${keys} keys written; term ${before} before, ${after} after`);
-  return unexpected.length === 0 && keys === 0 && bulkKeys === 20_000 && before > 0 && after === before;
+  const isBulkWritten = bulkKeys === 20_000 && members === 2.5 * membersMax;
+  return unexpected.length === 0 && keys === 0 && isBulkWritten && before > 0 && after === before;
+}
+
+/** Returns the number of members added. Those of a sorted set count double against the limit. */
+async function writeLargestCollections(redis: Redis): Promise<number> {
+  const names = Array.from({ length: membersMax }, (_, i) => `member:${i}`);
+  const scored = names.slice(membersMax / 2).flatMap((name, score) => [score, name]);
+  const list = await redis.call('RPUSH', ['list', ...names]);
+  const set = await redis.call('SADD', ['set', ...names]);
+  return Number(list) + Number(set) + Number(await redis.call('ZADD', ['zset', ...scored]));
 }
