@@ -8,7 +8,7 @@ const blocks = { from: Uint8Array.of(0xff, 0xfe), to: Uint8Array.of(0xff, 0xff),
 describe('a replica whose engine has lost data while it runs', () => {
   /** Node 3 has taken over a state, and holds nothing of it in memory. Its engine then loses all blocks. */
   async function begin() {
-    const cluster = await ReplicaCluster.start(3, { seed: 4, logKeepBytes: MEBIBYTE, sessionMemoryBytes: 1 });
+    const cluster = await ReplicaCluster.start(3, { seed: 4, logKeepBytes: MEBIBYTE });
     const client = new TestClient(cluster);
     const lagging = cluster.node(3);
     await cluster.converge();
@@ -25,11 +25,6 @@ describe('a replica whose engine has lost data while it runs', () => {
     cluster.network.heal();
     await cluster.converge();
     assert.deepEqual(cluster.statesSent.at(-1)?.to, 3);
-    // Eviction advances with each applied entry.
-    for (let count = 0; count < 5; count += 1) {
-      revisionOf(await cluster.complete(cluster.write(leader.nodeId, client.next(), store('other', 1)), 'store'));
-    }
-    await cluster.converge();
     const { engine } = lagging.stored;
     const view = engine.snapshot();
     const pairs = await view.read(blocks);

@@ -35,7 +35,6 @@ export interface ClusterOptions {
   readonly leaseReads?: boolean;
   readonly uncommittedBytesMax?: number;
   readonly diskOptions?: MemoryDiskOptions;
-  readonly sessionMemoryBytes?: number;
   /** Room left on each node's disk; with it, each watches that there is the reserve. */
   readonly freeBytes?: (nodeId: NodeId) => number;
   /** Applying one entry takes this node longer than a slice: it goes on with the next in a later turn. */
@@ -302,7 +301,6 @@ export class ReplicaCluster {
       yieldTurn: () => Promise.resolve(),
       ...(versions === undefined ? {} : { versions }),
       logKeepBytes: this.#options.logKeepBytes ?? 64 * 1_048_576,
-      ...(this.#options.sessionMemoryBytes && { sessionMemoryBytes: this.#options.sessionMemoryBytes }),
       ...(this.#options.logSegmentBytes && { logSegmentBytes: this.#options.logSegmentBytes }),
       ...(this.fetchLost === undefined ? {} : { fetchState: this.fetchLost }),
     };

@@ -51,6 +51,10 @@ export class Backups {
     this.appliedLog = new AppliedLog(ports);
   }
 
+  get isActive(): boolean {
+    return this.#open.size > 0;
+  }
+
   /**
    * @param since where the last link ends; null for the whole state
    * @throws {RequestError} OVERLOADED, NOT_READY, BACKUP_GAP

@@ -69,7 +69,8 @@ export class ReplicatedState {
       onLow: () => this.#keeper.makeRoom(),
       onLook: () => listener.onRoom(),
     });
-    this.#scrubber = new Scrubber({ machine, engine, clock, report, onFatal });
+    const isSendingState = () => this.backups.isActive || this.snapshots.isServing;
+    this.#scrubber = new Scrubber({ machine, engine, isSendingState, clock, report, onFatal });
     void engine.failed.then(onFatal);
     this.#keeper = new StateKeeper({
       ...environment,

@@ -5,11 +5,14 @@ import type { Clock, Timer } from '../time/clock.ts';
 
 /** After each slice of up to 1 MiB, so at most 40 MiB are read per second. */
 const PAUSE_MS = 25;
+/** A backup or a snapshot transfer needs the CPU, and verifies the same rows. */
+const YIELDING_PAUSE_MS = 1_000;
 const INTERVAL_MS = 86_400_000;
 
 interface ScrubberPorts {
   readonly machine: () => Pick<SessionMachine, 'verify'>;
   readonly engine: Pick<Engine, 'scrub'>;
+  readonly isSendingState: () => boolean;
   readonly clock: Clock;
   readonly report: Logger;
   readonly onFatal: (error: unknown) => void;
@@ -38,8 +41,8 @@ export class Scrubber {
   }
 
   async #run(): Promise<void> {
-    const { machine, engine, clock, report } = this.#ports;
-    const pause = () => this.#sleep(PAUSE_MS);
+    const { machine, engine, isSendingState, clock, report } = this.#ports;
+    const pause = () => this.#sleep(isSendingState() ? YIELDING_PAUSE_MS : PAUSE_MS);
     for (;;) {
       const beganMs = clock.monotonicMs();
       await machine().verify(pause);

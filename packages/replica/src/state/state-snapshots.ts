@@ -61,6 +61,7 @@ export class StateSnapshots {
   readonly #ports: StateSnapshotsPorts;
   readonly #abort = new AbortController();
   readonly #announcements = new Map<NodeId, Timer>();
+  readonly #served = new Set<ServedState>();
   /** The newest announcement to this node. */
   #announced: Message | undefined;
   /** Durable in a file, and not yet taken over by the core. */
@@ -78,6 +79,10 @@ export class StateSnapshots {
   get replacing(): Failure | undefined {
     if (this.#isInstalling) return installing;
     return this.#ports.machine().restores.refusal;
+  }
+
+  get isServing(): boolean {
+    return this.#served.size > 0;
   }
 
   /** The core, as leader, has announced to a peer that it needs a state. */
@@ -112,7 +117,9 @@ export class StateSnapshots {
     const { machine, waiters } = this.#ports;
     await waiters.wait(indexMin, SERVE_WAIT_MS);
     if (this.replacing !== undefined) throw new PeerError('BUSY', 'this node is installing a snapshot');
-    return machine().snapshotChunks();
+    const state = await machine().snapshotChunks();
+    this.#served.add(state);
+    return { ...state, release: () => state.release().finally(() => this.#served.delete(state)) };
   }
 
   /** The log begins anew after this snapshot: the state machine becomes what its file holds. */

@@ -32,6 +32,7 @@ export async function installSnapshot(
   try {
     const { state, store } = await load(engine, chunks, options);
     await store.checkpoint(state, [eventRows.map((row) => ({ type: 'put', ...row }))]);
+    store.setCaching(true);
     return { state, store };
   } catch (error) {
     await engine.clear();
@@ -84,6 +85,8 @@ class Installation {
   constructor(engine: Engine, state: MachineState, options: SessionMachineOptions) {
     this.state = state;
     this.store = new TableStore(engine, state.counters.shards, options);
+    // Filling the cache would slow the installation down, for sessions that may never be read.
+    this.store.setCaching(false);
     this.#loader = new ItemLoader(options.hashBytes);
     this.#generations = generationsOf(state);
   }

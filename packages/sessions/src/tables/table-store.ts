@@ -93,6 +93,11 @@ export class TableStore {
     for (const name of tableNames) this.tables[name].entries.tidy();
   }
 
+  /** Without caching, entries leave memory as soon as they are written. */
+  setCaching(isEnabled: boolean): void {
+    for (const name of tableNames) this.tables[name].entries.memoryBytes = isEnabled ? this.#specs[name][1] : 0;
+  }
+
   /** Replaces a table in constant time. Open views and a running checkpoint keep the old one. */
   replace(name: TableName, by = new Table(this.io, ...this.#specs[name])): void {
     this.tables[name].freezeViews();
