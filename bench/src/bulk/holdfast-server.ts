@@ -86,8 +86,7 @@ export class HoldfastServer implements Server {
 
   /** The sweep continues if the request times out, and the next request waits for it. */
   removeExpired(): Promise<void> {
-    const isSwept = async () => (await Promise.allSettled([this.client.cleanup()]))[0].status === 'fulfilled';
-    return this.program.until(isSwept);
+    return this.program.until(() => succeeds(this.client.cleanup()));
   }
 
   async count(): Promise<number> {
@@ -98,8 +97,14 @@ export class HoldfastServer implements Server {
     return this.#command('backup', ['create', directory]);
   }
 
-  restore(directory: string, flags: readonly string[] = []): Promise<void> {
-    return this.#command('restore', [directory, ...flags]);
+  async restore(directory: string, flags: readonly string[] = []): Promise<void> {
+    try {
+      await this.#command('restore', [directory, ...flags]);
+    } catch (error) {
+      // The command of version 0.1.0 gives up after a minute, while the node carries on.
+      if (!String(error).includes('a restored backup is being taken over')) throw error;
+      await this.program.until(() => succeeds(this.client.meta(probeId)));
+    }
   }
 
   #command(verb: string, args: readonly string[]): Promise<void> {
@@ -117,4 +122,8 @@ export class HoldfastServer implements Server {
       ...(keyFile === undefined ? [] : ['--encryption-key-file', keyFile]),
     ]);
   }
+}
+
+async function succeeds(request: Promise<unknown>): Promise<boolean> {
+  return (await Promise.allSettled([request]))[0].status === 'fulfilled';
 }
