@@ -93,7 +93,7 @@ export const electionBugs: readonly PlantedBug[] = [
         replace: 'return lastIndex > this.lastIndex() || (lastIndex === this.lastIndex() && lastTerm >= ownTerm);',
       },
     ],
-    options: { nodes: 3, faults: ['isolation', 'partition', 'one-way', 'crash', 'kill'] },
+    options: { seconds: 60, nodes: 3, faults: ['isolation', 'partition', 'one-way', 'crash', 'kill'] },
     foundBy: ['leader completeness', 'state-machine safety'],
   },
   {

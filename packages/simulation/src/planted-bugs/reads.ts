@@ -79,7 +79,7 @@ export const readBugs: readonly PlantedBug[] = [
           '    else this.#waiting.push(read);',
       },
     ],
-    options: { faults: ['delay', 'reordering', 'slow-disk'] },
+    options: { seconds: 60, faults: ['delay', 'reordering', 'slow-disk'] },
     foundBy: ['linearizability'],
   },
   {
@@ -114,7 +114,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'const RETRY_AFTER_MS = 100;',
       },
     ],
-    options: { faults: ['delay', 'reordering', 'slow-disk'] },
+    options: { seconds: 60, faults: ['delay', 'reordering', 'slow-disk'] },
     foundBy: ['linearizability'],
   },
 ];

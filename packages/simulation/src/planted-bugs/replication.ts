@@ -106,7 +106,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     setting: [oneEntryPerMessage, probesFurtherBack],
-    options: { faults: ['isolation', 'partition', 'one-way', 'crash', 'kill'] },
+    options: { seconds: 60, faults: ['isolation', 'partition', 'one-way', 'crash', 'kill'] },
     foundBy: ['state-machine safety'],
   },
   {
@@ -140,7 +140,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     setting: [slowTurns],
-    options: { faults: ['slow-disk', 'isolation', 'partition', 'one-way', 'unnoticed'] },
+    options: { seconds: 60, faults: ['slow-disk', 'isolation', 'partition', 'one-way', 'unnoticed'] },
     foundBy: [
       'log matching',
       'state-machine safety',
@@ -161,6 +161,7 @@ export const replicationBugs: readonly PlantedBug[] = [
           '  if (message.term !== 0 && message.term < core.term && !isTaken) {',
       },
     ],
+    options: { seconds: 60 },
     foundBy: [
       'log matching',
       'an entry is durable before it is acknowledged',

@@ -120,6 +120,7 @@ export const sessionBugs: readonly PlantedBug[] = [
           'if (record === undefined || (isLive(record, times.timeMs) && record.expiresAt === null)) return 0;\n    changes.remove(record);',
       },
     ],
+    options: { seconds: 60 },
     foundBy: ['linearizability'],
   },
   {
