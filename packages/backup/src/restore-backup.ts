@@ -10,10 +10,10 @@ import { restoreSessions } from './restore-sessions.ts';
 import { verifyLinks } from './verify-backup.ts';
 
 /** The approximate cost of a merge, per session and per byte of data. */
-const mergeSessionsPerSecond = 100_000;
-const mergeBytesPerSecond = 200_000_000;
+const mergeSessionsPerSecond = 50_000;
+const mergeBytesPerSecond = 100_000_000;
 /** Nodes of version 0.1.0 take this many times as long. */
-const oldReleaseFactor = 5;
+const oldReleaseFactor = 3;
 
 export interface RestoreBackupOptions extends KeyOptions, PointOptions {
   /**
