@@ -13,7 +13,6 @@ import { TableView } from './table-view.ts';
 import { writeChanges } from './write-changes.ts';
 
 const defaultMemoryBytes = 256 * 1_048_576;
-const stagedRosterBytesMax = 128 * 1_048_576;
 /** Bytes that compaction may move for each byte that a checkpoint wrote. */
 const compactionFactor = 2;
 
@@ -58,8 +57,8 @@ export class TableStore {
       sessions: [sessions, memoryBytes],
       rosters: [plain, memoryBytes / 16],
       stagedSessions: [sessions, 0],
-      // A restore visits users in random order.
-      stagedRosters: [plain, Math.min(memoryBytes / 4, stagedRosterBytesMax)],
+      // A restore visits users in random order, so each miss reads a block.
+      stagedRosters: [plain, memoryBytes / 3],
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
     };
@@ -167,6 +166,8 @@ export class TableStore {
 
   #compactions(isIdle: boolean) {
     return tableNames.flatMap((name) => {
+      // Nothing scans them before the commit, and a dropped restore would waste the work.
+      if (name === 'stagedSessions') return [];
       const budgetBytes = compactionFactor * Math.max(this.#writtenBytes[name], this.io.options.segmentBytes);
       const compactors = this.#committed?.tables[name].compactors ?? [];
       return compactors
