@@ -1,8 +1,12 @@
 /** The fixed cost of handling a record, expressed in bytes copied. */
 const recordCostBytes = 384;
 
+/** Delays a background job between two slices. Undefined lets it continue in the next turn. */
+export type Rest = () => Promise<void> | undefined;
+
 /** Divides a long job into slices by the work done, so that short jobs never yield. */
 export class Pacer {
+  rest: Rest | undefined;
   readonly #yieldTurn: () => Promise<void>;
   readonly #sliceBytes: number;
   #spentBytes = 0;
@@ -21,6 +25,6 @@ export class Pacer {
 
   pause(): Promise<void> {
     this.#spentBytes = 0;
-    return this.#yieldTurn();
+    return this.rest?.() ?? this.#yieldTurn();
   }
 }

@@ -28,6 +28,7 @@ import { hashId } from './hash.ts';
 import { invariant } from './invariant.ts';
 import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
 import { encodeState, factsOf, type MachineState, type StateFacts } from './machine-state.ts';
+import type { Rest } from './pacer.ts';
 import { Contents } from './records/contents.ts';
 import type { RecordStore } from './records/record-store.ts';
 import { heldIndices } from './restore/backup-holds.ts';
@@ -72,7 +73,6 @@ export class SessionMachine {
   /** What this machine could run. */
   readonly versions: MachineVersions;
   readonly #flusher: Flusher;
-  /** What comes back from backups. */
   readonly restores: Restores;
   readonly treeCheck: TreeCheck;
   readonly census: Census;
@@ -346,8 +346,8 @@ export class SessionMachine {
    * Writes everything applied before the call as a checkpoint, then compacts in proportion. Applying may go on meanwhile.
    * @throws what the engine threw; {RequestError} NO_SPACE when there is no room for it
    */
-  flush({ compacts = true } = {}): Promise<void> {
-    return this.#flusher.flush(compacts);
+  flush({ compacts = true, rest }: { readonly compacts?: boolean; readonly rest?: Rest } = {}): Promise<void> {
+    return this.#flusher.flush(compacts, rest);
   }
 
   get needsCompaction(): boolean {
@@ -355,8 +355,8 @@ export class SessionMachine {
   }
 
   /** One bounded step of compaction, without a checkpoint. */
-  compact(): Promise<void> {
-    return this.#flusher.compact();
+  compact(rest?: Rest): Promise<void> {
+    return this.#flusher.compact(rest);
   }
 
   /** There is no one state to be looked through. */

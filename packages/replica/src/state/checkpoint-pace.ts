@@ -1,5 +1,5 @@
 import type { SessionMachine } from '@holdfast/sessions';
-import type { Clock } from '../time/clock.ts';
+import type { Clock, Timer } from '../time/clock.ts';
 
 const MEBIBYTE = 1_048_576;
 /** About 190,000 changed sessions of 512 bytes. A wider interval coalesces more changes, but lengthens recovery. */
@@ -12,6 +12,12 @@ const COMMAND_BYTES = 256;
 const INTERVAL_MS = 60_000;
 /** Checkpoints start up to this much earlier, at random, so that the nodes do not all slow down together. */
 const SPREAD = 0.15;
+/** A slice of background work takes about 4 ms, so this leaves nine tenths of the time to requests. */
+const REST_MS = 40;
+/** Above this multiple of the checkpoint size, background work runs at full speed. */
+const HURRY = 1.1;
+/** It does so too on a node that has applied nothing for this long. */
+const IDLE_MS = 1_000;
 /** Applying slows down gradually between these multiples of the checkpoint size, and stops at the second. */
 const SLOWDOWN = 1.5;
 const STOP = 2.5;
@@ -25,12 +31,14 @@ export interface CheckpointPacePorts {
   readonly checkpointBytes?: number | undefined;
 }
 
-/** Measures the work that a crash would have to replay, and decides when to checkpoint and when to throttle. */
+/** Measures the work that a crash would have to replay, and decides when and how fast to checkpoint, and when to throttle. */
 export class CheckpointPace {
   readonly #ports: CheckpointPacePorts;
   #replayBytes = 0;
   #finishedAtMs: number;
   #share: number;
+  #appliedAtMs = Number.NEGATIVE_INFINITY;
+  #resting: { readonly timer: Timer; readonly resume: () => void } | undefined;
 
   constructor(ports: CheckpointPacePorts) {
     this.#ports = ports;
@@ -40,6 +48,7 @@ export class CheckpointPace {
 
   onApplied(entryBytes: number, commands: number): void {
     this.#replayBytes += REPLAY_WEIGHT * (entryBytes + commands * COMMAND_BYTES);
+    this.#appliedAtMs = this.#ports.clock.monotonicMs();
   }
 
   get isDue(): boolean {
@@ -55,6 +64,20 @@ export class CheckpointPace {
   get isThrottled(): boolean {
     const share = (this.#backlog() - SLOWDOWN) / (STOP - SLOWDOWN);
     return share > 0 && this.#ports.clock.monotonicMs() % THROTTLE_WINDOW_MS < share * THROTTLE_WINDOW_MS;
+  }
+
+  /** Awaited between slices of background work, to spread it out under load. Undefined if it must not slow down. */
+  rest(): Promise<void> | undefined {
+    const { clock } = this.#ports;
+    if (this.#backlog() >= HURRY || clock.monotonicMs() - this.#appliedAtMs >= IDLE_MS) return undefined;
+    return new Promise((resume) => {
+      this.#resting = { timer: clock.after(REST_MS, resume), resume };
+    });
+  }
+
+  endRest(): void {
+    this.#resting?.timer.cancel();
+    this.#resting?.resume();
   }
 
   /** Runs a flush. Entries that are applied meanwhile count towards the next. */

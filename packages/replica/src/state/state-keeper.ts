@@ -37,6 +37,8 @@ export class StateKeeper {
   readonly #retention: LogRetention;
   #timer: Timer | undefined;
   #last: Promise<unknown> = Promise.resolve();
+  /** Calls of `exclusively` that are running or waiting. */
+  #jobs = 0;
   #isBusy = false;
   #isWritingSnapshot = false;
   #isStopped = false;
@@ -96,7 +98,11 @@ export class StateKeeper {
 
   /** Runs `work` while nothing else writes the engine or the snapshot files. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work);
+    this.#jobs += 1;
+    this.#pace.endRest();
+    const result = this.#last.then(work).finally(() => {
+      this.#jobs -= 1;
+    });
     this.#last = result.catch(() => {});
     return result;
   }
@@ -121,6 +127,7 @@ export class StateKeeper {
   async abandon(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#pace.endRest();
     await this.#last;
   }
 
@@ -153,7 +160,7 @@ export class StateKeeper {
     void this.exclusively(async () => {
       try {
         await work();
-        if (!this.#isStopped) await machine().compact();
+        if (!this.#isStopped) await machine().compact(this.#rest);
       } catch (error) {
         if (this.#isStopped) return;
         if (isNoRoom(error)) report('warn', 'failed to write the state to disk', { problem: problemOf(error) });
@@ -163,6 +170,10 @@ export class StateKeeper {
       }
     });
   }
+
+  /** Only background work that nobody waits for may rest. */
+  readonly #rest = (): Promise<void> | undefined =>
+    this.#isBusy && this.#jobs === 1 && !this.#isStopped ? this.#pace.rest() : undefined;
 
   async #checkpoint(urgency: Urgency): Promise<boolean> {
     const { log, engine, machine } = this.#ports;
@@ -190,7 +201,7 @@ export class StateKeeper {
     const { clock, machine, meters } = this.#ports;
     const hasChanges = machine().dirtyBytes > 0;
     const beganAtMs = clock.monotonicMs();
-    await machine().flush({ compacts: false });
+    await machine().flush({ compacts: false, rest: this.#rest });
     if (hasChanges) meters.engineWrites.add(clock.monotonicMs() - beganAtMs);
   }
 

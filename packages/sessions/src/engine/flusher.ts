@@ -4,6 +4,7 @@ import { closed } from '../blocks/block-io.ts';
 import type { ClientTable } from '../clients/client-table.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { MachineState } from '../machine-state.ts';
+import type { Rest } from '../pacer.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
 import type { RestoreState } from '../restore/restore-state.ts';
 import type { CheckpointView, TableStore } from '../tables/table-store.ts';
@@ -54,15 +55,16 @@ export class Flusher {
    * Writes everything applied before the call. If that fails, the changes stay readable and the log still has them.
    * @throws what the engine threw; {RequestError} NOT_READY once closed, NO_SPACE if nothing was attempted
    */
-  flush(compacts: boolean): Promise<void> {
-    return this.#enqueue(!compacts, async () => {
+  flush(compacts: boolean, rest?: Rest): Promise<void> {
+    const job = async (): Promise<void> => {
       await this.#checkpoint();
       if (compacts) await this.#compact(false);
-    });
+    };
+    return this.#enqueue(!compacts, job, rest);
   }
 
-  compact(): Promise<void> {
-    return this.#enqueue(false, () => this.#compact(this.#ports.store.dirtyBytes === 0));
+  compact(rest?: Rest): Promise<void> {
+    return this.#enqueue(false, () => this.#compact(this.#ports.store.dirtyBytes === 0), rest);
   }
 
   /** @param flushes first writes everything applied before the call */
@@ -80,12 +82,13 @@ export class Flusher {
     await this.#ports.store.io.close();
   }
 
-  /** Starts the job synchronously if no other is running. */
-  #enqueue<Result>(isUrgent: boolean, job: () => Promise<Result>): Promise<Result> {
+  /** Starts the job synchronously if no other is running. It rests only while no other is waiting. */
+  #enqueue<Result>(isUrgent: boolean, job: () => Promise<Result>, rest?: Rest): Promise<Result> {
     const run = async (): Promise<Result> => {
       try {
         if (this.#isClosed) throw closed();
         if (this.#failure !== undefined) throw this.#failure.error;
+        this.#ports.store.pacer.rest = () => (this.#jobs === 1 ? rest?.() : undefined);
         return await job();
       } finally {
         this.#jobs -= 1;

@@ -34,13 +34,12 @@ interface Finding {
  */
 export async function findBug(bug: PlantedBug, seedsMax: number): Promise<Hunt> {
   const startedAtMs = performance.now();
-  const { name, patches, setting = [], foundBy, seed: first = 1 } = bug;
+  const { name, patches, setting = [], foundBy } = bug;
   const options: ProfileOptions = { workload: 'sessions', ...bug.options };
-  const to = first + seedsMax - 1;
   const unproven: Finding[] = [];
   let found: Finding | undefined;
-  for (let from = first; found === undefined && from <= to; ) {
-    const finding = await hunt(name, [...setting, ...patches], { from, to, options });
+  for (let from = 1; found === undefined && from <= seedsMax; ) {
+    const finding = await hunt(name, [...setting, ...patches], { from, to: seedsMax, options });
     if (finding === undefined) break;
     const { seed, invariant } = finding;
     const isExpected = foundBy.includes(invariant);

@@ -15,8 +15,6 @@ export interface PlantedBug {
   readonly setting?: readonly SourcePatch[];
   /** Invariants that it breaks. Only these count: a violation of others may have other reasons. */
   readonly foundBy: readonly string[];
-  /** The search starts here, at a seed that found the bug before. Default 1. */
-  readonly seed?: number;
   /** For what random profiles seldom have. Default: the `sessions` workload, otherwise as the seed says. */
   readonly options?: ProfileOptions;
 }

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import type { SessionMachine } from '@holdfast/sessions';
+import { CheckpointPace } from '../src/state/checkpoint-pace.ts';
+import { ManualClock } from './manual-clock.ts';
+
+describe('the pace of a checkpoint', () => {
+  let clock: ManualClock;
+  let dirtyBytes: number;
+  let pace: CheckpointPace;
+
+  beforeEach(() => {
+    clock = new ManualClock();
+    dirtyBytes = 1_000;
+    const machine = () => ({ dirtyBytes, memory: { budgetBytes: 1e9 } }) as SessionMachine;
+    pace = new CheckpointPace({ clock, random: () => 0, machine, checkpointBytes: 1_000 });
+    pace.onApplied(1, 0);
+  });
+
+  it('leaves time for requests on a busy node', async () => {
+    let hasRested = false;
+    void pace.rest()?.then(() => {
+      hasRested = true;
+    });
+    await clock.pass(30);
+    assert.equal(hasRested, false);
+    await clock.pass(20);
+    assert.equal(hasRested, true);
+  });
+
+  it('is unrestricted when changes pile up', () => {
+    dirtyBytes = 1_200;
+    assert.equal(pace.rest(), undefined);
+  });
+
+  it('is unrestricted on an idle node', async () => {
+    await clock.pass(1_000);
+    assert.equal(pace.rest(), undefined);
+  });
+
+  it('resumes at once for a caller that waits', async () => {
+    const rest = pace.rest() ?? assert.fail('it does not rest');
+    pace.endRest();
+    await rest;
+  });
+});
