@@ -93,7 +93,12 @@ export class Population {
   }
 
   async write(command: Command): Promise<void> {
-    const outcome = await this.#client.submitUntilAnswered(command, () => this.#waitToRetry());
+    const outcome = await this.#client.submitUntilAnswered(command, () => {
+      // A client that ended with a lossy recovery may have left a restore open, which blocks others for a minute.
+      const mayBeBlocked = command.type === 'restore-begin' && this.#world.counts.lossyRecoveries > 0;
+      if (this.#isStopped && mayBeBlocked) throw new OutcomeLost();
+      return this.#waitToRetry();
+    });
     if (outcome.ok) return;
     // A jump of log time expires client identities and unfinished restores.
     if (this.#world.isTimeInDoubt) throw new OutcomeLost();
