@@ -102,6 +102,9 @@ export class Population {
     if (outcome.ok) return;
     // A jump of log time expires client identities and unfinished restores.
     if (this.#world.isTimeInDoubt) throw new OutcomeLost();
+    // So does a birth time from a node that has just started with a wrong wall clock.
+    const hasClockFaults = this.#world.profile.faults.has('clock-jump');
+    if (outcome.failure.code === 'CLIENT_EXPIRED' && hasClockFaults) throw new OutcomeLost();
     // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
     const { losslessRecoveries, lossyRecoveries } = this.#world.counts;
     if (command.type.startsWith('restore-') && losslessRecoveries + lossyRecoveries > 0) throw new OutcomeLost();
