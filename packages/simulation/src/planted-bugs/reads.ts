@@ -1,4 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { busyCluster } from './settings.ts';
 
 /** Linearizable reads. */
 export const readBugs: readonly PlantedBug[] = [
@@ -108,13 +109,14 @@ export const readBugs: readonly PlantedBug[] = [
     ],
     // A second attempt otherwise comes later than a node that hears nothing from its leader forgets it.
     setting: [
+      ...busyCluster,
       {
         file: 'packages/replica/src/reads/read-rounds.ts',
         find: 'const RETRY_AFTER_MS = 1_000;',
         replace: 'const RETRY_AFTER_MS = 100;',
       },
     ],
-    options: { seconds: 60, faults: ['delay', 'reordering', 'slow-disk'] },
+    options: { nodes: 3, seconds: 10, faults: ['delay', 'reordering', 'duplication', 'slow-disk'] },
     foundBy: ['linearizability'],
   },
 ];

@@ -1,4 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { busyCluster } from './settings.ts';
 
 /** Exactly once, the expiry of sessions, and what commands do to several of them. */
 export const sessionBugs: readonly PlantedBug[] = [
@@ -120,7 +121,8 @@ export const sessionBugs: readonly PlantedBug[] = [
           'if (record === undefined || (isLive(record, times.timeMs) && record.expiresAt === null)) return 0;\n    changes.remove(record);',
       },
     ],
-    options: { seconds: 60 },
+    setting: busyCluster,
+    options: { nodes: 3, seconds: 10, faults: ['delay', 'slow-disk'] },
     foundBy: ['linearizability'],
   },
   {

@@ -1,0 +1,11 @@
+import type { SourcePatch } from '../patching/source-patch.ts';
+
+const file = 'packages/simulation/src/faults/profile.ts';
+
+/** Frequent requests, faults and expiries, for races whose window is a few milliseconds. */
+export const busyCluster: readonly SourcePatch[] = [
+  { file, find: 'pauseMsMax: random.pick([400, 1_000, 2_500]),', replace: 'pauseMsMax: 60,' },
+  { file, find: 'faultEveryMs: random.pick([3_000, 8_000, 20_000]),', replace: 'faultEveryMs: 1_000,' },
+  { file, find: 'ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),', replace: 'ttlMsMax: 200,' },
+  { file, find: 'cleanupIntervalMs: random.pick([0, 500, 3_000, 10_000]),', replace: 'cleanupIntervalMs: 100,' },
+];
