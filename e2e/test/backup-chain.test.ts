@@ -6,6 +6,7 @@ import { Client } from '@holdfast/client';
 import { backupChain } from '../src/backup-chain.ts';
 import { commandFailure, commandJson, filesOf } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
+import { until } from '../src/waiting.ts';
 
 async function contents(client: Client): Promise<Record<string, unknown>> {
   const found: Record<string, unknown> = {};
@@ -104,12 +105,12 @@ describe('a backup that goes on', function () {
     const foreign = await commandFailure(['backup', 'create', dir, '--incremental', '--node', elsewhere]);
     assert.deepEqual([foreign.exit, foreign.code], [2, 'WRONG_CLUSTER']);
     await using client = new Client({ nodes: [node], timeoutMs });
-    let gap = { exit: null as number | null, code: '', hint: '' };
-    const large = Array.from({ length: 40 }, (_, i) => `s${i}`);
-    for (let attempt = 0; attempt < 20 && gap.code === ''; attempt += 1) {
+    const large = Array.from({ length: 10 }, (_, i) => `s${i}`);
+    await until('the log is compacted past the backup', async () => {
       await Promise.all(large.map((id) => client.store(id, 'x'.repeat(250_000))));
-      gap = await commandFailure(['backup', 'create', dir, '--incremental', '--node', node]).catch(() => gap);
-    }
+      return cluster.nodes[0]?.stderr.includes('no longer retains the log for the next incremental backup');
+    });
+    const gap = await commandFailure(['backup', 'create', dir, '--incremental', '--node', node]);
     assert.equal(gap.code, 'BACKUP_GAP');
     assert.match(gap.hint, /full backup into another directory/);
     await commandJson(['backup', 'verify', dir]);

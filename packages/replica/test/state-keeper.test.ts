@@ -131,6 +131,23 @@ describe('the state keeper', () => {
     assert.ok(log.sizeBytes() <= 2 * MEBIBYTE);
   });
 
+  it('does not spread out a checkpoint while the log exceeds its size', async () => {
+    engine.checkpoint = async () => true;
+    const flush = machine.flush.bind(machine);
+    const hasRested: boolean[] = [];
+    machine.flush = (options) => {
+      hasRested.push(options?.rest?.() !== undefined);
+      return flush(options);
+    };
+    await write(100);
+    keeper.onApplied(240 * MEBIBYTE, 0);
+    await settled();
+    await pass(100);
+    await fill(8 * MEBIBYTE);
+    await pass(500);
+    assert.deepEqual(hasRested, [true, false]);
+  });
+
   it('throttles applying gradually while a checkpoint falls behind', async () => {
     let finish = () => {};
     void keeper.exclusively(

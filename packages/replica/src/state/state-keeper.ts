@@ -171,9 +171,9 @@ export class StateKeeper {
     });
   }
 
-  /** Only background work that nobody waits for may rest. */
+  /** Only background work that nobody waits for may rest, and only while the log is within its size. */
   readonly #rest = (): Promise<void> | undefined =>
-    this.#isBusy && this.#jobs === 1 && !this.#isStopped ? this.#pace.rest() : undefined;
+    this.#isBusy && this.#jobs === 1 && !this.#isStopped && !this.#retention.isDue ? this.#pace.rest() : undefined;
 
   async #checkpoint(urgency: Urgency): Promise<boolean> {
     const { log, engine, machine } = this.#ports;
