@@ -57,6 +57,7 @@ describe('the rotation of keys', () => {
       logKeepBytes: 1_048_576,
       backupLogBytesMax: 1_048_576,
       hasRoomFor: () => true,
+      isDiskLow: () => false,
       followerIndex: () => Number.POSITIVE_INFINITY,
       report: () => {},
       meters: new Meters(() => clock.monotonicMs()),

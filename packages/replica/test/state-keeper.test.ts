@@ -20,6 +20,7 @@ describe('the state keeper', () => {
   let keeper: StateKeeper;
   let created: number;
   let hasRoom: boolean;
+  let isDiskLow: boolean;
   let draw: number;
   let followerIndex: number;
   let fatal: unknown[];
@@ -40,6 +41,7 @@ describe('the state keeper', () => {
     fatal = [];
     draw = 0.5;
     hasRoom = true;
+    isDiskLow = false;
     followerIndex = Number.POSITIVE_INFINITY;
     keeper = new StateKeeper({
       clock,
@@ -51,6 +53,7 @@ describe('the state keeper', () => {
       logKeepBytes: MEBIBYTE,
       backupLogBytesMax: 32 * MEBIBYTE,
       hasRoomFor: () => hasRoom,
+      isDiskLow: () => isDiskLow,
       followerIndex: () => followerIndex,
       report: () => {},
       meters: new Meters(() => clock.monotonicMs()),
@@ -131,7 +134,8 @@ describe('the state keeper', () => {
     assert.ok(log.sizeBytes() <= 2 * MEBIBYTE);
   });
 
-  it('does not spread out a checkpoint while the log exceeds its size', async () => {
+  /** Records for each flush whether it was told to rest. */
+  function recordRests(): boolean[] {
     engine.checkpoint = async () => true;
     const flush = machine.flush.bind(machine);
     const hasRested: boolean[] = [];
@@ -139,6 +143,28 @@ describe('the state keeper', () => {
       hasRested.push(options?.rest?.() !== undefined);
       return flush(options);
     };
+    return hasRested;
+  }
+
+  it('does not spread out a checkpoint that frees a nearly full disk', async () => {
+    const hasRested = recordRests();
+    await fill(2 * MEBIBYTE);
+    isDiskLow = true;
+    keeper.makeRoom();
+    await settled();
+    assert.deepEqual(hasRested, [false]);
+  });
+
+  it('does not spread out a checkpoint that a caller waits for', async () => {
+    const hasRested = recordRests();
+    await write(100);
+    keeper.onApplied(240 * MEBIBYTE, 0);
+    await keeper.checkpoint();
+    assert.deepEqual(hasRested, [false, false]);
+  });
+
+  it('does not spread out a checkpoint while the log exceeds its size', async () => {
+    const hasRested = recordRests();
     await write(100);
     keeper.onApplied(240 * MEBIBYTE, 0);
     await settled();

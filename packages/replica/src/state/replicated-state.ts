@@ -78,6 +78,7 @@ export class ReplicatedState {
       ...settings,
       machine,
       hasRoomFor: (sizeBytes) => this.#space.hasRoomFor(sizeBytes),
+      isDiskLow: () => this.#space.room !== 'ok',
       followerIndex: () => Math.min(...[...raft.status().progress.values()].map(({ match }) => match)),
       onFatal,
     });

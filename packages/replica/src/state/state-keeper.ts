@@ -20,6 +20,8 @@ export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts
   readonly snapshotFiles: SnapshotFiles;
   /** Whether the disk has that much free space. */
   readonly hasRoomFor: (sizeBytes: number) => boolean;
+  /** Whether writes are being refused for lack of disk space. */
+  readonly isDiskLow: () => boolean;
   readonly meters: Pick<Meters, 'engineWrites'>;
   readonly onFatal: (error: unknown) => void;
 }
@@ -171,9 +173,11 @@ export class StateKeeper {
     });
   }
 
-  /** Only background work that nobody waits for may rest, and only while the log is within its size. */
-  readonly #rest = (): Promise<void> | undefined =>
-    this.#isBusy && this.#jobs === 1 && !this.#isStopped && !this.#retention.isDue ? this.#pace.rest() : undefined;
+  /** Only background work that nobody waits for may rest, and only while no disk space needs to be freed. */
+  readonly #rest = (): Promise<void> | undefined => {
+    const isAwaited = !this.#isBusy || this.#jobs > 1 || this.#isStopped;
+    return isAwaited || this.#retention.isDue || this.#ports.isDiskLow() ? undefined : this.#pace.rest();
+  };
 
   async #checkpoint(urgency: Urgency): Promise<boolean> {
     const { log, engine, machine } = this.#ports;
