@@ -7,7 +7,7 @@ import { encodeState, type MachineState } from '../machine-state.ts';
 import { Pacer } from '../pacer.ts';
 import { sessionFormat } from '../records/session-format.ts';
 import { tombstoneFormat } from '../restore/tombstones.ts';
-import { keyOf, Table } from './table.ts';
+import { keyOf, type StoredTable, Table } from './table.ts';
 import type { TableFormat } from './table-parts.ts';
 import { TableView } from './table-view.ts';
 import { writeChanges } from './write-changes.ts';
@@ -20,6 +20,7 @@ const compactionFactor = 2;
 const tableNames = ['sessions', 'rosters', 'stagedSessions', 'stagedRosters', 'tombstones', 'system'] as const;
 type TableName = (typeof tableNames)[number];
 type Tables = Record<TableName, Table>;
+type StoredTables = Record<TableName, StoredTable>;
 
 export interface TableStoreOptions {
   readonly hashBytes: HashBytes;
@@ -42,7 +43,7 @@ export class TableStore {
   readonly pacer: Pacer;
   readonly #manifest: Manifest;
   readonly #specs: Readonly<Record<TableName, readonly [format: TableFormat, memoryBytes: number]>>;
-  #committed: { readonly state: EncodedState; readonly tables: Tables } | undefined;
+  #committed: { readonly state: EncodedState; readonly tables: StoredTables } | undefined;
   /** By table: bytes written by checkpoints since the last compaction step. */
   readonly #writtenBytes = byName(() => 0);
 
@@ -74,7 +75,8 @@ export class TableStore {
 
   /** Whether the tables differ from the last checkpoint, or there is none. */
   get hasChanges(): boolean {
-    return this.dirtyBytes > 0 || tableNames.some((name) => this.tables[name] !== this.#committed?.tables[name]);
+    const isReplaced = (name: TableName): boolean => this.tables[name].stored !== this.#committed?.tables[name].stored;
+    return this.dirtyBytes > 0 || tableNames.some(isReplaced);
   }
 
   /** The most that the next `compact` writes. 0 if there is nothing to compact. */
@@ -106,7 +108,7 @@ export class TableStore {
 
   async load(root: Root): Promise<void> {
     await this.#manifest.load(root, runSetsOf(this.tables), this.pacer);
-    this.#committed = { state: root.state, tables: { ...this.tables } };
+    this.#committed = { state: root.state, tables: byName((name) => this.tables[name].withoutEntries()) };
   }
 
   /**
@@ -134,7 +136,7 @@ export class TableStore {
       if (table.format.discardsExpired) await table.stored.removeExpired(logTimeMs, pacer);
     }
     await this.#manifest.commit(state, runSetsOf(tables));
-    this.#committed = { state, tables };
+    this.#committed = { state, tables: byName((name) => tables[name].withoutEntries()) };
   }
 
   /** Writes the changes without committing them, for a bulk load that does not fit into memory. */
@@ -166,7 +168,7 @@ export class TableStore {
 
   #compactions(isIdle: boolean) {
     return tableNames.flatMap((name) => {
-      // Nothing scans them before the commit, and a dropped restore would waste the work.
+      // No request scans them before the commit, and a dropped restore would waste the work.
       if (name === 'stagedSessions') return [];
       const budgetBytes = compactionFactor * Math.max(this.#writtenBytes[name], this.io.options.segmentBytes);
       const compactors = this.#committed?.tables[name].compactors ?? [];
@@ -181,6 +183,6 @@ function byName<Value>(make: (name: TableName) => Value): Record<TableName, Valu
   return Object.fromEntries(tableNames.map((name) => [name, make(name)])) as Record<TableName, Value>;
 }
 
-function runSetsOf(tables: Tables): RunSet[] {
+function runSetsOf(tables: StoredTables): RunSet[] {
   return tableNames.flatMap((name) => [tables[name].stored, tables[name].overflow]);
 }

@@ -22,6 +22,9 @@ export function keyOf(bytes: Uint8Array): Key {
   return { bytes, view: viewOf(bytes), length: bytes.length };
 }
 
+/** What a checkpoint keeps of a table. It has no entries in memory. */
+export type StoredTable = TableParts & Pick<Table, 'compactors'>;
+
 const storageMarks = marks.stored | marks.storedOverflow | marks.sameOverflow;
 
 /**
@@ -114,6 +117,12 @@ export class Table implements TableParts {
       this.#noteExpiry(place);
     }
     return place;
+  }
+
+  /** Shares the runs but not the entries, so that the memory of a replaced table is freed at once. */
+  withoutEntries(): StoredTable {
+    const { format, stored, overflow, compactors } = this;
+    return { format, stored, overflow, compactors, changes: new Changes(0, format.partitions) };
   }
 
   /** The caller must close the view. */
