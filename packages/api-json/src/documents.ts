@@ -74,11 +74,13 @@ function idAfter(operation: TxnOperation | undefined): string {
 }
 
 /**
- * Applications may store what JSON has no word for. Bytes become `{"base64": …}`, integers beyond 2^53 text, times
- * ISO-8601, maps objects; JSON's own values stay as they are.
+ * Applications may store what JSON has no word for. Bytes become `{"base64": …}`, integers beyond 2^53 text, infinite
+ * numbers `inf` or `-inf`, times ISO-8601, maps objects; JSON's own values stay as they are.
  */
 export function toJson(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
+  if (value === Number.POSITIVE_INFINITY) return 'inf';
+  if (value === Number.NEGATIVE_INFINITY) return '-inf';
   if (value === undefined) return null;
   if (typeof value !== 'object' || value === null) return value;
   if (value instanceof Uint8Array) return { base64: Buffer.from(value).toString('base64') };

@@ -27,7 +27,7 @@ const documents: Readonly<Record<CollectionKind, (member: CollectionMember, inde
   hash: ({ name, value }) => ({ field: fieldJson(String(decodeStored(name))), value: toJson(decodeStored(value)) }),
   set: ({ name }) => ({ member: toJson(decodeStored(name)) }),
   list: ({ value }, index) => ({ index, value: toJson(decodeStored(value)) }),
-  zset: ({ name, score }) => ({ member: bytesJson(name), score: scoreJson(score) }),
+  zset: ({ name, score }) => ({ member: bytesJson(name), score: toJson(score) }),
 };
 
 export function membersDocument(
@@ -51,9 +51,4 @@ function bytesJson(bytes: Uint8Array): unknown {
 
 function fieldJson(name: string): unknown {
   return name.startsWith(binaryFieldPrefix) ? bytesJson(Buffer.from(name.slice(1), 'latin1')) : name;
-}
-
-function scoreJson(score: number): number | string {
-  if (Number.isFinite(score)) return score;
-  return score > 0 ? 'inf' : '-inf';
 }
