@@ -6,7 +6,7 @@ import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
 import { type StateAtPoint, stateAt } from './replay-backup.ts';
 import { requireQuorum } from './require-quorum.ts';
 import { type PointOptions, restorePoint } from './restore-point.ts';
-import { restoreSessions } from './restore-sessions.ts';
+import { type RestorePlan, restoreSessions } from './restore-sessions.ts';
 import { verifyLinks } from './verify-backup.ts';
 
 /** The approximate cost of a merge, per session and per byte of data. */
@@ -15,7 +15,7 @@ const mergeBytesPerSecond = 100_000_000;
 /** Nodes of version 0.1.0 take this many times as long. */
 const oldReleaseFactor = 3;
 
-export interface RestoreBackupOptions extends KeyOptions, PointOptions {
+export interface RestoreBackupOptions extends KeyOptions, PointOptions, Pick<RestorePlan, 'cancellation'> {
   /**
    * `replace` removes existing sessions. `merge` keeps them and adds the missing ones. By default the cluster must be
    * empty.
@@ -45,7 +45,7 @@ export async function restoreBackup(
   directory: string,
   options: RestoreBackupOptions = {},
 ): Promise<RestoredBackup> {
-  const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
+  const { mode, cancellation, includeDeleted = false, progressOf = () => noProgress } = options;
   const backup = await openBackup(directory, options);
   const links = linksOf(backup, directory);
   const point = restorePoint(links, options);
@@ -63,7 +63,7 @@ export async function restoreBackup(
     const deletedAfter = clusterId === point.full.clusterId && !includeDeleted ? state.revision : null;
     if (!includeDeleted) warnOfUndoneLogouts(state.logTimeMs, clusterId !== point.full.clusterId, options);
     const onBlocking = () => options.warn?.(blockingWarning(state, nodes));
-    const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking };
+    const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking, cancellation };
     const outcome = await restoreSessions(client, state.chunks, plan, progressOf('restore', state.sessions));
     return {
       ...outcome,

@@ -18,6 +18,8 @@ export interface RestorePlan {
   readonly deletedAfter: number | null;
   /** Called before the upload if the commit will block the cluster. */
   readonly onBlocking: () => void;
+  /** Called before anything is staged. If the signal aborts before the commit, the upload is dropped and its reason thrown. */
+  readonly cancellation?: (() => AbortSignal) | undefined;
 }
 
 /**
@@ -27,10 +29,11 @@ export interface RestorePlan {
 export async function restoreSessions(
   client: BackupClient,
   chunks: AsyncIterable<RestoreChunk>,
-  { onBlocking, ...plan }: RestorePlan,
+  { onBlocking, cancellation, ...plan }: RestorePlan,
   progress: ProgressSink,
 ): Promise<RestoreOutcome> {
   const restoreId = randomBytes(16).toString('hex');
+  const signal = cancellation?.();
   await client.execute<'restore-begin'>({ type: 'restore-begin', restoreId, ...plan }, timeout);
   const drop = () => client.execute<'restore-drop'>({ type: 'restore-drop', restoreId }, timeout).catch(() => {});
   const upload = new Upload(client, restoreId);
@@ -40,6 +43,7 @@ export async function restoreSessions(
     let bytes = 0;
     let sessions = 0;
     for await (const { chunk, sessions: count } of chunks) {
+      signal?.throwIfAborted();
       await upload.add(chunk);
       bytes += chunk.length;
       sessions += count;
@@ -47,6 +51,7 @@ export async function restoreSessions(
     }
     await upload.drain(0);
     if (plan.mode === 'replace' && plan.deletedAfter !== null) await sweep(client);
+    signal?.throwIfAborted();
   } catch (error) {
     await drop();
     throw error;

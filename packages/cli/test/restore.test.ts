@@ -39,6 +39,24 @@ describe('restoring a backup', () => {
     return stderr;
   }
 
+  for (const [signal, during, exitCode, last] of [
+    ['SIGINT', 'restore-begin', 130, ['restore-status', 'restore-drop']],
+    ['SIGINT', 'restore-chunk', 130, ['restore-chunk', 'restore-drop']],
+    ['SIGTERM', 'restore-chunk', 143, ['restore-chunk', 'restore-drop']],
+    ['SIGINT', 'restore-commit', 0, ['restore-commit', 'restore-status']],
+    ['parent gone', 'restore-chunk', 0, ['restore-commit', 'restore-status']],
+  ] as const) {
+    it(`${exitCode === 0 ? 'finishes' : 'drops the upload'} after ${signal} during ${during}`, async () => {
+      const io = new FakeIo();
+      io.answer = ({ type }) => {
+        if (type === during) io.stop(signal);
+        return { clusterId: 'c', nodes: [], state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9 };
+      };
+      const result = await io.run(['restore', directory, '--merge']);
+      assert.deepEqual([result.exitCode, io.requests.slice(-2).map(({ request }) => request.type)], [exitCode, last]);
+    });
+  }
+
   it('warns of logouts that it undoes', async () => {
     assert.match(
       await restored(0, 0, '--merge', { clusterId: 'new' }),

@@ -12,6 +12,7 @@ import type { Command } from 'commander';
 import { remarksOn } from '../backup/backup-summary.ts';
 import { Progress } from '../backup/progress.ts';
 import { type ClusterOptions, clusterCommand, warningsOf, withClient } from '../command.ts';
+import { ExitWith, exitCodes } from '../exit-codes.ts';
 import type { Io } from '../io.ts';
 import { Output, text } from '../output.ts';
 import { integerOption, pathOption, timeOption, usageError } from '../parse.ts';
@@ -22,6 +23,8 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
   readonly yes?: true;
   readonly includeDeleted?: true;
 }
+
+const exitCodeBySignal = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: exitCodes.hungUp };
 
 export function restoreCommand(io: Io): Command {
   return clusterCommand(io, 'restore')
@@ -56,9 +59,22 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
       warn,
       mode: options.replace ? 'replace' : options.merge ? 'merge' : undefined,
       progressOf: (part, total) => new Progress(io, part, total, isShown),
+      cancellation: () => abortOnStop(io, isShown),
     });
     printOutcome(new Output(io, options.json === true, client), restored, options);
   });
+}
+
+/** From now on, the first signal cancels the restore instead of ending the process. */
+function abortOnStop(io: Io, isShown: boolean): AbortSignal {
+  const stop = new AbortController();
+  io.onStop((reason) => {
+    if (reason === 'parent gone') return;
+    if (isShown)
+      io.stderr.write('\ncancelling the restore unless its commit has begun; press Ctrl-C again to exit now\n');
+    stop.abort(new ExitWith(exitCodeBySignal[reason]));
+  });
+  return stop.signal;
 }
 
 function printOutcome(
