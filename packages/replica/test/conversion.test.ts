@@ -8,7 +8,7 @@ import { brotliDecompressSync, crc32 } from 'node:zlib';
 import { encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
 import { hasRowLayout, secretParts } from '@holdfast/sessions';
 import { Keyring, Log, MasterKey, NodeDisk, type NodeRecord, openEngine, StorageError } from '@holdfast/storage';
-import { fromChunks, itemKinds } from '../../sessions/src/snapshots/snapshot-items.ts';
+import { itemBatches, itemKinds } from '../../sessions/src/snapshots/snapshot-items.ts';
 import { downgrade, openStorage, openSurvivor, type StorageBootPorts } from '../src/index.ts';
 import { createLog, logOptions } from '../src/state/storage-boot.ts';
 import { founding } from './founded-log.ts';
@@ -31,8 +31,10 @@ const bytesOf = (hex: string) => new Uint8Array(Buffer.from(hex, 'hex'));
 
 async function itemsOf(chunks: AsyncIterable<Uint8Array>): Promise<string[]> {
   const items: string[] = [];
-  for await (const { kind, payload } of fromChunks(chunks)) {
-    if (kind !== itemKinds.seal) items.push(`${kind} ${Buffer.from(payload).toString('hex')}`);
+  for await (const batch of itemBatches(chunks)) {
+    for (const { kind, payload } of batch) {
+      if (kind !== itemKinds.seal) items.push(`${kind} ${Buffer.from(payload).toString('hex')}`);
+    }
   }
   return items.sort();
 }

@@ -109,10 +109,6 @@ export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGene
   if (headBytes > 0) throw damagedSnapshot('it is truncated in the middle of an item');
 }
 
-export async function* fromChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<ItemBytes> {
-  for await (const items of itemBatches(chunks)) yield* items;
-}
-
 /**
  * The session of an item: u16 length of the id, u32 length of the value, id, value, and the data when it is kept apart.
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
