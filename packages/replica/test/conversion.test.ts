@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { cp, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -137,6 +137,39 @@ describe('a data directory of version 0.1.0', () => {
       await assertOpensAs(hasRun ? samples.moving : idle);
     });
   }
+
+  describe('with a linked engine', () => {
+    beforeEach(async () => {
+      await create(idle);
+      await mkdir(at('fast/db.old'), { recursive: true });
+      await rename(at('engine'), at('fast/db'));
+      await symlink(join('fast', 'db'), at('engine'), 'dir');
+    });
+
+    /** The operator's own `db.old` must survive. */
+    async function assertConvertedInPlace(): Promise<void> {
+      await assertOpensAs(idle);
+      assert.equal(await readlink(at('engine')), join('fast', 'db'));
+      assert.deepEqual((await readdir(at('fast'))).sort(), ['db', 'db.old']);
+    }
+
+    it('is converted on the linked disk', assertConvertedInPlace);
+
+    for (const [oldName, newName] of [
+      ['db', 'db.holdfast.new'],
+      ['db.holdfast.old', 'db.holdfast.new'],
+      ['db.holdfast.old', 'db'],
+      ['db.holdfast.discarded', 'db'],
+    ] as const) {
+      it(`is converted after a crash that left ${oldName} and ${newName}`, async () => {
+        await cp(at('fast/db'), at('rows'), { recursive: true });
+        await assertConvertedInPlace();
+        await rename(at('fast/db'), at(`fast/${newName}`));
+        await rename(at('rows'), at(`fast/${oldName}`));
+        await assertConvertedInPlace();
+      });
+    }
+  });
 
   it('is unchanged by a full disk or an aborted start', async () => {
     await create(idle);

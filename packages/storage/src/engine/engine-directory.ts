@@ -2,10 +2,13 @@
  * An engine's directory as a whole. It may be the only copy of the state, where the log was trimmed behind it: one that
  * cannot be used stays beside the one that is built instead, as `engine.damaged`, until that is complete.
  */
-import { existsSync } from 'node:fs';
+import { accessSync, constants, existsSync, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
+import { unusable } from '../directory/json-file.ts';
 import { NodeDisk } from '../disk/node-disk.ts';
+
+const LINK_HOPS_MAX = 40;
 
 /** Removes an engine's directory; at one moment it is whole, at the next it is gone. It must be closed. */
 export async function discardEngine(directory: string): Promise<void> {
@@ -43,15 +46,25 @@ export async function dropEngineAside(directory: string): Promise<void> {
   await discard(directory, asideName(directory));
 }
 
-/** Where the engine that will replace the one in `directory` is built. */
+/**
+ * Where the engine that will replace the one in `directory` is built.
+ * @throws {StorageError} `DIRECTORY_UNUSABLE` if `directory` links to a directory that cannot be renamed
+ */
 export function stagedEnginePath(directory: string): string {
-  return `${resolve(directory)}.new`;
+  const { current, staged } = replacementPaths(directory);
+  if (current === resolve(directory) || canRename(current)) return staged;
+  throw unusable(
+    directory,
+    `it links to ${current}, which is a mount point or has a parent that is not writable`,
+    'move its contents into a subdirectory, link to that instead, then start again',
+  );
 }
 
 /** Replaces an engine by the staged one. Both must be closed, and the staged one durable. The first rename commits. */
 export async function commitStagedEngine(directory: string): Promise<void> {
-  await new NodeDisk().syncDirectory(resolve(directory, '..'));
-  await move(directory, replacedName(directory));
+  const { current, replaced } = replacementPaths(directory);
+  await new NodeDisk().syncDirectory(dirname(current));
+  await move(current, replaced);
   await settleStagedEngine(directory, async () => false);
 }
 
@@ -61,18 +74,36 @@ export async function commitStagedEngine(directory: string): Promise<void> {
  *   the two renames: if that release went on to serve, the staged engine is outdated.
  */
 export async function settleStagedEngine(directory: string, hasState: () => Promise<boolean>): Promise<void> {
-  const staged = stagedEnginePath(directory);
-  if (!existsSync(replacedName(directory))) return discardEngine(staged);
-  if (existsSync(staged) && existsSync(directory) && (await hasState())) await discardEngine(staged);
+  const { current, stem, staged, replaced } = replacementPaths(directory);
+  const isCommitted = existsSync(replaced);
+  if (!isCommitted || (existsSync(staged) && existsSync(current) && (await hasState()))) await discardEngine(staged);
   if (existsSync(staged)) {
-    await discardEngine(directory);
-    await move(staged, directory);
+    await discard(stem, current);
+    await move(staged, current);
   }
-  await discard(directory, replacedName(directory));
+  await discard(stem, replaced);
 }
 
-function replacedName(directory: string): string {
-  return `${resolve(directory)}.old`;
+/** A linked engine is replaced on its own disk, under names that cannot be mistaken for an operator's copies there. */
+function replacementPaths(directory: string): Record<'current' | 'stem' | 'staged' | 'replaced', string> {
+  const current = followLinks(resolve(directory));
+  const stem = current === resolve(directory) ? current : `${current}.holdfast`;
+  return { current, stem, staged: `${stem}.new`, replaced: `${stem}.old` };
+}
+
+/** Unlike `realpath`, it works while the target is missing, as between the two renames. */
+function followLinks(path: string, hopsLeft = LINK_HOPS_MAX): string {
+  if (hopsLeft === 0 || !lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path;
+  return followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path)), hopsLeft - 1);
+}
+
+function canRename(path: string): boolean {
+  try {
+    accessSync(dirname(path), constants.W_OK);
+    return statSync(path).dev === statSync(dirname(path)).dev;
+  } catch {
+    return false;
+  }
 }
 
 async function discard(directory: string, unwanted: string): Promise<void> {
