@@ -52,11 +52,11 @@ export async function dropEngineAside(directory: string): Promise<void> {
  */
 export function stagedEnginePath(directory: string): string {
   const { current, staged } = replacementPaths(directory);
-  if (current === resolve(directory) || canRename(current)) return staged;
+  if (canRename(current)) return staged;
   throw unusable(
     directory,
-    `it links to ${current}, which is a mount point or has a parent that is not writable`,
-    'move its contents into a subdirectory, link to that instead, then start again',
+    `${current} cannot be renamed, because it is a mount point or its parent is not writable`,
+    'move its contents into a subdirectory of that disk, make `engine` a symbolic link to it, then start again',
   );
 }
 
