@@ -17,6 +17,7 @@ import {
 import { Driver } from '../../packages/replica/src/driver/driver.ts';
 import { commandJson } from '../src/backup-commands.ts';
 import { grep } from '../src/grep.ts';
+import { writeUntilTrimmed } from '../src/log-trimming.ts';
 import { until } from '../src/waiting.ts';
 
 const secret = randomBytes(12).toString('hex');
@@ -139,8 +140,7 @@ describe('small and large collections on an encrypted node', () => {
   });
 
   it('reach a new node in a snapshot', async () => {
-    // Pushes the collections out of the log.
-    for (let i = 0; i < 8; i += 1) await redis.set('filler', randomBytes(1_000_000));
+    await writeUntilTrimmed(join(directory, 'n0'), () => redis.set('filler', randomBytes(1_000_000)));
     await redis.del('filler');
     const snapshots = mock.method(Driver.prototype, 'onSnapshot');
     assert.deepEqual(await read(connect({ port: (await start()).port })), await read(redis));

@@ -6,15 +6,14 @@ import { Client } from '@holdfast/client';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, type NodeProcess } from '../src/cluster-process.ts';
 import { flipBit } from '../src/faults/log-files.ts';
-import { sleep, until } from '../src/waiting.ts';
+import { segmentsOf, writeUntilTrimmed } from '../src/log-trimming.ts';
+import { until } from '../src/waiting.ts';
 
 const MEBIBYTE = 1_048_576;
 
 describe('a single node process whose engine is damaged, and whose log was trimmed behind it', function () {
   this.timeout(240_000);
 
-  const logFilesOf = async ({ dataDirectory }: NodeProcess) =>
-    (await readdir(join(dataDirectory, 'log'))).filter((name) => name.endsWith('.log')).sort();
   const tablesOf = async ({ dataDirectory }: NodeProcess) =>
     (await readdir(join(dataDirectory, 'engine'))).filter((name) => name.endsWith('.ldb')).sort();
 
@@ -23,7 +22,7 @@ describe('a single node process whose engine is damaged, and whose log was trimm
     const kept = new Map<string, Buffer | undefined>();
     const engine = join(node.dataDirectory, 'engine');
     for (const name of await readdir(engine)) kept.set(`engine/${name}`, await readFile(join(engine, name)));
-    for (const name of await logFilesOf(node)) kept.set(`log/${name}`, undefined);
+    for (const name of await segmentsOf(node.dataDirectory)) kept.set(`log/${name}`, undefined);
     return kept;
   }
 
@@ -34,13 +33,8 @@ describe('a single node process whose engine is damaged, and whose log was trimm
     const writer = new AcknowledgedWriter(cluster.addresses, 'alone');
     writer.start();
     await writer.acknowledge(200, 60_000);
-    const [oldest = ''] = await logFilesOf(node);
     await using client = new Client({ nodes: [node.address], timeoutMs: 20_000 });
-    for (let i = 0; (await logFilesOf(node)).includes(oldest); i += 1) {
-      assert.ok(i < 100, 'the log is never trimmed');
-      await client.store('large', new Uint8Array(MEBIBYTE));
-      await sleep(50);
-    }
+    await writeUntilTrimmed(node.dataDirectory, () => client.store('large', new Uint8Array(MEBIBYTE)));
     await writer.acknowledge(50, 60_000);
     await writer.stop();
     await client.close();

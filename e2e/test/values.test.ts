@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
-import { sleep } from '../src/waiting.ts';
+import { writeUntilTrimmed } from '../src/log-trimming.ts';
 
 const MEBIBYTE = 1_048_576;
 
@@ -70,20 +70,6 @@ describe('values', function () {
     }
   }
 
-  /** Writes until what the logs began with is only in the state. */
-  async function trimLogs(client: Client, nodes: readonly NodeProcess[]): Promise<void> {
-    const segmentsOf = async ({ dataDirectory }: NodeProcess) =>
-      (await readdir(join(dataDirectory, 'log'))).filter((name) => name.endsWith('.log')).sort();
-    for (const node of nodes) {
-      const [oldest = ''] = await segmentsOf(node);
-      for (let i = 0; (await segmentsOf(node)).includes(oldest); i += 1) {
-        assert.ok(i < 100, 'the log is never trimmed');
-        await client.store('large', new Uint8Array(MEBIBYTE));
-        await sleep(50);
-      }
-    }
-  }
-
   it('come back as they were, however a node packs and seals them, after restarts and by snapshots', async () => {
     const keyFile = join(directory, 'keys');
     await run(['key', 'create', keyFile]);
@@ -114,7 +100,8 @@ describe('values', function () {
       await one.start();
       await check(one, 'after a restart');
     }
-    await trimLogs(client, first);
+    const write = () => client.store('large', new Uint8Array(MEBIBYTE));
+    for (const { dataDirectory } of first) await writeUntilTrimmed(dataDirectory, write);
     for (const keeping of laterKeepings) {
       const added = await cluster.add(flagsOf(keeping));
       await check(added, `filled by a snapshot, with ${JSON.stringify(keeping)}`);
