@@ -5,6 +5,10 @@ import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { commandJson, filesOf, flipByte } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
+import { until } from '../src/waiting.ts';
+
+/** For a busy machine. */
+const timeoutMs = 30_000;
 
 describe('a backup', function () {
   this.timeout(120_000);
@@ -18,7 +22,7 @@ describe('a backup', function () {
   it('is taken while writes go on, verified, and restored into another cluster, though its leader dies', async () => {
     const dir = join(directory, 'b');
     await using source = await ClusterProcess.start(1);
-    await using client = new Client({ nodes: source.addresses });
+    await using client = new Client({ nodes: source.addresses, timeoutMs });
     const count = 3_000;
     for (let i = 0; i < count; i += 500) {
       await Promise.all(
@@ -50,19 +54,16 @@ describe('a backup', function () {
     await leader?.kill();
     const restored = await restoring;
     assert.deepEqual([restored.restored, restored.skipped], [created.sessions, 0]);
-    await using reader = new Client({ nodes: target.addresses });
+    await using reader = new Client({ nodes: target.addresses, timeoutMs });
     assert.equal(await reader.count(), created.sessions);
     assert.deepEqual((await reader.get('s2999'))?.data, { n: 2_999, x: 'x'.repeat(400) });
     assert.equal(await reader.get('before'), undefined);
     await leader?.restart();
-    const deadline = Date.now() + 20_000;
-    let report = await reader.check();
-    while (report.nodes.some(({ shardHashes }) => shardHashes === null) && Date.now() < deadline) {
-      await new Promise((resolve) => setTimeout(resolve, 200));
-      report = await reader.check();
-    }
+    const report = await until('every node reports its hashes', async () => {
+      const checked = await reader.check();
+      return checked.nodes.every(({ shardHashes }) => shardHashes !== null) && checked;
+    });
     assert.equal(report.equal, true);
-    assert.ok(report.nodes.every(({ shardHashes }) => shardHashes !== null));
   });
 
   it('with a flipped byte is refused, and nothing is changed', async () => {
