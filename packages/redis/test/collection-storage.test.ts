@@ -11,7 +11,7 @@ describe('the storage of Redis collections', () => {
   let redis: Redis;
 
   before(async () => {
-    server = await startRedisNode();
+    server = await startRedisNode({ tickMs: 500 });
     redis = new Redis(server.port);
   });
   beforeEach(() => redis.flushall());

@@ -17,6 +17,15 @@ async function repliesOf(batch: ReturnType<Redis['multi']>): Promise<unknown[] |
   return (await batch.exec())?.map(([error, reply]) => error?.message ?? reply);
 }
 
+/** Three nodes on one slow thread can need longer for a bulk write than the port waits. */
+function withoutWriteDeadline(): Disposable {
+  const { submitWrite } = Requests.prototype;
+  Requests.prototype.submitWrite = function (this: Requests, identity, code, body, _timeoutMs, target, number) {
+    submitWrite.call(this, identity, code, body, limits.timeoutMsMax, target, number);
+  };
+  return { [Symbol.dispose]: () => Object.assign(Requests.prototype, { submitWrite }) };
+}
+
 describe('Redis execution through followers of a leader without a Redis listener', function () {
   this.timeout(60_000);
   const servers: RedisNode[] = [];
@@ -25,9 +34,11 @@ describe('Redis execution through followers of a leader without a Redis listener
   let other: Redis;
 
   before(async () => {
-    const leader = await startRedisNode({}, false);
-    const first = await startRedisNode({ join: [leader.node.address] });
-    const second = await startRedisNode({ join: [leader.node.address] });
+    // The nodes share one thread. Longer ticks keep a large write from causing an election or reaching a time limit.
+    const tickMs = 200;
+    const leader = await startRedisNode({ tickMs }, false);
+    const first = await startRedisNode({ tickMs, join: [leader.node.address] });
+    const second = await startRedisNode({ tickMs, join: [leader.node.address] });
     servers.push(leader, first, second);
     port = first.port;
     redis = new Redis(first.port, first.host);
@@ -76,6 +87,7 @@ describe('Redis execution through followers of a leader without a Redis listener
   });
 
   it('writes 10,000 keys in one transaction, and hundreds of undeclared ones in a script', async () => {
+    using _ = withoutWriteDeadline();
     const replies = await repliesOf(redis.multi(names('k', 10_000).map((key) => ['set', key, 'v'])));
     assert.deepEqual([replies?.length, new Set(replies)], [10_000, new Set(['OK'])]);
     const script = "local n = 0 for i = 0, 299 do n = n + redis.call('del', 'k' .. i) end return n";
