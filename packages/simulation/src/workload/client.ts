@@ -4,7 +4,7 @@ import type { Machine } from '../process/machine.ts';
 import type { World } from '../world/world.ts';
 import { type Answered, absent, type Ending, isAnswer, outputOf, valueIn } from './endings.ts';
 import { commandOf, type Plan } from './operations.ts';
-import { type Asked, ask, isRefused, isUnknown, type Outcome } from './request.ts';
+import { type Asked, ask, type Failed, isRefused, isUnknown, type Outcome } from './request.ts';
 
 const TIMEOUT_MS_MIN = 300;
 const TIMEOUT_MS_MAX = 3_000;
@@ -70,15 +70,19 @@ export class Client {
     return this.#submit(this.#choose(), command);
   }
 
-  /** Retries under one identity until the write succeeds or fails for good. */
-  async submitUntilAnswered(command: Command, waitToRetry: () => Promise<void>): Promise<Outcome> {
+  /** Retries under one identity until the write succeeds, fails for good, or fails in a way that `isFinal` accepts. */
+  async submitUntilAnswered(
+    command: Command,
+    waitToRetry: () => Promise<void>,
+    isFinal: (failure: Failed) => boolean,
+  ): Promise<Outcome> {
     for (let identity: RequestIdentity | undefined; ; await waitToRetry()) {
       identity ??= this.#identity();
       if (identity === undefined) continue;
       const outcome = await this.#attempt(this.#choose(), command, identity);
-      if (outcome.ok) return outcome;
+      if (outcome.ok || isFinal(outcome.failure)) return outcome;
       const { failure } = outcome;
-      // NOT_SUPPORTED: the node has not yet applied the version switch.
+      // NOT_SUPPORTED: a starting replica has not yet applied the version switch. A whole node answers NOT_READY then.
       if (!isUnknown(failure) && !isRefused(failure) && failure.code !== 'NOT_SUPPORTED') return outcome;
     }
   }

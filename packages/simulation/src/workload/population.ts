@@ -1,5 +1,6 @@
 import {
   type Answers,
+  bornTooLateMs,
   type Command,
   collectionEffect,
   decodeValue,
@@ -14,6 +15,7 @@ import { Violation } from '../invariants/violation.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { Client } from './client.ts';
+import type { Failed } from './request.ts';
 
 const PREFIX = 'population/';
 const SESSIONS = 48;
@@ -38,6 +40,7 @@ export class Population {
   readonly #random: Random;
   #values = 0;
   #isStopped = false;
+  #isIdentityAccepted = false;
   #isModelValid = true;
 
   constructor(world: World, client: Client) {
@@ -92,23 +95,21 @@ export class Population {
       throw new Violation('sessions match the model', `${JSON.stringify(filter)}: ${problems.join('\n')}`);
   }
 
-  async write(command: Command): Promise<void> {
-    const outcome = await this.#client.submitUntilAnswered(command, () => {
-      // A client that ended with a lossy recovery may have left a restore open, which blocks others for a minute.
-      const mayBeBlocked = command.type === 'restore-begin' && this.#world.counts.lossyRecoveries > 0;
-      if (this.#isStopped && mayBeBlocked) throw new OutcomeLost();
-      return this.#waitToRetry();
-    });
-    if (outcome.ok) return;
+  /** Resolves to false after a failure that `isExpected` accepts, which must mean that nothing was written. */
+  async write(command: Command, isExpected = (_failure: Failed): boolean => false): Promise<boolean> {
+    const outcome = await this.#client.submitUntilAnswered(command, () => this.#waitToRetry(), isExpected);
+    if (outcome.ok) {
+      this.#isIdentityAccepted = true;
+      return true;
+    }
+    const { failure } = outcome;
     // A jump of log time expires client identities and unfinished restores.
     if (this.#world.isTimeInDoubt) throw new OutcomeLost();
-    // So does a birth time from a node that has just started with a wrong wall clock.
-    const hasClockFaults = this.#world.profile.faults.has('clock-jump');
-    if (outcome.failure.code === 'CLIENT_EXPIRED' && hasClockFaults) throw new OutcomeLost();
-    // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
-    const { losslessRecoveries, lossyRecoveries } = this.#world.counts;
-    if (command.type.startsWith('restore-') && losslessRecoveries + lossyRecoveries > 0) throw new OutcomeLost();
-    throw new Violation('valid writes succeed', `${command.type}: ${JSON.stringify(outcome.failure)}`);
+    if (isExpected(failure)) return false;
+    // A replica that has just started with a wrong wall clock gives a birth time that the cluster never accepts.
+    const mayBeMisdated = !this.#isIdentityAccepted && this.#world.profile.faults.has('clock-jump');
+    if (mayBeMisdated && isBirthRefused(failure)) throw new OutcomeLost();
+    throw new Violation('valid writes succeed', `${command.type}: ${JSON.stringify(failure)}`);
   }
 
   async query<Q extends StateQuery>(query: Q): Promise<Answers[Q['type']]> {
@@ -161,4 +162,8 @@ export class Population {
     this.#values += 1;
     return String(this.#values).padEnd(this.#random.below(40), '.');
   }
+}
+
+function isBirthRefused(failure: Failed): boolean {
+  return failure.code === 'CLIENT_EXPIRED' || (failure.code === 'VALIDATION' && bornTooLateMs(failure) !== undefined);
 }

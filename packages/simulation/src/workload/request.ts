@@ -9,10 +9,10 @@ import {
 import { Violation } from '../invariants/violation.ts';
 import type { Machine } from '../process/machine.ts';
 
-export type Outcome =
-  | { readonly ok: true; readonly answer: object }
-  /** CRASHED: the node died before it answered. DOWN: it did not run. */
-  | { readonly ok: false; readonly failure: Failure | { readonly code: 'CRASHED' | 'DOWN' } };
+/** CRASHED: the node died before it answered. DOWN: it did not run. */
+export type Failed = Failure | { readonly code: 'CRASHED' | 'DOWN' };
+
+export type Outcome = { readonly ok: true; readonly answer: object } | { readonly ok: false; readonly failure: Failed };
 
 /** A write or a read. Writes carry an identity, reads none. */
 export type Asked = { readonly command: Command; readonly identity: RequestIdentity } | { readonly query: StateQuery };

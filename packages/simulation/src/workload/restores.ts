@@ -5,7 +5,7 @@ import type { Machine } from '../process/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { Population, Sessions } from './population.ts';
-import { ask } from './request.ts';
+import { ask, type Failed } from './request.ts';
 
 const CHUNK_BYTES = 1_024;
 const PAUSE_MS_MAX = 600;
@@ -54,9 +54,16 @@ export class Restores {
   async #restore({ chunks, sessions }: Backup, mode: 'replace' | 'merge', deletedAfter: number | null): Promise<void> {
     const population = this.#population;
     const restoreId = `restore-${this.#count++}`;
-    await population.write({ type: 'restore-begin', restoreId, mode, deletedAfter });
+    const { counts } = this.#world;
+    const recoveries = (): number => counts.losslessRecoveries + counts.lossyRecoveries;
+    const recoveriesBefore = recoveries();
+    // A client that ended with a lossy recovery may have left a restore open, which blocks others for a minute.
+    const isBlocked = (failure: Failed) => counts.lossyRecoveries > 0 && says(failure, 'another restore is under way');
+    // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
+    const isDropped = (failure: Failed) => recoveries() > recoveriesBefore && says(failure, 'this restore is not open');
+    if (!(await population.write({ type: 'restore-begin', restoreId, mode, deletedAfter }, isBlocked))) return;
     for (const [number, chunk] of chunks.entries()) {
-      await population.write({ type: 'restore-chunk', restoreId, number, chunk });
+      if (!(await population.write({ type: 'restore-chunk', restoreId, number, chunk }, isDropped))) return;
       await population.step(PAUSE_MS_MAX);
     }
     if (this.#random.chance(0.1)) {
@@ -66,15 +73,15 @@ export class Restores {
     const before = population.sessions;
     const restored = [...sessions].filter(([id]) => !population.deleted.has(id));
     population.sessions = new Map(mode === 'replace' ? restored : [...restored, ...before]);
-    await Promise.all([
-      population.write({ type: 'restore-commit', restoreId, chunks: chunks.length }),
+    const [isCommitted] = await Promise.all([
+      population.write({ type: 'restore-commit', restoreId, chunks: chunks.length }, isDropped),
       this.#world.scheduler
         .sleep(this.#random.between(0, 6))
         .then(() => population.verify(undefined, [before, population.sessions])),
     ]);
-    this.#world.counts[
-      deletedAfter === null ? 'emptyRestores' : mode === 'merge' ? 'mergingRestores' : 'replacingRestores'
-    ] += 1;
+    if (!isCommitted) population.sessions = before;
+    else if (deletedAfter === null) counts.emptyRestores += 1;
+    else counts[mode === 'merge' ? 'mergingRestores' : 'replacingRestores'] += 1;
   }
 
   /** Undefined if a fault interrupts it. */
@@ -99,6 +106,10 @@ export class Restores {
     for await (const { chunk } of restoreChunks(streamOf(snapshot), checksum, CHUNK_BYTES)) chunks.push(chunk);
     return { revision, chunks, sessions: new Map(this.#population.sessions) };
   }
+}
+
+function says(failure: Failed, problem: string): boolean {
+  return 'problem' in failure && failure.problem.startsWith(problem);
 }
 
 async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
