@@ -62,8 +62,12 @@ export class RedisServer implements Server {
     return this.#redis.dbsize();
   }
 
+  /** Redis refuses `BGSAVE` while it rewrites its append-only file. */
+  prepareBackup(): Promise<void> {
+    return this.#untilInfo('aof_rewrite_in_progress:0');
+  }
+
   async backUp(directory: string): Promise<void> {
-    await this.#untilInfo('aof_rewrite_in_progress:0');
     await this.#redis.bgsave();
     await this.#untilInfo('rdb_bgsave_in_progress:0');
     await mkdir(directory);

@@ -88,6 +88,7 @@ export class Scenario {
   async backup(): Promise<void> {
     const server = await this.#running();
     await rm(this.#backupDirectory, { recursive: true, force: true });
+    await server.prepareBackup?.();
     await this.#measure('backup', this.#backupDirectory, () => server.backUp(this.#backupDirectory), server);
     this.#hasBackup = true;
     await this.#verify(server);

@@ -16,6 +16,8 @@ export interface Server {
   holds(index: number): Promise<boolean>;
   /** All keys, including the probe. */
   count(): Promise<number>;
+  /** Waits, before the timing begins, for work that would delay a backup. */
+  prepareBackup?(): Promise<void>;
   backUp(directory: string): Promise<void>;
   /** Restores into this running, empty server. */
   restore(directory: string): Promise<void>;
