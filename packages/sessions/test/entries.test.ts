@@ -115,6 +115,19 @@ describe('entries in memory', () => {
     for (let i = 3_900; i < 4_000; i += 1) assert.notEqual(shown.find(`id ${i}`), 0);
   });
 
+  it('stay near their budget when every one of them was used recently', () => {
+    const memoryBytes = 32_000_000;
+    const shown = new Shown(memoryBytes);
+    let peakBytes = 0;
+    for (let i = 0; i < 80_000; i += 1) {
+      shown.put(`id ${i}`, 'x'.repeat(600));
+      shown.entries.mark(shown.find(`id ${i}`), marks.changed, false);
+      if (i % 100 === 0) shown.entries.tidy();
+      peakBytes = Math.max(peakBytes, shown.entries.heldBytes);
+    }
+    assert.ok(peakBytes < 1.06 * memoryBytes, `${peakBytes} bytes`);
+  });
+
   it('stay near their budget when large values follow many small ones', () => {
     const memoryBytes = 8_000_000;
     const shown = new Shown(memoryBytes);

@@ -47,6 +47,8 @@ const clockStepsPerTurn = 256;
 const stepsPerPlace = 8;
 /** A large entry may have to displace many small ones. */
 const bytesPerStep = 64;
+/** Beyond this excess, or a 64th of the budget, recently used entries go too: the process keeps its peak of slabs. */
+const excessBytesMin = 1_048_576;
 const movesPerTurn = 64;
 /** Memory is put in order when so much of it, and a quarter, is free in slabs that are in use. */
 const spareBytes = 32 * 1_048_576;
@@ -357,7 +359,8 @@ export class Entries {
 
   #letGo(place: Place): void {
     if (!this.#isFull() || this.hasMark(place, marks.changed)) return;
-    if (this.hasMark(place, marks.used)) this.mark(place, marks.used, false);
+    const isNearBudget = this.#currentBytes - this.memoryBytes < Math.max(excessBytesMin, this.memoryBytes / 64);
+    if (isNearBudget && this.hasMark(place, marks.used)) this.mark(place, marks.used, false);
     else this.remove(place);
   }
 
