@@ -27,6 +27,14 @@ describe('the pace of a checkpoint', () => {
     assert.equal(hasRested, true);
   });
 
+  it('does not count a rest as time spent writing', async () => {
+    const beganAtMs = pace.workMs;
+    void pace.rest();
+    await clock.pass(40);
+    await clock.pass(5);
+    assert.equal(pace.workMs - beganAtMs, 5);
+  });
+
   it('is unrestricted when changes pile up', () => {
     dirtyBytes = 1_200;
     assert.equal(pace.rest(), undefined);

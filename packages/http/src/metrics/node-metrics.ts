@@ -158,7 +158,7 @@ const disk: readonly Metric[] = [
   gauge('holdfast_log_size_bytes', 'Size of the write-ahead log on disk.', ({ logBytes }) => logBytes),
   histogram(
     'holdfast_engine_write_duration_seconds',
-    'Latency of background flushes to the storage engine.',
+    'Latency of background flushes to the storage engine, excluding pauses for requests.',
     ({ engineWrites }) => engineWrites,
   ),
   gauge(

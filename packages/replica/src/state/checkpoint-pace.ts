@@ -38,6 +38,7 @@ export class CheckpointPace {
   #finishedAtMs: number;
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
+  #restedMs = 0;
   #resting: { readonly timer: Timer; readonly resume: () => void } | undefined;
 
   constructor(ports: CheckpointPacePorts) {
@@ -70,9 +71,17 @@ export class CheckpointPace {
   rest(): Promise<void> | undefined {
     const { clock } = this.#ports;
     if (this.#backlog() >= HURRY || clock.monotonicMs() - this.#appliedAtMs >= IDLE_MS) return undefined;
-    return new Promise((resume) => {
+    const beganAtMs = clock.monotonicMs();
+    return new Promise<void>((resume) => {
       this.#resting = { timer: clock.after(REST_MS, resume), resume };
+    }).then(() => {
+      this.#restedMs += clock.monotonicMs() - beganAtMs;
     });
+  }
+
+  /** A clock that stands still during rests. */
+  get workMs(): number {
+    return this.#ports.clock.monotonicMs() - this.#restedMs;
   }
 
   endRest(): void {

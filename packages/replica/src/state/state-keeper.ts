@@ -202,11 +202,11 @@ export class StateKeeper {
   }
 
   async #flush(): Promise<void> {
-    const { clock, machine, meters } = this.#ports;
+    const { machine, meters } = this.#ports;
     const hasChanges = machine().dirtyBytes > 0;
-    const beganAtMs = clock.monotonicMs();
+    const beganAtMs = this.#pace.workMs;
     await machine().flush({ compacts: false, rest: this.#rest });
-    if (hasChanges) meters.engineWrites.add(clock.monotonicMs() - beganAtMs);
+    if (hasChanges) meters.engineWrites.add(this.#pace.workMs - beganAtMs);
   }
 
   /** Undefined while a restore is being applied. */
