@@ -37,6 +37,8 @@ for (let number = 0; !isStopped; ) {
   await new Promise((resolve) => setTimeout(resolve, everyMs));
 }
 await Promise.all(open);
-process.send?.(samples.sort(([left], [right]) => left - right));
+samples.sort(([left], [right]) => left - right);
+// Disconnecting would cut off a message that is larger than the socket's buffer.
+await new Promise((resolve) => process.send?.(samples, resolve));
 await client.close();
 process.disconnect();

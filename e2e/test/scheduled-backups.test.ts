@@ -68,8 +68,13 @@ describe('nodes that take backups by themselves', function () {
     assert.equal((await names()).length, 1, 'with the same backup');
 
     // Where they went is no directory any more.
-    await rename(backups, `${backups}.old`);
-    await writeFile(backups, '');
+    await until('a file takes its place before a backup creates it again', async () => {
+      await rename(backups, await mkdtemp(`${backups}.old`));
+      return writeFile(backups, '').then(
+        () => true,
+        () => false,
+      );
+    });
     const statusOf = async () =>
       (await commandJson(['status', '--node', running.map(({ address }) => address).join()])).nodes as NodeBackup[];
     const failed = await until('a failure is told', async () =>
