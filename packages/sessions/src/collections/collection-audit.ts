@@ -1,3 +1,4 @@
+import { problemOf } from '@holdfast/protocol';
 import { isHiddenId } from '../bytes.ts';
 import { finish, foldNumber, mix } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
@@ -13,6 +14,8 @@ const float = new DataView(new ArrayBuffer(8));
  * hashes over the references with one over the pages, so it takes records in any order and needs no memory.
  */
 export class CollectionAudit {
+  /** Why a record could not be read. The records may be unverified bytes. */
+  malformed: string | undefined;
   /** References less pages. */
   #balance = 0;
   #sum = 0;
@@ -23,8 +26,12 @@ export class CollectionAudit {
     const { id, collectionBytes } = record;
     if (collectionBytes === 0 && !isHiddenId(id)) return;
     const { data } = record;
-    if (isPageId(id)) this.#addPage(collectionIdOf(record), pageNumberOf(id), data);
-    else if (!namesLiveCollection(data)) this.#addHead(data, collectionBytes);
+    try {
+      if (isPageId(id)) this.#addPage(collectionIdOf(record), pageNumberOf(id), data);
+      else if (!namesLiveCollection(data)) this.#addHead(data, collectionBytes);
+    } catch (error) {
+      this.malformed ??= problemOf(error);
+    }
   }
 
   /** Over all parts of a consistent state, the checksums add up to 0 modulo 2^32. */
@@ -34,6 +41,7 @@ export class CollectionAudit {
 
   /** After the last record. */
   problem(): string | undefined {
+    if (this.malformed !== undefined) return `a collection is malformed: ${this.malformed}`;
     if (this.#balance > 0) return `pages of collections are missing (${this.#balance})`;
     if (this.#balance < 0) return `pages belong to no collection (${-this.#balance})`;
     return this.#sum === 0 ? this.#problem : 'pages of collections do not match the references to them';

@@ -104,6 +104,7 @@ function checkCollectionRecord(record: SessionRecord, audit: CollectionAudit): v
     const id = collectionIdOf(record);
     if (!Number.isInteger(id) || id < 0 || id >= collectionIdsPerRestore) throw new RangeError(`its ID is ${id}`);
     audit.add(record);
+    if (audit.malformed !== undefined) throw new RangeError(audit.malformed);
   } catch (error) {
     throw invalidChunk(`a collection is malformed: ${problemOf(error)}`);
   }

@@ -1,10 +1,29 @@
-import { type BatchCommand, encodeBatch, encodeCommandBody, operationCodes, type RequestOf } from '@holdfast/protocol';
+import {
+  type BatchCommand,
+  type CollectionKind,
+  type Command,
+  collectionEffect,
+  collectionKinds,
+  type Effect,
+  encodeBatch,
+  encodeCommandBody,
+  encodeMemberChanges,
+  encodeValue,
+  type MemberChange,
+  machineVersionMax,
+  operationCodes,
+  type RequestOf,
+  storeCommand,
+} from '@holdfast/protocol';
 import { SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
 import type { FuzzReader } from './reader.ts';
 
 const PATH = 'chunks';
 const SESSIONS = 40;
+/** Enough for a tree of several pages. */
+const MEMBERS = 12;
+const PAGE_BYTES = 128;
 const options: SessionMachineOptions = {
   shards: 8,
   hashBytes: checksum,
@@ -14,13 +33,25 @@ const options: SessionMachineOptions = {
 /** The state machine's own snapshot, as it is installed: the bytes of all chunks, without the file around them. */
 export async function stateReader(name: string): Promise<FuzzReader> {
   const machine = await SessionMachine.open(await openEngine({ backend: 'memory', directory: '' }), options);
-  const commands = Array.from({ length: SESSIONS }, (_, i): BatchCommand => {
+  const member = { name: 'n1', address: 'a' };
+  const writes: Command[] = [
+    { type: 'allocate-member', peerId: 'p', nonce: 'n', ...member },
+    { type: 'update-member', nodeId: 1, machineVersion: machineVersionMax, ...member },
+    { type: 'set-version', version: machineVersionMax },
+    { type: 'effects', revision: null, operations: collectionKinds.map(treeOf), causes: [], output: new Uint8Array(0) },
+    ...Array.from({ length: SESSIONS - collectionKinds.length }, (_, i) => storeOf(i)),
+  ];
+  for (const [i, command] of writes.entries()) {
     const identity = { clientId: new Uint8Array(16).fill(i % 5), bornMs: 1_000, sequence: 1 + i, lowestUnanswered: 1 };
-    const body = encodeCommandBody(storeOf(i));
-    return { identity, operationCode: operationCodes.store, body };
-  });
-  const header = { originNode: 1, originIncarnation: 7, batchNumber: 1, timeMs: 2_000 };
-  machine.apply({ index: 2, term: 1, payload: encodeBatch(header, commands) });
+    const entry: BatchCommand = {
+      identity,
+      operationCode: operationCodes[command.type],
+      body: encodeCommandBody(command),
+    };
+    const header = { originNode: 1, originIncarnation: 7, batchNumber: 1 + i, timeMs: 2_000 };
+    machine.apply({ index: 2 + i, term: 1, payload: encodeBatch(header, [entry]) });
+  }
+  if (machine.facts.sessions !== SESSIONS) throw new Error('a write of the state to fuzz failed');
   const { chunks, release } = await machine.snapshotChunks();
   const parts: Uint8Array[] = [];
   for await (const chunk of chunks) parts.push(chunk);
@@ -54,6 +85,15 @@ export async function stateReader(name: string): Promise<FuzzReader> {
       }
     },
   };
+}
+
+function treeOf(kind: CollectionKind): Effect {
+  const changes = Array.from({ length: MEMBERS }, (_, rank): MemberChange => {
+    const name = encodeValue(`member ${rank}`);
+    if (kind === 'list') return { type: 'insert', rank, value: name };
+    return { type: 'put', name, value: kind === 'hash' ? name : new Uint8Array(0), score: kind === 'zset' ? rank : 0 };
+  });
+  return collectionEffect(storeCommand(kind, encodeMemberChanges(changes), {}), kind, null, PAGE_BYTES);
 }
 
 function storeOf(number: number): RequestOf<'store'> {
