@@ -204,18 +204,10 @@ export function decodeSession(id: string, shards: number, bytes: Uint8Array): De
   }
 }
 
-/**
- * The data that belongs to a head: what was found for it.
- * @throws {RequestError} CORRUPT when nothing was, or other data
- */
-function dataOf({ sizeBytes, dataHash }: SessionHead, found: Uint8Array | undefined, hashBytes: HashBytes) {
-  if (found?.length !== sizeBytes || hashBytes(found, 0) >>> 0 !== dataHash) throw damaged();
+/** @throws {RequestError} CORRUPT unless `found` is the data that the head describes */
+export function checkedData({ sizeBytes, dataHash }: SessionHead, found: Uint8Array, hashBytes: HashBytes): Uint8Array {
+  if (found.length !== sizeBytes || hashBytes(found, 0) >>> 0 !== dataHash) throw damaged();
   return found;
-}
-
-/** A head and the data that was found for it as one record. @throws {RequestError} CORRUPT, as `dataOf` */
-export function joinSession(head: SessionHead, found: Uint8Array | undefined, hashBytes: HashBytes): SessionRecord {
-  return { ...head, data: dataOf(head, found, hashBytes) };
 }
 
 function damaged(): RequestError {

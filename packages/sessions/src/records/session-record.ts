@@ -68,10 +68,15 @@ export type WritableRecord = { -readonly [Field in keyof SessionRecord]: Session
 
 /** A copy with data properties instead of getters. Assigning to it is much cheaper than spreading it. */
 export function plain(record: SessionRecord): WritableRecord {
+  return withData(record, record.data);
+}
+
+/** Names every field: V8 is several times slower with an object that was spread and then extended. */
+export function withData(record: SessionHead, data: Uint8Array): WritableRecord {
   return {
     id: record.id,
     shard: record.shard,
-    data: record.data,
+    data,
     sizeBytes: record.sizeBytes,
     collectionBytes: record.collectionBytes,
     createdAt: record.createdAt,

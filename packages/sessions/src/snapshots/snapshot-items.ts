@@ -6,7 +6,8 @@
 import { limits, RequestError } from '@holdfast/protocol';
 import { textOf, viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
-import { decodeSession, joinSession } from '../records/record-codec.ts';
+import { checkedData, decodeSession } from '../records/record-codec.ts';
+import { withData } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 
 export const itemKinds = {
@@ -128,7 +129,7 @@ export function decodeSessionItem(item: Uint8Array, shards: number, hashBytes: H
   const { head, data } = decodeSession(id, shards, item.subarray(idEnd, valueEnd));
   if (data !== undefined && valueEnd < item.length)
     throw damagedSnapshot(`session ${id} is longer than its declared size`);
-  return joinSession(head, data ?? item.slice(valueEnd), hashBytes);
+  return withData(head, checkedData(head, data ?? item.slice(valueEnd), hashBytes));
 }
 
 export function damagedSnapshot(problem: string): RequestError {
