@@ -22,7 +22,7 @@ export async function underLeaderKills(
       await leader.kill();
       await sleep(1_000);
       const startedAtMs = performance.now();
-      await leader.restart();
+      await leader.start();
       report(`kill ${kill}: ${leader.name}, ready again in ${(performance.now() - startedAtMs).toFixed(0)} ms`);
     }
     await sleep(500);
