@@ -4,6 +4,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
+import { freePort } from '../../../bench/src/free-port.ts';
 import { nativeTls } from '../src/native-tls.ts';
 import { ownContext } from '../src/secure-context.ts';
 import { closeHosts, directly, protocol, withCode } from './hosts.ts';
@@ -15,7 +16,8 @@ describe('a node without direct links', () => {
     const privateKey = await generateKeyPair('Ed25519');
     const node = await createLibp2p({
       privateKey,
-      addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
+      // The process remembers how it reached each address, and an ephemeral port may have been another test's.
+      addresses: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
       transports: [tcp()],
       connectionEncrypters: [nativeTls(ownContext(privateKey))],
       streamMuxers: [yamux()],
