@@ -5,11 +5,13 @@ import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 import { freePort } from '../../../bench/src/free-port.ts';
+import { addWithResolvers } from '../src/compat.ts';
 import { nativeTls } from '../src/native-tls.ts';
 import { ownContext } from '../src/secure-context.ts';
 import { closeHosts, directly, protocol, withCode } from './hosts.ts';
 
 describe('a node without direct links', () => {
+  before(addWithResolvers);
   afterEach(closeHosts);
 
   it('is reached through libp2p, at once, and asked for no direct link again soon', async () => {
