@@ -48,7 +48,7 @@ export async function dropEngineAside(directory: string): Promise<void> {
 
 /**
  * Where the engine that will replace the one in `directory` is built.
- * @throws {StorageError} `DIRECTORY_UNUSABLE` if `directory` links to a directory that cannot be renamed
+ * @throws {StorageError} `DIRECTORY_UNUSABLE` if `directory`, or the target of that link, cannot be renamed
  */
 export function stagedEnginePath(directory: string): string {
   const { current, staged } = replacementPaths(directory);
