@@ -19,6 +19,11 @@ function remember(address: string, door: 'direct' | number): void {
   doors.set(address, door);
 }
 
+/** For tests, in which one address serves unrelated programs in turn. */
+export function forgetAddresses(): void {
+  doors.clear();
+}
+
 function closed(): TransportError {
   return new TransportError({ code: 'CLOSED', problem: 'the transport is closed' });
 }

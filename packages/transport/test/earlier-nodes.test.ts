@@ -4,7 +4,6 @@ import { generateKeyPair } from '@libp2p/crypto/keys';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { addWithResolvers } from '../src/compat.ts';
 import { nativeTls } from '../src/native-tls.ts';
 import { ownContext } from '../src/secure-context.ts';
@@ -18,8 +17,7 @@ describe('a node without direct links', () => {
     const privateKey = await generateKeyPair('Ed25519');
     const node = await createLibp2p({
       privateKey,
-      // The process remembers how it reached each address, and an ephemeral port may have been another test's.
-      addresses: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
+      addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
       transports: [tcp()],
       connectionEncrypters: [nativeTls(ownContext(privateKey))],
       streamMuxers: [yamux()],
