@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { forwardingProtocol } from '../../../packages/node/src/peers/forwarding-protocol.ts';
+import { forwardingProtocol } from '../../../packages/node/src/requests/forwarding-protocol.ts';
 import { NodeDisk } from '../../../packages/storage/src/index.ts';
 import { createHost, generatePrivateKey } from '../../../packages/transport/src/index.ts';
 import { until } from '../../src/waiting.ts';

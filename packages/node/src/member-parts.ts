@@ -6,9 +6,9 @@ import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { ClientDoor } from './clients/client-door.ts';
 import type { OwnRedisPort } from './gateways/redis-peers.ts';
-import type { Member } from './members/member-directory.ts';
-import type { MemberFinderPorts } from './members/member-finder.ts';
-import type { ProcessFigures } from './overview/own-figures.ts';
+import type { Member } from './membership/member-directory.ts';
+import type { MemberFinderPorts } from './membership/member-finder.ts';
+import type { ProcessFigures } from './status/own-figures.ts';
 
 /** Who this node is. */
 export interface MemberIdentity {

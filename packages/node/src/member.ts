@@ -9,11 +9,11 @@ import { ClusterServices } from './member/cluster-services.ts';
 import type { MemberContext } from './member/context.ts';
 import { PeerNetwork } from './member/peer-network.ts';
 import type { MemberParts } from './member-parts.ts';
-import { isVoter } from './members/cluster-view.ts';
-import { Observation } from './overview/observation.ts';
 import { commitFirst } from './start/first-commit.ts';
 import type { DataLoss } from './start/replacement.ts';
 import { untilServing } from './start/serving.ts';
+import { isVoter } from './status/cluster-view.ts';
+import { Observation } from './status/observation.ts';
 
 /** One member of a cluster: assembles a replica and the parts in `member/`, and starts and stops them in order. */
 export class Member {

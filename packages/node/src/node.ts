@@ -7,9 +7,9 @@ import { createHost, generatePrivateKey, type Host, peerIdOf } from '@holdfast/t
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
-import { KnownMembers } from './members/known-members.ts';
-import { reportingSlowSyncs } from './meters/slow-syncs.ts';
+import { KnownMembers } from './membership/known-members.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
+import { fetchLostState } from './snapshots/lost-state.ts';
 import { createMember } from './start/create-member.ts';
 import { isEngineDamage, startRepairing } from './start/engine-repair.ts';
 import { identify } from './start/identify.ts';
@@ -19,7 +19,7 @@ import { lossShownBy, SelfReplacement } from './start/replacement.ts';
 import { addressOf, refuseChanges, refuseNoKey } from './start/start-checks.ts';
 import { asRequestError } from './start/start-failure.ts';
 import { keyringOf, storagePorts } from './start/storage-ports.ts';
-import { fetchLostState } from './states/lost-state.ts';
+import { reportingSlowSyncs } from './status/slow-syncs.ts';
 import { systemClock } from './system-clock.ts';
 
 /**

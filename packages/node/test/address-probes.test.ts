@@ -4,9 +4,9 @@ import { listenAt } from '@holdfast/frontend';
 import { Meters } from '@holdfast/monitoring';
 import { MetricsPage } from '../../http/src/metrics/metrics.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { canConnect } from '../src/meters/can-connect.ts';
-import { processGauges } from '../src/meters/process-gauges.ts';
-import { AddressProbes } from '../src/overview/address-probes.ts';
+import { AddressProbes } from '../src/status/address-probes.ts';
+import { canConnect } from '../src/status/can-connect.ts';
+import { processGauges } from '../src/status/process-gauges.ts';
 import { MemoryNetwork } from './memory-network.ts';
 
 describe('probes of advertised addresses', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import type { ConfState, NodeId } from '@holdfast/raft';
 import type { Replica, TransferOutcome } from '@holdfast/replica';
-import { Administration } from '../src/members/administration.ts';
+import { Administration } from '../src/membership/administration.ts';
 
 const conf: ConfState = { voters: [1, 2, 3], votersOutgoing: [], learners: [4], learnersNext: [], autoLeave: false };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { ClusterMemory, type Figured } from '../src/overview/cluster-memory.ts';
-import type { NodeFigures } from '../src/overview/node-figures.ts';
+import { ClusterMemory, type Figured } from '../src/status/cluster-memory.ts';
+import type { NodeFigures } from '../src/status/node-figures.ts';
 
 interface Told {
   readonly role?: Figured['role'];

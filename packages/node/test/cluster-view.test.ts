@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { ClusterView, type ClusterViewPorts } from '../src/members/cluster-view.ts';
-import { type Member, MemberDirectory } from '../src/members/member-directory.ts';
+import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
+import { ClusterView, type ClusterViewPorts } from '../src/status/cluster-view.ts';
 
 /** The view of node 1, which leads; of the others nothing was heard. */
 function viewOf(members: readonly Member[]): ClusterView {

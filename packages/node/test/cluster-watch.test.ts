@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import type { SeenNode } from '../src/members/cluster-view.ts';
-import { ClusterWatch } from '../src/overview/cluster-watch.ts';
-import { Happenings } from '../src/overview/happenings.ts';
+import type { SeenNode } from '../src/status/cluster-view.ts';
+import { ClusterWatch } from '../src/status/cluster-watch.ts';
+import { Happenings } from '../src/status/happenings.ts';
 
 describe('a member that is gone', () => {
   it('is told as replaced when another one has its name, and else as removed', () => {

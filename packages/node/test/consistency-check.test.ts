@@ -3,8 +3,8 @@ import { RequestError } from '@holdfast/protocol';
 import { AppliedWaiters, type SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { ConsistencyCheck } from '../src/members/consistency-check.ts';
-import type { PeerQueries } from '../src/peers/peer-query.ts';
+import { ConsistencyCheck } from '../src/membership/consistency-check.ts';
+import type { PeerQueries } from '../src/rpc/peer-query.ts';
 
 describe('the consistency check', () => {
   let answers: Record<number, string[] | Error>;

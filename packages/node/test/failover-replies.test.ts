@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Failure, operationCodes, type ReplyTarget, type RequestSink } from '@holdfast/protocol';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
-import { Failover } from '../src/clients/failover.ts';
+import { Failover } from '../src/requests/failover.ts';
 
 const identity = { clientId: new Uint8Array(16), bornMs: 0, sequence: 1, lowestUnanswered: 1 };
 const complete = { outcome: 'applied', output: new Uint8Array(1_000) };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Agreement } from '@holdfast/storage';
 import { Random } from '../../replica/test/random.ts';
-import { type Candidate, decide, isSame, type Neighbour, type Round } from '../src/founding/rules.ts';
+import { type Candidate, decide, isSame, type Neighbour, type Round } from '../src/bootstrap/rules.ts';
 
 export interface Faults {
   /** Of questions and of answers. */

@@ -5,7 +5,7 @@ import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { PlacesOf } from '../src/clients/places.ts';
-import { requestJoin } from '../src/members/join-client.ts';
+import { requestJoin } from '../src/membership/join-client.ts';
 import {
   decodeJoinAsk,
   decodeJoinChallenge,
@@ -15,8 +15,8 @@ import {
   encodeJoinReply,
   type JoinReply,
   type JoinRequest,
-} from '../src/members/join-protocol.ts';
-import { JoinServer } from '../src/members/join-server.ts';
+} from '../src/membership/join-protocol.ts';
+import { JoinServer } from '../src/membership/join-server.ts';
 import { MemoryNetwork } from './memory-network.ts';
 
 const token = new TextEncoder().encode('a secret');

@@ -13,8 +13,8 @@ import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Random } from '../../replica/test/random.ts';
 import { ClientDoor } from '../src/clients/client-door.ts';
 import { Member } from '../src/member.ts';
-import { requestJoin } from '../src/members/join-client.ts';
-import { addressesIn, KnownMembers } from '../src/members/known-members.ts';
+import { requestJoin } from '../src/membership/join-client.ts';
+import { addressesIn, KnownMembers } from '../src/membership/known-members.ts';
 import { MemoryNetwork } from './memory-network.ts';
 
 const logKeepBytes = 64 * 1_048_576;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type Member, MemberDirectory } from '../src/members/member-directory.ts';
+import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
 
 function member(nodeId: number, peerId = `peer-${nodeId}`): Member {
   return { nodeId, peerId, address: `127.0.0.1:${7400 + nodeId}`, name: `n${nodeId}` };

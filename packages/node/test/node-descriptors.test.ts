@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { type Member, MemberDirectory } from '../src/members/member-directory.ts';
+import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
 import {
   decodeDescriptor,
   encodeDescriptor,
   type NodeDescriptor,
   NodeDescriptors,
-} from '../src/members/node-descriptors.ts';
+} from '../src/status/node-descriptors.ts';
 import { type MemoryHost, MemoryNetwork } from './memory-network.ts';
 
 const topic = '/holdfast/cluster/nodes';

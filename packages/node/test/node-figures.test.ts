@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { decodeArray, encodeArray, type Packed, RequestError } from '@holdfast/protocol';
-import { decodeFigures, encodeFigures, type FiguresMessage } from '../src/overview/node-figures.ts';
+import { decodeFigures, encodeFigures, type FiguresMessage } from '../src/status/node-figures.ts';
 
 const message: FiguresMessage = {
   bootCounter: 3,

@@ -1,8 +1,8 @@
 /** Nodes that have nothing but their links to each other, on a network in memory. */
 import type { Message } from '@holdfast/raft';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { type Member, MemberDirectory } from '../src/members/member-directory.ts';
-import { PeerLinks, type PeerLinksOptions } from '../src/peers/peer-links.ts';
+import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
+import { PeerLinks, type PeerLinksOptions } from '../src/raft-transport/peer-links.ts';
 import { MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
 

@@ -3,9 +3,9 @@ import { encodeMessages } from '@holdfast/replica';
 import { message } from '../../raft/test/message.ts';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
-import { MemberDirectory } from '../src/members/member-directory.ts';
-import { encodeHello } from '../src/peers/peer-handshake.ts';
-import { PeerLinks } from '../src/peers/peer-links.ts';
+import { MemberDirectory } from '../src/membership/member-directory.ts';
+import { encodeHello } from '../src/raft-transport/peer-handshake.ts';
+import { PeerLinks } from '../src/raft-transport/peer-links.ts';
 import { member, type TestNode, World } from './peer-links-world.ts';
 import { silentLog } from './silent-log.ts';
 

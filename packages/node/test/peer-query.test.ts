@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { type Member, MemberDirectory } from '../src/members/member-directory.ts';
-import { confirmByMembers, PeerQueries } from '../src/peers/peer-query.ts';
+import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
+import { confirmByMembers, PeerQueries } from '../src/rpc/peer-query.ts';
 import { MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
 

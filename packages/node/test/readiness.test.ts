@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Failure, Verdict } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { Readiness } from '../src/clients/readiness.ts';
+import { Readiness } from '../src/requests/readiness.ts';
 
 describe('whether requests should be sent to a node', () => {
   let clock: ManualClock;

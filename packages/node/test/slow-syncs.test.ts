@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
-import { reportingSlowSyncs } from '../src/meters/slow-syncs.ts';
+import { reportingSlowSyncs } from '../src/status/slow-syncs.ts';
 
 describe('slow fsync calls', () => {
   it('are reported at most once in ten seconds for each level', () => {

@@ -3,12 +3,12 @@ import type { SnapshotMeta } from '@holdfast/raft';
 import type { IncomingState, ServedState } from '@holdfast/replica';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
-import { type Member, MemberDirectory } from '../src/members/member-directory.ts';
-import { PeerQueries } from '../src/peers/peer-query.ts';
-import { fetchLostState } from '../src/states/lost-state.ts';
-import { fetchSnapshot } from '../src/states/snapshot-download.ts';
-import { encodeFooter, encodeOffer, snapshotFrames } from '../src/states/snapshot-frames.ts';
-import { SnapshotServer } from '../src/states/snapshot-server.ts';
+import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
+import { PeerQueries } from '../src/rpc/peer-query.ts';
+import { fetchLostState } from '../src/snapshots/lost-state.ts';
+import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
+import { encodeFooter, encodeOffer, snapshotFrames } from '../src/snapshots/snapshot-frames.ts';
+import { SnapshotServer } from '../src/snapshots/snapshot-server.ts';
 import { MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
 

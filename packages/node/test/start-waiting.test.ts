@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { NONE } from '@holdfast/raft';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { MajorityWatch } from '../src/members/majority-watch.ts';
+import { MajorityWatch } from '../src/membership/majority-watch.ts';
 
 describe('a start that takes long', () => {
   it('tells every ten seconds how much of the log is left, and of a majority only while none is there', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { MemberDirectory } from '../src/members/member-directory.ts';
-import { whoIsAt } from '../src/members/who-is-there.ts';
-import { PeerQueries } from '../src/peers/peer-query.ts';
+import { MemberDirectory } from '../src/membership/member-directory.ts';
+import { whoIsAt } from '../src/membership/who-is-there.ts';
+import { PeerQueries } from '../src/rpc/peer-query.ts';
 import { MemoryNetwork } from './memory-network.ts';
 import { silentLog as log } from './silent-log.ts';
 

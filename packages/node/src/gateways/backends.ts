@@ -6,8 +6,8 @@ import { RequestError } from '@holdfast/protocol';
 import { type RedisBackend, SharedState } from '@holdfast/redis';
 import { atTurnEnd } from '@holdfast/transport';
 import type { Member } from '../member.ts';
-import { processGauges } from '../meters/process-gauges.ts';
 import type { ServingNode } from '../running-node.ts';
+import { processGauges } from '../status/process-gauges.ts';
 
 export interface CurrentNode {
   /** Undefined while the node starts or restarts. */

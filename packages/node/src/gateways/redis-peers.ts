@@ -3,8 +3,8 @@
 import { RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Endpoints, OtherPort, SharedState } from '@holdfast/redis';
-import type { PeerQueries } from '../peers/peer-query.ts';
-import type { Published } from '../peers/redis-codecs.ts';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { Published } from './redis-codecs.ts';
 
 const ASK_MS = 1_000;
 const PUBLISH_MS = 3_000;

@@ -1,11 +1,11 @@
 import type { LocalState, Overview } from '@holdfast/protocol';
 import { ClientHandler } from '../clients/client-handler.ts';
-import { Failover } from '../clients/failover.ts';
-import { readThrough } from '../clients/readiness.ts';
-import { Reception } from '../clients/reception.ts';
-import { tokenSourceOf } from '../clients/token-source.ts';
-import { Forwarding } from '../peers/forwarding.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { Failover } from '../requests/failover.ts';
+import { Forwarding } from '../requests/forwarding.ts';
+import { readThrough } from '../requests/readiness.ts';
+import { Reception } from '../requests/reception.ts';
+import { tokenSourceOf } from '../requests/token-source.ts';
 import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';

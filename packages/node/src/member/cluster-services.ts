@@ -1,12 +1,12 @@
-import { Administration } from '../members/administration.ts';
-import { Admission } from '../members/admission.ts';
-import { ClusterView } from '../members/cluster-view.ts';
-import { ConsistencyCheck } from '../members/consistency-check.ts';
-import { JoinServer } from '../members/join-server.ts';
-import { MajorityWatch } from '../members/majority-watch.ts';
-import { NodeDescriptors } from '../members/node-descriptors.ts';
-import { Happenings } from '../overview/happenings.ts';
+import { Administration } from '../membership/administration.ts';
+import { Admission } from '../membership/admission.ts';
+import { ConsistencyCheck } from '../membership/consistency-check.ts';
+import { JoinServer } from '../membership/join-server.ts';
+import { MajorityWatch } from '../membership/majority-watch.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { ClusterView } from '../status/cluster-view.ts';
+import { Happenings } from '../status/happenings.ts';
+import { NodeDescriptors } from '../status/node-descriptors.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
 

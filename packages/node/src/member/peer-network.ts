@@ -1,16 +1,16 @@
 import type { NodeId } from '@holdfast/raft';
 import type { ReplicaParts } from '@holdfast/replica';
-import { duplicateCheck } from '../members/duplicate-check.ts';
-import { MemberDirectory } from '../members/member-directory.ts';
-import { MemberFinder } from '../members/member-finder.ts';
-import type { PeerRefusal } from '../peers/peer-handshake.ts';
-import { PeerLinks } from '../peers/peer-links.ts';
-import { confirmByMembers, PeerQueries } from '../peers/peer-query.ts';
+import { duplicateCheck } from '../membership/duplicate-check.ts';
+import { MemberDirectory } from '../membership/member-directory.ts';
+import { MemberFinder } from '../membership/member-finder.ts';
+import type { PeerRefusal } from '../raft-transport/peer-handshake.ts';
+import { PeerLinks } from '../raft-transport/peer-links.ts';
 import { qualifiedClusterId, superseded } from '../recovery/epoch.ts';
-import { fetchEntries } from '../states/entry-fetch.ts';
-import { membersToAsk } from '../states/members-to-ask.ts';
-import { fetchSnapshot } from '../states/snapshot-download.ts';
-import { SnapshotServer } from '../states/snapshot-server.ts';
+import { confirmByMembers, PeerQueries } from '../rpc/peer-query.ts';
+import { fetchEntries } from '../snapshots/entry-fetch.ts';
+import { membersToAsk } from '../snapshots/members-to-ask.ts';
+import { fetchSnapshot } from '../snapshots/snapshot-download.ts';
+import { SnapshotServer } from '../snapshots/snapshot-server.ts';
 import type { MemberContext } from './context.ts';
 
 /** Connects the replica to the other members: addresses, Raft messages, peer queries and snapshot transfer. */

@@ -2,8 +2,8 @@ import { invalid } from '@holdfast/protocol';
 import type { KnownMember, NodeRecord } from '@holdfast/storage';
 import { createHost } from '@holdfast/transport';
 import { placesOf } from '../clients/places.ts';
-import { addressesIn } from '../members/known-members.ts';
-import { whoIsAt } from '../members/who-is-there.ts';
+import { addressesIn } from '../membership/known-members.ts';
+import { whoIsAt } from '../membership/who-is-there.ts';
 import { systemClock } from '../system-clock.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
 

@@ -7,9 +7,9 @@ import { placesOf } from '../clients/places.ts';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Gateways } from '../gateways/gateways.ts';
 import { Member } from '../member.ts';
-import { addressesIn, type KnownMembers } from '../members/known-members.ts';
-import { canConnect } from '../meters/can-connect.ts';
-import { processFacts } from '../meters/process-facts.ts';
+import { addressesIn, type KnownMembers } from '../membership/known-members.ts';
+import { canConnect } from '../status/can-connect.ts';
+import { processFacts } from '../status/process-facts.ts';
 import { systemClock } from '../system-clock.ts';
 import { version } from '../version.ts';
 

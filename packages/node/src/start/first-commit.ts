@@ -2,7 +2,7 @@
 import { RequestError } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
 import type { MemberIdentity } from '../member-parts.ts';
-import { othersOfName, takenName } from '../members/admission.ts';
+import { othersOfName, takenName } from '../membership/admission.ts';
 
 type Committing = Pick<Replica, 'commands' | 'machine' | 'raft'>;
 

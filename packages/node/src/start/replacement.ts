@@ -17,9 +17,9 @@ import type { Host } from '@holdfast/transport';
 import { withTimeout } from '@holdfast/transport/timers';
 import { placesOf } from '../clients/places.ts';
 import type { NodeConfig } from '../config.ts';
-import { requestJoin } from '../members/join-client.ts';
-import { addressesIn } from '../members/known-members.ts';
-import { rejoinNonce } from '../members/rejoin-nonce.ts';
+import { requestJoin } from '../membership/join-client.ts';
+import { addressesIn } from '../membership/known-members.ts';
+import { rejoinNonce } from '../membership/rejoin-nonce.ts';
 
 /** How long to wait for a leader: others may be starting too. */
 const JOIN_TIMEOUT_MS = 30_000;

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { StorageBootPorts } from '@holdfast/replica';
 import { checksum, type DataDirectory, defaultCompression, Keyring, NodeDisk, readKeyFile } from '@holdfast/storage';
 import { defaults, type NodeConfig } from '../config.ts';
-import { machineMemoryBytes } from '../meters/process-gauges.ts';
+import { machineMemoryBytes } from '../status/process-gauges.ts';
 
 type StorageConfig = Omit<NodeConfig, 'join'>;
 

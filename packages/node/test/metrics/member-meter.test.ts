@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
 import { ManualClock } from '../../../replica/test/manual-clock.ts';
-import { MemberMeter, type MemberMeterPorts } from '../../src/meters/member-meter.ts';
+import { MemberMeter, type MemberMeterPorts } from '../../src/status/member-meter.ts';
 
 describe('how a member stands', () => {
   it('tells of one peer of a name, though another waits to take its place', () => {

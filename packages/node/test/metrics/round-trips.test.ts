@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../../replica/test/manual-clock.ts';
-import { RoundTrips } from '../../src/meters/round-trips.ts';
+import { RoundTrips } from '../../src/status/round-trips.ts';
 
 describe('round trips', () => {
   it('are the shortest of a minute, known soon of who has come, and forgotten of who does not answer', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { BackupStatus } from '@holdfast/protocol';
 import { MetricsPage } from '../../../http/src/metrics/metrics.ts';
 import { ManualClock } from '../../../replica/test/manual-clock.ts';
-import { processGauges } from '../../src/meters/process-gauges.ts';
+import { processGauges } from '../../src/status/process-gauges.ts';
 import { store, TestClient } from '../client-fixtures.ts';
 import { Machine, MemberCluster } from '../member-cluster.ts';
 import { MemoryNetwork } from '../memory-network.ts';

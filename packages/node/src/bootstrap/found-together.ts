@@ -1,0 +1,95 @@
+/** Binds the founding of a cluster by several nodes to this node's directory, network and clock. */
+
+import { randomBytes } from 'node:crypto';
+import { RequestError } from '@holdfast/protocol';
+import { builtInVersions } from '@holdfast/sessions';
+import type { Agreement, DataDirectory, NodeRecord } from '@holdfast/storage';
+import type { Host } from '@holdfast/transport';
+import { placesOf } from '../clients/places.ts';
+import { defaults, type NodeConfig } from '../config.ts';
+import type { JoinReply } from '../membership/join-protocol.ts';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { systemClock } from '../system-clock.ts';
+import { findPlace } from './find-place.ts';
+import { openFoundingDoor } from './founding-door.ts';
+import { checkExpect } from './mistakes.ts';
+import { type Candidate, isSame } from './rules.ts';
+
+/** A cluster without a majority is asked again and again: what is wrong must be told meanwhile. */
+const JOIN_ATTEMPT_MS = 10_000;
+
+/** What a record says of the cluster and of the node's place in it. */
+type Place = Pick<
+  NodeRecord,
+  'clusterId' | 'epoch' | 'nodeId' | 'shards' | 'members' | 'configurationIndex' | 'founders'
+>;
+
+/**
+ * Waits until this node belongs to the one cluster of all that were started alike.
+ * @param keep makes its place durable; only then is it told of
+ * @throws {RequestError} VALIDATION, NOT_AUTHORISED, NOT_READY when the signal aborts
+ */
+export async function foundTogether(
+  config: NodeConfig & { readonly expect: number },
+  host: Host,
+  own: Pick<Candidate, 'name' | 'nonce' | 'address'>,
+  directory: DataDirectory,
+  join: (addresses: readonly string[], timeoutMs: number) => Promise<JoinReply>,
+  keep: (place: Place) => Promise<NodeRecord>,
+): Promise<NodeRecord> {
+  const { expect, join: names, token, log, signal, shards = defaults.shards } = config;
+  checkExpect(expect, names);
+  const { peerId } = host;
+  const kept = await directory.readAgreement();
+  // A key that was put back, or taken away, makes it another node: nobody relies on that one.
+  const agreement = kept?.founders.some((founder) => isSame(founder, { ...own, peerId })) ? kept : null;
+  const self = { ...own, peerId, machineVersion: builtInVersions.max, agreement };
+  let standing: Candidate | { readonly clusterId: string } = self;
+  openFoundingDoor({ host, clock: systemClock, token, standing: () => standing });
+  const found = await findPlace({
+    host,
+    clock: systemClock,
+    token,
+    placesOf,
+    address: own.address,
+    lastAt: new Map(),
+    names: [...new Set(names)],
+    expect,
+    self,
+    promise: async (next) => {
+      await directory.writeAgreement(next);
+      standing = { ...self, agreement: next };
+    },
+    propose: () => ({ clusterId: randomBytes(8).toString('hex'), shards }),
+    join: (places) => join(places, JOIN_ATTEMPT_MS),
+    log,
+    signal,
+  });
+  const record = await keep('founders' in found ? placeIn(found, self) : placeOf(found));
+  standing = { clusterId: qualifiedClusterId(record) };
+  await directory.writeAgreement(null);
+  return record;
+}
+
+function placeIn({ clusterId, shards, founders }: Agreement, self: Candidate): Place {
+  const nodeId = founders.find((founder) => isSame(founder, self))?.nodeId;
+  if (nodeId === undefined) throw new Error('this node is not a member of its own bootstrap agreement');
+  const members = founders.map(({ nodeId, peerId, address, name }) => ({ nodeId, peerId, address, name }));
+  return { clusterId, nodeId, shards, members, configurationIndex: 1, founders };
+}
+
+function placeOf({ clusterId, epoch, nodeId, shards, members, configurationIndex }: JoinReply): Place {
+  return { clusterId, epoch, nodeId, shards, members, configurationIndex };
+}
+
+/** Others may rely on its word: a cluster of its own would be a second one. */
+export async function refuseToFoundAlone(directory: DataDirectory): Promise<void> {
+  const agreement = await directory.readAgreement();
+  if (agreement === null) return;
+  const whom = agreement.founders.map(({ name, address }) => `${name} (${address})`).join(', ');
+  throw new RequestError({
+    code: 'VALIDATION',
+    problem: `${directory.path} belongs to an unfinished cluster bootstrap with ${whom}`,
+    hint: 'restart with the same --join and --expect, or use an empty data directory',
+  });
+}

@@ -1,0 +1,131 @@
+import { formatDuration } from '@holdfast/base';
+import { type Answers, type DrainQuery, type MembersQuery, RequestError } from '@holdfast/protocol';
+import { NONE, type NodeId } from '@holdfast/raft';
+import { bestHeir, type Replica, type TransferOutcome } from '@holdfast/replica';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { Happenings } from '../status/happenings.ts';
+
+const TIMEOUT_MS = 4_000;
+
+export interface AdministrationPorts {
+  readonly replica: Pick<Replica, 'raft' | 'membership' | 'machine' | 'transferLeadership'>;
+  readonly isReachable: (nodeId: NodeId) => boolean;
+  readonly members: () => Answers['members'];
+  readonly happenings: Pick<Happenings, 'tell'>;
+  readonly queries: Pick<PeerQueries, 'ask'>;
+  /** This node itself is about to be stopped. */
+  readonly drainHere: (forMs: number) => void;
+}
+
+/** What operators change about the cluster itself: who leads, and who is in it. */
+export class Administration {
+  readonly #ports: AdministrationPorts;
+
+  constructor(ports: AdministrationPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Resolves when it took effect.
+   * @throws {RequestError} NOT_READY on a node that does not lead; VALIDATION when it cannot be; NO_QUORUM in time
+   */
+  async run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
+    const done = this.#described(query);
+    const answer = await this.#run(query);
+    this.#ports.happenings.tell('info', 'admin', done, null);
+    return answer;
+  }
+
+  /**
+   * Tells a node that it is about to be stopped.
+   * @throws {RequestError} VALIDATION for no member; NOT_SUPPORTED when it is of a version that has no `/readyz`
+   */
+  async drain({ nodeId, forMs }: DrainQuery): Promise<Answers['drain']> {
+    const { replica, queries, drainHere, happenings } = this.#ports;
+    const member = replica.machine.member(nodeId);
+    if (member === undefined)
+      throw refused(`node ${nodeId} is not a member`, 'specify an id shown by holdfast members');
+    if (nodeId === replica.raft.id) drainHere(forMs);
+    else {
+      try {
+        await queries.ask(nodeId, { kind: 'drain', forMs }, TIMEOUT_MS);
+      } catch (error) {
+        if (!(error instanceof RequestError) || error.code !== 'VALIDATION') throw error;
+        const problem = `${member.name} runs a version that does not support draining`;
+        throw new RequestError({ code: 'NOT_SUPPORTED', problem }, { cause: error });
+      }
+    }
+    const how =
+      forMs === 0
+        ? 'is accepting requests again'
+        : `is drained for ${formatDuration(forMs)} in preparation for shutdown`;
+    happenings.tell('info', 'admin', `${member.name} ${how}`, null);
+    return { node: member.name };
+  }
+
+  async #run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
+    const { replica, members } = this.#ports;
+    const { membership } = replica;
+    switch (query.type) {
+      case 'step-down':
+        return this.#stepDown(query.to);
+      case 'remove-member':
+        await membership.remove(query.nodeId, TIMEOUT_MS);
+        return members();
+      case 'replace-member':
+        await membership.replace(query.oldId, query.newId, TIMEOUT_MS);
+        return members();
+      case 'promote-member':
+        await membership.promote(query.nodeId, TIMEOUT_MS);
+        return members();
+    }
+  }
+
+  async #stepDown(wanted: NodeId | null): Promise<Answers['step-down']> {
+    const { replica, isReachable } = this.#ports;
+    const { raft, machine } = replica;
+    // Asked again after it is done, perhaps of the new leader.
+    if (wanted !== null && raft.lead === wanted) return { leader: this.#nameOf(wanted) };
+    if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'only the leader can step down' });
+    if (wanted !== null && !machine.conf.voters.includes(wanted)) {
+      throw refused(`${this.#nameOf(wanted)} is not a voter`, 'choose a voter shown by holdfast status');
+    }
+    const to = wanted ?? bestHeir(raft.status(), isReachable);
+    if (to === undefined)
+      throw refused('no other voter is available to become leader', 'start or add a voter; see holdfast status');
+    const outcome = await replica.transferLeadership(to);
+    if (outcome === 'done') return { leader: this.#nameOf(to) };
+    throw new RequestError({ code: 'NO_QUORUM', problem: this.#problemOf(outcome, to) });
+  }
+
+  /** As long as it has its old names. */
+  #described(query: MembersQuery): string {
+    switch (query.type) {
+      case 'step-down':
+        return `${this.#nameOf(this.#ports.replica.raft.lead)} was asked to transfer leadership`;
+      case 'remove-member':
+        return `${this.#nameOf(query.nodeId)} was removed by an operator`;
+      case 'replace-member':
+        return `${this.#nameOf(query.oldId)} was replaced by ${this.#nameOf(query.newId)}`;
+      case 'promote-member':
+        return `${this.#nameOf(query.nodeId)} was promoted by an operator`;
+    }
+  }
+
+  #problemOf(outcome: TransferOutcome, to: NodeId): string {
+    const { raft } = this.#ports.replica;
+    const now = raft.lead === NONE ? 'there is no leader' : `the leader is ${this.#nameOf(raft.lead)}`;
+    const name = this.#nameOf(to);
+    return outcome === 'timeout'
+      ? `leadership transfer to ${name} timed out; ${now}`
+      : `${name} was not elected; ${now}`;
+  }
+
+  #nameOf(nodeId: NodeId): string {
+    return this.#ports.replica.machine.member(nodeId)?.name ?? `node ${nodeId}`;
+  }
+}
+
+function refused(problem: string, hint: string): RequestError {
+  return new RequestError({ code: 'VALIDATION', problem, hint });
+}

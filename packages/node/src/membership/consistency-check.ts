@@ -1,0 +1,87 @@
+import type { Clock } from '@holdfast/base';
+import { type CheckReport, isRequestError, RequestError } from '@holdfast/protocol';
+import type { LogIndex, NodeId } from '@holdfast/raft';
+import type { AppliedWaiters, SystemCommands } from '@holdfast/replica';
+import type { SessionMachine } from '@holdfast/sessions';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+
+const TIMEOUT_MS = 5_000;
+/** A longer audit of the collections continues in the background, and the next check reports its result. */
+const AUDIT_WAIT_MS = 2_000;
+
+export interface ConsistencyCheckPorts {
+  readonly selfNodeId: NodeId;
+  readonly clock: Clock;
+  readonly machine: () => SessionMachine;
+  readonly commands: SystemCommands;
+  readonly waiters: AppliedWaiters;
+  readonly queries: PeerQueries;
+  /** Nodes that hold state: voters and learners. */
+  readonly members: () => readonly { readonly nodeId: NodeId; readonly name: string }[];
+}
+
+/**
+ * Compares the replicas: a mark goes through the log, every node keeps its shard hashes as of exactly that entry, and
+ * whoever was asked collects them.
+ */
+export class ConsistencyCheck {
+  readonly #ports: ConsistencyCheckPorts;
+
+  constructor(ports: ConsistencyCheckPorts) {
+    this.#ports = ports;
+  }
+
+  /** @throws {RequestError} when no mark could be committed; CORRUPT when a node has a damaged collection */
+  async run(): Promise<CheckReport> {
+    const { commands, members } = this.#ports;
+    const { index } = await commands.run({ type: 'mark' }, { timeoutMs: TIMEOUT_MS });
+    const nodes = await Promise.all(
+      members().map(async ({ nodeId, name }) => ({ name, shardHashes: await this.#hashesOf(nodeId, index) })),
+    );
+    const hashes = nodes.flatMap(({ shardHashes }) => (shardHashes === null ? [] : [shardHashes.join(' ')]));
+    return { appliedIndex: index, equal: new Set(hashes).size === 1, nodes };
+  }
+
+  /** What this node answers to a peer. @throws {RequestError} TIMEOUT, NOT_FOUND when the mark was not applied here */
+  async ownHashesAt(index: LogIndex): Promise<readonly string[]> {
+    const { waiters, machine } = this.#ports;
+    await waiters.wait(index, TIMEOUT_MS);
+    const hashes = machine().markAt(index);
+    // It came by snapshot, or long ago.
+    if (hashes === undefined)
+      throw new RequestError({ code: 'NOT_READY', problem: `no state hashes are available for log index ${index}` });
+    await this.#auditCollections();
+    return hashes;
+  }
+
+  async #auditCollections(): Promise<void> {
+    const { clock, machine, selfNodeId } = this.#ports;
+    const { treeCheck } = machine();
+    await new Promise<void>((resolve, reject) => {
+      const timer = clock.after(AUDIT_WAIT_MS, resolve);
+      treeCheck
+        .run()
+        .then(resolve, reject)
+        .finally(() => timer.cancel());
+    });
+    if (treeCheck.problem === undefined) return;
+    throw new RequestError({
+      code: 'CORRUPT',
+      problem: `on node ${selfNodeId}, ${treeCheck.problem}`,
+      hint: 'replace that node if no other is affected; otherwise repair the key as described, or restore a backup',
+    });
+  }
+
+  async #hashesOf(nodeId: NodeId, index: LogIndex): Promise<readonly string[] | null> {
+    const { selfNodeId, queries } = this.#ports;
+    try {
+      if (nodeId === selfNodeId) return await this.ownHashesAt(index);
+      const { shardHashes } = await queries.ask(nodeId, { kind: 'hashes-at', index }, TIMEOUT_MS);
+      return shardHashes;
+    } catch (error) {
+      if (isRequestError(error) && error.code === 'CORRUPT') throw error;
+      // A node that is down or behind has no hashes to compare; the report shows it.
+      return null;
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import type { NodeId } from '@holdfast/raft';
+import type { MemberContext } from '../member/context.ts';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+
+const QUERY_TIMEOUT_MS = 2_000;
+
+/**
+ * Handles a peer's refusal `DUPLICATE`. The peer may only hold a dead connection to this node's previous process, so
+ * this node stops only if it finds the other process itself.
+ */
+export function duplicateCheck(
+  { parts, replica, isServing }: MemberContext,
+  queries: Pick<PeerQueries, 'ask'>,
+): (refusedBy: NodeId) => void {
+  const { nodeId, peerId } = parts.identity;
+  let isChecking = false;
+
+  async function check(refusedBy: NodeId): Promise<void> {
+    const question = { kind: 'confirm-member', nodeId, peerId } as const;
+    const other = await queries.ask(refusedBy, question, QUERY_TIMEOUT_MS).catch(() => null);
+    if (other === null) return;
+    const { address } = other.member;
+    // Of two processes that both serve, the copy is the one that remembers the address of the other.
+    if (!isServing() || parts.addresses.remembered.includes(address)) await parts.copyGuard.check([address]);
+  }
+
+  return (refusedBy) => {
+    if (isChecking) return;
+    isChecking = true;
+    check(refusedBy).then(
+      () => {
+        isChecking = false;
+      },
+      (error: Error) => replica.trust.onExpelled(error),
+    );
+  };
+}

@@ -1,0 +1,202 @@
+/** How a new node becomes a member: asks one of the addresses it was given until it has an id. */
+
+import { type Failure, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
+import type { Clock, CopyGuard } from '@holdfast/replica';
+import type { Channel, Host } from '@holdfast/transport';
+import type { PlacesOf } from '../clients/places.ts';
+import { Conversation } from '../rpc/conversation.ts';
+import {
+  challengeBytes,
+  decodeJoinChallenge,
+  decodeJoinReply,
+  encodeJoinAsk,
+  encodeJoinHello,
+  type JoinReply,
+  joinProofParts,
+  joinProtocol,
+  nextSecretMarker,
+} from './join-protocol.ts';
+import { addressUsingKey } from './key-in-use.ts';
+
+const dialMs = 3_000;
+const frameTimeoutMs = 5_000;
+/** The member may have to wait for an election and for two entries. */
+const replyTimeoutMs = 20_000;
+const pauseMs = 200;
+
+export interface JoinOptions {
+  /** Members to ask, in this order; `host:port` or multiaddr. */
+  readonly addresses: readonly string[];
+  /** Default: each stands for itself. */
+  readonly placesOf?: PlacesOf;
+  readonly name: string;
+  /** `host:port` under which the members can dial this node. */
+  readonly advertise: string;
+  /** Random text of this data directory. */
+  readonly nonce: string;
+  /** The cluster's shared secret; both ends prove that they know it. */
+  readonly token: Uint8Array | undefined;
+  /** Also accepted, during a rotation. */
+  readonly nextToken?: Uint8Array | undefined;
+  /** For a node that knows its cluster already (a replaced disk): any other is refused. */
+  readonly clusterId?: string;
+  /** Checks addresses at which this node's key appears to be in use. */
+  readonly copyGuard?: CopyGuard;
+  readonly clock: Clock;
+  readonly randomBytes: (size: number) => Uint8Array;
+  readonly signal: AbortSignal;
+  /** How long to go on when nobody answers at all: the members may be starting too. Default 5,000. */
+  readonly unreachableMs?: number;
+}
+
+/**
+ * Asks for membership. While the cluster has no leader or is starting it asks again, until `signal` aborts; then the
+ * last failure is thrown.
+ *
+ * @throws {RequestError} UNREACHABLE naming the addresses; NOT_AUTHORISED for a wrong or missing token, on either side;
+ * VALIDATION when an address is this node itself or no Holdfast node; WRONG_CLUSTER; UPGRADE_REQUIRED
+ */
+export async function requestJoin(host: Host, options: JoinOptions): Promise<JoinReply> {
+  const { addresses, placesOf = async (address) => [address], clock, signal, unreachableMs = 5_000 } = options;
+  if (addresses.length === 0)
+    throw invalid('there is no address to join', 'specify a running member with --join HOST:PORT');
+  const startedAtMs = clock.monotonicMs();
+  for (;;) {
+    const failures: Failure[] = [];
+    const places = (await Promise.all(addresses.map(placesOf))).flat();
+    for (const address of places) {
+      try {
+        return await askOne(host, address, options);
+      } catch (error) {
+        // All nodes may be named, by one name or by many, and this one is among them.
+        const isPassed = error instanceof SelfError && places.length > 1;
+        const failure = error instanceof RequestError && !isPassed ? error.failure : unreachable(address, error);
+        const suspect = error instanceof SelfError ? address : addressUsingKey(failure);
+        if (suspect !== undefined) await options.copyGuard?.check([suspect]);
+        // The next address would say the same, or the command is wrong: no use in asking on.
+        if (!isRetryable(failure)) throw error instanceof RequestError ? error : new RequestError(failure);
+        failures.push(failure);
+      }
+    }
+    const last = failures.find(({ code }) => code !== 'UNREACHABLE') ?? allUnreachable(addresses, failures);
+    const isGivenUp = last.code === 'UNREACHABLE' && clock.monotonicMs() - startedAtMs >= unreachableMs;
+    if (isGivenUp || signal.aborted) throw new RequestError(last);
+    await new Promise<void>((resolve) => void clock.after(pauseMs, resolve));
+    if (signal.aborted) throw new RequestError(last);
+  }
+}
+
+async function askOne(host: Host, address: string, options: JoinOptions, wantsNext = false): Promise<JoinReply> {
+  if (address === host.address || address === options.advertise) throw isSelf(address);
+  const { clock, signal } = options;
+  const conversation = new Conversation(await dial(host, address, clock, signal), clock);
+  const onAbort = (): void => void conversation.close();
+  signal.addEventListener('abort', onAbort);
+  try {
+    return await converse(host, address, conversation, options, wantsNext);
+  } catch (error) {
+    if (wantsNext || !(error instanceof OtherSecretError)) throw error;
+    return askOne(host, address, options, true);
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+    void conversation.close();
+  }
+}
+
+async function dial(host: Host, address: string, clock: Clock, signal: AbortSignal): Promise<Channel> {
+  const abort = new AbortController();
+  const timer = clock.after(dialMs, () => abort.abort(new Error('timed out')));
+  try {
+    const channel = await host.dial(address, joinProtocol, { signal: AbortSignal.any([signal, abort.signal]) });
+    if (channel.remote.peerId !== host.peerId) return channel;
+    void channel.close();
+  } catch (error) {
+    throw dialFailure(error, address);
+  } finally {
+    timer.cancel();
+  }
+  throw isSelf(address);
+}
+
+async function converse(
+  host: Host,
+  address: string,
+  conversation: Conversation,
+  { token, nextToken, name, advertise, nonce, clusterId, randomBytes }: JoinOptions,
+  wantsNext: boolean,
+): Promise<JoinReply> {
+  const own = randomBytes(challengeBytes);
+  if (wantsNext) own.set(nextSecretMarker);
+  const hasToken = token !== undefined;
+  conversation.send(encodeJoinHello({ challenge: own, hasToken }));
+  const answer = decodeJoinChallenge(await conversation.next(frameTimeoutMs));
+  if (clusterId !== undefined && answer.clusterId !== clusterId) {
+    throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: answer.clusterId });
+  }
+  const peers = { joiner: host.peerId, member: conversation.channel.remote.peerId };
+  const challenges = { joiner: own, member: answer.challenge };
+  let ownProof: Uint8Array | null = null;
+  if (token !== undefined) {
+    // Theirs first: a node that does not know the token is not the cluster we look for, and learns nothing of ours.
+    const theirs = answer.proof ?? new Uint8Array(0);
+    const parts = joinProofParts('member', peers, answer.clusterId, challenges);
+    const shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
+    if (shared === undefined) {
+      throw new OtherSecretError({
+        code: 'NOT_AUTHORISED',
+        problem: `the node at ${address} uses a different token`,
+        hint: 'check --token-file and the address: all nodes of a cluster share one secret',
+      });
+    }
+    ownProof = proof(shared, ...joinProofParts('joiner', peers, answer.clusterId, challenges));
+  }
+  conversation.send(encodeJoinAsk({ proof: ownProof, nonce, name, address: advertise }));
+  const reply = decodeJoinReply(await conversation.next(replyTimeoutMs));
+  if (reply.clusterId !== answer.clusterId) {
+    throw new RequestError({ code: 'WRONG_CLUSTER', expected: answer.clusterId, actual: reply.clusterId });
+  }
+  return reply;
+}
+
+function dialFailure(error: unknown, address: string): RequestError {
+  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  const problem = problemOf(error);
+  if (code === 'PROTOCOL_NOT_SUPPORTED') {
+    // A member that is still starting does not speak it yet, so this may pass.
+    return new RequestError({
+      code: 'NOT_READY',
+      problem: `the node at ${address} is not ready to accept new members`,
+    });
+  }
+  if (code === 'INVALID_ADDRESS') {
+    return new RequestError({ code: 'VALIDATION', problem, hint: 'specify a running member with --join HOST:PORT' });
+  }
+  if (code === 'WRONG_PEER') {
+    const failure = 'failure' in Object(error) ? (Object(error).failure as { expected?: unknown }) : {};
+    if (failure.expected === null) return isSelf(address);
+    return new RequestError({ code: 'VALIDATION', problem, hint: 'check the peer id in the address' });
+  }
+  return new RequestError(unreachable(address, error), { cause: error });
+}
+
+class OtherSecretError extends RequestError {}
+class SelfError extends RequestError {}
+
+function isSelf(address: string): RequestError {
+  const hint = 'specify the address of another running node with --join';
+  return new SelfError({ code: 'VALIDATION', problem: `${address} is this node's own address`, hint });
+}
+
+function invalid(problem: string, hint: string): RequestError {
+  return new RequestError({ code: 'VALIDATION', problem, hint });
+}
+
+function unreachable(address: string, error: unknown): Failure {
+  const problem = problemOf(error);
+  return { code: 'UNREACHABLE', addresses: [address], problem };
+}
+
+function allUnreachable(addresses: readonly string[], failures: readonly Failure[]): Failure {
+  const problems = failures.map((failure) => ('problem' in failure ? failure.problem : failure.code));
+  return { code: 'UNREACHABLE', addresses, problem: [...new Set(problems)].join('; ') };
+}

@@ -1,0 +1,120 @@
+import type { Logger } from '@holdfast/base';
+import { type LogIndex, NONE, type NodeId } from '@holdfast/raft';
+import type { Clock, Timer } from '@holdfast/replica';
+import type { Happenings } from '../status/happenings.ts';
+import type { MemberDirectory } from './member-directory.ts';
+
+/** An election takes less. */
+const LOST_AFTER_MS = 3_000;
+const PROGRESS_EVERY_MS = 10_000;
+const HELP =
+  'start them with their original data, adding --join HOST:PORT if addresses have changed; if the data is lost, see holdfast recover --help';
+
+export interface MajorityWatchPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly happenings: Pick<Happenings, 'tell'>;
+  readonly selfNodeId: NodeId;
+  readonly raft: { readonly lead: NodeId; readonly commitIndex: LogIndex };
+  readonly appliedIndex: () => LogIndex;
+  readonly voters: () => readonly NodeId[];
+  readonly directory: Pick<MemberDirectory, 'get'>;
+  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  /** The cluster of the node that answers there, if it is another one. */
+  readonly otherClusterAt: (address: string) => string | undefined;
+}
+
+/**
+ * Tells what a start waits for. From then on it tells once that this node is without a majority, and once that there is
+ * one again. Who leads shows it: a leader steps down when it does not hear from a majority, and whoever is cut off forgets
+ * its leader.
+ */
+export class MajorityWatch {
+  readonly #ports: MajorityWatchPorts;
+  #told = '';
+  #progressToldAtMs = Number.NEGATIVE_INFINITY;
+  #isServing = false;
+  #timer: Timer | undefined;
+  #lostAtMs = 0;
+  #isLossTold = false;
+
+  constructor(ports: MajorityWatchPorts) {
+    this.#ports = ports;
+  }
+
+  /** The start takes long. Told again only when something else is missing. */
+  tellStart(): void {
+    const { raft, appliedIndex, voters } = this.#ports;
+    const { length } = voters();
+    if (length > 0 && raft.lead !== NONE && raft.commitIndex > appliedIndex()) {
+      this.#tellProgress(raft.commitIndex - appliedIndex());
+      return;
+    }
+    const waiting =
+      length > 0
+        ? `waiting for a majority of ${length} voters; ${this.#reason()}`
+        : 'waiting for a snapshot from another member';
+    if (waiting !== this.#told) this.#ports.log('warn', waiting);
+    this.#told = waiting;
+  }
+
+  /** The start is over. */
+  serve(): void {
+    this.#isServing = true;
+    this.leaderChanged();
+  }
+
+  leaderChanged(): void {
+    const { clock, raft } = this.#ports;
+    if (!this.#isServing) return;
+    if (raft.lead !== NONE) {
+      this.#timer?.cancel();
+      this.#timer = undefined;
+      if (this.#isLossTold) this.#tellReturn(raft.lead);
+    } else if (this.#timer === undefined) {
+      if (!this.#isLossTold) this.#lostAtMs = clock.monotonicMs();
+      this.#timer = clock.after(LOST_AFTER_MS, () => this.#tellLoss());
+    }
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  /** After a crash under heavy load that takes minutes, and another start would only begin it anew. */
+  #tellProgress(entriesLeft: number): void {
+    const { clock, log } = this.#ports;
+    if (clock.monotonicMs() - this.#progressToldAtMs < PROGRESS_EVERY_MS) return;
+    this.#progressToldAtMs = clock.monotonicMs();
+    this.#told = `replaying the log: ${entriesLeft} entries remaining; the node will be ready when replay completes`;
+    log('warn', this.#told);
+  }
+
+  #tellLoss(): void {
+    this.#isLossTold = true;
+    const text = `quorum lost: reads and writes are refused; ${this.#reason()}`;
+    this.#ports.happenings.tell('warn', 'majority', text, null, { majority: false });
+  }
+
+  #tellReturn(lead: NodeId): void {
+    const { clock, happenings, directory } = this.#ports;
+    this.#isLossTold = false;
+    const seconds = Math.round((clock.monotonicMs() - this.#lostAtMs) / 1_000);
+    const leader = directory.get(lead)?.name ?? `node ${lead}`;
+    const text = `quorum restored after ${seconds} s; the leader is ${leader}`;
+    happenings.tell('warn', 'majority', text, `${seconds} s`, { majority: true, leader, seconds });
+  }
+
+  #reason(): string {
+    const { selfNodeId, raft, voters, directory, isLinkUp, otherClusterAt } = this.#ports;
+    const missing = voters()
+      .filter((id) => id !== selfNodeId && !isLinkUp(id))
+      .map((id) => directory.get(id) ?? { name: `node ${id}`, address: 'unknown address' })
+      .map(({ name, address }) => {
+        const other = otherClusterAt(address);
+        return `${name} (${address}${other === undefined ? '' : `, now used by a node of cluster ${other}`})`;
+      });
+    if (missing.length > 0) return `unreachable: ${missing.join(', ')}; ${HELP}`;
+    return raft.lead === NONE ? 'no leader has been elected yet' : 'the leader has not responded yet';
+  }
+}

@@ -1,0 +1,117 @@
+import type { Clock } from '@holdfast/base';
+import { limits, problemOf, type ReplyTarget, type RequestSink } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import type { Channel, Host } from '@holdfast/transport';
+import type { MemberDirectory } from '../membership/member-directory.ts';
+import { ForwardingConnection } from './forwarding-connection.ts';
+import {
+  congested,
+  encodeRefusal,
+  encodeReply,
+  forwardingProtocol,
+  queuedBytesMax,
+  submitRequest,
+} from './forwarding-protocol.ts';
+
+const DIAL_MS = 500;
+
+export interface ForwardingPorts {
+  readonly host: Host;
+  readonly clock: Clock;
+  /** Qualified by the recovery epoch. */
+  readonly clusterId: string;
+  readonly directory: MemberDirectory;
+  readonly connectedPeers: () => readonly NodeId[];
+  /** Serves the requests of peers, which are never forwarded again. */
+  readonly local: RequestSink;
+}
+
+/** Keeps a connection for forwarded requests to one peer, and serves those of other members. */
+export class Forwarding {
+  readonly #ports: ForwardingPorts;
+  readonly #channels = new Set<Channel>();
+  #connection: ForwardingConnection | undefined;
+  #connecting: Promise<void> | undefined;
+  #dials = 0;
+  #isClosed = false;
+
+  constructor(ports: ForwardingPorts) {
+    this.#ports = ports;
+  }
+
+  get sink(): RequestSink | undefined {
+    return this.#connection?.isUsable === true ? this.#connection : undefined;
+  }
+
+  start(): void {
+    this.#ports.host.handle(forwardingProtocol, (channel) => this.#serve(channel));
+  }
+
+  /** Tries the next peer unless there is a connection. Never rejects. */
+  async connect(): Promise<void> {
+    if (this.sink !== undefined) return;
+    this.#connecting ??= this.#dial().finally(() => {
+      this.#connecting = undefined;
+    });
+    await this.#connecting;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const channel of this.#channels) void channel.close();
+  }
+
+  async #dial(): Promise<void> {
+    const { host, clock, clusterId, directory, connectedPeers } = this.#ports;
+    const peers = connectedPeers().flatMap((nodeId) => directory.get(nodeId) ?? []);
+    const peer = peers[this.#dials++ % peers.length];
+    if (peer === undefined) return;
+    const abort = new AbortController();
+    const timer = clock.after(DIAL_MS, () => abort.abort(new Error('timed out')));
+    // Releases before 0.2.0 refuse the protocol.
+    const channel = await host
+      .dial(peer.address, forwardingProtocol, { peerId: peer.peerId, signal: abort.signal })
+      .catch(() => undefined);
+    timer.cancel();
+    if (channel === undefined) return;
+    this.#channels.add(channel);
+    this.#connection = new ForwardingConnection(channel, clock, clusterId, () => this.#channels.delete(channel));
+    if (this.#isClosed) this.close();
+  }
+
+  #serve(channel: Channel): void {
+    const { clusterId, local } = this.#ports;
+    if (!this.#admit(channel)) return;
+    const target: ReplyTarget = {
+      reply(number, operation, answer) {
+        try {
+          // The sender treats OVERLOADED for a submitted write as an unknown outcome, and retries.
+          if (channel.queuedBytes > queuedBytesMax) target.fail(number, congested);
+          else channel.send(encodeReply(number, operation, answer));
+        } catch (error) {
+          target.fail(number, { code: 'INTERNAL', problem: problemOf(error) });
+        }
+      },
+      fail: (number, failure) => channel.send(encodeRefusal(number, failure)),
+    };
+    this.#channels.add(channel);
+    channel.frameBytesMax = limits.frameBytesMax;
+    channel.onClose = () => this.#channels.delete(channel);
+    channel.onFrame = (frame) => {
+      try {
+        if (this.#admit(channel)) submitRequest(frame, clusterId, local, target);
+      } catch (error) {
+        channel.abort(new Error(problemOf(error)));
+      }
+    };
+  }
+
+  /** Checked for every request, since a member can be removed while it is connected. */
+  #admit(channel: Channel): boolean {
+    const { directory } = this.#ports;
+    const member = directory.byPeerId(channel.remote.peerId);
+    if (!this.#isClosed && member !== undefined && !directory.isRemoved(member.nodeId)) return true;
+    channel.abort(new Error('only members can forward requests'));
+    return false;
+  }
+}

@@ -1,0 +1,94 @@
+import {
+  type Answers,
+  type ClusterQuery,
+  type Failure,
+  hasLegacyLimits,
+  isAlwaysAnswered,
+  isClusterQuery,
+  type Overview,
+  problemOf,
+  type Query,
+  type ReplyTarget,
+  RequestError,
+  type RequestIdentity,
+  type RequestSink,
+} from '@holdfast/protocol';
+import type { Replica } from '@holdfast/replica';
+import { legacyQueryFailure, legacyWriteFailure } from '../clients/size-limits.ts';
+import type { Administration } from '../membership/administration.ts';
+import type { ConsistencyCheck } from '../membership/consistency-check.ts';
+import type { ClusterView } from '../status/cluster-view.ts';
+
+/** Of the cluster's own commands that an answer may take. */
+const COMMAND_TIMEOUT_MS = 5_000;
+
+export interface ReceptionPorts {
+  readonly replica: Pick<Replica, 'requests' | 'notReady' | 'machine'>;
+  readonly view: ClusterView;
+  readonly check: ConsistencyCheck;
+  readonly administration: Administration;
+  readonly overview: () => Overview;
+  /** Why this node serves nobody now; undefined when it does. */
+  readonly notReady: () => Failure | undefined;
+}
+
+/** Takes in all requests of clients: answers those about the cluster, and passes the others on to the replica. */
+export class Reception implements RequestSink {
+  readonly #ports: ReceptionPorts;
+
+  constructor(ports: ReceptionPorts) {
+    this.#ports = ports;
+  }
+
+  submitWrite(
+    identity: RequestIdentity,
+    operationCode: number,
+    body: Uint8Array,
+    timeoutMs: number,
+    reply: ReplyTarget,
+    replyNumber: number,
+  ): void {
+    const { replica, notReady } = this.#ports;
+    const failure = notReady() ?? (this.#hasLegacyLimits() ? legacyWriteFailure(operationCode, body) : undefined);
+    if (failure !== undefined) reply.fail(replyNumber, failure);
+    else replica.requests.submitWrite(identity, operationCode, body, timeoutMs, reply, replyNumber);
+  }
+
+  submitQuery(query: Query, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
+    const { replica, notReady } = this.#ports;
+    const failure = isAlwaysAnswered(query)
+      ? undefined
+      : (notReady() ?? (this.#hasLegacyLimits() ? legacyQueryFailure(query) : undefined));
+    if (failure !== undefined) reply.fail(replyNumber, failure);
+    else if (!isClusterQuery(query)) replica.requests.submitQuery(query, timeoutMs, reply, replyNumber);
+    else {
+      this.#answer(query).then(
+        (answer) => reply.reply(replyNumber, query.type, answer),
+        (error) => reply.fail(replyNumber, failureOf(error)),
+      );
+    }
+  }
+
+  /** A replica that is not ready does not know the version, and refuses the request itself. */
+  #hasLegacyLimits(): boolean {
+    const { replica } = this.#ports;
+    return hasLegacyLimits(replica.machine.version) && replica.notReady === undefined;
+  }
+
+  async #answer(query: ClusterQuery): Promise<Answers[ClusterQuery['type']]> {
+    const { replica, view, check, administration, overview } = this.#ports;
+    if (query.type === 'status') return view.status();
+    if (query.type === 'overview') return { overview: overview() };
+    if (query.type === 'members') return view.members();
+    if (query.type === 'drain') return administration.drain(query);
+    const failure = replica.notReady;
+    if (failure !== undefined) throw new RequestError(failure);
+    return query.type === 'check' ? check.run() : administration.run(query);
+  }
+}
+
+function failureOf(error: unknown): Failure {
+  if (!(error instanceof RequestError)) return { code: 'INTERNAL', problem: problemOf(error) };
+  // Whoever asked has written nothing that it could not know the outcome of.
+  return error.code === 'OUTCOME_UNKNOWN' ? { code: 'TIMEOUT', timeoutMs: COMMAND_TIMEOUT_MS } : error.failure;
+}

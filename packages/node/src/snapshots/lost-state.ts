@@ -1,0 +1,66 @@
+import type { Logger } from '@holdfast/base';
+import type { Clock, IncomingState } from '@holdfast/replica';
+import { type KnownMember, type NodeRecord, StorageError } from '@holdfast/storage';
+import type { Host } from '@holdfast/transport';
+import { addressesIn } from '../membership/known-members.ts';
+import { whoIsAt } from '../membership/who-is-there.ts';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { fetchSnapshot } from './snapshot-download.ts';
+
+/** How long to look for a member that has the state. */
+const FETCH_TIMEOUT_MS = 30_000;
+const FETCH_AGAIN_MS = 500;
+
+interface LostStatePorts {
+  readonly host: Host;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Given for this start: a member may be there. */
+  readonly join: readonly string[];
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Has `take` take over the state of any other member. They may be starting too, not be far enough, or find that their
+ * own state is damaged: they are asked in turn, until one gives all of it.
+ * @throws {StorageError} what `take` could not write @throws what else went wrong last
+ */
+export async function fetchLostState(
+  ports: LostStatePorts,
+  record: Pick<NodeRecord, 'clusterId' | 'epoch' | 'nodeId' | 'members' | 'addresses'>,
+  indexMin: number,
+  take: (state: IncomingState) => Promise<void>,
+): Promise<void> {
+  const { host, clock, log, signal = new AbortController().signal } = ports;
+  const { clusterId, epoch = 0, nodeId, members } = record;
+  const options = { host, clock, self: { clusterId, nodeId, epoch }, log };
+  let others = members.filter((member) => member.nodeId !== nodeId);
+  const untilMs = clock.monotonicMs() + FETCH_TIMEOUT_MS;
+  log('warn', 'this node has lost its state; requesting a snapshot from the other members', { members: others.length });
+  for (;;) {
+    try {
+      return await take(await fetchSnapshot(options, others, { indexMin, signal }));
+    } catch (error) {
+      if (error instanceof StorageError) throw error;
+      if (others.length === 0 || signal.aborted || clock.monotonicMs() >= untilMs) throw error;
+      others = await found([...others.slice(1), ...others.slice(0, 1)], ports, record);
+      await new Promise<void>((resolve) => void clock.after(FETCH_AGAIN_MS, resolve));
+    }
+  }
+}
+
+/** The same members, where they are now, as far as they answer anywhere. */
+async function found(
+  members: readonly KnownMember[],
+  { host, clock, join }: LostStatePorts,
+  record: Pick<NodeRecord, 'clusterId' | 'epoch' | 'members' | 'addresses'>,
+): Promise<KnownMember[]> {
+  const places = new Map<string, string>();
+  const clusterId = qualifiedClusterId(record);
+  const look = async (address: string) => {
+    const answerer = await whoIsAt(address, { host, clock, clusterId });
+    if (answerer?.clusterId === clusterId) places.set(answerer.peerId, address);
+  };
+  await Promise.all([...new Set([...addressesIn(record), ...join])].map(look));
+  return members.map((member) => ({ ...member, address: places.get(member.peerId) ?? member.address }));
+}

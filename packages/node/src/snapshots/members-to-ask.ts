@@ -1,0 +1,19 @@
+import type { NodeId } from '@holdfast/raft';
+import type { Member, MemberDirectory } from '../membership/member-directory.ts';
+
+interface Reached {
+  readonly directory: MemberDirectory;
+  readonly selfNodeId: NodeId;
+  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  /** 0 <= x < 1. */
+  readonly random: () => number;
+}
+
+/** Members to ask for their state or their log: those that can be reached, by lot, and the leader last. */
+export function membersToAsk({ directory, selfNodeId, isLinkUp, random }: Reached, lead: NodeId): readonly Member[] {
+  const others = directory.members().filter(({ nodeId }) => nodeId !== selfNodeId && nodeId !== lead);
+  const reachable = others.filter(({ nodeId }) => isLinkUp(nodeId));
+  const first = Math.floor(random() * reachable.length);
+  const leader = lead === selfNodeId ? undefined : directory.get(lead);
+  return [...reachable.slice(first), ...reachable.slice(0, first), ...(leader === undefined ? [] : [leader])];
+}

@@ -1,0 +1,88 @@
+import type { JudgedNode } from '@holdfast/monitoring';
+import type { History } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import type { Clock } from '@holdfast/replica';
+import type { SeenNode } from './cluster-view.ts';
+import type { HeardFigures } from './figures-exchange.ts';
+import { LagWatch } from './lag-watch.ts';
+import { RateHistory } from './rate-history.ts';
+import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
+import { Since } from './since.ts';
+
+/** A learner this close to the commit index could vote. */
+const CAUGHT_UP_ENTRIES = 64;
+/** From here on people feel it: a write waits for a disk. */
+const SLOW_FSYNC_MS = 250;
+
+/** A member, with its metrics if they are current. */
+export interface Figured extends SeenNode {
+  readonly heard: HeardFigures | undefined;
+}
+
+type Latency = 'readP99Ms' | 'writeP99Ms';
+
+/** What one look at the cluster does not show: how it was, and since when something has been so. */
+export class ClusterMemory {
+  readonly #clock: Clock;
+  readonly #lag = new LagWatch();
+  readonly #waitsToVote = new Since();
+  readonly #diskSlow = new Since();
+  readonly #samples = new SampleRing<Record<'sessions' | Latency, number | null>>();
+  readonly #reads = new RateHistory('reads');
+  readonly #writes = new RateHistory('writes');
+  readonly #redisCommands = new RateHistory('redisCommands');
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get history(): History {
+    return {
+      everyMs: SAMPLE_EVERY_MS,
+      sessions: this.#samples.series(({ sessions }) => sessions),
+      readsPerSecond: this.#reads.series,
+      writesPerSecond: this.#writes.series,
+      redisCommandsPerSecond: this.#redisCommands.series,
+      readP99Ms: this.#samples.series(({ readP99Ms }) => readP99Ms),
+      writeP99Ms: this.#samples.series(({ writeP99Ms }) => writeP99Ms),
+    };
+  }
+
+  sinceOf(nodeId: NodeId): Pick<JudgedNode, 'waitsToVoteSinceMs' | 'diskSlowSinceMs' | 'fallsBehindSinceMs'> {
+    return {
+      waitsToVoteSinceMs: this.#waitsToVote.of(nodeId),
+      diskSlowSinceMs: this.#diskSlow.of(nodeId),
+      fallsBehindSinceMs: this.#lag.growing.of(nodeId),
+    };
+  }
+
+  /** Called every second. */
+  look(nodes: readonly Figured[], sessions: number): void {
+    const [monotonicMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallMs()];
+    const up = nodes.filter(({ isUp }) => isUp);
+    const behind = new Map<NodeId, number>();
+    for (const { member, role, heard } of up) {
+      const entries = heard?.behind ?? null;
+      if (entries !== null) behind.set(member.nodeId, entries);
+      const hasCaughtUp = entries !== null && entries <= CAUGHT_UP_ENTRIES;
+      this.#waitsToVote.note(member.nodeId, role === 'learner' && hasCaughtUp, wallMs);
+      this.#diskSlow.note(member.nodeId, (heard?.figures.fsyncP99Ms ?? 0) >= SLOW_FSYNC_MS, wallMs);
+    }
+    const isUp = (nodeId: NodeId) => up.some(({ member }) => member.nodeId === nodeId);
+    this.#waitsToVote.keep(isUp);
+    this.#diskSlow.keep(isUp);
+    this.#lag.look(behind, { monotonicMs, wallMs });
+    const reports = new Map(up.flatMap(({ member, heard }) => (heard === undefined ? [] : [[member.nodeId, heard]])));
+    for (const rate of [this.#reads, this.#writes, this.#redisCommands]) rate.record(reports, monotonicMs);
+    this.#samples.set(monotonicMs, {
+      sessions,
+      readP99Ms: slowest(up, 'readP99Ms'),
+      writeP99Ms: slowest(up, 'writeP99Ms'),
+    });
+  }
+}
+
+function slowest(nodes: readonly Figured[], latency: Latency): number | null {
+  const reported = nodes.flatMap(({ heard }) => heard?.figures[latency] ?? []);
+  return reported.length === 0 ? null : Math.max(...reported);
+}

@@ -1,0 +1,157 @@
+import type { BackupStatus, DiskRoom } from '@holdfast/protocol';
+import { NONE, type NodeId } from '@holdfast/raft';
+import type { Clock } from '@holdfast/replica';
+import type { SeenNode } from './cluster-view.ts';
+import type { Happenings } from './happenings.ts';
+import { Since } from './since.ts';
+
+/** A link that breaks for less is no news. */
+const DOWN_TOLD_AFTER_MS = 2_000;
+/** A backup that was taken lately, and not merely found at a start. */
+const NEW_BACKUP_MS = 60_000;
+
+export interface ClusterWatchPorts {
+  readonly clock: Clock;
+  readonly happenings: Happenings;
+  readonly raft: { readonly lead: NodeId; readonly term: number };
+  readonly nodes: () => readonly SeenNode[];
+  /** A start sees much for the first time: that is no warning. */
+  readonly isServing: () => boolean;
+}
+
+const roomSaid: Readonly<Record<DiskRoom, string>> = {
+  ok: 'has free space again',
+  low: 'is nearly full',
+  full: 'is full',
+};
+
+/** Compares the cluster with what it was at the last look, and tells each change once. */
+export class ClusterWatch {
+  readonly #ports: ClusterWatchPorts;
+  /** By wall clock. */
+  readonly down = new Since();
+  readonly #downTold = new Since();
+  /** Those that were up once: the others belong to the start of this node, which tells whom it waits for. */
+  readonly #met = new Since();
+  #seen: ReadonlyMap<NodeId, SeenNode> = new Map();
+  #leader: { readonly nodeId: NodeId; readonly term: number } | undefined;
+  #leaderlessSinceMs: number | undefined;
+
+  constructor(ports: ClusterWatchPorts) {
+    this.#ports = ports;
+  }
+
+  /** Called every second, and whenever another node leads. */
+  look(): void {
+    const { nodes, isServing } = this.#ports;
+    const seen = new Map(nodes().map((node) => [node.member.nodeId, node]));
+    for (const [nodeId, node] of seen) {
+      const before = this.#seen.get(nodeId);
+      this.#compareUp(node, before);
+      // A start reads of old changes in its log.
+      if (!isServing() || this.#seen.size === 0) continue;
+      if (before === undefined) this.#tellMember('info', node, 'joined');
+      else this.#compare(node, before);
+    }
+    for (const [nodeId, node] of this.#seen) {
+      if (seen.has(nodeId) || !isServing()) continue;
+      const hasNamesake = [...seen.values()].some(({ member }) => member.name === node.member.name);
+      this.#tellMember('warn', node, hasNamesake ? 'was replaced by a node of the same name' : 'was removed');
+    }
+    for (const since of [this.down, this.#downTold, this.#met]) since.keep((nodeId) => seen.has(nodeId));
+    this.#seen = seen;
+    this.#compareLeader();
+  }
+
+  #compareLeader(): void {
+    const { raft, clock, happenings, isServing } = this.#ports;
+    const { lead: nodeId, term } = raft;
+    const nowMs = clock.monotonicMs();
+    if (nodeId === NONE) {
+      this.#leaderlessSinceMs ??= nowMs;
+      return;
+    }
+    // A founder leads before it has a name in the state: the next look tells it.
+    if (!this.#seen.has(nodeId)) return;
+    const before = this.#leader;
+    const pauseMs = this.#leaderlessSinceMs === undefined ? 0 : Math.round(nowMs - this.#leaderlessSinceMs);
+    this.#leaderlessSinceMs = undefined;
+    if (before?.nodeId === nodeId && before.term === term) return;
+    this.#leader = { nodeId, term };
+    const name = this.#nameOf(nodeId);
+    const fields = { leader: name, term };
+    if (before === undefined) {
+      happenings.tell('info', 'leader', `${name} became leader`, `term ${term}`, fields);
+      return;
+    }
+    const was = this.#nameOf(before.nodeId);
+    const isSilent = this.#seen.get(before.nodeId)?.isUp !== true;
+    const why =
+      before.nodeId === nodeId ? ' again' : isSilent ? ` after ${was} became unreachable` : `, replacing ${was}`;
+    const pause = pauseMs === 0 ? '' : `; no leader for ${pauseMs} ms`;
+    const level = isServing() ? 'warn' : 'info';
+    happenings.tell(level, 'leader', `${name} became leader${why}${pause}`, `term ${term}`, {
+      ...fields,
+      before: was,
+      pauseMs,
+    });
+  }
+
+  #compareUp(node: SeenNode, before: SeenNode | undefined): void {
+    const { clock } = this.#ports;
+    const { nodeId } = node.member;
+    const nowMs = clock.wallMs();
+    const downSinceMs = this.down.of(nodeId);
+    this.down.note(nodeId, !node.isUp, nowMs);
+    if (node.isUp) {
+      this.#met.note(nodeId, true, nowMs);
+      if (this.#downTold.of(nodeId) !== null) {
+        const seconds = Math.round((nowMs - (downSinceMs ?? nowMs)) / 1_000);
+        this.#tellMember('warn', node, `is reachable again after ${seconds} s`);
+      } else if ((node.descriptor?.bootCounter ?? 0) > (before?.descriptor?.bootCounter ?? Number.POSITIVE_INFINITY)) {
+        this.#tellMember('warn', node, 'restarted');
+      }
+      this.#downTold.note(nodeId, false, nowMs);
+      return;
+    }
+    const isNews = this.#met.of(nodeId) !== null && this.#downTold.of(nodeId) === null;
+    if (!isNews || downSinceMs === null || nowMs - downSinceMs < DOWN_TOLD_AFTER_MS) return;
+    this.#downTold.note(nodeId, true, nowMs);
+    this.#tellMember('warn', node, 'is unreachable');
+  }
+
+  #compare(node: SeenNode, before: SeenNode): void {
+    const { happenings } = this.#ports;
+    const { name } = node.member;
+    if (before.role === 'learner' && node.role !== 'learner') this.#tellMember('info', node, 'was promoted to voter');
+    const [disk, diskBefore] = [node.descriptor?.disk, before.descriptor?.disk];
+    if (disk !== undefined && diskBefore !== undefined && disk !== diskBefore) {
+      // The log of that node has it.
+      happenings.tell(null, 'disk', `the disk on ${name} ${roomSaid[disk]}`, null);
+    }
+    this.#compareBackup(name, node.descriptor?.backup ?? null, before.descriptor?.backup ?? null);
+  }
+
+  /** The log of the node that takes it has it too. */
+  #compareBackup(name: string, backup: BackupStatus | null, before: BackupStatus | null): void {
+    const { happenings, clock } = this.#ports;
+    if (backup === null || before === null) return;
+    const { timeMs, problem } = backup;
+    if (timeMs !== null && timeMs !== before.timeMs) {
+      const isNew = before.runningMs !== null || clock.wallMs() - timeMs < NEW_BACKUP_MS;
+      if (isNew) happenings.tell(null, 'backup', `${name} completed a backup`, null);
+    }
+    if (problem !== null && problem !== before.problem) {
+      happenings.tell(null, 'backup', `a backup on ${name} failed: ${problem}`, null);
+    }
+  }
+
+  #tellMember(level: 'info' | 'warn', { member }: SeenNode, what: string): void {
+    const { name, address } = member;
+    this.#ports.happenings.tell(level, 'member', `${name} ${what}`, address, { member: name, address });
+  }
+
+  #nameOf(nodeId: NodeId): string {
+    return this.#seen.get(nodeId)?.member.name ?? `node ${nodeId}`;
+  }
+}

@@ -1,0 +1,121 @@
+import type { MemberGauges, Meters, PeerGauges } from '@holdfast/monitoring';
+import type { BackupStatus, MemberInfo } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import type { Clock, Replica, Timer } from '@holdfast/replica';
+import type { ClientHandler } from '../clients/client-handler.ts';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { EventLoopWatch } from './event-loop-watch.ts';
+import { RoundTrips } from './round-trips.ts';
+
+const TURN_EVERY_MS = 10_000;
+
+export interface MemberMeterPorts {
+  readonly self: { readonly nodeId: NodeId; readonly name: string; readonly clusterId: string };
+  readonly clock: Clock;
+  readonly meters: Meters;
+  readonly replica: Pick<Replica, 'gauges' | 'clusterClock'>;
+  readonly view: ClusterView;
+  readonly queries: PeerQueries;
+  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly clients: Pick<ClientHandler, 'connections' | 'openRequests' | 'waitingReplyBytes'>;
+  readonly backupStatus: () => BackupStatus | null;
+  readonly backupEveryMs: number | undefined;
+  readonly isServing: () => boolean;
+}
+
+/** Measures what nothing else that a member does would show, and tells how the member stands. */
+export class MemberMeter {
+  readonly #ports: MemberMeterPorts;
+  readonly #roundTrips: RoundTrips;
+  readonly #eventLoop: EventLoopWatch;
+  #timer: Timer | undefined;
+
+  constructor(ports: MemberMeterPorts) {
+    this.#ports = ports;
+    const { clock, meters, queries, isLinkUp } = ports;
+    this.#eventLoop = new EventLoopWatch(clock, meters.eventLoopDelays);
+    this.#roundTrips = new RoundTrips({
+      clock,
+      queries,
+      peers: () => this.#others.map(({ nodeId }) => nodeId).filter(isLinkUp),
+      onMeasured: () => {
+        meters.writeParts.roundTripMs = this.#majorityRoundTripMs();
+      },
+    });
+  }
+
+  start(): void {
+    this.#eventLoop.start();
+    this.#roundTrips.start();
+    this.#turnLater();
+  }
+
+  close(): void {
+    this.#eventLoop.close();
+    this.#roundTrips.close();
+    this.#timer?.cancel();
+  }
+
+  gauges(): MemberGauges {
+    const { self, replica, view, clients, backupStatus, backupEveryMs, isServing, isLinkUp } = this.#ports;
+    const { connections, openRequests, waitingReplyBytes } = clients;
+    const { items } = view.members();
+    const voters = items.filter(({ role }) => role === 'voter');
+    const isUp = (id: NodeId) => id === self.nodeId || isLinkUp(id);
+    return {
+      ...replica.gauges(),
+      name: self.name,
+      clusterId: self.clusterId,
+      isServing: isServing(),
+      members: items.length,
+      voters: voters.length,
+      votersUp: voters.filter(({ nodeId }) => isUp(nodeId)).length,
+      clients: connections + this.#ports.meters.redis.connections,
+      openRequests,
+      waitingReplyBytes,
+      backup: backupStatus(),
+      backupEveryMs,
+      peers: [...this.#newestOfNames.values()].map((member) => this.#peer(member)),
+    };
+  }
+
+  get #others(): readonly MemberInfo[] {
+    const { self, view } = this.#ports;
+    return view.members().items.filter(({ nodeId }) => nodeId !== self.nodeId);
+  }
+
+  /** Who takes the place of a lost member has its name. Monitoring knows peers by their names alone, and each once. */
+  get #newestOfNames(): ReadonlyMap<string, MemberInfo> {
+    return new Map([...this.#others].sort((a, b) => a.nodeId - b.nodeId).map((member) => [member.name, member]));
+  }
+
+  #peer({ nodeId, name }: MemberInfo): PeerGauges {
+    return { name, isUp: this.#ports.isLinkUp(nodeId), ...this.distance(nodeId) };
+  }
+
+  /** How far another member is from this one, and its clock from the one here. */
+  distance(nodeId: NodeId): Pick<PeerGauges, 'roundTripMs' | 'clockOffsetMs'> {
+    const { replica } = this.#ports;
+    return {
+      roundTripMs: this.#roundTrips.shortestMs(nodeId) ?? null,
+      clockOffsetMs: replica.clusterClock.peerOffsetMs(nodeId) ?? null,
+    };
+  }
+
+  /** To the slowest of those quickest voters that make a majority with this node; 0: it is one alone, or not all are known. */
+  #majorityRoundTripMs(): number {
+    const others = this.#others.filter(({ role }) => role === 'voter');
+    const needed = Math.ceil(others.length / 2);
+    const roundTripsMs = others.map(({ nodeId }) => this.#roundTrips.shortestMs(nodeId) ?? Number.POSITIVE_INFINITY);
+    const slowestMs = roundTripsMs.sort((a, b) => a - b)[needed - 1] ?? 0;
+    return Number.isFinite(slowestMs) ? slowestMs : 0;
+  }
+
+  #turnLater(): void {
+    this.#timer = this.#ports.clock.after(TURN_EVERY_MS, () => {
+      this.#ports.meters.turn();
+      this.#turnLater();
+    });
+  }
+}

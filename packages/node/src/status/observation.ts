@@ -1,0 +1,114 @@
+import type { Probe } from '@holdfast/http';
+import type { MemberGauges } from '@holdfast/monitoring';
+import type { Failure, Overview } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import type { Replica } from '@holdfast/replica';
+import type { ClientHandler } from '../clients/client-handler.ts';
+import type { MemberParts } from '../member-parts.ts';
+import type { MemberDirectory } from '../membership/member-directory.ts';
+import { Readiness, readThrough } from '../requests/readiness.ts';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import { ClusterOverview } from './cluster-overview.ts';
+import type { ClusterView } from './cluster-view.ts';
+import type { Happenings } from './happenings.ts';
+import { MemberMeter } from './member-meter.ts';
+
+export interface ObservationPorts {
+  readonly parts: Pick<MemberParts, 'identity' | 'environment' | 'host' | 'process' | 'backupStatus'>;
+  readonly replica: Replica;
+  readonly directory: MemberDirectory;
+  readonly view: ClusterView;
+  readonly happenings: Happenings;
+  readonly queries: PeerQueries;
+  readonly clients: ClientHandler;
+  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  /** The start is over. */
+  readonly isServing: () => boolean;
+  /** Why this node serves nobody now; undefined when it does. */
+  readonly notReady: () => Failure | undefined;
+}
+
+/** All that operators, load balancers and monitoring are told of this node and its cluster. */
+export class Observation {
+  readonly #overview: ClusterOverview;
+  readonly #meter: MemberMeter;
+  readonly #readiness: Readiness;
+  readonly #replica: Replica;
+
+  constructor(ports: ObservationPorts) {
+    const { parts, replica, notReady } = ports;
+    const { identity, environment, host, process, backupStatus } = parts;
+    const { raft, commands } = replica;
+    const isReady = () => notReady() === undefined;
+    this.#replica = replica;
+    this.#meter = new MemberMeter({
+      ...ports,
+      ...environment,
+      self: identity,
+      backupStatus,
+      backupEveryMs: process.backupEveryMs,
+      isServing: isReady,
+    });
+    this.#readiness = new Readiness({
+      clock: environment.clock,
+      notReady: () => notReady() ?? replica.notReady,
+      storeRefusal: () => replica.storeRefusal,
+      commit: (timeoutMs) => commands.passTime(timeoutMs),
+      read: (timeoutMs) => readThrough(replica, timeoutMs),
+      verdict: () => this.#overview.verdict,
+      hasOthers: () => this.#overview.hasOthers,
+    });
+    this.#overview = new ClusterOverview({
+      ...ports,
+      ...environment,
+      self: identity,
+      host,
+      gossip: host.gossip,
+      raft,
+      process,
+      drainedUntilMs: () => this.#readiness.drainedUntilMs,
+      distance: (nodeId) => this.#meter.distance(nodeId),
+    });
+  }
+
+  start(): void {
+    this.#overview.start();
+    this.#meter.start();
+  }
+
+  close(): void {
+    this.#overview.close();
+    this.#meter.close();
+  }
+
+  leaderChanged(): void {
+    this.#overview.leaderChanged();
+  }
+
+  overview(): Overview {
+    return this.#overview.look();
+  }
+
+  gauges(): MemberGauges {
+    return this.#meter.gauges();
+  }
+
+  get census(): Replica['machine']['census'] {
+    return this.#replica.machine.census;
+  }
+
+  get isInService(): boolean {
+    return this.#readiness.isInService;
+  }
+
+  /** One line why no requests should be sent to this node; undefined when it is ready. */
+  problem(probe: Probe): Promise<string | undefined> {
+    return this.#readiness.problem(probe);
+  }
+
+  /** This node is about to be stopped. @param forMs until it takes requests again if it is not; 0: at once */
+  drain(forMs: number): void {
+    this.#readiness.drain(forMs);
+    this.#overview.changed();
+  }
+}

@@ -1,0 +1,62 @@
+import { type Meters, type NodeFacts, parseFacts } from '@holdfast/monitoring';
+import type { NodeId } from '@holdfast/raft';
+import type { Clock } from '@holdfast/replica';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { SeenNode } from './cluster-view.ts';
+
+const POLL_EVERY_MS = 5_000;
+const TIMEOUT_MS = 2_000;
+const STALE_AFTER_MS = 3 * POLL_EVERY_MS;
+
+export interface PeerFactsPorts {
+  readonly clock: Clock;
+  readonly meters: Meters;
+  readonly queries: Pick<PeerQueries, 'ask' | 'handle'>;
+}
+
+interface Polled {
+  readonly bootCounter: number | undefined;
+  dueAtMs: number;
+  last?: { readonly facts: NodeFacts; readonly atMs: number };
+}
+
+/** Polls the facts of the other members. They describe security settings, so they use peer queries and not gossip. */
+export class PeerFacts {
+  readonly #ports: PeerFactsPorts;
+  #polled = new Map<NodeId, Polled>();
+
+  constructor(ports: PeerFactsPorts) {
+    this.#ports = ports;
+    ports.queries.handle('facts', () => ({ json: JSON.stringify(ports.meters.facts.current) }));
+  }
+
+  of(nodeId: NodeId): NodeFacts | null {
+    const last = this.#polled.get(nodeId)?.last;
+    return last !== undefined && this.#ports.clock.monotonicMs() - last.atMs <= STALE_AFTER_MS ? last.facts : null;
+  }
+
+  /** Called every second with the peers that are up. Facts from before a restart are discarded. */
+  poll(peers: readonly SeenNode[]): void {
+    const nowMs = this.#ports.clock.monotonicMs();
+    const before = this.#polled;
+    this.#polled = new Map();
+    for (const { member, descriptor } of peers) {
+      const bootCounter = descriptor?.bootCounter;
+      const known = before.get(member.nodeId);
+      const polled = known !== undefined && known.bootCounter === bootCounter ? known : { bootCounter, dueAtMs: nowMs };
+      this.#polled.set(member.nodeId, polled);
+      if (nowMs >= polled.dueAtMs) void this.#request(member.nodeId, polled);
+    }
+  }
+
+  async #request(nodeId: NodeId, polled: Polled): Promise<void> {
+    const { clock, queries } = this.#ports;
+    polled.dueAtMs = clock.monotonicMs() + POLL_EVERY_MS;
+    try {
+      const { json } = await queries.ask(nodeId, { kind: 'facts' }, TIMEOUT_MS);
+      polled.last = { facts: parseFacts(json), atMs: clock.monotonicMs() };
+    } catch {
+      // The peer is unreachable or runs version 0.1.0. The health checks report the missing data.
+    }
+  }
+}
