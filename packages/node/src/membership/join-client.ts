@@ -5,6 +5,7 @@ import type { Clock, CopyGuard } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
 import { Conversation } from '../rpc/conversation.ts';
+import { sleep, withTimeout } from '../rpc/timeout.ts';
 import {
   challengeBytes,
   decodeJoinChallenge,
@@ -44,19 +45,28 @@ export interface JoinOptions {
   readonly copyGuard?: CopyGuard;
   readonly clock: Clock;
   readonly randomBytes: (size: number) => Uint8Array;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
+  /** Default 30,000. */
+  readonly timeoutMs?: number;
   /** How long to go on when nobody answers at all: the members may be starting too. Default 5,000. */
   readonly unreachableMs?: number;
 }
 
 /**
- * Asks for membership. While the cluster has no leader or is starting it asks again, until `signal` aborts; then the
- * last failure is thrown.
+ * Asks for membership. While the cluster has no leader or is starting it asks again, until the timeout or until
+ * `signal` aborts; then the last failure is thrown.
  *
  * @throws {RequestError} UNREACHABLE naming the addresses; NOT_AUTHORISED for a wrong or missing token, on either side;
  * VALIDATION when an address is this node itself or no Holdfast node; WRONG_CLUSTER; UPGRADE_REQUIRED
  */
-export async function requestJoin(host: Host, options: JoinOptions): Promise<JoinReply> {
+export function requestJoin(host: Host, options: JoinOptions): Promise<JoinReply> {
+  const { clock, timeoutMs = 30_000 } = options;
+  return withTimeout(clock, timeoutMs, options.signal, (signal) => askAll(host, { ...options, signal }));
+}
+
+type Attempt = JoinOptions & { readonly signal: AbortSignal };
+
+async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
   const { addresses, placesOf = async (address) => [address], clock, signal, unreachableMs = 5_000 } = options;
   if (addresses.length === 0)
     throw invalid('there is no address to join', 'specify a running member with --join HOST:PORT');
@@ -81,12 +91,12 @@ export async function requestJoin(host: Host, options: JoinOptions): Promise<Joi
     const last = failures.find(({ code }) => code !== 'UNREACHABLE') ?? allUnreachable(addresses, failures);
     const isGivenUp = last.code === 'UNREACHABLE' && clock.monotonicMs() - startedAtMs >= unreachableMs;
     if (isGivenUp || signal.aborted) throw new RequestError(last);
-    await new Promise<void>((resolve) => void clock.after(pauseMs, resolve));
+    await sleep(clock, pauseMs);
     if (signal.aborted) throw new RequestError(last);
   }
 }
 
-async function askOne(host: Host, address: string, options: JoinOptions, wantsNext = false): Promise<JoinReply> {
+async function askOne(host: Host, address: string, options: Attempt, wantsNext = false): Promise<JoinReply> {
   if (address === host.address || address === options.advertise) throw isSelf(address);
   const { clock, signal } = options;
   const conversation = new Conversation(await dial(host, address, clock, signal), clock);

@@ -36,7 +36,16 @@ interface PeerIdentity extends PeerClaim {
   readonly address?: string;
 }
 
+/** Lets a simulation observe Raft messages, and inject the faults that an ordered stream never has. */
+export interface RaftTap {
+  /** Everything that Raft sends, including what is then dropped for lack of a connection. */
+  sent(messages: readonly Message[]): void;
+  /** The messages of one frame. `deliver` may be called never, later or repeatedly; it keeps the frame's header. */
+  received(from: NodeId, messages: readonly Message[], deliver: (messages: readonly Message[]) => void): void;
+}
+
 export interface PeerLinksOptions {
+  readonly tap?: RaftTap | undefined;
   readonly host: Host;
   readonly clock: Clock;
   /** 0 <= x < 1. */
@@ -118,6 +127,7 @@ export class PeerLinks {
    * @throws {RangeError} for a message that cannot travel: to a storage thread, or larger than a frame.
    */
   send(messages: readonly Message[]): void {
+    this.#options.tap?.sent(messages);
     const unreachable = new Set<NodeId>();
     for (const [to, lanes] of groupByPeer(messages)) {
       const link = this.#links.get(to);
@@ -197,7 +207,7 @@ export class PeerLinks {
       selfNodeId: self.nodeId,
       epoch: self.epoch,
       hello: (to) => this.#hello(to),
-      onMessages: (from, messages, header) => this.onMessages(from, messages, header),
+      onMessages: (from, messages, header) => this.#received(from, messages, header),
       onUp: (id) => this.onLinkUp(id),
       onDown: (id) => this.onLinkDown(id),
       onRefused: (id, refusal) => this.onRefused(id, refusal),
@@ -206,6 +216,12 @@ export class PeerLinks {
     this.#links.set(nodeId, link);
     link.connect();
     return link;
+  }
+
+  #received(from: NodeId, messages: readonly Message[], facts: FrameFacts): void {
+    const { tap } = this.#options;
+    if (tap === undefined) this.onMessages(from, messages, facts);
+    else tap.received(from, messages, (delivered) => this.#closed || this.onMessages(from, delivered, facts));
   }
 
   #hello(to: NodeId): PeerHello {
