@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { commandIn } from '../../e2e/src/cluster-process.ts';
 import { type Options, parseArguments, UsageError, usage } from './arguments.ts';
 import { buildClient } from './client-pool.ts';
 import { measureSystem } from './measure.ts';
@@ -25,10 +26,8 @@ async function systemOf(name: SystemName, { otherClone = '' }: Options): Promise
       });
     case 'packed':
       return (await import('./systems/holdfast.ts')).holdfast('packed', async () => ['--compression-threshold', '1']);
-    case 'other': {
-      const { holdfast, commandIn } = await import('./systems/holdfast.ts');
-      return holdfast('other', undefined, commandIn(otherClone));
-    }
+    case 'other':
+      return (await import('./systems/holdfast.ts')).holdfast('other', undefined, commandIn(otherClone));
     case 'etcd':
       return (await import('./systems/etcd.ts')).etcd;
     case 'redis':

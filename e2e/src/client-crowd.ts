@@ -1,8 +1,4 @@
-import { type ChildProcess, fork } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { endProcess } from './end-process.ts';
-
-const main = fileURLToPath(new URL('./client-crowd-main.ts', import.meta.url));
+import { ForkedModule } from './program.ts';
 
 export type Task =
   /** New clients, so many at a time, until each was served once. */
@@ -21,42 +17,24 @@ export interface Done {
 
 /** Many clients in a process of their own. */
 export class ClientCrowd implements AsyncDisposable {
-  readonly #child: ChildProcess;
+  readonly #process: ForkedModule<Task, Done>;
 
-  private constructor(child: ChildProcess) {
-    this.#child = child;
+  private constructor(process: ForkedModule<Task, Done>) {
+    this.#process = process;
   }
 
-  /** Resolves when its code is loaded. */
   static async start(addresses: readonly string[]): Promise<ClientCrowd> {
-    const child = fork(main, [...addresses], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
-    const crowd = new ClientCrowd(child);
-    await crowd.#told();
-    return crowd;
+    return new ClientCrowd(await ForkedModule.start(new URL('./client-crowd-main.ts', import.meta.url), addresses));
   }
 
   /** @throws {Error} when a client was not served */
   async run(task: Task): Promise<Done> {
-    const told = this.#told();
-    this.#child.send(task);
-    const done = (await told) as Done;
+    const done = await this.#process.request(task);
     if (done.problem !== undefined) throw new Error(`a client was not served: ${done.problem}`);
     return done;
   }
 
-  /** What the process says next. */
-  #told(): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      const onExit = (code: number | null): void => reject(new Error(`the process of the clients ended with ${code}`));
-      this.#child.once('exit', onExit);
-      this.#child.once('message', (message) => {
-        this.#child.off('exit', onExit);
-        resolve(message);
-      });
-    });
-  }
-
   [Symbol.asyncDispose](): Promise<void> {
-    return endProcess(this.#child);
+    return this.#process.stop();
   }
 }

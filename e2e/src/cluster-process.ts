@@ -1,40 +1,25 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePort } from '../../bench/src/free-port.ts';
-import { endProcess, hasEnded } from './end-process.ts';
+import { type CommandResult, Program, runProgram } from './program.ts';
 
-const command = fileURLToPath(new URL('../../packages/cli/bin/holdfast.js', import.meta.url));
 const READY_TIMEOUT_MS = 180_000;
 
-/** What a finished command said. */
-export interface CommandResult {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stdoutBytes: Uint8Array;
-  readonly stderr: string;
+/** The `holdfast` command of a built clone. */
+export function commandIn(clone: string): string {
+  return resolve(clone, 'packages/cli/bin/holdfast.js');
 }
 
+export const command = commandIn(fileURLToPath(new URL('../..', import.meta.url)));
+
 /** Runs the built `holdfast` command to its end; `through` is a program, with arguments, that runs it. */
-export async function holdfast(
+export function holdfast(
   args: readonly string[],
-  options: { readonly input?: string; readonly through?: readonly string[] } = {},
+  { input, through = [] }: { readonly input?: string; readonly through?: readonly string[] } = {},
 ): Promise<CommandResult> {
-  const [program = '', ...programArgs] = [...(options.through ?? []), process.execPath, command, ...args];
-  const child = spawn(program, programArgs, { stdio: ['pipe', 'pipe', 'pipe'] });
-  const stdout: Buffer[] = [];
-  const stderr: Buffer[] = [];
-  child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk));
-  child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk));
-  child.stdin.on('error', () => {});
-  child.stdin.end(options.input ?? '');
-  const [code] = (await once(child, 'close')) as [number | null];
-  const stdoutBytes = Buffer.concat(stdout);
-  return { code, stdout: stdoutBytes.toString(), stdoutBytes, stderr: Buffer.concat(stderr).toString() };
+  return runProgram([...through, process.execPath, command, ...args], { input });
 }
 
 /** One `holdfast start` process that can be killed and started again on its data directory. */
@@ -44,8 +29,8 @@ export class NodeProcess {
   readonly #flags: readonly string[];
   readonly #through: readonly string[];
   #address = '';
-  #child: ChildProcess | undefined;
-  #stderr = '';
+  #program: Program | undefined;
+  #isStopped = false;
 
   /** @param through a program, with arguments, that becomes the node */
   constructor(name: string, dataDirectory: string, flags: readonly string[], through: readonly string[] = []) {
@@ -61,61 +46,36 @@ export class NodeProcess {
   }
 
   get pid(): number | undefined {
-    return this.#child?.pid;
+    return this.#isStopped ? undefined : this.#program?.pid;
   }
 
   /** What the process wrote to stderr since it was started last. */
   get stderr(): string {
-    return this.#stderr;
+    return this.#program?.stderr ?? '';
   }
 
   /** The URL of its HTTP port, as it was printed at the start; empty: none was. */
   get dashboard(): string {
-    return /see it: +(\S+)/.exec(this.#stderr)?.[1] ?? '';
+    return /see it: +(\S+)/.exec(this.stderr)?.[1] ?? '';
   }
 
   /** Resolves when the node is ready. Without flags it has those of the first start. `executable` selects a release. */
   async start(given?: readonly string[], executable: string = command): Promise<void> {
     const flags = given ?? ['--listen', this.#address || `127.0.0.1:${await freePort()}`, ...this.#flags];
-    const [program = '', ...args] = [...this.#through, process.execPath, executable];
-    const child = spawn(program, [...args, 'start', '--data', this.dataDirectory, ...flags], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    this.#child = child;
-    this.#stderr = '';
-    child.stderr?.on('data', (chunk: Buffer) => {
-      const text = this.#stderr + chunk.toString();
-      // What it said first and last.
-      this.#stderr = text.length > 32_768 ? `${text.slice(0, 16_384)}\n…\n${text.slice(-12_288)}` : text;
-    });
-    this.#address = await new Promise((resolve, reject) => {
-      const timer = setTimeout(() => fail(`no ready line within ${READY_TIMEOUT_MS} ms`), READY_TIMEOUT_MS);
-      const fail = (why: string) => {
-        clearTimeout(timer);
-        reject(new Error(`${this.name}: ${why}\n${this.#stderr}`));
-      };
-      child.once('exit', (code, signal) => fail(`ended with ${code ?? signal} before it was ready`));
-      createInterface({ input: child.stdout }).on('line', (line) => {
-        const [, address] = /^ready \S+ (\S+) /.exec(line) ?? [];
-        if (address === undefined) return;
-        clearTimeout(timer);
-        child.removeAllListeners('exit');
-        resolve(address);
-      });
-    });
+    const start = [process.execPath, executable, 'start', '--data', this.dataDirectory];
+    this.#program = new Program([...this.#through, ...start, ...flags]);
+    this.#isStopped = false;
+    this.#address = (await this.#program.printed(/^ready \S+ (\S+) /m, READY_TIMEOUT_MS))[1] ?? '';
   }
 
-  /** It was started, and is no more. */
+  /** It exited by itself. */
   get hasEnded(): boolean {
-    return this.#child !== undefined && hasEnded(this.#child);
+    return !this.#isStopped && this.#program?.hasEnded === true;
   }
 
   /** Resolves when the process has ended, with how: `exit 1`, or the signal. */
   async ended(): Promise<string> {
-    const child = this.#child;
-    if (child === undefined) return 'not running';
-    if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
-    return child.signalCode ?? `exit ${child.exitCode}`;
+    return this.#isStopped || this.#program === undefined ? 'not running' : this.#program.ended();
   }
 
   /** Restarts with nothing but its data directory. */
@@ -133,17 +93,16 @@ export class NodeProcess {
 
   /** It hears and says nothing until `thaw`, as if it were cut off; its connections stay. */
   freeze(): void {
-    this.#child?.kill('SIGSTOP');
+    this.#program?.child.kill('SIGSTOP');
   }
 
   thaw(): void {
-    this.#child?.kill('SIGCONT');
+    this.#program?.child.kill('SIGCONT');
   }
 
   async #end(signal: NodeJS.Signals): Promise<void> {
-    const child = this.#child;
-    this.#child = undefined;
-    if (child !== undefined) await endProcess(child, signal);
+    this.#isStopped = true;
+    await this.#program?.stop(signal);
   }
 }
 
@@ -176,12 +135,16 @@ export class ClusterProcess implements AsyncDisposable {
   }
 
   /** Starts one more node, which joins those that are there. */
-  async add(flags: readonly string[] = [], through: readonly string[] = []): Promise<NodeProcess> {
+  async add(
+    flags: readonly string[] = [],
+    through: readonly string[] = [],
+    executable = command,
+  ): Promise<NodeProcess> {
     const name = `n${this.nodes.length + 1}`;
     const join_ = this.nodes.flatMap((node) => ['--join', node.address]);
     const node = new NodeProcess(name, join(this.directory, name), ['--name', name, ...join_, ...flags], through);
     this.nodes.push(node);
-    await node.start();
+    await node.start(undefined, executable);
     return node;
   }
 

@@ -1,7 +1,7 @@
 import { Client } from '@holdfast/client';
 import { ClusterProcess, type NodeProcess } from './cluster-process.ts';
 import { ExpiryListener, type Told } from './expiry-listener.ts';
-import { type Latencies, LatencyProbe, latenciesBetween } from './latency-probe.ts';
+import { type Latencies, latenciesBetween, startLatencyProbe } from './latency-probe.ts';
 import { sleep } from './waiting.ts';
 
 /** How soon sessions end, from the first store on: time to store them all. */
@@ -49,7 +49,7 @@ export async function expiryLatencies(
   sessions: number,
 ): Promise<{ readonly before: Latencies; readonly during: Latencies; readonly told: ExpiriesReport }> {
   await using watched = await WatchedCluster.start();
-  await using probe = await LatencyProbe.start(watched.addresses);
+  await using probe = await startLatencyProbe(watched.addresses);
   let [storedAtMs, dueAtMs] = [0, 0];
   // Without the third watcher: each time it goes on it is given a whole page, which is a load of its own.
   const told = await watched.expire(sessions, ttlMs + calmMs, [], async (endMs) => {
@@ -57,7 +57,7 @@ export async function expiryLatencies(
     dueAtMs = endMs - spreadMs;
   });
   const endMs = Date.now() - quietMs;
-  const samples = await probe.stop();
+  const samples = await probe.request('stop');
   const before = latenciesBetween(samples, storedAtMs, dueAtMs);
   return { before, during: latenciesBetween(samples, dueAtMs, endMs), told };
 }

@@ -1,6 +1,5 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
+import { spawnSync } from 'node:child_process';
+import { runProgram } from './program.ts';
 
 const FLAGS = ['--recursive', '--binary-files=text', '--only-matching', '--no-filename', '--fixed-strings', '--file=-'];
 
@@ -11,11 +10,8 @@ const FLAGS = ['--recursive', '--binary-files=text', '--only-matching', '--no-fi
  */
 export async function grep(texts: readonly string[], directory: string): Promise<string[]> {
   const byForm = new Map(texts.flatMap((searched) => formsOf(searched).map((form) => [form, searched] as const)));
-  const child = spawn('grep', [...FLAGS, '--', directory], { env: { ...process.env, LC_ALL: 'C' } });
-  const said = Promise.all([text(child.stdout), text(child.stderr)]);
-  child.stdin.end([...byForm.keys()].join('\n'));
-  const [code] = await once(child, 'close');
-  const [stdout, stderr] = await said;
+  const options = { input: [...byForm.keys()].join('\n'), env: { ...process.env, LC_ALL: 'C' } };
+  const { code, stdout, stderr } = await runProgram(['grep', ...FLAGS, '--', directory], options);
   // A running node removes files while they are looked for.
   const complaints = stderr.split('\n').filter((line) => line !== '' && !line.endsWith('No such file or directory'));
   if (complaints.length > 0 || code === null) throw new Error(`grep: ${complaints.join('; ')}`);

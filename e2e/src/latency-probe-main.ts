@@ -1,4 +1,4 @@
-// The load of a LatencyProbe: node latency-probe-main.ts ADDRESS... Says when it runs, and on `stop` what it measured.
+// The load of a startLatencyProbe: node latency-probe-main.ts ADDRESS... Says when it runs, and on `stop` what it measured.
 import { Client } from '@holdfast/client';
 import type { Sample } from './latency-probe.ts';
 

@@ -1,17 +1,14 @@
 /** Copies a Redis under load into a cluster by the command, and compares every key after the switch. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
 import { type RedisServer, startRedisServer } from '../../packages/redis/test/redis-server.ts';
-import { ClusterProcess, holdfast } from './cluster-process.ts';
+import { ClusterProcess, command, holdfast } from './cluster-process.ts';
 import { memoryOf } from './memory-of.ts';
+import { Program } from './program.ts';
 import { seededRandom } from './seeded-random.ts';
 import { sleep } from './waiting.ts';
 
 type Redis = RedisServer['redis'];
 
-const command = fileURLToPath(new URL('../../packages/cli/bin/holdfast.js', import.meta.url));
 const batchKeys = 1_000;
 const valueBytes = 300;
 const followedMs = 5_000;
@@ -55,17 +52,17 @@ export async function importFromRedis(keys: number, print: (line: string) => voi
     '60s',
   ];
   const beganMs = performance.now();
-  const importer = spawn(process.execPath, [command, ...args, '--follow'], { stdio: ['ignore', 'ignore', 'pipe'] });
+  await using importer = new Program([process.execPath, command, ...args, '--follow']);
+  importer.child.stderr.on('data', (chunk: string) => print(chunk.trimEnd().replace(/^/gm, '  ')));
   const memory = new MemoryWatch(importer);
   const load = new Load(server.redis, keys);
-  await untilFollowing(importer, print);
+  await importer.printed(/following:/);
   const copiedInMs = performance.now() - beganMs;
   await sleep(followedMs);
   // The switch: first the application stops, then the import is told to.
   const changes = await load.stop();
   const stoppedMs = performance.now();
-  importer.kill('SIGTERM');
-  await once(importer, 'exit');
+  await importer.stop();
   const endedInMs = performance.now() - stoppedMs;
   const memoryBytes = memory.stop();
   print('stopped; comparing');
@@ -141,21 +138,11 @@ class Load {
   }
 }
 
-function untilFollowing(importer: ChildProcess, print: (line: string) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    importer.once('exit', (code) => reject(new Error(`the import ended with ${code}`)));
-    importer.stderr?.on('data', (chunk: Buffer) => {
-      for (const line of chunk.toString().trimEnd().split('\n')) print(`  ${line}`);
-      if (chunk.includes('following:')) resolve();
-    });
-  });
-}
-
 class MemoryWatch {
   #highestBytes = 0;
   readonly #timer: NodeJS.Timeout;
 
-  constructor({ pid = 0 }: ChildProcess) {
+  constructor({ pid = 0 }: Program) {
     this.#timer = setInterval(async () => {
       this.#highestBytes = Math.max(this.#highestBytes, await memoryOf(pid).catch(() => 0));
     }, 500);

@@ -1,11 +1,12 @@
 /** A temporary project in which the manual's examples run through a real shell and plain Node.js, with no loader. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { endProcess } from '../src/end-process.ts';
+import { command as CLI } from '../src/cluster-process.ts';
+import { Program } from '../src/program.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const execute = promisify(execFile);
@@ -13,7 +14,7 @@ const execute = promisify(execFile);
 export class ExampleProject implements AsyncDisposable {
   readonly #directory: string;
   readonly #replacements: ReadonlyMap<string, string>;
-  readonly #children: ChildProcess[] = [];
+  readonly #programs: Program[] = [];
 
   private constructor(directory: string, replacements: ReadonlyMap<string, string>) {
     this.#directory = directory;
@@ -45,24 +46,16 @@ export class ExampleProject implements AsyncDisposable {
   }
 
   /** Starts a script that ends with `exec`, and waits until its output matches `ready`. */
-  start(script: string, ready: RegExp): Promise<ChildProcess> {
-    const child = spawn(...this.#shell(script));
-    this.#children.push(child);
-    return new Promise((resolve, reject) => {
-      let output = '';
-      for (const stream of [child.stdout, child.stderr]) {
-        stream.on('data', (chunk: Buffer) => {
-          output += chunk;
-          if (ready.test(output)) resolve(child);
-        });
-      }
-      child.once('close', (code) => reject(new Error(`${script} exited with code ${code}:\n${output}`)));
-    });
+  async start(script: string, ready: RegExp): Promise<Program> {
+    const [shell, args, options] = this.#shell(script);
+    const program = new Program([shell, ...args], options);
+    this.#programs.push(program);
+    await program.printed(ready);
+    return program;
   }
 
   #shell(script: string): [string, string[], { cwd: string; env: NodeJS.ProcessEnv; timeout: number }] {
     const { PATH, TMPDIR } = process.env;
-    const CLI = join(root, 'packages', 'cli', 'bin', 'holdfast.js');
     const env = { PATH, TMPDIR, CLI, HOLDFAST_NODE: this.#withAddresses('127.0.0.1:7400') };
     const adapted = this.#withAddresses(script).replaceAll('npx holdfast', 'node "$CLI"');
     return ['sh', ['-ec', adapted], { cwd: this.#directory, env, timeout: 300_000 }];
@@ -73,7 +66,7 @@ export class ExampleProject implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#children.map((child) => endProcess(child)));
+    await Promise.all(this.#programs.map((program) => program.stop()));
     await rm(this.#directory, { recursive: true, force: true });
   }
 }

@@ -4,7 +4,6 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { freePort, freePorts } from '../../bench/src/free-port.ts';
 import { skip } from '../../packages/base/test/skip.ts';
-import { endProcess } from '../src/end-process.ts';
 import { ExampleProject } from './example-project.ts';
 
 /** The page's first code block in this language that contains `marker`. */
@@ -94,10 +93,10 @@ describe('the three-host walkthrough in docs/start.md', function () {
     const first = await fetch(url);
     assert.equal(await first.text(), 'visit 1');
     assert.ok(firstNode);
-    await endProcess(firstNode);
+    await firstNode.stop();
     const cookie = first.headers.getSetCookie()[0]?.split(';')[0] ?? '';
     assert.equal(await (await fetch(url, { headers: { cookie } })).text(), 'visit 2');
-    await endProcess(app);
-    assert.equal(app.exitCode, 0);
+    await app.stop();
+    assert.equal(app.child.exitCode, 0);
   });
 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { Program } from '../../../e2e/src/program.ts';
 import { idAt, probeId, ttlMs, userAt, valueAt } from './dataset.ts';
-import { Program } from './program.ts';
 import type { Server } from './server.ts';
 
 export interface HoldfastSettings {
@@ -45,7 +45,7 @@ export class HoldfastServer implements Server {
       ...(sessionMemory === undefined ? [] : ['--session-memory', sessionMemory]),
       ...(source === undefined ? [] : ['--join', `127.0.0.1:${source.port}`]),
     ]);
-    await this.program.until(() => /^ready /m.test(this.program.output));
+    await this.program.printed(/^ready /m);
     this.#client = new Client({ nodes: this.#address, timeoutMs: 600_000 });
     await this.program.whileRunning(this.client.meta(probeId));
   }
@@ -62,6 +62,7 @@ export class HoldfastServer implements Server {
   async stop(): Promise<void> {
     await this.client.close();
     await this.program.stop();
+    await this.program.succeeded();
   }
 
   async kill(): Promise<void> {
@@ -85,8 +86,8 @@ export class HoldfastServer implements Server {
   }
 
   /** The sweep continues if the request times out, and the next request waits for it. */
-  removeExpired(): Promise<void> {
-    return this.program.until(() => succeeds(this.client.cleanup()));
+  async removeExpired(): Promise<void> {
+    await this.program.until(() => succeeds(this.client.cleanup()));
   }
 
   async count(): Promise<number> {
@@ -115,7 +116,8 @@ export class HoldfastServer implements Server {
   #run(verb: string, args: readonly string[]): Program {
     const { command, keyFile, profileDirectory } = this.#settings;
     const name = `${basename(this.directory)}-${verb}`;
-    return new Program(process.execPath, [
+    return new Program([
+      process.execPath,
       ...this.#preload,
       ...(profileDirectory === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', join(profileDirectory, name)]),
       ...[command, verb, ...args],

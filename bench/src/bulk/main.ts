@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { command, commandIn } from '../../../e2e/src/cluster-process.ts';
+import { Program } from '../../../e2e/src/program.ts';
 import { UsageError } from '../arguments.ts';
 import { findProgram } from '../processes.ts';
 import { machineLine } from '../report.ts';
-import { command, commandIn } from '../systems/holdfast.ts';
 import { HoldfastServer } from './holdfast-server.ts';
 import { type Options, type Path, parseOptions, type SystemName, usage } from './options.ts';
-import { killPrograms } from './program.ts';
 import { RedisServer } from './redis-server.ts';
 import { type Figures, Scenario, type ScenarioPorts } from './scenario.ts';
 
@@ -62,7 +62,7 @@ function serverFactory(system: SystemName, options: Options, root: string): Scen
 async function run(options: Options): Promise<boolean> {
   const root = mkdtempSync(join(options.directory ?? tmpdir(), 'holdfast-bench-bulk-'));
   process.on('exit', () => {
-    killPrograms();
+    for (const program of Program.running) void program.kill();
     rmSync(root, { recursive: true, force: true, maxRetries: 5 });
   });
   const machine = machineLine();

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
+import { Program } from '../../../e2e/src/program.ts';
 import { idAt, probeId, ttlMs, valueAt } from './dataset.ts';
-import { Program } from './program.ts';
 import type { Server } from './server.ts';
 
 const dumpFile = 'dump.rdb';
@@ -36,9 +36,10 @@ export class RedisServer implements Server {
     if (source !== undefined) await this.#untilInfo('master_link_status:up');
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#redis.disconnect();
-    return this.program.stop();
+    await this.program.stop();
+    await this.program.succeeded();
   }
 
   async kill(): Promise<void> {
@@ -83,18 +84,19 @@ export class RedisServer implements Server {
 
   async #start(flags: readonly string[]): Promise<void> {
     await mkdir(this.directory, { recursive: true });
-    this.#program = new Program(this.#command, [
+    this.#program = new Program([
+      this.#command,
       ...['--port', `${this.port}`, '--bind', '127.0.0.1', '--dir', this.directory, '--save', ''],
       ...['--repl-diskless-sync-delay', '0', '--shutdown-on-sigterm', 'force', ...flags],
     ]);
-    await this.program.until(() => this.program.output.includes('Ready to accept connections'));
+    await this.program.printed(/Ready to accept connections/);
     const options = { enableAutoPipelining: true, enableReadyCheck: false, retryStrategy: () => null };
     // Connection errors also reject the pending commands.
     this.#client = new Redis(this.port, '127.0.0.1', options).on('error', () => undefined);
     await this.#untilInfo('\nloading:0');
   }
 
-  #untilInfo(line: string): Promise<void> {
-    return this.program.until(async () => (await this.#redis.info()).includes(line), 20);
+  async #untilInfo(line: string): Promise<void> {
+    await this.program.until(async () => (await this.#redis.info()).includes(line), Infinity, 20);
   }
 }

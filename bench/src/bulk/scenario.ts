@@ -6,8 +6,8 @@ import { freePort } from '../free-port.ts';
 import { HoldfastServer } from './holdfast-server.ts';
 import { load, probing, verify, type Waits } from './load.ts';
 import type { Options, Path } from './options.ts';
-import { diskBytesOf, type Usage, usageDuring } from './program.ts';
 import type { Server } from './server.ts';
+import { diskBytesOf, type Usage, usageDuring } from './usage.ts';
 
 /** Disk space counts as reclaimed below this share of its use before the expiry, plus an allowance for the WAL. */
 const reclaimedShare = 0.1;
@@ -142,7 +142,7 @@ export class Scenario {
       isReclaimed = (await diskBytesOf(server.directory)) <= reclaimedShare * bytesBefore + walAllowanceBytes;
       return isReclaimed || performance.now() > deadlineMs;
     };
-    await this.#measure('reclaim', server.directory, () => server.program.until(isOver, 1_000), server);
+    await this.#measure('reclaim', server.directory, () => server.program.until(isOver, Infinity, 1_000), server);
     if (!isReclaimed) throw new Error(`disk space was not reclaimed within ${reclaimSeconds} s`);
   }
 
@@ -157,7 +157,12 @@ export class Scenario {
   }
 
   /** @param serving a server that keeps running during the work */
-  async #measure(path: Figures['path'], directory: string, work: () => Promise<void>, serving?: Server): Promise<void> {
+  async #measure(
+    path: Figures['path'],
+    directory: string,
+    work: () => Promise<unknown>,
+    serving?: Server,
+  ): Promise<void> {
     const timed = () => usageDuring(() => serving?.program.whileRunning(work()) ?? work());
     const usage = await (serving instanceof HoldfastServer ? probing(serving, timed) : timed());
     this.#ports.report({ path, ...usage, diskBytes: await diskBytesOf(directory) });

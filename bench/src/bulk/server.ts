@@ -1,4 +1,4 @@
-import type { Program } from './program.ts';
+import type { Program } from '../../../e2e/src/program.ts';
 
 /** One server with its data directory, and a client for it. */
 export interface Server {

@@ -3,11 +3,12 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { commandIn } from '../../../e2e/src/cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { freePorts } from '../free-port.ts';
 import { Histogram } from '../histogram.ts';
 import { findProgram, Scene } from '../processes.ts';
-import { commandIn, holdfast } from '../systems/holdfast.ts';
+import { holdfast } from '../systems/holdfast.ts';
 import { redisWith } from '../systems/redis.ts';
 import { type Command, Connections, shapeOf } from './load.ts';
 

@@ -13,7 +13,7 @@ export const etcd: System = {
     const cluster = peers.map((peer, index) => `e${index + 1}=${peer}`).join(',');
     addresses.forEach((address, index) => {
       const peer = peers[index] ?? '';
-      scene.start(`etcd-${index + 1}`, program, [
+      scene.start(program, [
         ...['--name', `e${index + 1}`, '--data-dir', `${scene.directory}/e${index + 1}`],
         ...['--listen-client-urls', `http://${address}`, '--advertise-client-urls', `http://${address}`],
         ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],

@@ -1,16 +1,8 @@
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
-import { freePorts } from '../free-port.ts';
+import { ClusterProcess, command } from '../../../e2e/src/cluster-process.ts';
 import type { SystemName } from '../model.ts';
 import { type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';
-
-export function commandIn(clone: string): string {
-  return join(clone, 'packages', 'cli', 'bin', 'holdfast.js');
-}
-
-export const command = commandIn(join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..'));
 
 /**
  * @param flagsOf further flags of every node, given a directory that goes with them
@@ -37,13 +29,13 @@ async function start(
   flags: readonly string[],
   flagsOfNode: (index: number) => readonly string[],
 ): Promise<RunningSystem> {
-  const ports = await freePorts(3);
-  const addresses = ports.map((port) => `127.0.0.1:${port}`);
-  const [first = ''] = addresses;
-  for (const [index, address] of addresses.entries()) {
-    const join = index === 0 ? [] : ['--join', first];
-    await startNode(scene, program, `n${index + 1}`, ['--listen', address, ...join, ...flags, ...flagsOfNode(index)]);
+  const cluster = await ClusterProcess.start(0, [], scene.directory);
+  try {
+    for (const index of [0, 1, 2]) await cluster.add([...flags, ...flagsOfNode(index)], [], program);
+  } finally {
+    scene.servers.push(...cluster.nodes);
   }
+  const { addresses } = cluster;
   const client = new Client({ nodes: addresses });
   const status = () => client.execute({ type: 'status' }, { timeoutMs: 5_000 });
   try {
@@ -70,17 +62,4 @@ async function start(
     durability: 'fsync on a majority',
     close: () => client.close(),
   };
-}
-
-/** Starts one node with the published command and waits for its `ready` line. */
-async function startNode(scene: Scene, program: string, name: string, args: readonly string[]): Promise<void> {
-  let ready = false;
-  const all = ['start', '--name', name, '--data', join(scene.directory, name), '--backend', 'disk', ...args];
-  const child = scene.start(`holdfast-${name}`, process.execPath, [program, ...all], (line) => {
-    ready ||= line.startsWith('ready ');
-  });
-  await waitFor(`${name} ready`, 30_000, async () => {
-    if (child.exitCode !== null) throw new Error(`it ended with exit code ${child.exitCode}`);
-    return ready ? true : undefined;
-  });
 }

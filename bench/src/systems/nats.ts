@@ -21,7 +21,7 @@ export const nats: System = {
         `cluster { name: bench, listen: "127.0.0.1:${ports[index * 2 + 1]}", routes: [${routes.map((route) => `"${route}"`).join(', ')}] }`,
       ];
       await writeFile(file, `${settings.join('\n')}\n`);
-      scene.start(`nats-${index + 1}`, program, ['-c', file]);
+      scene.start(program, ['-c', file]);
     }
     const leader = () =>
       waitFor('a NATS stream leader', 40_000, async () => {

@@ -12,7 +12,7 @@ export function redisWith(replicas: number): System {
 async function start(scene: Scene, program: string, replicas: number): Promise<RunningSystem> {
   const ports = await freePorts(1 + replicas);
   ports.forEach((port, index) => {
-    scene.start(`redis-${index + 1}`, program, [
+    scene.start(program, [
       ...['--port', `${port}`, '--bind', '127.0.0.1', '--dir', scene.directory, '--save', ''],
       ...['--appendonly', 'yes', '--appendfsync', 'always', '--appenddirname', `aof-${index + 1}`],
       ...['--repl-diskless-sync-delay', '0'],

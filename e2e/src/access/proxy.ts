@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { freePort } from '../../../bench/src/free-port.ts';
 import { Wire } from '../../../packages/redis/test/wire.ts';
 import { holdfast } from '../cluster-process.ts';
-import { endProcess } from '../end-process.ts';
-import { until } from '../waiting.ts';
+import { Program } from '../program.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
 /** nginx connects over loopback and adds no forwarding header, so the node cannot tell its callers from local ones. */
@@ -28,12 +25,11 @@ export async function checkProxy(cluster: SecuredCluster): Promise<string> {
     }`,
   );
   const token = await cluster.createToken('proxied');
-  const nginx = spawn('nginx', ['-c', config, '-e', 'stderr'], { stdio: 'inherit' });
-  await once(nginx, 'spawn');
+  const nginx = new Program(['nginx', '-c', config, '-e', 'stderr']);
   const nodes = `127.0.0.1:${native}`;
   const [anonymous, client] = [new Client({ nodes }), new Client({ nodes, token })];
   try {
-    await until('nginx serves', () => cluster.http(http, '/livez').catch(() => undefined), 30_000);
+    await nginx.until(() => cluster.http(http, '/livez').catch(() => undefined), 30_000);
     await client.store('private', 'value');
     await assert.rejects(anonymous.get('private'), { code: 'NOT_AUTHORISED' });
     for (const port of [http, tcpHttp]) {
@@ -59,6 +55,6 @@ export async function checkProxy(cluster: SecuredCluster): Promise<string> {
     assert.equal(joined.code, 7, joined.stderr);
     return 'behind nginx (HTTP and TCP), HTTP, Redis, native clients and joins all need a token';
   } finally {
-    await Promise.all([anonymous.close(), client.close(), endProcess(nginx, 'SIGKILL')]);
+    await Promise.all([anonymous.close(), client.close(), nginx.kill()]);
   }
 }

@@ -4,7 +4,8 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../../bench/src/free-port.ts';
-import { ClusterProcess, type CommandResult, holdfast, type NodeProcess } from '../cluster-process.ts';
+import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
+import type { CommandResult } from '../program.ts';
 
 interface SecuredNode {
   readonly process: NodeProcess;

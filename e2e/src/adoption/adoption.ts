@@ -1,11 +1,8 @@
 /** Installs Holdfast outside its clone, in each way, and does there what a new user does first. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import type { Readable } from 'node:stream';
+import { Program } from '../program.ts';
 import { commonJs, express, jest, typeScript } from './programs.ts';
 import { plainEnvironment, run } from './run.ts';
 import { type Installed, install, isComplete, pack, ways } from './ways.ts';
@@ -46,16 +43,13 @@ export async function adoption(sessions: number, print: (line: string) => void):
 /** @returns what did not work */
 async function use(folder: string, sessions: number): Promise<string[]> {
   // A group of its own: npx, its shell and the node end together.
-  const node = spawn('npx', ['holdfast', 'start', '--data', './n1', '--listen', '127.0.0.1:0'], {
+  const node = new Program(['npx', 'holdfast', 'start', '--data', './n1', '--listen', '127.0.0.1:0'], {
     cwd: folder,
     env: plainEnvironment(),
     detached: true,
-    stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const ended = once(node, 'close');
   try {
-    const address = await readyAddress(node.stdout);
-    if (address === undefined) return ['npx holdfast start ended before it was ready'];
+    const [, address = ''] = await node.printed(/^ready \S+ (\S+) /m);
     const programs = [
       { name: 'program.cjs', text: commonJs(address, sessions) },
       { name: 'shop.mjs', text: express(address) },
@@ -81,15 +75,7 @@ async function use(folder: string, sessions: number): Promise<string[]> {
     if (tested.code !== 0) failures.push(`Jest: ${tested.stdout}${tested.stderr}`);
     return failures;
   } finally {
-    if (node.pid !== undefined && node.exitCode === null) process.kill(-node.pid, 'SIGTERM');
-    await ended;
+    if (node.pid !== undefined && !node.hasEnded) process.kill(-node.pid, 'SIGTERM');
+    await node.ended();
   }
-}
-
-async function readyAddress(stdout: Readable): Promise<string | undefined> {
-  for await (const line of createInterface({ input: stdout })) {
-    const [, address] = /^ready \S+ (\S+) /.exec(line) ?? [];
-    if (address !== undefined) return address;
-  }
-  return undefined;
 }

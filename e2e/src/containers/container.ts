@@ -1,9 +1,7 @@
 /** Runs a process as container engines do: its own files, read-only, as process 1 of its own, without any privilege. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { hasEnded } from '../end-process.ts';
-import { sleep, until } from '../waiting.ts';
+import { type CommandResult, Program, runProgram } from '../program.ts';
+import { sleep } from '../waiting.ts';
 import type { Image } from './image.ts';
 import type { PodNetwork } from './pod-network.ts';
 
@@ -14,13 +12,6 @@ export interface ContainerSettings {
   readonly env: Readonly<Record<string, string>>;
   /** Directories and files of this machine, by where they are seen. Only what is at a volume of the image may be written. */
   readonly mounts: Readonly<Record<string, string>>;
-}
-
-/** A command that has ended. */
-export interface Ended {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
 }
 
 /** `$1` is the root of the image, `$2` the user, and mounts follow up to `--`: what, where, and `ro` or `rw`. Then comes the command. */
@@ -45,10 +36,9 @@ exec chroot --userspec="$user" --groups= "$root" "$@"
 
 export class Container {
   readonly #settings: ContainerSettings;
-  #process: ChildProcess | undefined;
+  #process: Program | undefined;
   /** Of its process 1, as this machine counts. */
   #pid = 0;
-  #output = '';
 
   constructor(settings: ContainerSettings) {
     this.#settings = settings;
@@ -56,15 +46,13 @@ export class Container {
 
   /** What it has printed since it was started last. */
   get output(): string {
-    return this.#output;
+    return this.#process?.output ?? '';
   }
 
   /** Resolves when its node says that it is ready. */
-  served(): Promise<unknown> {
-    return until(`the container at ${this.#settings.host} serves`, async () => {
-      if (this.#process === undefined || hasEnded(this.#process)) throw new Error(`it has ended: ${this.#output}`);
-      return /^ready /m.test(this.#output);
-    });
+  async served(): Promise<void> {
+    if (this.#process === undefined) throw new Error('the container was not started');
+    await this.#process.printed(/^ready /m, 240_000);
   }
 
   async start(): Promise<void> {
@@ -77,23 +65,11 @@ export class Container {
     ]);
     const own = ['unshare', '--mount', '--pid', '--fork', '--kill-child', '--propagation', 'private'];
     const enter = ['/bin/sh', '-c', ENTER, 'enter', image.root, image.settings.user, ...words, '--'];
-    const child = spawn(
-      'ip',
-      ['netns', 'exec', network.namespaceOf(host), ...own, ...enter, ...image.settings.command],
-      {
-        env: this.#env,
-        stdio: ['ignore', 'pipe', 'pipe'],
-      },
-    );
-    this.#output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk: Buffer) => {
-        this.#output += chunk.toString();
-      });
-    }
+    const inNamespace = ['ip', 'netns', 'exec', network.namespaceOf(host)];
+    const child = new Program([...inNamespace, ...own, ...enter, ...image.settings.command], { env: this.#env });
     this.#process = child;
     this.#pid = 0;
-    while (this.#pid === 0 && !hasEnded(child)) {
+    while (this.#pid === 0 && !child.hasEnded) {
       const children = await readFile(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').catch(() => '');
       this.#pid = Number(children.trim());
       await sleep(5);
@@ -103,28 +79,25 @@ export class Container {
   /** Sends a signal to its process 1, and resolves as `ended`. */
   async end(signal: NodeJS.Signals): Promise<number | null> {
     const child = this.#process;
-    if (child !== undefined && !hasEnded(child)) {
+    if (child !== undefined && !child.hasEnded) {
       // Until its process 1 is known, what starts it is ended, and that with it.
       if (this.#pid > 0) process.kill(this.#pid, signal);
-      else child.kill('SIGKILL');
+      else await child.kill();
     }
     return this.ended();
   }
 
   /** Resolves to its exit code when it has ended; null when a signal has ended it. */
   async ended(): Promise<number | null> {
-    const child = this.#process;
-    if (child === undefined) return null;
-    // Its output is complete only then.
-    if (child.stdout?.closed === false || child.stderr?.closed === false) await once(child, 'close');
-    return child.exitCode;
+    await this.#process?.ended();
+    return this.#process?.child.exitCode ?? null;
   }
 
   /** Runs a command in it, as its user and with its variables. */
-  execute(words: readonly string[]): Promise<Ended> {
+  execute(words: readonly string[]): Promise<CommandResult> {
     const [uid = '', gid = ''] = this.#settings.image.settings.user.split(':');
     const enter = ['--target', `${this.#pid}`, '--mount', '--net', '--pid', '--root', '--wdns=/'];
-    return ended('nsenter', [...enter, `--setuid=${uid}`, `--setgid=${gid}`, ...words], this.#env);
+    return runProgram(['nsenter', ...enter, `--setuid=${uid}`, `--setgid=${gid}`, ...words], { env: this.#env });
   }
 
   get #env(): Record<string, string> {
@@ -134,17 +107,4 @@ export class Container {
       ...this.#settings.env,
     };
   }
-}
-
-/** Runs a program to its end. */
-export function ended(
-  program: string,
-  words: readonly string[],
-  env: Readonly<Record<string, string>>,
-): Promise<Ended> {
-  return new Promise((resolve) => {
-    execFile(program, words, { env }, (error, stdout, stderr) =>
-      resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr }),
-    );
-  });
 }

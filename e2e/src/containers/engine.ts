@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { Container, type Ended, ended } from './container.ts';
+import { type CommandResult, runProgram } from '../program.ts';
+import { Container } from './container.ts';
 import { Image } from './image.ts';
 import { PodNetwork } from './pod-network.ts';
 
@@ -67,14 +68,14 @@ export class Engine implements AsyncDisposable {
   }
 
   /** Asks the HTTP port of a container from the machine that it runs on, by its address. */
-  askFromOutside(host: string, path: string): Promise<Ended> {
+  askFromOutside(host: string, path: string): Promise<CommandResult> {
     const address = `${this.network.addressOf(host)}:8400`;
     return this.runOutside([join(clone, 'deploy', 'health.mjs'), path.slice(1)], { HOLDFAST_HTTP: address });
   }
 
   /** Runs a program of Node.js on that machine, beside the containers. */
-  runOutside(words: readonly string[], env: Readonly<Record<string, string>>): Promise<Ended> {
-    return ended('ip', ['netns', 'exec', this.network.machine, process.execPath, ...words], env);
+  runOutside(words: readonly string[], env: Readonly<Record<string, string>>): Promise<CommandResult> {
+    return runProgram(['ip', 'netns', 'exec', this.network.machine, process.execPath, ...words], { env });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

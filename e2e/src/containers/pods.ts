@@ -1,7 +1,8 @@
 /** The pods of a StatefulSet as containers on this machine: probed, stopped and mounted as Kubernetes does it. */
 import { chmod, chown, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Container, Ended } from './container.ts';
+import type { CommandResult } from '../program.ts';
+import type { Container } from './container.ts';
 import type { Engine } from './engine.ts';
 import { type PodIdentity, podsOf, type StatefulSet } from './stateful-set.ts';
 
@@ -65,12 +66,12 @@ export class Pod {
     return (await this.#engine.askFromOutside(this.#host, path)).code === 0;
   }
 
-  preStop(): Promise<Ended> {
+  preStop(): Promise<CommandResult> {
     return this.container.execute(this.#spec.lifecycle.preStop.exec.command);
   }
 
   /** `holdfast …` in the pod, as with `kubectl exec`. */
-  holdfast(...words: readonly string[]): Promise<Ended> {
+  holdfast(...words: readonly string[]): Promise<CommandResult> {
     return this.container.execute(['holdfast', ...words]);
   }
 

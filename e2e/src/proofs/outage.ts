@@ -1,5 +1,5 @@
 import { ClusterProcess } from '../cluster-process.ts';
-import { ApplicationProcess } from '../outage/application-process.ts';
+import { startApplication } from '../outage/application-process.ts';
 import { applications } from '../outage/applications.ts';
 import { liveThrough } from '../outage/outage.ts';
 import { print } from './telling.ts';
@@ -8,10 +8,10 @@ const NODES = 3;
 
 export async function proveOutage(lengthS: number): Promise<boolean> {
   await using cluster = await ClusterProcess.start(NODES);
-  const running: ApplicationProcess[] = [];
+  const running: Awaited<ReturnType<typeof startApplication>>[] = [];
   try {
     for (const name of Object.keys(applications)) {
-      running.push(await ApplicationProcess.start(name, 3_000, cluster.addresses));
+      running.push(await startApplication(name, 3_000, cluster.addresses));
     }
     const reports = await liveThrough(running, {
       begin: () => Promise.all(cluster.nodes.map((node) => node.kill())),
@@ -25,6 +25,6 @@ export async function proveOutage(lengthS: number): Promise<boolean> {
     print(`${ended} of ${running.length} processes ended`);
     return ended === 0 && reports.every(({ unanswered, lost }) => unanswered + lost === 0);
   } finally {
-    await Promise.all(running.map((application) => application.stop()));
+    await Promise.all(running.map((application) => application.kill()));
   }
 }

@@ -67,7 +67,7 @@ async function surviveKills(cluster: ClusterProcess, running: readonly RunningAp
     console.log(`${name}: ${done}; ${faults.length === 0 ? 'nothing wrong' : `WRONG: ${faults.join('; ')}`}`);
   }
   const ended = running.filter(({ hasEnded }) => hasEnded);
-  for (const { name, said } of ended) console.log(`${name} ENDED: ${said}`);
+  for (const { name, output } of ended) console.log(`${name} ENDED: ${output.slice(-4_096)}`);
   return ended.length === 0 && visitors.every(({ changes, faults }) => changes > 0 && faults.length === 0);
 }
 

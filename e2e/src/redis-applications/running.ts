@@ -1,64 +1,35 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { freePort } from '../../../bench/src/free-port.ts';
-import { endProcess, hasEnded } from '../end-process.ts';
-import { until } from '../waiting.ts';
+import { Program } from '../program.ts';
 import type { Application } from './applications.ts';
 
 /** An application in a process of its own, as it would run. */
-export class RunningApplication {
+export class RunningApplication extends Program {
   readonly name: string;
   readonly origin: string;
-  readonly #child: ChildProcess;
-  #said = '';
 
   static async start(application: Application, redisPort: number, lifetimeS: number): Promise<RunningApplication> {
-    const port = await freePort();
-    const [name = '', ...args] = application.command(port, redisPort, lifetimeS);
-    const env = {
-      ...process.env,
-      PORT: `${port}`,
-      REDIS_URL: `redis://127.0.0.1:${redisPort}`,
-      LIFETIME_S: `${lifetimeS}`,
-    };
-    const child = spawn(name, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
-    const running = new RunningApplication(application.name, `http://127.0.0.1:${port}`, child);
+    const running = new RunningApplication(application, await freePort(), redisPort, lifetimeS);
     try {
-      await until(`${application.name} answers`, () => running.#answers(), 60_000);
+      await running.until(
+        async () => (await fetch(running.origin).catch(() => undefined))?.status === 200,
+        60_000,
+        100,
+      );
     } catch (error) {
-      await running.stop();
-      throw new Error(`${application.name} does not start: ${running.said}`, { cause: error });
+      await running.kill();
+      throw error;
     }
     return running;
   }
 
-  private constructor(name: string, origin: string, child: ChildProcess) {
-    this.name = name;
-    this.origin = origin;
-    this.#child = child;
-    child.on('error', () => {});
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.on('data', (chunk: Buffer) => {
-        this.#said = (this.#said + chunk.toString()).slice(-4_096);
-      });
-    }
+  private constructor(application: Application, port: number, redisPort: number, lifetimeS: number) {
+    const settings = { PORT: `${port}`, REDIS_URL: `redis://127.0.0.1:${redisPort}`, LIFETIME_S: `${lifetimeS}` };
+    super(application.command(port, redisPort, lifetimeS), { env: { ...process.env, ...settings } });
+    this.name = application.name;
+    this.origin = `http://127.0.0.1:${port}`;
   }
 
-  /** The last of what it printed. */
-  get said(): string {
-    return this.#said;
-  }
-
-  get hasEnded(): boolean {
-    return hasEnded(this.#child);
-  }
-
-  async #answers(): Promise<boolean> {
-    if (this.hasEnded) throw new Error('it has ended');
-    const response = await fetch(this.origin).catch(() => undefined);
-    return response?.status === 200;
-  }
-
-  stop(): Promise<void> {
-    return endProcess(this.#child, 'SIGKILL');
+  override stop(): Promise<void> {
+    return super.stop('SIGKILL');
   }
 }

@@ -4,11 +4,11 @@ import { forwardingProtocol } from '../../../packages/node/src/requests/forwardi
 import { NodeDisk } from '../../../packages/storage/src/index.ts';
 import { createHost, generatePrivateKey } from '../../../packages/transport/src/index.ts';
 import { until } from '../../src/waiting.ts';
-import { SecuredCluster, type TokenHolder } from './secured-cluster.ts';
+import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
 describe('HTTP and Redis on a follower whose disk hangs', function () {
   this.timeout(60_000);
-  const cluster = new SecuredCluster();
+  const cluster = new EmbeddedCluster();
   const long = 'x'.repeat(2_000);
   let shop: TokenHolder;
   let hang: Promise<void> | undefined;

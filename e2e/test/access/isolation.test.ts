@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import type { Scope } from '../../../packages/protocol/src/index.ts';
 import { until } from '../../src/waiting.ts';
-import { SecuredCluster, type TokenHolder } from './secured-cluster.ts';
+import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 import { tenantSteps } from './tenant-steps.ts';
 
 const seed = Number(process.env.SEED ?? 1);
@@ -81,7 +81,7 @@ async function listen({ native, redis, connectRedis, scope }: Tenant): Promise<(
 
 describe('scoped tokens', function () {
   this.timeout(60_000);
-  const cluster = new SecuredCluster();
+  const cluster = new EmbeddedCluster();
   before(() => cluster.start(2));
   after(() => cluster.stop());
 

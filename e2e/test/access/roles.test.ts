@@ -14,7 +14,7 @@ import { queries, writes } from '../../../packages/protocol/src/operations/table
 import { command, query } from '../../../packages/protocol/test/arbitraries.ts';
 import { commandOf } from '../../../packages/redis/src/commands/table.ts';
 import { Wire } from '../../../packages/redis/test/wire.ts';
-import { SecuredCluster, type TokenHolder } from './secured-cluster.ts';
+import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
 const rightsOfRoles = {
   monitor: ['monitor'],
@@ -98,7 +98,7 @@ function sampleArguments(name: string): string[] {
 
 describe('roles', function () {
   this.timeout(60_000);
-  const cluster = new SecuredCluster();
+  const cluster = new EmbeddedCluster();
   let requests: readonly Request[];
   let routes: (readonly [method: string, path: string])[];
   let commands: string[];
@@ -215,7 +215,7 @@ describe('roles', function () {
 
 describe('the audit log and token metrics', function () {
   this.timeout(60_000);
-  const cluster = new SecuredCluster();
+  const cluster = new EmbeddedCluster();
   before(() => cluster.start(1));
   after(() => cluster.stop());
 

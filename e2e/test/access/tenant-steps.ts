@@ -1,7 +1,7 @@
 /** What a tenant may attempt, on its own keys and on those of another. */
 import type { Scope } from '../../../packages/protocol/src/index.ts';
 import { idOf } from '../../../packages/redis/src/values/ids.ts';
-import type { TokenHolder } from './secured-cluster.ts';
+import type { TokenHolder } from './embedded-cluster.ts';
 
 export interface Choices {
   /** The scopes that the two keys are taken from. */

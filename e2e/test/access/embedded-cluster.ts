@@ -18,7 +18,7 @@ export interface TokenHolder {
   connectRedis(nodeIndex?: number): Redis;
 }
 
-export class SecuredCluster {
+export class EmbeddedCluster {
   readonly rootSecret = randomBytes(32).toString('hex');
   readonly auditRecords: Readonly<Record<string, unknown>>[] = [];
   readonly #servers: RedisNode[] = [];
