@@ -1,29 +1,15 @@
 /** What a member is made of. Everything that touches the world is passed in. */
 import type { Authenticator, RequestService } from '@holdfast/frontend';
 import type { BackupStatus } from '@holdfast/protocol';
-import type { NodeId } from '@holdfast/raft';
 import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { ClientDoor } from './clients/client-door.ts';
 import type { OwnRedisPort } from './gateways/redis-peers.ts';
+import type { MemberIdentity } from './member/identity.ts';
 import type { Member } from './membership/member-directory.ts';
 import type { MemberFinderPorts } from './membership/member-finder.ts';
+import type { Instruments } from './platform.ts';
 import type { ProcessFigures } from './status/own-figures.ts';
-
-/** Who this node is. */
-export interface MemberIdentity {
-  readonly clusterId: string;
-  /** Recovery epoch. */
-  readonly epoch: number;
-  readonly nodeId: NodeId;
-  readonly peerId: string;
-  /** Of its data directory. */
-  readonly nonce: string;
-  readonly name: string;
-  readonly address: string;
-  readonly bootCounter: number;
-  readonly version: string;
-}
 
 export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored' | 'settings'> {
   readonly identity: MemberIdentity;
@@ -49,4 +35,5 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly backupStatus: () => BackupStatus | null;
   /** Bytes a second of states handed out to other members; 0 for no limit. */
   readonly snapshotBytesPerSecond: number;
+  readonly instruments?: Instruments | undefined;
 }

@@ -30,7 +30,7 @@ export class Member {
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
-    const { identity, environment } = parts;
+    const { identity, environment, instruments } = parts;
     // Events of all nodes are searched together.
     const log: Logger = (level, message, fields) =>
       environment.report(level, message, fields?.event === undefined ? fields : { ...fields, node: identity.name });
@@ -40,10 +40,14 @@ export class Member {
       executor: redisExecutor(parts.requests, {
         random: environment.random,
         tickMs: parts.settings.tickMs,
+        collectionPageBytes: instruments?.collectionPageBytes,
         subscriberCount: (channel, database) => parts.redis?.shared.counts.receivers(channel, database) ?? 0,
       }),
       peers: {
-        send: (messages) => this.#network.links.send(messages),
+        send: (messages) => {
+          instruments?.onSend?.(messages);
+          this.#network.links.send(messages);
+        },
         isReachable: (nodeId) => this.#network.isLinkUp(nodeId),
         fetchState: (wanted) => this.#network.fetchState(wanted),
         fetchEntries: (after, indexMax) => this.#network.fetchEntries(after, indexMax),
@@ -77,6 +81,7 @@ export class Member {
       happenings: this.#cluster.happenings,
       clients: this.#clients.native,
     });
+    instruments?.onMember?.({ ...parts, ...context, isLinkUp: network.isLinkUp });
   }
 
   /** Resolves with what went wrong when the node can no longer go on; never otherwise. */

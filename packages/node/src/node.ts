@@ -1,13 +1,14 @@
-/** Starting one real node: binds the parts to disk, network, clock and random numbers. */
+/** The start sequence of a node. */
 
 import { Meters } from '@holdfast/monitoring';
 import { CopyGuard, createLog, openStorage, type StorageBootPorts, type Stored } from '@holdfast/replica';
-import { DataDirectory, type NodeRecord, setEngineAside, settleRecovery } from '@holdfast/storage';
-import { createHost, generatePrivateKey, type Host, peerIdOf } from '@holdfast/transport';
+import { type DataDirectory, type NodeRecord, settleRecovery } from '@holdfast/storage';
+import type { Host } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './membership/known-members.ts';
+import type { Platform } from './platform.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { fetchLostState } from './snapshots/lost-state.ts';
 import { createMember } from './start/create-member.ts';
@@ -16,11 +17,11 @@ import { identify } from './start/identify.ts';
 import { KeyProbe, previousAddresses } from './start/key-probe.ts';
 import { watchLock } from './start/lock-watch.ts';
 import { lossShownBy, SelfReplacement } from './start/replacement.ts';
-import { addressOf, refuseChanges, refuseNoKey } from './start/start-checks.ts';
+import { addressOf, checkedPeerId, refuseChanges } from './start/start-checks.ts';
 import { asRequestError } from './start/start-failure.ts';
 import { keyringOf, storagePorts } from './start/storage-ports.ts';
 import { reportingSlowSyncs } from './status/slow-syncs.ts';
-import { systemClock } from './system-clock.ts';
+import { systemPlatform } from './system-platform.ts';
 
 /**
  * Starts a node. With an empty data directory it bootstraps or joins a cluster; otherwise it resumes from its data.
@@ -28,17 +29,27 @@ import { systemClock } from './system-clock.ts';
  * other members. Resolves once the node can commit a write.
  * @throws {RequestError} VALIDATION, UNREACHABLE, NOT_AUTHORISED, WRONG_CLUSTER, NO_QUORUM, NOT_READY, CORRUPT
  */
-export async function startNode(given: NodeConfig): Promise<EmbeddedNode> {
+export function startNode(config: NodeConfig): Promise<EmbeddedNode> {
+  return startNodeOn(systemPlatform, config);
+}
+
+/** As `startNode`, with another clock, disk and network. */
+export async function startNodeOn(platform: Platform, given: NodeConfig): Promise<EmbeddedNode> {
+  const { clock } = platform;
   checkConfig(given);
   const config = withOwnFailures(given);
-  const gateways = new Gateways(config, new Meters(() => systemClock.monotonicMs()));
+  const gateways = new Gateways(platform, config, new Meters(() => clock.monotonicMs()));
   try {
     const start = (signal: AbortSignal | undefined) => {
       // An in-process restart may join again, after a rotation.
       const [token, nextToken] = gateways.authenticator.rootSecrets;
-      return startOnce({ ...config, ...(token && { token, nextToken: nextToken ?? token }), signal }, gateways);
+      return startOnce(
+        platform,
+        { ...config, ...(token && { token, nextToken: nextToken ?? token }), signal },
+        gateways,
+      );
     };
-    return gateways.serve(await startRepairing(start, { ...config, clock: systemClock }));
+    return gateways.serve(await startRepairing(start, { ...config, clock }));
   } catch (error) {
     await gateways.close();
     throw error;
@@ -65,14 +76,14 @@ function withOwnFailures(config: NodeConfig): NodeConfig {
   return { ...config, log, backupStatus };
 }
 
-async function startOnce(config: NodeConfig, gateways: Gateways): Promise<NodeLife> {
+async function startOnce(platform: Platform, config: NodeConfig, gateways: Gateways): Promise<NodeLife> {
   for (;;) {
     const opened: (() => Promise<void>)[] = [];
     const close = async () => {
       for (const one of opened.reverse()) await one().catch(() => {});
     };
     try {
-      const node = await start(config, gateways, opened);
+      const node = await start(platform, config, gateways, opened);
       if (node !== undefined) return node;
     } catch (error) {
       await close();
@@ -85,22 +96,24 @@ async function startOnce(config: NodeConfig, gateways: Gateways): Promise<NodeLi
 
 /** Undefined when the peers do not admit this node with the data it has. */
 async function start(
+  platform: Platform,
   config: NodeConfig,
   gateways: Gateways,
   opened: (() => Promise<void>)[],
 ): Promise<NodeLife | undefined> {
+  const { clock, setEngineAside } = platform;
   const keyring = await keyringOf(config);
-  const directory = await DataDirectory.open(config.dataDirectory);
+  const directory = await platform.openDirectory(config.dataDirectory);
   opened.push(() => directory.close());
-  const lock = watchLock(directory, systemClock);
+  const lock = watchLock(directory, clock);
   opened.push(async () => lock.stop());
   let isDamaged = false;
   // When all else is closed. Found while it was read: a start would not look there, and take the engine for sound.
   opened.push(async () => {
     if (isDamaged) await setEngineAside(directory.engineDirectory);
   });
-  const logSyncs = reportingSlowSyncs(gateways.meters.logSyncs, () => systemClock.monotonicMs(), config.log);
-  const ports = { ...storagePorts(config, directory, keyring), logSyncs };
+  const logSyncs = reportingSlowSyncs(gateways.meters.logSyncs, () => clock.monotonicMs(), config.log);
+  const ports = { ...storagePorts(platform, config, directory, keyring), logSyncs };
   if (await settleRecovery(ports.disk, directory.path)) config.log('warn', 'completed an interrupted recovery');
   const copyGuard = new CopyGuard({
     disk: ports.disk,
@@ -112,19 +125,19 @@ async function start(
     ...ports,
     directory: directory.path,
     config,
-    clock: systemClock,
+    clock,
+    placesOf: platform.placesOf,
   });
   const resumed = await replacement.resume();
   const known = resumed ?? (await directory.readNode());
   refuseChanges(config, known);
-  const privateKey = await directory.privateKey(generatePrivateKey, known !== undefined);
-  refuseNoKey(privateKey, directory.keyFile);
-  const probe = new KeyProbe(peerIdOf(privateKey));
+  const privateKey = await directory.privateKey(platform.generatePrivateKey, known !== undefined);
+  const probe = new KeyProbe(platform, checkedPeerId(platform, privateKey, directory.keyFile));
   // Before this node listens or uses its key: the original's cluster sees nothing of a copy.
   await copyGuard.check(previousAddresses(known));
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
-  const host = await createHost({ listen, privateKey, gossip: true });
+  const host = await platform.createHost({ listen, privateKey, gossip: true });
   opened.push(() => host.close());
   probe.answerOn(host);
   // After its own port: where that is taken, the one for HTTP mostly is too, and says nothing more.
@@ -135,11 +148,12 @@ async function start(
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
   const current = isRefused ? await replacement.replace(known, told, host, address) : known;
-  const identified = await identify(config, current, host, address, directory, copyGuard);
-  const beganMs = systemClock.monotonicMs();
-  const { record, stored } = await openOrReplace(ports, identified, directory, replacement, config, host, address);
+  const identified = await identify(platform, config, current, host, address, directory, copyGuard);
+  const open = (record: NodeRecord) => openStored(ports, record, directory, { ...config, clock, host });
+  const beganMs = clock.monotonicMs();
+  const { record, stored } = await openOrReplace(open, identified, directory, replacement, host, address);
   config.log('info', 'opened the log and the storage engine', {
-    tookMs: Math.round(systemClock.monotonicMs() - beganMs),
+    tookMs: Math.round(clock.monotonicMs() - beganMs),
   });
   opened.push(async () => {
     await stored.log.close();
@@ -150,7 +164,19 @@ async function start(
     config.log('warn', 'failed to save the member list', { problem: String(error) }),
   );
   opened.push(() => knownMembers.settled());
-  const member = createMember(config, record, host, door, address, ports, stored, knownMembers, gateways, copyGuard);
+  const member = createMember(
+    platform,
+    config,
+    record,
+    host,
+    door,
+    address,
+    ports,
+    stored,
+    knownMembers,
+    gateways,
+    copyGuard,
+  );
   gateways.member = member;
   // What it had is gone with it: until another life begins, the node is starting.
   opened.push(() => {
@@ -165,9 +191,9 @@ async function start(
   const ended = Promise.race([member.failed, lockLost]);
   const failedEarly = ended.then((error) => Promise.reject(error));
   try {
-    const startedAtMs = systemClock.monotonicMs();
+    const startedAtMs = clock.monotonicMs();
     await Promise.race([member.start(config.signal), failedEarly]);
-    config.log('info', 'the node is serving requests', { tookMs: Math.round(systemClock.monotonicMs() - startedAtMs) });
+    config.log('info', 'the node is serving requests', { tookMs: Math.round(clock.monotonicMs() - startedAtMs) });
   } catch (error) {
     isDamaged = error instanceof Error && isEngineDamage(error);
     if (member.dataLoss === undefined) throw error;
@@ -212,8 +238,7 @@ async function openStored(
   ports: StorageBootPorts,
   record: NodeRecord,
   directory: DataDirectory,
-  config: NodeConfig,
-  host: Host,
+  peers: Parameters<typeof fetchLostState>[0],
 ): Promise<Stored> {
   if (!record.hasLog) {
     await createLog(ports, record);
@@ -222,7 +247,7 @@ async function openStored(
   return openStorage(
     {
       ...ports,
-      fetchState: (indexMin, take) => fetchLostState({ ...config, clock: systemClock, host }, record, indexMin, take),
+      fetchState: (indexMin, take) => fetchLostState(peers, record, indexMin, take),
     },
     record,
   );
@@ -235,16 +260,15 @@ function withLog({ founders: _, ...record }: NodeRecord): NodeRecord {
 
 /** Opens what the node keeps; if that is lost, it takes its own place in the cluster under a new id. */
 async function openOrReplace(
-  ports: StorageBootPorts,
+  open: (record: NodeRecord) => Promise<Stored>,
   record: NodeRecord,
   directory: DataDirectory,
   replacement: SelfReplacement,
-  config: NodeConfig,
   host: Host,
   address: string,
 ): Promise<{ readonly record: NodeRecord; readonly stored: Stored }> {
   try {
-    const stored = await openStored(ports, record, directory, config, host);
+    const stored = await open(record);
     await replacement.cancel();
     return { record: withLog(record), stored };
   } catch (error) {
@@ -253,6 +277,6 @@ async function openOrReplace(
     const granted = await replacement.replace(record, loss, host, address);
     const renewed = { ...granted, bootCounter: granted.bootCounter + 1 };
     await directory.writeNode(renewed);
-    return { record: withLog(renewed), stored: await openStored(ports, renewed, directory, config, host) };
+    return { record: withLog(renewed), stored: await open(renewed) };
   }
 }

@@ -8,6 +8,7 @@ import type { MemberInfo } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { type NodeConfig, type RunningNode, startNode } from '../src/index.ts';
 import { KeyProbe } from '../src/start/key-probe.ts';
+import { systemPlatform } from '../src/system-platform.ts';
 
 describe('a copied data directory', function () {
   this.timeout(60_000);
@@ -135,9 +136,9 @@ describe('the key probe', () => {
     const host = await createHost({ listen: '127.0.0.1:0' });
     const stranger = await createHost({});
     try {
-      const own = new KeyProbe(host.peerId);
+      const own = new KeyProbe(systemPlatform, host.peerId);
       own.answerOn(host);
-      const probes = [new KeyProbe(host.peerId), own, new KeyProbe(stranger.peerId)];
+      const probes = [new KeyProbe(systemPlatform, host.peerId), own, new KeyProbe(systemPlatform, stranger.peerId)];
       const results = await Promise.all(probes.map((probe) => probe.hasSameKey(host.address ?? '')));
       assert.deepEqual(results, [true, false, false]);
     } finally {

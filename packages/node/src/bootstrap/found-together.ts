@@ -1,15 +1,13 @@
 /** Binds the founding of a cluster by several nodes to this node's directory, network and clock. */
 
-import { randomBytes } from 'node:crypto';
 import { RequestError } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
 import type { Agreement, DataDirectory, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { placesOf } from '../clients/places.ts';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { JoinReply } from '../membership/join-protocol.ts';
+import type { Platform } from '../platform.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
-import { systemClock } from '../system-clock.ts';
 import { findPlace } from './find-place.ts';
 import { openFoundingDoor } from './founding-door.ts';
 import { checkExpect } from './mistakes.ts';
@@ -30,6 +28,7 @@ type Place = Pick<
  * @throws {RequestError} VALIDATION, NOT_AUTHORISED, NOT_READY when the signal aborts
  */
 export async function foundTogether(
+  { clock, placesOf, randomBytes, instruments }: Platform,
   config: NodeConfig & { readonly expect: number },
   host: Host,
   own: Pick<Candidate, 'name' | 'nonce' | 'address'>,
@@ -43,12 +42,13 @@ export async function foundTogether(
   const kept = await directory.readAgreement();
   // A key that was put back, or taken away, makes it another node: nobody relies on that one.
   const agreement = kept?.founders.some((founder) => isSame(founder, { ...own, peerId })) ? kept : null;
-  const self = { ...own, peerId, machineVersion: builtInVersions.max, agreement };
+  const machineVersion = (instruments?.storage?.versions ?? builtInVersions).max;
+  const self = { ...own, peerId, machineVersion, agreement };
   let standing: Candidate | { readonly clusterId: string } = self;
-  openFoundingDoor({ host, clock: systemClock, token, standing: () => standing });
+  openFoundingDoor({ host, clock, token, standing: () => standing });
   const found = await findPlace({
     host,
-    clock: systemClock,
+    clock,
     token,
     placesOf,
     address: own.address,
@@ -60,7 +60,7 @@ export async function foundTogether(
       await directory.writeAgreement(next);
       standing = { ...self, agreement: next };
     },
-    propose: () => ({ clusterId: randomBytes(8).toString('hex'), shards }),
+    propose: () => ({ clusterId: Buffer.from(randomBytes(8)).toString('hex'), shards }),
     join: (places) => join(places, JOIN_ATTEMPT_MS),
     log,
     signal,

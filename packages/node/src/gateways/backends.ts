@@ -4,10 +4,9 @@ import type { HttpBackend } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
 import { type RedisBackend, SharedState } from '@holdfast/redis';
-import { atTurnEnd } from '@holdfast/transport';
 import type { Member } from '../member.ts';
+import type { Platform } from '../platform.ts';
 import type { ServingNode } from '../running-node.ts';
-import { processGauges } from '../status/process-gauges.ts';
 
 export interface CurrentNode {
   /** Undefined while the node starts or restarts. */
@@ -18,7 +17,7 @@ export interface CurrentNode {
 
 const starting = 'this node is starting';
 
-export function httpBackend(backend: Backend, current: CurrentNode, meters: Meters): HttpBackend {
+export function httpBackend(platform: Platform, backend: Backend, current: CurrentNode, meters: Meters): HttpBackend {
   const member = (): Member => {
     if (current.member === undefined) throw new RequestError({ code: 'NOT_READY', problem: starting });
     return current.member;
@@ -29,31 +28,36 @@ export function httpBackend(backend: Backend, current: CurrentNode, meters: Mete
     status: () => member().status(),
     overview: () => member().observation.overview(),
     notReady: async (probe) => (current.member === undefined ? starting : current.member.observation.problem(probe)),
-    gauges: () => ({ process: processGauges(), member: current.member?.observation.gauges() }),
+    gauges: () => ({ process: platform.process.gauges(), member: current.member?.observation.gauges() }),
   };
 }
 
-export function sharedRedisState(current: CurrentNode): SharedState {
+export function sharedRedisState({ random }: Platform, current: CurrentNode): SharedState {
   return new SharedState(
     {
       reachable: () => current.member?.redisPeers.sharingState() ?? [],
       request: (nodeId, body) =>
         current.member?.redisPeers.askState(nodeId, body) ?? Promise.reject(new Error(starting)),
     },
-    Math.random,
+    random,
   );
 }
 
-export function redisBackend(backend: Backend, current: CurrentNode, shared: SharedState): RedisBackend {
+export function redisBackend(
+  { clock, soon, random }: Platform,
+  backend: Backend,
+  current: CurrentNode,
+  shared: SharedState,
+): RedisBackend {
   return {
     ...backend,
     shared,
-    soon: atTurnEnd,
-    random: Math.random,
+    soon,
+    random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
     publishElsewhere: (channel, message, database) => current.member?.redisPeers.publish([channel, message, database]),
     get timeMs() {
-      return current.member?.timeMs ?? Date.now();
+      return current.member?.timeMs ?? clock.wallMs();
     },
   };
 }

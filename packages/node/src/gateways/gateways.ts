@@ -1,16 +1,21 @@
-import { randomBytes } from 'node:crypto';
 import { joinHostPort, splitHostPort } from '@holdfast/base';
 import type { Authenticator } from '@holdfast/frontend';
 import { type Backend, localPrincipal, Requester, RequestService, rootPrincipal } from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
-import { CacheKeeper, databaseOf, RedisPort, SentinelPort, type Statistics } from '@holdfast/redis';
-import { atTurnEnd } from '@holdfast/transport';
+import {
+  CacheKeeper,
+  databaseOf,
+  type RedisPort,
+  SentinelPort,
+  type SharedState,
+  type Statistics,
+} from '@holdfast/redis';
 import type { NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
+import type { Platform } from '../platform.ts';
 import type { EmbeddedNode, ServingNode } from '../running-node.ts';
 import { createAuthenticator, replaceRootSecrets } from '../start/authentication.ts';
-import { systemClock } from '../system-clock.ts';
 import { type CurrentNode, httpBackend, redisBackend, sharedRedisState } from './backends.ts';
 import type { OwnRedisPort } from './redis-peers.ts';
 
@@ -19,9 +24,10 @@ export class Gateways {
   readonly meters: Meters;
   readonly requests: RequestService;
   readonly authenticator: Authenticator;
+  readonly #platform: Platform;
   readonly #config: NodeConfig;
   readonly #current: CurrentNode = { member: undefined, node: undefined };
-  readonly #shared = sharedRedisState(this.#current);
+  readonly #shared: SharedState;
   #areOpen = false;
   #isClosing = false;
   #http: HttpPort | undefined;
@@ -29,17 +35,20 @@ export class Gateways {
   #sentinel: SentinelPort | undefined;
   #caches: CacheKeeper | undefined;
 
-  constructor(config: NodeConfig, meters: Meters) {
+  constructor(platform: Platform, config: NodeConfig, meters: Meters) {
+    const { clock, soon, randomBytes } = platform;
+    this.#platform = platform;
+    this.#shared = sharedRedisState(platform, this.#current);
     this.#config = config;
     this.meters = meters;
     this.requests = new RequestService({
-      clock: systemClock,
-      soon: atTurnEnd,
+      clock,
+      soon,
       randomBytes,
       meter: meters.requests,
       log: config.log,
     });
-    this.authenticator = createAuthenticator(config, meters, this.requests.audit);
+    this.authenticator = createAuthenticator(clock, config, meters, this.requests.audit);
   }
 
   /** Of the life that the node has now; undefined: it is starting. */
@@ -69,12 +78,15 @@ export class Gateways {
     if (http !== undefined) {
       const listen = http.listen ?? besides(nodeListen);
       const names = [...(http.names ?? []), ...(advertised === undefined ? [] : [hostOf(advertised)])];
-      const subject = httpBackend(backend, this.#current, this.meters);
+      const subject = httpBackend(this.#platform, backend, this.#current, this.meters);
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
     }
     if (redis === undefined) return;
-    const subject = redisBackend(backend, this.#current, this.#shared);
-    const port = await RedisPort.open(redis, subject, { meter: this.meters.redis, keyspace: this.#keyspace });
+    const subject = redisBackend(this.#platform, backend, this.#current, this.#shared);
+    const port = await this.#platform.openRedisPort(redis, subject, {
+      meter: this.meters.redis,
+      keyspace: this.#keyspace,
+    });
     this.#redis = port;
     this.meters.facts.provide('redis-listener', () => ({
       redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),
@@ -121,7 +133,7 @@ export class Gateways {
   /** The node that serves now, with its ports. */
   serve(node: ServingNode): EmbeddedNode {
     this.#current.node = node;
-    this.#shared.start(systemClock);
+    this.#shared.start(this.#platform.clock);
     this.#caches = this.#keepCaches(node);
     void this.#sentinel?.refresh();
     // Counts the keys now, so that the first INFO does not wait for it.
@@ -181,7 +193,7 @@ export class Gateways {
   #keepCaches(node: ServingNode): CacheKeeper {
     return new CacheKeeper(this.#config.redis?.caches ?? [], {
       requester: new Requester(this.requests, { ...localPrincipal('cache eviction'), role: 'app' }),
-      nowMs: () => this.#current.member?.timeMs ?? Date.now(),
+      nowMs: () => this.#current.member?.timeMs ?? this.#platform.clock.wallMs(),
       isLeader: () => this.#current.member?.status().leader === node.name,
       report: this.#config.log,
     });

@@ -1,7 +1,8 @@
 import { invalid, type RequestError } from '@holdfast/protocol';
+import type { Clock } from '@holdfast/replica';
 import type { DataDirectory, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { withTimeout } from '@holdfast/transport/timers';
+import { withinDeadline } from '../start/deadline.ts';
 import { qualifiedClusterId } from './epoch.ts';
 
 const TIMEOUT_MS = 2_000;
@@ -14,6 +15,7 @@ const TIMEOUT_MS = 2_000;
  * @throws {RequestError} VALIDATION
  */
 export async function refuseRivalRecovery(
+  clock: Clock,
   record: NodeRecord,
   join: readonly string[],
   host: Host,
@@ -29,8 +31,8 @@ export async function refuseRivalRecovery(
   if (members.length > 1) return;
 
   async function isRival(address: string): Promise<boolean> {
-    const signal = withTimeout(undefined, TIMEOUT_MS);
-    const channel = await host.dial(address, protocol, { signal }).catch(() => undefined);
+    const dial = (signal: AbortSignal) => host.dial(address, protocol, { signal });
+    const channel = await withinDeadline(clock, TIMEOUT_MS, undefined, dial).catch(() => undefined);
     void channel?.close();
     return retired.some(({ peerId }) => peerId === channel?.remote.peerId);
   }

@@ -19,6 +19,7 @@ import type { NodeConfig } from '../config.ts';
 import { asRequestError } from '../start/start-failure.ts';
 import { keyringOf, storagePorts } from '../start/storage-ports.ts';
 import { systemClock } from '../system-clock.ts';
+import { systemPlatform } from '../system-platform.ts';
 import { refuseUnfenced } from './fencing.ts';
 
 export type { Losses, RecoveryPlan, Survivor };
@@ -83,7 +84,7 @@ async function withDirectory<T>(
     await refuseForeignDirectory(path);
     const keyring = await keyringOf(options);
     directory = await DataDirectory.open(path);
-    const ports = storagePorts(options, directory, keyring);
+    const ports = storagePorts(systemPlatform, options, directory, keyring);
     if (await settleRecovery(ports.disk, path)) options.log('warn', 'completed an interrupted recovery');
     const record = await directory.readNode();
     if (record?.hasLog !== true) throw invalid(`${path} contains no data`, 'use another node, or restore a backup');

@@ -3,14 +3,19 @@ import { isLoopback, splitHostPort } from '@holdfast/base';
 import { type AuditLog, Authenticator } from '@holdfast/frontend';
 import type { Meters } from '@holdfast/monitoring';
 import { invalid, proof } from '@holdfast/protocol';
+import type { Clock } from '@holdfast/replica';
 import type { NodeConfig } from '../config.ts';
-import { systemClock } from '../system-clock.ts';
 
 const SECRET_BYTES_MIN = 16;
 const DISTINCT_BYTES_MIN = 6;
 
 /** @throws {RequestError} VALIDATION */
-export function createAuthenticator(config: NodeConfig, { facts }: Meters, audit: AuditLog): Authenticator {
+export function createAuthenticator(
+  clock: Clock,
+  config: NodeConfig,
+  { facts }: Meters,
+  audit: AuditLog,
+): Authenticator {
   const { token, nextToken, auth: mode = 'remote', redis, log } = config;
   if (mode !== 'remote' && mode !== 'always') throw invalid(`invalid --auth: ${mode}`, 'specify remote or always');
   if (token === undefined && mode === 'always') {
@@ -18,7 +23,7 @@ export function createAuthenticator(config: NodeConfig, { facts }: Meters, audit
   }
   const authenticator = new Authenticator({
     mode,
-    clock: systemClock,
+    clock,
     onRefusal: ({ tokenName, address, problem }) => audit.refusal(tokenName, address, problem),
   });
   if (token !== undefined) useRootSecrets(authenticator, log, token, nextToken);

@@ -1,19 +1,18 @@
 /** What a member is made of: from settings, and from what the disk holds. */
 import type { CopyGuard, DiskSpaceOptions, StorageBootPorts, Stored } from '@holdfast/replica';
 import { Ballast, ballastSizeBytes, logSegmentSizeBytes, type NodeRecord, readKeyFile } from '@holdfast/storage';
-import { atTurnEnd, type Host } from '@holdfast/transport';
+import type { Host } from '@holdfast/transport';
 import type { ClientDoor } from '../clients/client-door.ts';
-import { placesOf } from '../clients/places.ts';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Gateways } from '../gateways/gateways.ts';
 import { Member } from '../member.ts';
 import { addressesIn, type KnownMembers } from '../membership/known-members.ts';
-import { canConnect } from '../status/can-connect.ts';
+import type { Platform } from '../platform.ts';
 import { processFacts } from '../status/process-facts.ts';
-import { systemClock } from '../system-clock.ts';
 import { version } from '../version.ts';
 
 export function createMember(
+  platform: Platform,
   config: NodeConfig,
   record: NodeRecord,
   host: Host,
@@ -27,17 +26,11 @@ export function createMember(
 ): Member {
   const { clusterId, epoch = 0, nodeId, nonce, name, bootCounter } = record;
   const { encryptionKeyFile } = config;
-  gateways.meters.facts.provide('process', processFacts(config));
+  const { clock, random, randomBytes, soon, placesOf, canConnect, instruments } = platform;
+  gateways.meters.facts.provide('process', processFacts(platform, config));
   return new Member({
     identity: { clusterId, epoch, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version },
-    environment: {
-      clock: systemClock,
-      random: Math.random,
-      randomBytes: ports.randomBytes,
-      soon: atTurnEnd,
-      report: config.log,
-      meters: gateways.meters,
-    },
+    environment: { clock, random, randomBytes, soon, report: config.log, meters: gateways.meters },
     stored,
     settings: {
       logKeepBytes: config.logKeepBytes ?? defaults.logKeepBytes,
@@ -51,7 +44,9 @@ export function createMember(
       unappliedBytesMax: config.unappliedBytesMax,
       keyring: ports.keyring,
       readKeys: encryptionKeyFile === undefined ? undefined : () => readKeyFile(encryptionKeyFile),
+      ...instruments?.settings,
     },
+    instruments,
     host,
     copyGuard,
     door,
@@ -72,7 +67,7 @@ export function createMember(
     process: {
       http: () => gateways.httpAddress(address),
       canConnect,
-      memoryBytes: () => process.memoryUsage.rss(),
+      memoryBytes: platform.process.memoryBytes,
       backupEveryMs: config.backupEveryMs,
     },
   });

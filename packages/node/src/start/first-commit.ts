@@ -1,7 +1,7 @@
 /** What a start waits for: an entry of this node that is committed, and applied here. */
 import { RequestError } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
-import type { MemberIdentity } from '../member-parts.ts';
+import type { MemberIdentity } from '../member/identity.ts';
 import { othersOfName, takenName } from '../membership/admission.ts';
 
 type Committing = Pick<Replica, 'commands' | 'machine' | 'raft'>;

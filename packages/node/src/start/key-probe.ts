@@ -1,7 +1,7 @@
-import { randomUUID } from 'node:crypto';
 import type { NodeRecord } from '@holdfast/storage';
-import { createHost, type Host, TransportError } from '@holdfast/transport';
-import { withTimeout } from '@holdfast/transport/timers';
+import { type Host, TransportError } from '@holdfast/transport';
+import type { Platform } from '../platform.ts';
+import { withinDeadline } from './deadline.ts';
 
 /** Delays a start only if the node's previous address drops packets. */
 const TIMEOUT_MS = 3_000;
@@ -12,10 +12,13 @@ const TIMEOUT_MS = 3_000;
  * release it runs and however many addresses lead to this one.
  */
 export class KeyProbe {
-  readonly #protocol = `/holdfast/process/${randomUUID()}`;
+  readonly #platform: Platform;
+  readonly #protocol: string;
   readonly #peerId: string;
 
-  constructor(peerId: string) {
+  constructor(platform: Platform, peerId: string) {
+    this.#platform = platform;
+    this.#protocol = `/holdfast/process/${Buffer.from(platform.randomBytes(16)).toString('hex')}`;
     this.#peerId = peerId;
   }
 
@@ -25,9 +28,12 @@ export class KeyProbe {
   }
 
   readonly hasSameKey = async (address: string): Promise<boolean> => {
+    const { clock, createHost } = this.#platform;
     const prober = await createHost({});
     try {
-      await prober.dial(address, this.#protocol, { peerId: this.#peerId, signal: withTimeout(undefined, TIMEOUT_MS) });
+      await withinDeadline(clock, TIMEOUT_MS, undefined, (signal) =>
+        prober.dial(address, this.#protocol, { peerId: this.#peerId, signal }),
+      );
       return false;
     } catch (error) {
       return error instanceof TransportError && error.code === 'PROTOCOL_NOT_SUPPORTED';

@@ -14,12 +14,12 @@ import {
   StorageError,
 } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { withTimeout } from '@holdfast/transport/timers';
-import { placesOf } from '../clients/places.ts';
+import type { PlacesOf } from '../clients/places.ts';
 import type { NodeConfig } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
 import { addressesIn } from '../membership/known-members.ts';
 import { rejoinNonce } from '../membership/rejoin-nonce.ts';
+import { withinDeadline } from './deadline.ts';
 
 /** How long to wait for a leader: others may be starting too. */
 const JOIN_TIMEOUT_MS = 30_000;
@@ -33,6 +33,7 @@ export interface SelfReplacementPorts {
   readonly config: Pick<NodeConfig, 'join' | 'token' | 'nextToken' | 'signal' | 'log'>;
   readonly copyGuard: CopyGuard;
   readonly clock: Clock;
+  readonly placesOf: PlacesOf;
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
@@ -87,28 +88,31 @@ export class SelfReplacement {
    * @throws {RequestError} CORRUPT when no majority of the members granted one; the data is left as it is
    */
   async replace(known: NodeRecord, loss: DataLoss, host: Host, address: string): Promise<NodeRecord> {
-    const { disk, directory, config, clock, randomBytes } = this.#ports;
+    const { disk, directory, config, clock, randomBytes, placesOf } = this.#ports;
     const addresses = this.#addresses(known, host, address);
     if (addresses.length === 0) throw alone(loss);
     const begun = await this.#begin(known, loss);
     config.log('warn', 'this node has lost its data; requesting to rejoin the cluster', { problem: loss.problem });
-    const { clusterId, epoch, nodeId, shards, members, configurationIndex } = await requestJoin(host, {
-      addresses,
-      placesOf,
-      copyGuard: this.#ports.copyGuard,
-      name: known.name,
-      advertise: address,
-      nonce: begun.nonce,
-      token: config.token,
-      nextToken: config.nextToken,
-      clusterId: known.clusterId,
-      clock,
-      randomBytes,
-      signal: withTimeout(config.signal, JOIN_TIMEOUT_MS),
-    }).catch((error: unknown) => {
+    const join = (signal: AbortSignal) =>
+      requestJoin(host, {
+        addresses,
+        placesOf,
+        copyGuard: this.#ports.copyGuard,
+        name: known.name,
+        advertise: address,
+        nonce: begun.nonce,
+        token: config.token,
+        nextToken: config.nextToken,
+        clusterId: known.clusterId,
+        clock,
+        randomBytes,
+        signal,
+      });
+    const reply = await withinDeadline(clock, JOIN_TIMEOUT_MS, config.signal, join).catch((error: unknown) => {
       if (error instanceof CopiedDirectoryError) throw error;
       throw error instanceof RequestError ? notGranted(loss, addresses, error.failure) : error;
     });
+    const { clusterId, epoch, nodeId, shards, members, configurationIndex } = reply;
     const { nonce } = begun;
     const next = { ...known, clusterId, epoch, nodeId, nonce, shards, members, configurationIndex };
     const granted = { ...next, bootCounter: 0, hasLog: false };

@@ -1,8 +1,9 @@
 /** What a start is told must fit what the data directory knows. */
 import { RequestError } from '@holdfast/protocol';
 import { engineModuleName, isBuiltIn, type NodeRecord, StorageError } from '@holdfast/storage';
-import { type Host, peerIdOf } from '@holdfast/transport';
+import type { Host } from '@holdfast/transport';
 import type { NodeConfig } from '../config.ts';
+import type { Platform } from '../platform.ts';
 
 /** What was fixed when the node was made cannot be changed by a flag. */
 export function refuseChanges({ backend, shards, dataDirectory }: NodeConfig, known: NodeRecord | undefined): void {
@@ -42,9 +43,9 @@ export function addressOf({ advertise }: NodeConfig, known: NodeRecord | undefin
 }
 
 /** @throws {StorageError} `DIRECTORY_UNUSABLE` for bytes that are no key: what reads them does not know the file */
-export function refuseNoKey(privateKey: Uint8Array, file: string): void {
+export function checkedPeerId({ peerIdOf }: Platform, privateKey: Uint8Array, file: string): string {
   try {
-    peerIdOf(privateKey);
+    return peerIdOf(privateKey);
   } catch (error) {
     const problem = `not a valid private key (${privateKey.length} bytes)`;
     const hint = 'restore it from a copy, or move the directory aside and join again';

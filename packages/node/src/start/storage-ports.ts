@@ -1,9 +1,8 @@
-/** Binds a node's storage to the real disk, for a running node and for offline commands. */
-import { randomBytes } from 'node:crypto';
+/** Binds a node's storage to its disk, for a running node and for offline commands. */
 import type { StorageBootPorts } from '@holdfast/replica';
-import { checksum, type DataDirectory, defaultCompression, Keyring, NodeDisk, readKeyFile } from '@holdfast/storage';
+import { checksum, type DataDirectory, defaultCompression, Keyring, readKeyFile } from '@holdfast/storage';
 import { defaults, type NodeConfig } from '../config.ts';
-import { machineMemoryBytes } from '../status/process-gauges.ts';
+import type { Platform } from '../platform.ts';
 
 type StorageConfig = Omit<NodeConfig, 'join'>;
 
@@ -13,24 +12,27 @@ export async function keyringOf({ encryptionKeyFile, log }: StorageConfig): Prom
 }
 
 export function storagePorts(
+  { disk, randomBytes, yieldTurn, process, instruments }: Platform,
   config: StorageConfig,
   directory: DataDirectory,
   keyring: Keyring | undefined,
 ): StorageBootPorts {
   return {
-    disk: new NodeDisk(),
+    disk,
     directory,
-    randomBytes: (count) => new Uint8Array(randomBytes(count)),
+    randomBytes,
     hashBytes: checksum,
-    yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
+    yieldTurn,
     compression: {
       codec: config.compression ?? defaultCompression.codec,
       thresholdBytes: config.compressionThresholdBytes ?? defaultCompression.thresholdBytes,
     },
     keyring,
-    sessionMemoryBytes: config.sessionMemoryBytes ?? Math.min(defaults.sessionMemoryBytes, machineMemoryBytes() / 3),
+    sessionMemoryBytes:
+      config.sessionMemoryBytes ?? Math.min(defaults.sessionMemoryBytes, process.machineMemoryBytes() / 3),
     logKeepBytes: config.logKeepBytes ?? defaults.logKeepBytes,
     signal: config.signal,
     report: config.log,
+    ...instruments?.storage,
   };
 }

@@ -1,21 +1,20 @@
 import type { NodeFacts } from '@holdfast/monitoring';
 import type { NodeConfig } from '../config.ts';
-import { systemClock } from '../system-clock.ts';
-import { anonymousMemoryBytes, machineMemoryBytes } from './process-gauges.ts';
+import type { Platform } from '../platform.ts';
 
 /** Measuring memory reads files, and the health rules run for every readiness probe. */
 const CACHE_MS = 1_000;
 
 /** Memory use and settings, for the health rules. */
-export function processFacts(config: NodeConfig): () => NodeFacts {
+export function processFacts({ clock, process }: Platform, config: NodeConfig): () => NodeFacts {
   let facts: NodeFacts = {};
   let staleAtMs = Number.NEGATIVE_INFINITY;
   return () => {
-    if (systemClock.monotonicMs() < staleAtMs) return facts;
-    staleAtMs = systemClock.monotonicMs() + CACHE_MS;
+    if (clock.monotonicMs() < staleAtMs) return facts;
+    staleAtMs = clock.monotonicMs() + CACHE_MS;
     facts = {
-      anonymousMemoryBytes: anonymousMemoryBytes(),
-      memoryLimitBytes: machineMemoryBytes(),
+      anonymousMemoryBytes: process.anonymousMemoryBytes(),
+      memoryLimitBytes: process.machineMemoryBytes(),
       sessionMemoryLimitBytes: config.sessionMemoryBytes,
       leaseReads: config.leaseReads === true,
       encryptedAtRest: config.encryptionKeyFile !== undefined,

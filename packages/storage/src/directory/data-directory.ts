@@ -1,5 +1,5 @@
-import { chmod, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmod, stat } from 'node:fs/promises';
+import { join, posix } from 'node:path';
 import { makeRoomToStart } from '../disk/ballast.ts';
 import type { Disk } from '../disk/disk.ts';
 import { makeDirectories } from '../disk/make-directories.ts';
@@ -9,7 +9,7 @@ import { type Agreement, readAgreement, writeAgreement } from './agreement.ts';
 import { acquireLock, type DirectoryLock } from './directory-lock.ts';
 import { unusable } from './json-file.ts';
 import { NODE_FILE, type NodeRecord, RESTORE_RECORD, readNodeRecord, writeNodeRecord } from './node-record.ts';
-import { replaceWholeFile } from './whole-file.ts';
+import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 
 const KEY_FILE = 'peer.key';
 export const NONCE_FILE = 'nonce';
@@ -18,9 +18,10 @@ export const NONCE_FILE = 'nonce';
 export class DataDirectory {
   readonly path: string;
   readonly #disk: Disk;
-  readonly #lock: DirectoryLock;
+  readonly #lock: DirectoryLock | undefined;
 
-  private constructor(path: string, disk: Disk, lock: DirectoryLock) {
+  /** @param lock undefined on a simulated disk */
+  private constructor(path: string, disk: Disk, lock: DirectoryLock | undefined) {
     this.path = path;
     this.#disk = disk;
     this.#lock = lock;
@@ -61,6 +62,13 @@ export class DataDirectory {
     return directory;
   }
 
+  /** On a simulated disk, which has one process at a time, and neither locks nor permissions. */
+  static async openSimulated(disk: Disk, path: string): Promise<DataDirectory> {
+    await disk.makeDirectory(path);
+    await makeRoomToStart(disk, path);
+    return new DataDirectory(path, disk, undefined);
+  }
+
   /** A file in the place of a directory was put there by somebody: it is not removed. */
   async #refuseFiles(): Promise<void> {
     for (const part of [this.logDirectory, this.engineDirectory, this.snapshotDirectory]) {
@@ -71,17 +79,17 @@ export class DataDirectory {
   }
 
   get logDirectory(): string {
-    return join(this.path, 'log');
+    return this.#pathOf('log');
   }
   get engineDirectory(): string {
-    return join(this.path, 'engine');
+    return this.#pathOf('engine');
   }
   /** Of the node's private key. */
   get keyFile(): string {
-    return join(this.path, KEY_FILE);
+    return this.#pathOf(KEY_FILE);
   }
   get snapshotDirectory(): string {
-    return join(this.path, 'snapshots');
+    return this.#pathOf('snapshots');
   }
 
   /**
@@ -94,7 +102,7 @@ export class DataDirectory {
     const data = await this.#data();
     if (data.length === 0) return undefined;
     throw unusable(
-      join(this.path, NODE_FILE),
+      this.#pathOf(NODE_FILE),
       `the file is missing, but the directory contains node data: ${data.join(', ')}`,
       RESTORE_RECORD,
     );
@@ -120,7 +128,7 @@ export class DataDirectory {
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
   async nonce(generate: () => string): Promise<string> {
-    const kept = await readIfThere(join(this.path, NONCE_FILE));
+    const kept = await readIfThere(this.#disk, this.#pathOf(NONCE_FILE));
     if (kept !== undefined && kept.length > 0) return kept.toString('utf8').trim();
     const nonce = generate();
     await replaceWholeFile(this.#disk, this.path, NONCE_FILE, [Buffer.from(nonce)]);
@@ -134,9 +142,10 @@ export class DataDirectory {
    */
   async privateKey(generate: () => Promise<Uint8Array>, mustExist: boolean): Promise<Uint8Array> {
     const file = this.keyFile;
-    const kept = await readIfThere(file);
+    const kept = await readIfThere(this.#disk, file);
     if (kept !== undefined) {
-      if (process.platform !== 'win32' && ((await stat(file)).mode & 0o077) !== 0) await chmod(file, 0o600);
+      const hasModes = this.#lock !== undefined && process.platform !== 'win32';
+      if (hasModes && ((await stat(file)).mode & 0o077) !== 0) await chmod(file, 0o600);
       return kept;
     }
     if (mustExist) {
@@ -157,27 +166,31 @@ export class DataDirectory {
       /^(log|snapshots|engine(\..*)?|damaged-.*|before-recovery-.*)$/.test(name),
     );
     const isEmpty = await Promise.all(
-      names.map(async (name) => (await this.#disk.list(join(this.path, name)).catch(() => [name])).length === 0),
+      names.map(async (name) => (await this.#disk.list(this.#pathOf(name)).catch(() => [name])).length === 0),
     );
     return names.filter((_, number) => !isEmpty[number]).sort();
   }
 
   /** Whether it is still in use by this process alone. @throws {StorageError} `DIRECTORY_UNUSABLE` */
-  checkLock(): Promise<void> {
-    return this.#lock.check();
+  async checkLock(): Promise<void> {
+    await this.#lock?.check();
   }
 
   /** Lets other processes use the directory. */
-  close(): Promise<void> {
-    return this.#lock.release();
+  async close(): Promise<void> {
+    await this.#lock?.release();
+  }
+
+  #pathOf(name: string): string {
+    return (this.#lock === undefined ? posix.join : join)(this.path, name);
   }
 }
 
-async function readIfThere(file: string): Promise<Buffer | undefined> {
+async function readIfThere(disk: Disk, file: string): Promise<Buffer | undefined> {
   try {
-    return await readFile(file);
+    const bytes = await readWholeFile(disk, file);
+    return bytes && Buffer.from(bytes);
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return undefined;
     throw unusable(file, `cannot read the file (${errnoOf(error)})`, 'check its owner and permissions', error);
   }
 }

@@ -1,0 +1,67 @@
+/** Everything through which a node touches the world. `system-platform.ts` is the real one; the simulator has its own. */
+
+import type { RequestService } from '@holdfast/frontend';
+import type { ProcessGauges } from '@holdfast/monitoring';
+import type { Message, NodeId } from '@holdfast/raft';
+import type { RedisPort } from '@holdfast/redis';
+import type { Environment, Replica, ReplicaSettings, StorageBootPorts, Stored } from '@holdfast/replica';
+import type { DataDirectory, Disk } from '@holdfast/storage';
+import type { Host, HostOptions } from '@holdfast/transport';
+import type { PlacesOf } from './clients/places.ts';
+import type { MemberIdentity } from './member/identity.ts';
+
+export interface Platform extends Pick<Environment, 'clock' | 'random' | 'randomBytes' | 'soon'> {
+  /** Lets other events run during a long job. */
+  readonly yieldTurn: () => Promise<void>;
+
+  readonly disk: Disk;
+  /** Creates and locks a data directory. */
+  readonly openDirectory: (path: string) => Promise<DataDirectory>;
+  /** Moves a damaged storage engine away, so that the next start rebuilds it. */
+  readonly setEngineAside: (engineDirectory: string) => Promise<void>;
+
+  readonly generatePrivateKey: () => Promise<Uint8Array>;
+  /** @throws {Error} if the bytes are not a private key */
+  readonly peerIdOf: (privateKey: Uint8Array) => string;
+  readonly createHost: (options: HostOptions) => Promise<Host>;
+  /** Name resolution. */
+  readonly placesOf: PlacesOf;
+  /** Whether a TCP connection to `host:port` succeeds. */
+  readonly canConnect: (address: string) => Promise<boolean>;
+  readonly openRedisPort: typeof RedisPort.open;
+
+  readonly process: ProcessProbes;
+  /** Only the simulator sets it. */
+  readonly instruments?: Instruments;
+}
+
+interface ProcessProbes {
+  readonly gauges: () => ProcessGauges;
+  /** Resident memory. */
+  readonly memoryBytes: () => number;
+  /** Resident memory without mapped files; undefined if the system does not report it. */
+  readonly anonymousMemoryBytes: () => number | undefined;
+  /** Memory of the machine or container. */
+  readonly machineMemoryBytes: () => number;
+}
+
+/** Settings that no user can choose, and observation points for invariant checks. */
+export interface Instruments {
+  readonly storage?: Partial<StorageBootPorts>;
+  readonly settings?: Partial<ReplicaSettings>;
+  readonly collectionPageBytes?: number;
+  /** Called for every incarnation of the member, before it starts. */
+  readonly onMember?: (member: MemberInternals) => void;
+  /** Called before Raft messages are sent. */
+  readonly onSend?: (messages: readonly Message[]) => void;
+}
+
+export interface MemberInternals {
+  readonly identity: MemberIdentity;
+  readonly requests: RequestService;
+  readonly replica: Replica;
+  readonly stored: Stored;
+  readonly isLinkUp: (nodeId: NodeId) => boolean;
+  /** Whether startup has completed. */
+  readonly isServing: () => boolean;
+}

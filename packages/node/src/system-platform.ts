@@ -1,0 +1,33 @@
+import { randomBytes } from 'node:crypto';
+import { RedisPort } from '@holdfast/redis';
+import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
+import { atTurnEnd, createHost, generatePrivateKey, peerIdOf } from '@holdfast/transport';
+import { placesOf } from './clients/places.ts';
+import type { Platform } from './platform.ts';
+import { canConnect } from './status/can-connect.ts';
+import { anonymousMemoryBytes, machineMemoryBytes, processGauges } from './status/process-gauges.ts';
+import { systemClock } from './system-clock.ts';
+
+/** The real clock, disk and network. */
+export const systemPlatform: Platform = {
+  clock: systemClock,
+  random: Math.random,
+  randomBytes: (count) => new Uint8Array(randomBytes(count)),
+  soon: atTurnEnd,
+  yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
+  disk: new NodeDisk(),
+  openDirectory: (path) => DataDirectory.open(path),
+  setEngineAside,
+  generatePrivateKey,
+  peerIdOf,
+  createHost,
+  placesOf,
+  canConnect,
+  openRedisPort: (settings, backend, statistics) => RedisPort.open(settings, backend, statistics),
+  process: {
+    gauges: processGauges,
+    memoryBytes: () => process.memoryUsage.rss(),
+    anonymousMemoryBytes,
+    machineMemoryBytes,
+  },
+};
