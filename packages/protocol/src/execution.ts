@@ -79,8 +79,6 @@ export interface GroupTotals {
 export interface LocalState {
   /** The local replica is unavailable. Everything but views is forwarded to a peer. */
   isForwarding?(): boolean;
-  /** Whether the state machine version in force has `execute` and `effects`. */
-  canExecute(): boolean;
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
   visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;

@@ -17,7 +17,7 @@ import { encodeText } from '../src/values/text-value.ts';
 let nowMs = 0;
 const clock = Object.assign(new ManualClock(), { monotonicMs: () => nowMs });
 const principal = { name: '', role: 'root', address: '' };
-const service = { clock, state: { canExecute: () => true } };
+const service = { clock };
 const environment = { random: () => 0, subscriberCount: () => 0 };
 
 function callOf(name: string, keys: readonly string[], methods: Partial<Requester> = {}): Call {

@@ -52,7 +52,7 @@ describe('a run of Redis commands on the leader', () => {
     const fromLeader = { outcome: 'applied', output: encodeOutput([{ reply: 7 }], units) };
     const send: Requester['send'] = (request, target) =>
       target.reply(0, 'get', request.type === 'view' ? request.read({ nowMs: 0 } as StateView) : fromLeader);
-    const service = { clock: context.clock, state: { canExecute: () => true } };
+    const service = { clock: context.clock, state: {} };
     const requester = { send, service, principal: { name: '', role: 'root', address: '' } } as unknown as Requester;
     const outcomes = await new Promise((done) =>
       new Dispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),

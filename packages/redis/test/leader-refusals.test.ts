@@ -26,7 +26,7 @@ const clock: Clock = {
     return { cancel() {} };
   },
 };
-const service = { clock, state: { canExecute: () => true } };
+const service = { clock, state: {} };
 const principal = { name: '', role: 'root', address: '' };
 
 function requesterWith(send?: Requester['send']): Requester {

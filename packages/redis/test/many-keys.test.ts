@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { limits, RequestError } from '@holdfast/protocol';
+import { limits, type Operation, type ReplyTarget, RequestError } from '@holdfast/protocol';
 import type { Call } from '../src/commands/call.ts';
 import { deleteMany, setMany } from '../src/commands/many-keys.ts';
 
@@ -11,18 +11,23 @@ function callFailingAfter(steps: number): Call {
     return 0;
   };
   const keys = Array.from({ length: 2 * limits.idsPerCommandMax }, (_, i) => `k${i}`);
-  const requester = { delete: write, execute: write, service: { state: { canExecute: () => false } } };
-  return { keys, bytes: () => Buffer.from('v'), requester } as unknown as Call;
+  const send = (_request: unknown, target: ReplyTarget): void =>
+    void write().then(
+      () => target.reply(0, 'effects' as Operation, { outcome: 'applied', output: null }),
+      (error: RequestError) => target.fail(0, error.failure),
+    );
+  const requester = { delete: write, send, service: { clock: { monotonicMs: () => 0 } } };
+  return { keys, args: { length: 1 + 2 * keys.length }, bytes: () => Buffer.from('v'), requester } as unknown as Call;
 }
 
 describe('a Redis command that runs in steps', () => {
   for (const [name, command, keys] of [
-    ['MSET', setMany, limits.txnOperationsMax],
+    ['MSET', setMany, limits.idsPerCommandMax],
     ['DEL', deleteMany, limits.idsPerCommandMax],
   ] as const) {
     it(`${name} reports a partial write as partial`, async () => {
-      await assert.rejects(command.run(callFailingAfter(0)), { code: 'NO_QUORUM' });
-      await assert.rejects(command.run(callFailingAfter(1)), new RegExp(`ERR only the first ${keys} keys`));
+      await assert.rejects(command(callFailingAfter(0)), { code: 'NO_QUORUM' });
+      await assert.rejects(command(callFailingAfter(1)), new RegExp(`ERR only the first ${keys} keys`));
     });
   }
 });

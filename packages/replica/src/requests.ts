@@ -12,7 +12,6 @@ import {
   isAlwaysAnswered,
   isLinearizable,
   type Operation,
-  operationCodes,
   type RequestIdentity,
   type StateQuery,
 } from '@holdfast/protocol';
@@ -21,8 +20,6 @@ import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import { RestoreRequests } from './state/restore-requests.ts';
 import type { Proposals } from './writes/proposals.ts';
-
-const noBody = new Uint8Array(0);
 
 export interface RequestsPorts {
   readonly proposals: Proposals;
@@ -81,11 +78,6 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     const read = { query, deadlineMs: nowMs() + timeoutMs, target, number: 0 };
     if (query.stale) queries.serveLocally(read);
     else reads.submit(read);
-  }
-
-  canExecute(): boolean {
-    const { version, versions } = this.#ports.machine();
-    return version >= versions.ofCommand(operationCodes.execute, noBody);
   }
 
   async visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void> {

@@ -50,7 +50,6 @@ const detached: RequestSink = {
   submitQuery: (_query, _timeoutMs, target, number) => target.fail(number, starting),
 };
 const noState: LocalState = {
-  canExecute: () => false,
   submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
   visitIds: () => Promise.reject(new RequestError(starting)),
   totals: () => Promise.reject(new RequestError(starting)),

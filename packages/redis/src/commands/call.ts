@@ -2,7 +2,6 @@ import type { Requester } from '@holdfast/frontend';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { writtenKeys } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import { checkLegacyId } from '../values/ids.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
@@ -36,11 +35,8 @@ export interface KeyCommand extends Named {
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
   /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
   readonly plainSet?: (call: Call) => PlainSet | undefined;
-  /** For more keys than one atomic write holds. `isNeeded` also applies the lower limits of a guarded write. */
-  readonly inParts?: {
-    readonly isNeeded: (call: Call) => boolean;
-    readonly run: (call: Call) => Promise<Reply>;
-  };
+  /** Runs it in steps, for more keys than one atomic write holds. */
+  readonly inParts?: (call: Call) => Promise<Reply>;
 }
 
 export const firstKey: KeyPlaces = [1, 1, 1];
@@ -50,8 +46,6 @@ export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as co
 export const readsMembers = { ...readsKey, isLinear: true } as const;
 export const writesMembers = { ...writesKey, isLinear: true } as const;
 
-/** Such a key fits the ID limit of every state machine version, even if it is binary. */
-const alwaysValidKeyBytes = 250;
 const quickArgumentsMax = 1_000;
 const nothing = Buffer.alloc(0);
 
@@ -88,7 +82,7 @@ export class Call {
   }
 
   get isGet(): boolean {
-    return this.command.name === 'get' && this.#hasValidKey();
+    return this.command.name === 'get';
   }
 
   /** Such commands are paced like scripts. */
@@ -102,12 +96,7 @@ export class Call {
   }
 
   get plainSet(): PlainSet | undefined {
-    return this.#hasValidKey() ? this.command.plainSet?.(this) : undefined;
-  }
-
-  /** If not, the fast paths leave it to `run` to report the error. */
-  #hasValidKey(): boolean {
-    return this.bytes(1).length <= alwaysValidKeyBytes || this.requester.service.state.canExecute();
+    return this.command.plainSet?.(this);
   }
 
   /** The first key, which every command on keys has. */
@@ -137,7 +126,6 @@ export class Call {
   }
 
   run(keyspace: Keyspace): Reply {
-    if (!this.requester.service.state.canExecute()) for (const id of this.keys) checkLegacyId(id);
     return this.command.run(keyspace, this);
   }
 }

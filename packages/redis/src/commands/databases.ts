@@ -87,7 +87,7 @@ async function flushPage(requester: Requester, items: readonly ListItem[]): Prom
         ids.map((id) => ({ id, cause: 'flush' })),
       );
     } catch (error) {
-      // Before version 3, and while disks are full, only a plain delete is accepted. Subscribers then get `del` events.
+      // While disks are full, only a plain delete is accepted. Subscribers then get `del` events.
       if (!isOwnFault(error)) throw error;
       await requester.delete(ids);
     }

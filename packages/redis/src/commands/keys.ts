@@ -2,7 +2,7 @@
 
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import { checkLegacyId, idOf } from '../values/ids.ts';
+import { idOf } from '../values/ids.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { mapKeys, workOf } from './collections/work-limit.ts';
@@ -40,7 +40,6 @@ function renamenx(keyspace: Keyspace, call: Call): Reply {
 function destinationOf(call: Call, database: number, key: Buffer): string {
   const id = idOf(database, key);
   if (id === call.key) throw new ReplyError('ERR source and destination objects are the same');
-  if (!call.requester.service.state.canExecute()) checkLegacyId(id);
   return id;
 }
 

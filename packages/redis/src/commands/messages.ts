@@ -4,7 +4,7 @@ import type { Requester } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
-import { channelBytesMax, legacyMessageBytesMax, messageBytesMax } from '../protocol/limits.ts';
+import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
 import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { checkPattern, MatchBudget } from './glob.ts';
@@ -66,8 +66,8 @@ function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand 
 export function checkPublish(requester: Requester, channel: Buffer, message: Buffer): void {
   requireChannel(requester, 'publish', channel);
   nameOf(channel);
-  const bytesMax = requester.service.state.canExecute() ? messageBytesMax : legacyMessageBytesMax;
-  if (message.length > bytesMax) throw new ReplyError(`ERR message is too long: the limit is ${bytesMax} bytes`);
+  if (message.length > messageBytesMax)
+    throw new ReplyError(`ERR message is too long: the limit is ${messageBytesMax} bytes`);
 }
 
 function publish(session: ClientSession, [, name = nothing, bytes = nothing]: readonly Buffer[]): Reply {

@@ -21,7 +21,6 @@ export const replicasAt: KeyCommand = {
 };
 
 async function askLeader(requester: Requester, index: number): Promise<number> {
-  if (!requester.service.state.canExecute()) return 0;
   const call = new Call(requester, replicasAt, [Buffer.from(replicasAt.name), Buffer.from(String(index))], [], 0);
   // Without a leader the count stays as it is.
   const outcomes = await attemptOnLeader(requester, [{ calls: [call], watched: undefined, version: 2 }]).catch(

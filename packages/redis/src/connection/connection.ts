@@ -12,7 +12,7 @@ import { Abort } from '../execution/interruptions.ts';
 import type { Publication, WatchedKey } from '../execution/keyspace.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import { OutcomeUnknown, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
-import { canExecute, timeoutMs } from '../execution/requests.ts';
+import { timeoutMs } from '../execution/requests.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import { isError, type Push, queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
@@ -275,16 +275,11 @@ export class Connection implements ClientSession {
   #call(call: Call): void {
     const { inParts } = call.command;
     const { requestBytes } = this.#socket.reader;
-    const needsParts = call.hasTooManyKeys;
     if (this.transaction !== undefined) {
       this.transaction.add(call, requestBytes);
       this.#answer(queued);
-    } else if (inParts?.isNeeded(call) && (needsParts || !this.#ports.requests.state.canExecute())) {
-      this.#alone(async () => {
-        if (needsParts || !(await canExecute(call.requester))) return inParts.run(call);
-        this.#ports.flushSoon(this);
-        return new Promise<Reply>((resolve) => this.#enter([call], undefined, requestBytes, resolve));
-      });
+    } else if (inParts !== undefined && call.hasTooManyKeys) {
+      this.#alone(() => inParts(call));
     } else {
       const slot = this.#open(requestBytes);
       this.#enter([call], undefined, slot.sizeBytes, (reply) => this.#settle(slot, reply));

@@ -3,7 +3,6 @@ import { describe, isRequestError, limits } from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
-import { attemptGuarded } from './guarded-writes.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
@@ -41,7 +40,7 @@ export class Dispatcher {
     }
     const stores = plainStores(units);
     if (stores?.length === 1 && stores[0] !== undefined) setString(requester, stores[0], (reply) => done([{ reply }]));
-    else if (stores === undefined || !requester.service.state.canExecute()) this.#writes.add(run);
+    else if (stores === undefined) this.#writes.add(run);
     else {
       writeEffects(requester, stores).then(
         () => done(units.map(() => succeeded)),
@@ -64,8 +63,7 @@ export class Dispatcher {
       (result) => {
         if (result instanceof ListingNeeded) this.#writes.add(run);
         else if (result.length === 0) void afterPause(clock, () => this.#read(run));
-        else if (result[0]?.reply instanceof WorkTimeExceeded && requester.service.state.canExecute())
-          this.#writes.add(run);
+        else if (result[0]?.reply instanceof WorkTimeExceeded) this.#writes.add(run);
         else done(result);
       },
       (error) =>
@@ -78,12 +76,8 @@ export class Dispatcher {
   async #write(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
     const { service } = requester;
     const untilMs = service.clock.monotonicMs() + giveUpAfterMs;
-    // A node that is starting does not know the cluster's version yet.
-    if (!service.state.canExecute()) await readView(requester, () => ({}), { stale: true, commands: 0 });
-    for (let attempts = 0; service.clock.monotonicMs() < untilMs; attempts += 1) {
-      const outcomes = await (service.state.canExecute()
-        ? attemptOnLeader(requester, units)
-        : attemptGuarded(requester, units, this.#environment, attempts));
+    while (service.clock.monotonicMs() < untilMs) {
+      const outcomes = await attemptOnLeader(requester, units);
       if (outcomes !== undefined) return outcomes;
     }
     throw new ReplyError('LOADING write aborted after repeated conflicts, and nothing was written: retry');
@@ -106,7 +100,7 @@ export async function attemptOnLeader(
     // Plain deletions always get through: they have a reserve in a full queue, and stop at the work budget.
     const isRefused = error.code === 'OVERLOADED' || (error.code === 'TOO_LARGE' && units.length === 1);
     if (isRefused && call?.command.inParts === deleteMany) {
-      return [{ reply: await deleteMany.run(call) }];
+      return [{ reply: await deleteMany(call) }];
     }
     if (error.code !== 'TOO_LARGE') throw error;
     if (units.length > 1) return attemptOnLeader(requester, units.slice(0, 1));
@@ -118,7 +112,7 @@ export async function attemptOnLeader(
 
 /** While the local replica is unavailable, reads are executed like writes. */
 function readsOnLeader({ service: { state } }: Requester): boolean {
-  return state.isForwarding?.() === true && state.canExecute();
+  return state.isForwarding?.() === true;
 }
 
 function failed(units: readonly Unit[], error: unknown): Outcome[] {

@@ -6,8 +6,6 @@ import { EncodedValue, type Value } from '../values/value.ts';
 export interface Key {
   /** Null: there is none; undefined: not read. */
   loaded: ViewedSession | null | undefined;
-  /** What the replies depend on. */
-  seen: 'nothing' | 'presence' | 'content';
   /** Undefined: as read. */
   isPresent: boolean | undefined;
   value: Value | EncodedValue | PagedValue | undefined;
@@ -17,8 +15,6 @@ export interface Key {
   isValueChanged: boolean;
   expiresAt: number | null;
   areTimesChanged: boolean;
-  /** Whether it existed or not. */
-  isDeleteAsked: boolean;
   /** It was deleted at some point. Whatever it holds afterwards is a new session. */
   isEnded: boolean;
   /** It is no longer the session that was read, and has none of its labels. */
@@ -31,14 +27,12 @@ export function newKey(): Key {
   return {
     loaded: undefined,
     cause: undefined,
-    seen: 'nothing',
     isPresent: undefined,
     value: undefined,
     newBytes: 0,
     isValueChanged: false,
     expiresAt: null,
     areTimesChanged: false,
-    isDeleteAsked: false,
     isEnded: false,
     isReplaced: false,
     labels: undefined,

@@ -16,7 +16,7 @@ import {
   typeOf,
   type ValueType,
 } from '../values/value.ts';
-import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
+import { type Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import { copyOf, type Key, newKey, sizeOf, treesOf } from './key.ts';
 import { MemoryUse } from './memory-use.ts';
 import { type Plan, planOf } from './plan.ts';
@@ -66,8 +66,6 @@ export class Keyspace {
   readonly #listings: Listings | undefined;
   readonly #keys = new IdMap<Key>();
   #publications: Publication[] | undefined;
-  /** Something was read that can change without a new revision of the key. */
-  #isUnguarded = false;
   #changedMembers = 0;
   #treeChanges = 0;
 
@@ -88,7 +86,6 @@ export class Keyspace {
     const key = this.#key(id);
     if (key.isPresent !== undefined) return key.isPresent;
     if (key.loaded === undefined) this.#load(id, key, withData);
-    if (key.seen === 'nothing') key.seen = 'presence';
     return key.loaded !== null;
   }
 
@@ -142,8 +139,6 @@ export class Keyspace {
   expiresAt(id: string): number | null {
     const key = this.#key(id);
     if (key.areTimesChanged || !this.has(id)) return key.expiresAt;
-    key.seen = 'content';
-    if (key.loaded?.metadata.ttlMs) this.#isUnguarded = true;
     return key.loaded?.metadata.expiresAt ?? null;
   }
 
@@ -208,7 +203,6 @@ export class Keyspace {
   /** Whether it was there. */
   delete(id: string, cause?: ChangeCause): boolean {
     const key = this.#key(id);
-    key.isDeleteAsked = true;
     if (!this.has(id)) return false;
     // The event of a deletion carries the last value. For trees, the state machine bounds that.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
@@ -225,8 +219,6 @@ export class Keyspace {
       this.#remove(key);
       return;
     }
-    // The operation is derived from the stored TTL and labels.
-    if (!key.isReplaced) key.seen = 'content';
     key.expiresAt = expiresAt;
     key.areTimesChanged = true;
   }
@@ -276,7 +268,7 @@ export class Keyspace {
 
   plan(): Plan {
     const pageBytes = this.environment.collectionPageBytes ?? collectionPageBytes.standard;
-    return planOf(this.#keys, this.view, this.#isUnguarded, pageBytes);
+    return planOf(this.#keys, this.view, pageBytes);
   }
 
   #get(id: string): Key['value'] {
@@ -311,10 +303,6 @@ export class Keyspace {
   }
 
   #apply(id: string, value: PagedValue, change: MemberChange): void {
-    // From state machine version 3 on, only the leader executes writes.
-    if (this.view.leader === undefined) {
-      throw new Abort('ERR lists and sorted sets are not available yet: upgrade every member of the cluster first');
-    }
     this.#treeChanges += treesOf(value);
     if (changedMembers.isExceededBy(this.#treeChanges)) throw pastMemberLimit();
     value.apply(change);
@@ -361,7 +349,6 @@ export class Keyspace {
   #dataOf(id: string, key: Key): Uint8Array {
     const data = key.loaded?.data ?? this.#load(id, key, true)?.data;
     if (data === undefined) throw new Error('a key vanished from a view of the state');
-    key.seen = 'content';
     return data;
   }
 

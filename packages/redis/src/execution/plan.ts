@@ -11,7 +11,6 @@ import {
   type RequestOf,
   type StateView,
   storeCommand,
-  type TxnGuard,
 } from '@holdfast/protocol';
 import { changedMembers } from '../protocol/limits.ts';
 import { checkChange, PagedValue } from '../values/paged-value.ts';
@@ -20,27 +19,19 @@ import { EncodedValue, encodeMember, encodeValue, type Hash, type Members, noVal
 import type { Key } from './key.ts';
 import { pastByteLimit, pastMemberLimit } from './problems.ts';
 
-/** The fields besides the effects are for guarded writes. */
 export interface Plan extends Omit<Effects, 'output'> {
   /** Deletes the sessions whose keys `operations` create again. It goes first. */
   readonly endings: readonly Effect[];
-  readonly guards: readonly Exclude<TxnGuard, { type: 'field' }>[];
-  /** All its keys, if each is deleted and nothing depends on what it held. */
-  readonly onlyDeleted: readonly string[] | undefined;
-  /** It depends on something that no guard checks, so the keys must come from a linearizable read. */
-  readonly needsLatest: boolean;
 }
 
 /** Encodes the values of one plan. */
 class ValueWriter {
   readonly #pageBytes: number;
-  readonly #convertsToTrees: boolean;
   #changedMembers = 0;
   #sizeBytes = 0;
 
-  constructor(pageBytes: number, convertsToTrees: boolean) {
+  constructor(pageBytes: number) {
     this.#pageBytes = pageBytes;
-    this.#convertsToTrees = convertsToTrees;
   }
 
   /** Copies of a value share its memory until they are encoded, so this stops as soon as they cannot be logged. */
@@ -57,12 +48,7 @@ class ValueWriter {
       this.#count(value.changes.length);
       return this.#treeEffect(value.collection.kind, value.source, value.changes, store);
     }
-    if (
-      value instanceof Uint8Array ||
-      value instanceof EncodedValue ||
-      !this.#convertsToTrees ||
-      fitsInline(value, this.#pageBytes)
-    ) {
+    if (value instanceof Uint8Array || value instanceof EncodedValue || fitsInline(value, this.#pageBytes)) {
       return store(encodeValue(value));
     }
     this.#count(value.size);
@@ -98,35 +84,26 @@ function changesToBuild(inline: Hash | Members): MemberChange[] {
 }
 
 /** @param pageBytes of new trees. A hash or set becomes one when it outgrows a page. */
-export function planOf(keys: IdMap<Key>, view: StateView, isUnguarded: boolean, pageBytes: number): Plan {
-  const writer = new ValueWriter(pageBytes, view.leader !== undefined);
-  const guards: Plan['guards'][number][] = [];
+export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Plan {
+  const writer = new ValueWriter(pageBytes);
   const causes: Plan['causes'][number][] = [];
   const operations: Effect[] = [];
   const endings: Effect[] = [];
-  let onlyDeletes = true;
   for (const [id, key] of keys) {
-    const { loaded, seen, cause } = key;
-    onlyDeletes &&= key.isDeleteAsked && key.isPresent !== true && seen !== 'content';
-    if (loaded === null && seen !== 'nothing') guards.push({ type: 'absent', id });
-    else if (loaded && seen === 'presence') guards.push({ type: 'exists', id });
-    else if (loaded && seen === 'content') guards.push({ type: 'revision', id, revision: loaded.metadata.revision });
+    const { loaded, cause } = key;
     if (cause !== undefined) causes.push({ id, cause });
     if (key.isEnded && key.isPresent === true && loaded !== null) endings.push({ type: 'delete', ids: [id] });
     operations.push(...operationsOn(id, key, view, writer));
   }
-  const needsLatest = isUnguarded || keys.size > limits.txnOperationsMax;
-  const onlyDeleted = onlyDeletes ? [...keys.keys()] : undefined;
-  return { guards, endings, operations, causes, needsLatest, onlyDeleted };
+  return { endings, operations, causes };
 }
 
 function operationsOn(id: string, key: Key, view: StateView, writer: ValueWriter): readonly Effect[] {
   const { loaded, value, expiresAt } = key;
-  const isLeader = view.leader !== undefined;
   if (key.isPresent === false) {
     const remove: Effect = { type: 'delete', ids: [id] };
     // WATCH must notice a key that came and went.
-    const isTransient = isLeader && key.isValueChanged && view.read(id, false) === null;
+    const isTransient = key.isValueChanged && view.read(id, false) === null;
     return isTransient ? [storeCommand(id, encodeValue(Buffer.alloc(0)), {}), remove] : [remove];
   }
   // A time beyond the limit means for ever.
@@ -141,7 +118,5 @@ function operationsOn(id: string, key: Key, view: StateView, writer: ValueWriter
   }
   if (!key.areTimesChanged) return [];
   if (ttlMs === null) return [{ type: 'persist', id }];
-  if (isLeader || ttlMs !== loaded?.metadata.ttlMs) return [{ type: 'touch', id, ttlMs }];
-  // A native touch with the stored TTL keeps the revision, so guards would miss it. One millisecond off, it does not.
-  return [{ type: 'touch', id, ttlMs: ttlMs === 1 ? 2 : ttlMs - 1 }];
+  return [{ type: 'touch', id, ttlMs }];
 }

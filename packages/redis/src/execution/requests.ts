@@ -20,11 +20,6 @@ export function readView<T extends object>(
   return send(requester, { type: 'view', stale, commands, read });
 }
 
-/** Waits for a node that is starting, as that does not know the cluster's version yet. */
-export function canExecute(requester: Requester): Promise<boolean> {
-  return readView(requester, () => ({}), { stale: true, commands: 0 }).then(() => requester.service.state.canExecute());
-}
-
 export function executeOnLeader(
   requester: Requester,
   input: Uint8Array,

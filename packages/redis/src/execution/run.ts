@@ -1,4 +1,4 @@
-/** Executes consecutive units on one view of the state. Local reads, the leader and guarded writes all use it. */
+/** Executes consecutive units on one view of the state. Both local reads and the leader use it. */
 import { type Clock, Threshold } from '@holdfast/base';
 import { limits, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';

@@ -42,9 +42,7 @@ export class WriteGroups {
   }
 
   async #drain(key: string, runs: Run[], requester: Requester): Promise<void> {
-    // Guarded writes to one key would conflict with each other, so later runs queue up here.
-    const staysOpen = !requester.service.state.canExecute();
-    if (!staysOpen) this.#groups.delete(key);
+    this.#groups.delete(key);
     while (runs.length > 0) {
       const outcomes = await this.#write(requester, firstUnits(runs));
       for (let at = 0; at < outcomes.length; ) {
@@ -54,7 +52,6 @@ export class WriteGroups {
         at += run.units.length;
       }
     }
-    if (staysOpen) this.#groups.delete(key);
   }
 }
 

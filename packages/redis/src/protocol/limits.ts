@@ -25,5 +25,3 @@ export const strangerArgumentBytesMax = 16_384;
 /** A channel or a pattern: room for the longest key behind `__keyspace@15__:`. */
 export const channelBytesMax = keyBytesMax + 1_024;
 export const messageBytesMax = 8 * 1_048_576;
-/** Before version 3, when peers may run an earlier release. */
-export const legacyMessageBytesMax = 524_288;

@@ -4,7 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import { legacyLimits, textAt, utf8Bytes } from '@holdfast/protocol';
+import { legacyLimits, textAt } from '@holdfast/protocol';
 import { Abort } from '../execution/interruptions.ts';
 import { keyBytesMax } from '../protocol/limits.ts';
 
@@ -26,19 +26,10 @@ export function prefixOf(database: number): string {
 
 /** @throws {ReplyError} for a key that is too long */
 export function idOf(database: number, key: Buffer): string {
-  if (key.length > keyBytesMax) throw keyTooLong(keyBytesMax);
+  if (key.length > keyBytesMax) throw new Abort(`ERR key is too long: the limit is ${keyBytesMax} bytes`);
   const name = nameOf(key);
   if (key.length <= plainBytesMax || !name.startsWith(bytesSign)) return prefixOf(database) + name;
   return prefixOf(database) + name.slice(0, 1 + plainBytesMax) + key.toString('base64url', plainBytesMax);
-}
-
-/** @throws {ReplyError} for an id that a cluster before state machine version 3 refuses */
-export function checkLegacyId(id: string): void {
-  if (utf8Bytes(id) > legacyLimits.idBytesMax) throw keyTooLong(legacyLimits.idBytesMax);
-}
-
-function keyTooLong(bytesMax: number): Abort {
-  return new Abort(`ERR key is too long: the limit is ${bytesMax} bytes`);
 }
 
 function nameOf(key: Buffer): string {
