@@ -6,7 +6,7 @@ import { exitCodeByFailure, exitCodes } from '../../packages/cli/src/exit-codes.
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { nodeMetrics } from '../../packages/http/src/metrics/node-metrics.ts';
 import { asRequestError } from '../../packages/node/src/start/start-failure.ts';
-import { type Failure, type FailureCode, isRetryable, RequestError } from '../../packages/protocol/src/index.ts';
+import { type FailureCode, RequestError, retryRules } from '../../packages/protocol/src/index.ts';
 import { StorageError, type StorageFailure, type StorageFailureCode } from '../../packages/storage/src/errors.ts';
 
 /** Rows of the first table behind a line, as cells without their marks. */
@@ -53,13 +53,14 @@ describe('the tables of the manual', () => {
     assert.deepEqual(told, Object.values(exitCodes));
   });
 
-  it('have every code of a request, with its exit code and whether it may be repeated', () => {
-    const told = tableBehind('reference/errors.md', '## Requests').map((cells) => cells.slice(0, 3));
+  it('have every code of a request, with its exit code and retry rule', () => {
+    const told = tableBehind('reference/errors.md', '## Requests').map((cells) => cells.slice(0, 4));
     const codes = Object.keys(exitCodeByFailure) as FailureCode[];
     const known = codes.map((code) => [
       code,
       String(exitCodeByFailure[code]),
-      isRetryable({ code } as Failure) ? 'yes' : '',
+      retryRules[code].applied,
+      retryRules[code].retry,
     ]);
     assert.deepEqual(told.sort(), known.sort());
   });

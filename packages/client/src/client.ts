@@ -40,7 +40,7 @@ export class Client extends Operations implements AsyncDisposable {
   constructor(options: ClientOptions) {
     const settings = settingsOf(options);
     const closing = new AbortController();
-    super(settings.timeoutMs, closing.signal);
+    super(settings.timeoutMs, closing.signal, settings.environment.clock);
     this.#settings = settings;
     this.#closing = closing;
     const dialler = options.host ?? createDialler();

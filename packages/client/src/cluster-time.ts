@@ -1,9 +1,6 @@
 /** The cluster's time, as far as answers tell it. Sessions expire by it, not by the clock of this machine. */
 
-import { uptime } from 'node:os';
-import { ElapsedTime } from '@holdfast/base';
 import type { Operation, SessionMetadata } from '@holdfast/protocol';
-import { monotonicMs } from '@holdfast/transport/timers';
 
 /** Answers are looked at so often: what they tell changes little. */
 const learnEveryMs = 1_000;
@@ -14,11 +11,11 @@ export class ClusterTime {
   readonly #steadyMs: () => number;
   /** Cluster time minus steady time. */
   #offsetMs: number | undefined;
-  /** When an answer last told the time, on the clock of `monotonicMs`. */
+  /** When an answer last told the time, on the monotonic clock. */
   #learnedAtMs = Number.NEGATIVE_INFINITY;
 
   /** @param steadyMs a clock that never jumps, and goes on while the machine sleeps */
-  constructor(steadyMs: () => number = steadyClock()) {
+  constructor(steadyMs: () => number) {
     this.#steadyMs = steadyMs;
   }
 
@@ -41,28 +38,18 @@ export class ClusterTime {
     this.#offsetMs = Math.min(Math.max(this.#offsetMs ?? leastMs, leastMs), leastMs + waitedMs);
   }
 
-  /** @param atMs on the clock of `monotonicMs` */
+  /** @param atMs on the monotonic clock */
   wantsAnswer(atMs: number): boolean {
     return atMs - this.#learnedAtMs >= learnEveryMs;
   }
 
   /** Learns from an answer, if its kind tells the time. */
-  hearAnswer(operation: Operation, answer: unknown, waitedMs: number): void {
-    const atMs = monotonicMs();
-    if (!this.wantsAnswer(atMs) || !tellingTime.includes(operation)) return;
+  hearAnswer(operation: Operation, answer: unknown, waitedMs: number, atMs: number): void {
+    if (!tellingTime.includes(operation)) return;
     const { lastAccessedAt, metadata } = answer as Partial<SessionMetadata> & { metadata?: SessionMetadata };
     const toldMs = lastAccessedAt ?? metadata?.lastAccessedAt;
     if (toldMs === undefined) return;
     this.#learnedAtMs = atMs;
     this.hear(toldMs, waitedMs);
   }
-}
-
-function steadyClock(): () => number {
-  const elapsed = new ElapsedTime({
-    awakeMs: monotonicMs,
-    uptimeMs: () => uptime() * 1_000,
-    wallMs: () => Date.now(),
-  });
-  return () => elapsed.nowMs();
 }

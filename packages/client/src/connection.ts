@@ -16,7 +16,7 @@ import {
   type WireRequest,
 } from '@holdfast/protocol';
 import type { Channel, Dialler } from '@holdfast/transport';
-import { monotonicMs } from '@holdfast/transport/timers';
+import type { ClientClock, Environment } from './environment.ts';
 import { handshake } from './handshake.ts';
 import type { Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
@@ -40,6 +40,7 @@ export interface ConnectionEvents {
 }
 
 export interface ConnectionOptions {
+  readonly environment: Environment;
   readonly identity: Identity;
   readonly clusterId: string | null;
   readonly token: () => readonly Uint8Array[];
@@ -60,8 +61,8 @@ export class Connection {
   leader: string | null;
   /** As the node last reported them. */
   memberAddresses: readonly string[];
-  /** When the node last sent something, on the clock of `monotonicMs`. */
-  heardAtMs = monotonicMs();
+  /** When the node last sent something, on the monotonic clock. */
+  heardAtMs: number;
   /** Since when the node has said nothing although it was asked for something quick; Infinity when it has. */
   silentSinceMs = Number.POSITIVE_INFINITY;
   /** When it was asked for its welcome, on the same clock. */
@@ -71,6 +72,7 @@ export class Connection {
   /** Failures in a row that another node might not have. */
   refusals = 0;
   readonly #channel: Channel;
+  readonly #clock: ClientClock;
   readonly #events: ConnectionEvents;
   readonly #underWay = new PassingMap<number, OpenRequest>();
   #underWayBytes = 0;
@@ -85,8 +87,9 @@ export class Connection {
   static async open(dialler: Dialler, address: string, options: ConnectionOptions): Promise<Connection> {
     const channel = await dialler.dial(address, clientProtocol, { signal: options.signal });
     try {
-      const { identity, clusterId, signal } = options;
+      const { environment, identity, clusterId, signal } = options;
       const { welcome, sentAtMs } = await handshake(channel, {
+        environment,
         address,
         clientId: identity.clientId,
         bornMs: identity.bornMs ?? null,
@@ -111,6 +114,8 @@ export class Connection {
     options: ConnectionOptions,
   ) {
     this.#channel = channel;
+    this.#clock = options.environment.clock;
+    this.heardAtMs = this.#clock.monotonicMs();
     this.address = address;
     this.welcome = welcome;
     this.openedAtMs = openedAtMs;
@@ -156,7 +161,8 @@ export class Connection {
   }
 
   /** Sends requests, in as few frames as their size allows. Writes have their identity already. */
-  send(requests: readonly OpenRequest[], nowMs: number): void {
+  send(requests: readonly OpenRequest[]): void {
+    const nowMs = this.#clock.monotonicMs();
     let wire: WireRequest[] = [];
     let bytes = 0;
     for (const request of requests) {
@@ -221,7 +227,7 @@ export class Connection {
   }
 
   #receive(frame: Uint8Array): void {
-    this.heardAtMs = monotonicMs();
+    this.heardAtMs = this.#clock.monotonicMs();
     this.silentSinceMs = Number.POSITIVE_INFINITY;
     try {
       const kind = frameKind(frame);

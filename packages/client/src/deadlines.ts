@@ -1,4 +1,5 @@
-import { clearTimeout, monotonicMs, setTimeout } from '@holdfast/transport/timers';
+import type { Timer } from '@holdfast/base';
+import type { ClientClock } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
 
 /** How often open requests are looked at besides when the earliest deadline comes. */
@@ -9,6 +10,7 @@ const lateMsMin = 50;
 const graceMsMax = 250;
 
 export interface DeadlinesPorts {
+  readonly clock: ClientClock;
   readonly open: { readonly size: number; values(): Iterable<OpenRequest> };
   readonly onOverdue: (request: OpenRequest) => void;
   /**
@@ -22,7 +24,7 @@ export interface DeadlinesPorts {
 /** Ends requests in time: one timer serves them all. */
 export class Deadlines {
   readonly #ports: DeadlinesPorts;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   #nextCheckMs = Number.POSITIVE_INFINITY;
   #lastCheckMs = Number.NEGATIVE_INFINITY;
 
@@ -30,25 +32,27 @@ export class Deadlines {
     this.#ports = ports;
   }
 
-  add({ deadlineMs }: OpenRequest): void {
-    this.#checkAt(deadlineMs);
+  add(request: OpenRequest): void {
+    request.deadlineMs = this.#ports.clock.monotonicMs() + request.timeoutMs;
+    this.#checkAt(request.deadlineMs);
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
   }
 
   #checkAt(timeMs: number): void {
     if (timeMs >= this.#nextCheckMs) return;
-    const nowMs = monotonicMs();
+    const { clock } = this.#ports;
+    const nowMs = clock.monotonicMs();
     this.#nextCheckMs = Math.min(timeMs, nowMs + checkMs);
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(this.#check, this.#nextCheckMs - nowMs);
+    this.#timer?.cancel();
+    this.#timer = clock.after(this.#nextCheckMs - nowMs, this.#check);
   }
 
   readonly #check = (): void => {
-    const { open, onOverdue, onCheck } = this.#ports;
-    const nowMs = monotonicMs();
+    const { clock, open, onOverdue, onCheck } = this.#ports;
+    const nowMs = clock.monotonicMs();
     // A process that stood still, or had no processor, could not take its answers either.
     const lateMs = nowMs - this.#nextCheckMs;
     const stoodStill = lateMs > lateMsMin;

@@ -1,7 +1,16 @@
 import { PassingMap } from '@holdfast/base';
-import { bornTooLateMs, type Failure, RequestError, tooLarge, type WireReply } from '@holdfast/protocol';
+import {
+  bornTooLateMs,
+  clientIdBytes,
+  type Failure,
+  mayBeApplied,
+  needsAnotherNode,
+  nextStep,
+  RequestError,
+  tooLarge,
+  type WireReply,
+} from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
-import { atTurnEnd } from '@holdfast/transport/turn';
 import { AbandonedWrites } from './abandoned-writes.ts';
 import { ClusterTime } from './cluster-time.ts';
 import type { Connection } from './connection.ts';
@@ -15,7 +24,6 @@ import {
   changesState,
   mayHappen,
   outcomeAtDeadline,
-  outcomeOfRefusal,
   outcomeUnknown,
   unlessUnknown,
   unreachable,
@@ -41,32 +49,33 @@ export class Dispatcher implements LinkEvents {
   readonly #order = new SessionOrder();
   readonly #abandoned = new AbandonedWrites();
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
-  readonly #time = new ClusterTime();
+  readonly #time: ClusterTime;
   #identity: Identity;
   readonly #open = new PassingMap<OpenRequest, OpenRequest>();
-  readonly #deadlines = new Deadlines({
-    open: this.#open,
-    onOverdue: (request) => this.#fail(request, outcomeAtDeadline(request, this.#way)),
-    onCheck: (nowMs) => this.#check(nowMs),
-  });
+  readonly #deadlines: Deadlines;
   #openBytes = 0;
   readonly #readyWrites = new ReadyQueue();
   readonly #readyReads = new ReadyQueue();
   #flushScheduled = false;
-  readonly #retries = new Retries((request) => this.#makeReady(request));
+  readonly #retries: Retries;
   #closed = false;
 
   /** @param identity that of the writes; default: a new client */
-  constructor(
-    settings: Settings,
-    clusterId: string | undefined,
-    dialler: Dialler,
-    identity: Identity = new ClientIdentity(),
-  ) {
+  constructor(settings: Settings, clusterId: string | undefined, dialler: Dialler, identity?: Identity) {
+    const { environment, nodes, token } = settings;
+    const { clock } = environment;
     this.#settings = settings;
-    this.#identity = identity;
-    const { nodes, token } = settings;
+    this.#identity = identity ?? this.#newIdentity(undefined);
+    this.#time = new ClusterTime(environment.steadyMs);
+    this.#retries = new Retries(environment, (request) => this.#makeReady(request));
+    this.#deadlines = new Deadlines({
+      clock,
+      open: this.#open,
+      onOverdue: (request) => this.#fail(request, outcomeAtDeadline(request, this.#way)),
+      onCheck: (nowMs) => this.#check(nowMs),
+    });
     this.#link = new Link({
+      environment,
       nodes,
       clusterId,
       token,
@@ -76,6 +85,7 @@ export class Dispatcher implements LinkEvents {
       events: this,
     });
     this.#leader = new LeaderRoute({
+      clock,
       dial: (address, signal) => this.#link.dial(address, signal),
       onReady: () => this.#scheduleFlush(),
     });
@@ -148,7 +158,7 @@ export class Dispatcher implements LinkEvents {
   #scheduleFlush(): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
-    atTurnEnd(this.#flush);
+    this.#settings.environment.soon(this.#flush);
   }
 
   readonly #flush = (): void => {
@@ -210,8 +220,9 @@ export class Dispatcher implements LinkEvents {
     try {
       const answer = request.readAnswer(request.operation, reply.body);
       // The answer of a repeated write may have been kept for long.
-      if (!request.isRepeat && this.#time.wantsAnswer(connection.heardAtMs)) {
-        this.#time.hearAnswer(request.operation, answer, request.ageMs);
+      const { heardAtMs } = connection;
+      if (!request.isRepeat && this.#time.wantsAnswer(heardAtMs)) {
+        this.#time.hearAnswer(request.operation, answer, request.ageMs(heardAtMs), heardAtMs);
       }
       request.resolve(answer);
     } catch (error) {
@@ -221,76 +232,47 @@ export class Dispatcher implements LinkEvents {
 
   #refused(connection: Connection, request: OpenRequest, failure: Failure): void {
     request.lastFailure = failure;
-    switch (failure.code) {
-      case 'NOT_FOUND':
-        if (request.absentAsUndefined) {
-          this.#settle(request);
-          request.resolve(undefined);
-        } else this.#fail(request, failure);
-        break;
-      case 'CLIENT_EXPIRED':
-        this.#expired(request);
-        break;
-      case 'NOT_READY':
-        this.#leader.lost(connection);
-        if (this.#link.hasAlternatives) this.#link.leave(connection, true);
-        // The others may not be ready either, as while a restored backup is taken over.
-        this.#retries.add(request);
-        break;
-      case 'NO_QUORUM':
-        this.#leader.lost(connection);
-        // This node may be the one that is cut off.
-        if (++connection.refusals > 1 && this.#link.hasAlternatives) this.#link.leave(connection, true);
-        this.#retries.add(request);
-        break;
-      case 'OUTCOME_UNKNOWN':
-      case 'TIMEOUT':
-        request.inDoubt ||= changesState(request);
-        this.#retries.add(request);
-        break;
-      case 'OVERLOADED':
-        request.identity?.refused(request.lowestUnanswered);
-        this.#retries.add(request);
-        break;
-      case 'UNREACHABLE':
-        this.#retries.add(request);
-        break;
-      default:
-        this.#refusedForGood(request, failure);
-    }
+    request.inDoubt ||= mayBeApplied(failure) && changesState(request);
+    const step = nextStep(failure, request.isWrite ? request : undefined);
+    if (step === 'retry') this.#retry(connection, request, failure);
+    else if (step === 'renew') this.#renew(request, bornTooLateMs(failure));
+    else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#way));
+    else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
+      this.#settle(request);
+      request.resolve(undefined);
+    } else this.#fail(request, failure);
   }
 
-  #refusedForGood(request: OpenRequest, failure: Failure): void {
-    const aheadMs = bornTooLateMs(failure);
-    if (aheadMs !== undefined && !request.isRepeat) this.#renew(request, (request.identity?.bornMs ?? 0) - aheadMs);
-    else {
-      const outcome = outcomeOfRefusal(failure, request, this.#way);
-      if (outcome === undefined) this.#retries.add(request);
-      else this.#fail(request, outcome);
+  #retry(connection: Connection, request: OpenRequest, failure: Failure): void {
+    if (failure.code === 'OVERLOADED') request.identity?.refused(request.lowestUnanswered);
+    if (needsAnotherNode(failure)) {
+      this.#leader.lost(connection);
+      // During an election no node has a quorum. A node that says so twice may be cut off.
+      const isUnavailable = failure.code === 'NOT_READY' || ++connection.refusals > 1;
+      if (isUnavailable && this.#link.hasAlternatives) this.#link.leave(connection, true);
     }
+    this.#retries.add(request);
   }
 
-  /** The cluster does not know this client any more, as after a long idle time. A write never in doubt starts anew. */
-  #expired(request: OpenRequest): void {
-    if (request.isRepeat && !request.inDoubt) this.#fail(request, { code: 'CLIENT_EXPIRED' });
-    else this.#renew(request, undefined);
+  /** Continues as a new client. @param aheadMs how far the old ID was ahead of the cluster's time, if that was the reason */
+  #renew(request: OpenRequest, aheadMs: number | undefined): void {
+    if (request.identity === this.#identity) {
+      this.#identity = this.#newIdentity(aheadMs === undefined ? undefined : (this.#identity.bornMs ?? 0) - aheadMs);
+    }
+    dropIdentity(request);
+    const isAgain = request.renewals++ > 0;
+    request.lastFailure = isAgain ? clockBehind : undefined;
+    // Both connections may have said hello with the identity that is forgotten.
+    const main = this.#link.connection;
+    if (main !== undefined && main.identity !== this.#identity) this.#link.leave(main, isAgain);
+    this.#leader.drop();
+    if (isAgain) this.#retries.add(request);
+    else this.#makeReady(request);
   }
 
-  /** Goes on as a new client, born at that time; undefined: when the next welcome says. */
-  #renew(request: OpenRequest, bornMs: number | undefined): void {
-    if (request.inDoubt) this.#fail(request, outcomeUnknown(request, this.#way));
-    else {
-      if (request.identity === this.#identity) this.#identity = new ClientIdentity(bornMs);
-      dropIdentity(request);
-      const isAgain = request.renewals++ > 0;
-      request.lastFailure = isAgain ? clockBehind : undefined;
-      // Both connections may have said hello with the identity that is forgotten.
-      const main = this.#link.connection;
-      if (main !== undefined && main.identity !== this.#identity) this.#link.leave(main, isAgain);
-      this.#leader.drop();
-      if (isAgain) this.#retries.add(request);
-      else this.#makeReady(request);
-    }
+  /** @param bornMs undefined: the time in the next welcome */
+  #newIdentity(bornMs: number | undefined): Identity {
+    return new ClientIdentity(this.#settings.environment.randomBytes(clientIdBytes), bornMs);
   }
 
   onReady(connection: Connection): void {

@@ -1,5 +1,4 @@
 /** The client's side of the handshake: extended where the node supports it, basic with nodes before 0.2.0. */
-import { randomBytes } from 'node:crypto';
 import {
   type Challenge,
   clientProof,
@@ -25,9 +24,10 @@ import {
   type Welcome,
 } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';
-import { monotonicMs } from '@holdfast/transport/timers';
+import type { Environment } from './environment.ts';
 
 interface HandshakeOptions extends Pick<Hello, 'clientId' | 'bornMs' | 'clusterId'> {
+  readonly environment: Environment;
   readonly address: string;
   readonly clientPeerId: string;
   /** Tokens or root secrets. */
@@ -38,7 +38,7 @@ interface HandshakeOptions extends Pick<Hello, 'clientId' | 'bornMs' | 'clusterI
 }
 
 /**
- * @returns the welcome, and when the frame that it answers was sent, on the clock of `monotonicMs`
+ * @returns the welcome, and when the frame that it answers was sent, on the monotonic clock
  * @throws {RequestError} WRONG_CLUSTER, NOT_AUTHORISED, NOT_READY, NO_QUORUM, UPGRADE_REQUIRED, UNREACHABLE
  */
 export async function handshake(
@@ -46,11 +46,12 @@ export async function handshake(
   options: HandshakeOptions,
 ): Promise<{ welcome: Welcome; sentAtMs: number }> {
   const { clientId, bornMs, clusterId, clientPeerId, credentials, extensions } = options;
+  const { clock, randomBytes } = options.environment;
   const nonce = offerExtended(randomBytes(nonceBytes));
   let sentAtMs = 0;
   const exchange = async (frame: Uint8Array): Promise<Uint8Array> => {
     const next = nextFrame(channel, options.address, options.signal);
-    sentAtMs = monotonicMs();
+    sentAtMs = clock.monotonicMs();
     channel.send(frame);
     const reply = await next;
     if (frameKind(reply) === 'error') throw new RequestError(decodeErrorFrame(reply));

@@ -1,5 +1,4 @@
-import { randomBytes } from 'node:crypto';
-import { clientIdBytes, excerpt, limits, RequestError } from '@holdfast/protocol';
+import { excerpt, limits, RequestError } from '@holdfast/protocol';
 
 /** A write's identity in print: `HEX:BORN:SEQUENCE`, or `HEX:SEQUENCE` for a client id whose birth is not known. */
 export interface RequestId {
@@ -79,7 +78,7 @@ export class ClientIdentity implements Identity {
   #keptBytesSum = 0;
 
   /** @param bornMs the cluster's time, where it is known better than by the next welcome */
-  constructor(bornMs?: number, clientId: Uint8Array = new Uint8Array(randomBytes(clientIdBytes))) {
+  constructor(clientId: Uint8Array, bornMs?: number) {
     this.clientId = clientId;
     this.bornMs = bornMs;
   }

@@ -1,4 +1,5 @@
-/** What a node's request service shares with the client. Not a public API. */
+/** What a node's request service and the simulator share with the client. Not a public API. */
+export { type Environment, environmentOption } from './environment.ts';
 export { ClientIdentity, EarlierIdentity, formatRequestId, type Identity, parseRequestId } from './identity.ts';
 export type { ReadAnswer } from './open-request.ts';
 export { Operations } from './operations.ts';

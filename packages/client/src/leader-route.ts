@@ -1,6 +1,5 @@
-import { monotonicMs } from '@holdfast/transport/timers';
-import { attemptTimeout } from './attempt-timeout.ts';
 import type { Connection } from './connection.ts';
+import type { ClientClock } from './environment.ts';
 
 /** The first write goes where reads go: a program that writes once need not dial twice. */
 const writesBefore = 1;
@@ -9,6 +8,7 @@ const retryMsMin = 1_000;
 const retryMsMax = 60_000;
 
 export interface LeaderRoutePorts {
+  readonly clock: ClientClock;
   readonly dial: (address: string, signal: AbortSignal) => Promise<Connection>;
   /** Writes may go to the leader now. */
   readonly onReady: () => void;
@@ -61,10 +61,10 @@ export class LeaderRoute {
     this.#writes += 1;
     const address = this.#address;
     if (this.#closed || address === null || this.#writes <= writesBefore || this.#connection !== undefined) return;
-    if (this.#connecting !== undefined || monotonicMs() < this.#notBeforeMs) return;
+    if (this.#connecting !== undefined || this.#ports.clock.monotonicMs() < this.#notBeforeMs) return;
     const connecting = new AbortController();
     this.#connecting = connecting;
-    this.#ports.dial(address, attemptTimeout(connecting.signal)).then(
+    this.#ports.dial(address, connecting.signal).then(
       // It may have been lost since its handshake, and would not report that again.
       (connection) => (connection.draining ? this.#failed(connecting) : this.#dialled(connection, connecting)),
       () => this.#failed(connecting),
@@ -115,7 +115,8 @@ export class LeaderRoute {
   }
 
   #waitLonger(): void {
-    this.#notBeforeMs = monotonicMs() + Math.min(retryMsMax, retryMsMin * 2 ** Math.min(this.#failures, 10));
+    this.#notBeforeMs =
+      this.#ports.clock.monotonicMs() + Math.min(retryMsMax, retryMsMin * 2 ** Math.min(this.#failures, 10));
     this.#failures += 1;
   }
 }

@@ -1,17 +1,14 @@
-import { type Failure, isRequestError, problemOf, RequestError } from '@holdfast/protocol';
+import { type Failure, isRequestError, isRetryable, mayBeApplied, problemOf, RequestError } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
-import { monotonicMs } from '@holdfast/transport/timers';
-import { attemptTimeout } from './attempt-timeout.ts';
 import type { ClusterTime } from './cluster-time.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
+import type { Environment } from './environment.ts';
 import type { Identity } from './identity.ts';
-import { pause } from './pause.ts';
 import { race } from './race.ts';
+import { jitteredBackoffMs, pause, withAttemptTimeout } from './waits.ts';
 
 /** A node that has not answered a dial by then no longer keeps the next one waiting. */
 const staggerMs = 250;
-const backoffMsMin = 20;
-const backoffMsMax = 200;
 /** Nodes learned from a cluster's welcome, beside those the caller named. */
 const addressesMax = 64;
 
@@ -23,6 +20,7 @@ export interface LinkEvents extends ConnectionEvents {
 }
 
 export interface LinkOptions {
+  readonly environment: Environment;
   readonly nodes: readonly string[];
   readonly clusterId: string | undefined;
   readonly token: () => readonly Uint8Array[];
@@ -155,14 +153,15 @@ export class Link {
   }
 
   async #connect(signal: AbortSignal): Promise<Connection | undefined> {
+    const { clock } = this.#options.environment;
     while (!signal.aborted && this.#isWanted) {
-      if (this.#failures > 0) await pause(this.#backoffMs(), signal);
+      if (this.#failures > 0) await pause(clock, this.#backoffMs(), signal);
       if (!this.#isWanted) break;
       const result = await race(
         this.#addresses,
-        (address, stopped) => this.#open(address, attemptTimeout(stopped)),
+        (address, stopped) => this.dial(address, stopped),
         (late) => void late.close(),
-        { staggerMs, signal },
+        { clock, staggerMs, signal },
       );
       if ('winner' in result) return result.winner;
       if (!signal.aborted) this.#refuse(result.errors);
@@ -171,18 +170,12 @@ export class Link {
   }
 
   /** One more connection of the same client, which is the caller's to close. */
-  dial(address: string, signal: AbortSignal): Promise<Connection> {
-    return this.#open(address, signal);
-  }
-
-  async #open(address: string, signal: AbortSignal): Promise<Connection> {
-    const connection = await Connection.open(this.#options.dialler, address, {
-      identity: this.#options.identity(),
-      clusterId: this.#clusterId,
-      token: this.#options.token,
-      signal,
-      events: this.#events,
-    });
+  async dial(address: string, stopped: AbortSignal): Promise<Connection> {
+    const { environment, dialler, identity, token } = this.#options;
+    const options = { environment, identity: identity(), clusterId: this.#clusterId, token, events: this.#events };
+    const connection = await withAttemptTimeout(environment.clock, stopped, (signal) =>
+      Connection.open(dialler, address, { ...options, signal }),
+    );
     if (connection.welcome.clusterId === this.#clusterId) this.#checkEpoch(connection);
     return connection;
   }
@@ -204,7 +197,8 @@ export class Link {
   #adopt(connection: Connection): void {
     const { welcome, identity, address } = connection;
     identity.bornMs ??= welcome.logTimeMs;
-    this.#options.time.hearWelcome(welcome.logTimeMs, monotonicMs() - connection.openedAtMs);
+    const { time, environment } = this.#options;
+    time.hearWelcome(welcome.logTimeMs, environment.clock.monotonicMs() - connection.openedAtMs);
     this.#clusterId ??= welcome.clusterId;
     this.#epoch = epochOf(connection);
     this.#connection = connection;
@@ -222,8 +216,7 @@ export class Link {
   /** One address costs no waiting the first time: a single node that restarts is tried again soon. */
   #backoffMs(): number {
     if (this.#failures === 1 && this.hasAlternatives) return 0;
-    const full = Math.min(backoffMsMax, backoffMsMin * 2 ** (this.#failures - 1));
-    return full * (0.5 + Math.random() / 2);
+    return jitteredBackoffMs(this.#options.environment, this.#failures);
   }
 
   #refuse(errors: readonly unknown[]): void {
@@ -247,9 +240,9 @@ function epochOf({ welcome }: Connection): number {
   return typeof epoch === 'number' ? epoch : 0;
 }
 
-/** Another attempt would end the same way. */
-export function isFinal({ code }: Failure): boolean {
-  return ['VALIDATION', 'NOT_AUTHORISED', 'WRONG_CLUSTER', 'UPGRADE_REQUIRED', 'NOT_SUPPORTED'].includes(code);
+/** Whether a node that refuses a connection like this would refuse the next one too. */
+export function isFinal(failure: Failure): boolean {
+  return !isRetryable(failure) && !mayBeApplied(failure);
 }
 
 /** What went wrong with a node, in the words of requests. Errors of the transport are known by their code only. */

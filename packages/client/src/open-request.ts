@@ -1,5 +1,4 @@
 import { type Failure, isClientCommandCode, type Operation, operationCodes } from '@holdfast/protocol';
-import { monotonicMs } from '@holdfast/transport/timers';
 import type { Identity } from './identity.ts';
 
 /** Turns the body of a reply into what the caller gets. */
@@ -14,8 +13,8 @@ export class OpenRequest {
   /** The sessions it writes, or reads with all that this client wrote. */
   readonly ids: readonly string[];
   readonly timeoutMs: number;
-  /** On the clock of `monotonicMs`. */
-  deadlineMs: number;
+  /** On the monotonic clock; set when it is submitted. */
+  deadlineMs = 0;
   /** How far its deadline was moved, which happens at most once. */
   graceMs = 0;
   readonly readAnswer: ReadAnswer;
@@ -63,15 +62,14 @@ export class OpenRequest {
     this.isWrite = isClientCommandCode(this.operationCode);
     this.ids = ids;
     this.timeoutMs = timeoutMs;
-    this.deadlineMs = monotonicMs() + timeoutMs;
     this.readAnswer = readAnswer;
     this.absentAsUndefined = absentAsUndefined;
     this.keptBytesMax = keptBytesMax;
   }
 
   /** How long it has been open. */
-  get ageMs(): number {
-    return monotonicMs() - this.deadlineMs + this.timeoutMs + this.graceMs;
+  ageMs(nowMs: number): number {
+    return nowMs - this.deadlineMs + this.timeoutMs + this.graceMs;
   }
 }
 

@@ -23,7 +23,6 @@ import {
   type TxnAnswer,
   txnCommand,
 } from '@holdfast/protocol';
-import { monotonicMs } from '@holdfast/transport/timers';
 import type {
   IncrementOptions,
   ListOptions,
@@ -40,6 +39,7 @@ import {
   deleteIds,
   deleteMatching,
 } from './delete-many.ts';
+import type { ClientClock } from './environment.ts';
 import { type ListAllOptions, listPages } from './list-all.ts';
 import type { ReadAnswer } from './open-request.ts';
 import type { RequestOptions } from './options.ts';
@@ -49,11 +49,13 @@ import { Watch, type WatchOptions, type WatchPorts } from './watch.ts';
 export abstract class Operations {
   readonly #timeoutMs: number;
   readonly #closing: AbortSignal;
+  readonly #clock: ClientClock;
 
   /** @param closing ends all watches */
-  constructor(timeoutMs: number, closing: AbortSignal) {
+  constructor(timeoutMs: number, closing: AbortSignal, clock: ClientClock) {
     this.#timeoutMs = timeoutMs;
     this.#closing = closing;
+    this.#clock = clock;
   }
 
   /** Resolves to what `read` makes of the encoded answer; with `absentAsUndefined`, to undefined for NOT_FOUND. */
@@ -117,11 +119,11 @@ export abstract class Operations {
     skipBelow: number,
     options: TouchOptions,
   ): Promise<SessionMetadata | undefined> {
-    const untilMs = monotonicMs() + (options.timeoutMs ?? this.#timeoutMs);
+    const untilMs = this.#clock.monotonicMs() + (options.timeoutMs ?? this.#timeoutMs);
     const query = { type: 'touch-due', id, ttlMs, skipBelow } as const;
     const answer = (await this.submit(query, options, decodeAnswer, true)) as Answers['touch-due'] | undefined;
     if (answer?.isDue !== true) return answer?.metadata;
-    return this.touch(id, { ...options, skipBelow: 0, timeoutMs: Math.max(1, untilMs - monotonicMs()) });
+    return this.touch(id, { ...options, skipBelow: 0, timeoutMs: Math.max(1, untilMs - this.#clock.monotonicMs()) });
   }
 
   /**
@@ -236,7 +238,7 @@ export abstract class Operations {
   /** Streams session events, starting now or at a given revision. See `Watch`. */
   watch<T = unknown>(options: WatchOptions = {}): Watch<T> {
     const ask: WatchPorts['ask'] = (query, each) => this.execute<'watch'>(query, each);
-    return new Watch({ ask, timeoutMs: this.#timeoutMs, closing: this.#closing }, options);
+    return new Watch({ ask, timeoutMs: this.#timeoutMs, closing: this.#closing, clock: this.#clock }, options);
   }
 
   async count(filter: ListFilter = {}, options: RequestOptions = {}): Promise<number> {

@@ -1,5 +1,6 @@
 import { credentialsMax, RequestError } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
+import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
 import { nodeAddresses } from './node-addresses.ts';
 
 type Credentials = string | Uint8Array | readonly (string | Uint8Array)[];
@@ -42,6 +43,7 @@ export interface RequestOptions {
 
 /** Options with their defaults. */
 export interface Settings {
+  readonly environment: Environment;
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
   /** The credentials for the next connection. */
@@ -55,7 +57,7 @@ export interface Settings {
 
 /** @throws {RequestError} VALIDATION */
 export function settingsOf(options: ClientOptions): Settings {
-  const given: Partial<ClientOptions> = Object(options);
+  const given: Partial<ClientOptions> & { [environmentOption]?: Environment } = Object(options);
   const { timeoutMs = 5_000, token, inFlightMax = 1_024, leaderWrites = true } = given;
   const nodes = nodeAddresses(given.nodes);
   if (!Number.isSafeInteger(inFlightMax) || inFlightMax < 1) {
@@ -63,6 +65,7 @@ export function settingsOf(options: ClientOptions): Settings {
   }
   checkTimeout(timeoutMs);
   return {
+    environment: given[environmentOption] ?? systemEnvironment(),
     nodes,
     timeoutMs,
     token: credentialSource(token),

@@ -1,4 +1,6 @@
-import { clearTimeout, setTimeout } from '@holdfast/transport/timers';
+import type { Timer } from '@holdfast/base';
+import type { ClientClock } from './environment.ts';
+
 /**
  * Tries candidates in turn until one succeeds. The next one is tried as soon as one fails, and beside it when one has
  * not succeeded after `staggerMs`: a refused connection costs nothing, a silent host costs `staggerMs`.
@@ -10,24 +12,24 @@ export function race<C, T>(
   candidates: readonly C[],
   attempt: (candidate: C, signal: AbortSignal) => Promise<T>,
   discard: (late: T) => void,
-  options: { readonly staggerMs: number; readonly signal: AbortSignal },
+  options: { readonly clock: ClientClock; readonly staggerMs: number; readonly signal: AbortSignal },
 ): Promise<{ readonly winner: T } | { readonly errors: readonly unknown[] }> {
   return new Promise((resolve) => {
     const stop = new AbortController();
     const errors: unknown[] = [];
     let next = 0;
     let running = 0;
-    let timer: NodeJS.Timeout | undefined;
+    let timer: Timer | undefined;
 
     const finish = (result: { readonly winner: T } | { readonly errors: readonly unknown[] }): void => {
-      clearTimeout(timer);
+      timer?.cancel();
       options.signal.removeEventListener('abort', onAbort);
       stop.abort();
       resolve(result);
     };
     const onAbort = (): void => finish({ errors });
     const start = (): void => {
-      clearTimeout(timer);
+      timer?.cancel();
       const candidate = candidates[next++];
       if (candidate === undefined) return;
       running++;
@@ -41,7 +43,7 @@ export function race<C, T>(
           else if (running === 0) finish({ errors });
         },
       );
-      if (next < candidates.length) timer = setTimeout(start, options.staggerMs);
+      if (next < candidates.length) timer = options.clock.after(options.staggerMs, start);
     };
 
     if (options.signal.aborted || candidates.length === 0) {

@@ -1,4 +1,3 @@
-import { monotonicMs } from '@holdfast/transport/timers';
 import type { Connection } from './connection.ts';
 import type { OpenRequest } from './open-request.ts';
 
@@ -47,6 +46,6 @@ export class ReadyQueue {
       roomBytes -= request.body.length;
     }
     this.#requests = at < ready.length ? held.concat(ready.slice(at)) : held;
-    connection.send(batch, monotonicMs());
+    connection.send(batch);
   }
 }

@@ -1,28 +1,29 @@
-import { clearTimeout, setTimeout } from '@holdfast/transport/timers';
+import type { Timer } from '@holdfast/base';
+import type { Environment } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
-
-const retryMsMin = 20;
-const retryMsMax = 200;
+import { jitteredBackoffMs } from './waits.ts';
 
 /** Requests that are sent again after a short while. */
 export class Retries {
+  readonly #environment: Environment;
   readonly #release: (request: OpenRequest) => void;
   #waiting: OpenRequest[] = [];
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
 
-  constructor(release: (request: OpenRequest) => void) {
+  constructor(environment: Environment, release: (request: OpenRequest) => void) {
+    this.#environment = environment;
     this.#release = release;
   }
 
   /** The more often it was sent, the longer it waits, unless others go sooner. */
   add(request: OpenRequest): void {
     this.#waiting.push(request);
-    const full = Math.min(retryMsMax, retryMsMin * 2 ** Math.min(10, request.attempts - 1));
-    this.#timer ??= setTimeout(this.#releaseAll, full * (0.5 + Math.random() / 2));
+    const environment = this.#environment;
+    this.#timer ??= environment.clock.after(jitteredBackoffMs(environment, request.attempts), this.#releaseAll);
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
   }
 
   readonly #releaseAll = (): void => {

@@ -1,11 +1,9 @@
-import { isQuick, type Operation, transferMs } from '@holdfast/protocol';
+import { failoverAfterMs, isQuick, type Operation, transferMs } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
 import type { Link } from './link.ts';
 import { watchWaitMs } from './watch.ts';
 
-/** A node that owes an answer to a simple request and has said nothing for so long is given up for another. */
-const silenceMs = 2_000;
-/** The same of a node that has no other beside it. */
+/** Replaces `failoverAfterMs` for a node that has no alternative. */
 const deadMs = 5_000;
 
 /**
@@ -26,11 +24,11 @@ export function leaveSilentNodes(link: Link, leader: Connection | undefined, now
 }
 
 function isSilent(connection: Connection, nowMs: number): boolean {
-  if (nowMs - connection.heardAtMs < silenceMs) return false;
+  if (nowMs - connection.heardAtMs < failoverAfterMs) return false;
   // The node also owes an answer to a request whose caller has stopped waiting.
-  if (nowMs - connection.silentSinceMs >= silenceMs + transferMs(connection.underWayBytes)) return true;
+  if (nowMs - connection.silentSinceMs >= failoverAfterMs + transferMs(connection.underWayBytes)) return true;
   for (const { operation, sentAtMs, body } of connection.requests) {
-    if (nowMs - sentAtMs < silenceMs) return false;
+    if (nowMs - sentAtMs < failoverAfterMs) return false;
     if (nowMs - sentAtMs >= answerWithinMs(operation) + transferMs(body.length)) return true;
   }
   return false;
@@ -46,6 +44,6 @@ function isDead(connection: Connection, nowMs: number): boolean {
 
 /** A node that says nothing for so long after it was asked is given up; Infinity where the work may take any time. */
 function answerWithinMs(operation: Operation): number {
-  if (operation === 'watch') return silenceMs + watchWaitMs;
-  return isQuick(operation) ? silenceMs : Number.POSITIVE_INFINITY;
+  if (operation === 'watch') return failoverAfterMs + watchWaitMs;
+  return isQuick(operation) ? failoverAfterMs : Number.POSITIVE_INFINITY;
 }

@@ -14,8 +14,9 @@ import {
   type SessionEvent,
   type SessionMetadata,
 } from '@holdfast/protocol';
+import { type ClientClock, systemClock } from './environment.ts';
 import { checkSignal, type RequestOptions } from './options.ts';
-import { pause } from './pause.ts';
+import { pause } from './waits.ts';
 
 /** How long a node waits for the next event before it answers that there was none. */
 export const watchWaitMs = 2_000;
@@ -73,6 +74,7 @@ export interface WatchPorts {
   readonly timeoutMs: number;
   /** Comes when the client closes. */
   readonly closing: AbortSignal;
+  readonly clock?: ClientClock;
 }
 
 /**
@@ -167,6 +169,7 @@ export class Watch<T> implements WatchApi<T> {
 
   /** The next page, after as many attempts as it takes. */
   async #page(isPersistent: boolean): Promise<Answers['watch']> {
+    const { clock = systemClock } = this.#ports;
     const place = this.#place ?? null;
     for (let attempt = 0; ; attempt += 1) {
       try {
@@ -175,7 +178,7 @@ export class Watch<T> implements WatchApi<T> {
         if (this.#signal.aborted) throw this.#signal.reason;
         if (!isPersistent || !isRequestError(error) || !isRetryable(error.failure)) throw error;
         this.#options.onInterruption?.(error.failure);
-        await pause(Math.min(retryMsMax, retryMsMin * 2 ** Math.min(attempt, 10)), this.#signal);
+        await pause(clock, Math.min(retryMsMax, retryMsMin * 2 ** attempt), this.#signal);
       }
     }
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { encodeChallenge, encodeWelcome, formatToken, frameKind } from '@holdfast/protocol';
 import { localChannel } from '../../node/src/clients/local-channel.ts';
+import { systemEnvironment } from '../src/environment.ts';
 import { handshake } from '../src/handshake.ts';
 
 const token = Buffer.from(formatToken('web', new Uint8Array(32)));
@@ -22,7 +23,8 @@ function connect(
   };
   const client = { clientId: new Uint8Array(16), bornMs: null, clusterId: null, clientPeerId: 'client' };
   const { signal } = new AbortController();
-  return handshake(near, { ...client, address: 'a:1', credentials: [credential], extensions: {}, signal });
+  const environment = systemEnvironment();
+  return handshake(near, { ...client, environment, address: 'a:1', credentials: [credential], extensions: {}, signal });
 }
 
 describe('authentication of the node by the client', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { ClusterTime } from '../src/cluster-time.ts';
 import { Connection } from '../src/connection.ts';
+import { systemEnvironment } from '../src/environment.ts';
 import { Link, type LinkOptions } from '../src/link.ts';
 
 describe('the link to a cluster', () => {
@@ -17,7 +18,8 @@ describe('the link to a cluster', () => {
       return { ...opened, draining: ++dials === 1 } as unknown as Connection;
     };
     const adopted = await new Promise<Connection>((onReady) => {
-      const options = { nodes: ['a:1'], identity: () => ({}), time: new ClusterTime(), events: { onReady } };
+      const [environment, time] = [systemEnvironment(), new ClusterTime(() => 0)];
+      const options = { environment, nodes: ['a:1'], identity: () => ({}), time, events: { onReady } };
       new Link(options as unknown as LinkOptions).want();
     });
     assert.deepEqual([adopted.draining, dials], [false, 2]);

@@ -75,21 +75,6 @@ export function isRequestError(error: unknown): error is RequestError {
   return name === 'RequestError' && typeof code === 'string' && failure?.code === code;
 }
 
-/** Whether the same request may simply be sent again (with the same request id, for writes). */
-export function isRetryable(failure: Failure): boolean {
-  switch (failure.code) {
-    case 'UNREACHABLE':
-    case 'NO_QUORUM':
-    case 'NOT_READY':
-    case 'OVERLOADED':
-    case 'TIMEOUT':
-    case 'OUTCOME_UNKNOWN':
-      return true;
-    default:
-      return false;
-  }
-}
-
 /** One sentence: what happened. */
 export function describe(failure: Failure): string {
   switch (failure.code) {

@@ -77,3 +77,4 @@ export type { Kind, Shape } from './operations/txn-part.ts';
 export { txnShapes } from './operations/txn-parts.ts';
 export type * from './overview/overview.ts';
 export * from './request-sink.ts';
+export * from './retry-policy.ts';

@@ -65,7 +65,7 @@ export class IdentityPools {
   }
 
   #newIdentity(bornMs = this.#ports.birthTimeMs()): Identity {
-    return new ClientIdentity(bornMs, this.#ports.randomBytes(clientIdBytes));
+    return new ClientIdentity(this.#ports.randomBytes(clientIdBytes), bornMs);
   }
 
   /** Also drops idle pools, such as those of revoked tokens. */

@@ -33,7 +33,7 @@ export class Requester extends Operations {
 
   /** @param timeoutMs the default for each request */
   constructor(service: RequestService, principal: Principal, timeoutMs = 5_000) {
-    super(timeoutMs, service.closing);
+    super(timeoutMs, service.closing, service.clock);
     this.service = service;
     this.principal = principal;
     this.#timeoutMs = timeoutMs;

@@ -5,9 +5,9 @@ import {
   type BatchCommand,
   type BatchHeader,
   batchCommandBytes,
-  bornTooLateMs,
   encodeBatch,
   type Failure,
+  isPermanent,
   limits,
   type Operation,
   operationCodes,
@@ -187,7 +187,8 @@ export class Proposals {
         waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
       // The node's own commands do not look at the operation.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
-      else if (batch.copies > 1 && mayPassLater(reply.failure))
+      // The state machine does not remember a temporary refusal, so it may still apply another copy.
+      else if (batch.copies > 1 && !isPermanent(reply.failure))
         waiter.target.fail(waiter.number, this.#lateFailure(batch, position));
       else waiter.target.fail(waiter.number, reply.failure);
     }
@@ -371,11 +372,6 @@ export class Proposals {
 }
 
 const stopping: Failure = { code: 'NOT_READY', problem: 'the node is stopping' };
-
-/** The state machine does not remember these refusals, so it may still apply another copy of the command. */
-function mayPassLater(failure: Failure): boolean {
-  return failure.code === 'OVERLOADED' || failure.code === 'NOT_SUPPORTED' || bornTooLateMs(failure) !== undefined;
-}
 
 function isWaiting(waiter: Waiter | undefined): boolean {
   return waiter !== undefined;

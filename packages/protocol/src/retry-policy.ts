@@ -1,0 +1,108 @@
+/** What each error says about a write, and what to do next. The native client and the HTTP and Redis listeners follow it. */
+import { bornTooLateMs } from './client-birth.ts';
+import type { Failure, FailureCode } from './errors.ts';
+
+export interface RetryRule {
+  /**
+   * Whether the write took effect. `no` and `yes` are results of the state machine, which gives every attempt the same
+   * one. `not this attempt` says nothing about earlier attempts.
+   */
+  readonly applied: 'no' | 'yes' | 'not this attempt' | 'maybe';
+  /**
+   * `if in doubt`: only while an earlier attempt may have been applied, because a retry can still learn its result.
+   * `as a new client`: only if no earlier attempt may have been applied, because the new client ID is not deduplicated.
+   */
+  readonly retry: 'no' | 'any node' | 'another node' | 'if in doubt' | 'as a new client';
+}
+
+export const retryRules: { readonly [Code in FailureCode]: RetryRule } = {
+  NOT_FOUND: { applied: 'no', retry: 'no' },
+  CONFLICT: { applied: 'no', retry: 'no' },
+  USER_LIMIT: { applied: 'no', retry: 'no' },
+  RESULT_DROPPED: { applied: 'yes', retry: 'no' },
+
+  VALIDATION: { applied: 'not this attempt', retry: 'no' },
+  TOO_LARGE: { applied: 'not this attempt', retry: 'no' },
+  FORBIDDEN: { applied: 'not this attempt', retry: 'no' },
+
+  UNREACHABLE: { applied: 'not this attempt', retry: 'another node' },
+  NO_QUORUM: { applied: 'not this attempt', retry: 'another node' },
+  NOT_READY: { applied: 'not this attempt', retry: 'another node' },
+  OVERLOADED: { applied: 'not this attempt', retry: 'any node' },
+
+  NO_SPACE: { applied: 'not this attempt', retry: 'if in doubt' },
+  NOT_AUTHORISED: { applied: 'not this attempt', retry: 'if in doubt' },
+  NOT_SUPPORTED: { applied: 'not this attempt', retry: 'if in doubt' },
+  WRONG_CLUSTER: { applied: 'not this attempt', retry: 'if in doubt' },
+  UPGRADE_REQUIRED: { applied: 'not this attempt', retry: 'if in doubt' },
+  CORRUPT: { applied: 'not this attempt', retry: 'if in doubt' },
+  COMPACTED: { applied: 'not this attempt', retry: 'if in doubt' },
+  BACKUP_GAP: { applied: 'not this attempt', retry: 'if in doubt' },
+  CLIENT_EXPIRED: { applied: 'not this attempt', retry: 'as a new client' },
+
+  TIMEOUT: { applied: 'maybe', retry: 'any node' },
+  OUTCOME_UNKNOWN: { applied: 'maybe', retry: 'any node' },
+  INTERNAL: { applied: 'maybe', retry: 'no' },
+};
+
+/** A node that has not answered a quick request for this long is passed over for another one. */
+export const failoverAfterMs = 2_000;
+
+const BACKOFF_MS_MIN = 10;
+const BACKOFF_MS_MAX = 200;
+
+/** What is known about the attempts of one write. */
+export interface Attempts {
+  /** An attempt may have been applied. */
+  readonly inDoubt: boolean;
+  /** The caller supplied the request ID of an earlier call, whose outcome it does not know. */
+  readonly isRepeat: boolean;
+}
+
+/** `renew`: retry under a new client ID. `report`: fail with this error. `unknown`: fail with OUTCOME_UNKNOWN. */
+export type NextStep = 'retry' | 'renew' | 'report' | 'unknown';
+
+/** @param write includes the failed attempt; undefined for a query */
+export function nextStep(failure: Failure, write: Attempts | undefined): NextStep {
+  if (isRetryable(failure)) return 'retry';
+  const { applied, retry } = ruleOf(failure);
+  if (write === undefined || applied === 'no' || applied === 'yes') return 'report';
+  if (!write.inDoubt && !write.isRepeat) return retry === 'as a new client' ? 'renew' : 'report';
+  if (retry === 'if in doubt') return 'retry';
+  // A caller that repeats a request ID until its outcome is known must be told when no repeat can succeed.
+  return !write.inDoubt && isPermanent(failure) ? 'report' : 'unknown';
+}
+
+/** Whether the same request may simply be sent again (with the same request id, for writes). */
+export function isRetryable(failure: Failure): boolean {
+  // Applications call this, possibly with the failure of a newer copy of this package.
+  const retry = retryRules[failure.code]?.retry;
+  return retry === 'any node' || retry === 'another node';
+}
+
+/** Whether the write of an attempt that failed like this may have taken effect, or still can. */
+export function mayBeApplied(failure: Failure): boolean {
+  const { applied } = ruleOf(failure);
+  return applied === 'maybe' || applied === 'yes';
+}
+
+/** Whether every later copy of the write is refused in the same way. */
+export function isPermanent(failure: Failure): boolean {
+  const { applied, retry } = ruleOf(failure);
+  return failure.code === 'CLIENT_EXPIRED' || (retry === 'no' && applied !== 'maybe');
+}
+
+/** Whether another node may succeed where one failed like this. */
+export function needsAnotherNode(failure: Failure): boolean {
+  return ruleOf(failure).retry === 'another node';
+}
+
+/** The longest wait before a retry. */
+export function backoffMs(failures: number): number {
+  return Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** failures);
+}
+
+/** Released nodes refuse a client ID from the future with VALIDATION, although a new ID is the remedy. */
+function ruleOf(failure: Failure): RetryRule {
+  return retryRules[bornTooLateMs(failure) === undefined ? failure.code : 'CLIENT_EXPIRED'];
+}
