@@ -1,27 +1,21 @@
-/** One connection: requests in, replies out in their order. */
+/** One connection: its state, and the flow control between its socket, its commands and their replies. */
 
 import type { Socket } from 'node:net';
 import { isLoopback, Threshold } from '@holdfast/base';
 import { type Authenticator, type Principal, Requester, type RequestService } from '@holdfast/frontend';
-import { Call } from '../commands/call.ts';
-import type { Command, ConnectionCommand } from '../commands/definition.ts';
-import { idsOfKeys } from '../commands/key-places.ts';
-import { commandOf, executableOf } from '../commands/table.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
-import { Abort } from '../execution/interruptions.ts';
 import type { Publication, WatchedKey } from '../execution/keyspace.ts';
-import { Pipeline } from '../execution/pipeline.ts';
-import { OutcomeUnknown, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
 import { timeoutMs } from '../execution/requests.ts';
-import type { Outcome, Unit } from '../execution/unit.ts';
-import { isError, type Push, queued, type Reply, ReplyError } from '../protocol/reply.ts';
+import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError } from '../protocol/request-reader.ts';
 import type { ClientSession, PortFacts } from './client-session.ts';
 import { ClientSocket, unsentBytesMax } from './client-socket.ts';
+import { CommandRouter } from './command-router.ts';
 import { Login } from './login.ts';
-import { authorize, noAuth, whyNot } from './refusal.ts';
-import { Transaction } from './transaction.ts';
+import { noAuth } from './refusal.ts';
+import { ReplyQueue } from './reply-queue.ts';
+import type { Transaction } from './transaction.ts';
 
 /** Requests without a reply: from here on nothing more is read. */
 const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
@@ -46,14 +40,6 @@ export interface ConnectionPorts {
   readonly onClose: () => void;
 }
 
-/** The place of a reply among the others. */
-interface Slot {
-  reply: Reply | undefined;
-  version: ProtocolVersion;
-  /** Of what was asked, or of a message. */
-  readonly sizeBytes: number;
-}
-
 export class Connection implements ClientSession {
   readonly id: number;
   readonly address: string;
@@ -73,25 +59,20 @@ export class Connection implements ClientSession {
   transaction: Transaction | undefined;
   readonly #socket: ClientSocket;
   readonly #ports: ConnectionPorts;
-  readonly #pipeline: Pipeline;
+  readonly #replies: ReplyQueue;
+  readonly #router: CommandRouter;
   #requester: Requester | undefined;
-  #slots: Slot[] = [];
-  #openBytes = 0;
-  /** The next command waits until all before have their replies. */
-  #next: (() => void) | undefined;
-  #isBinding = false;
   #isEnding = false;
   #isClosed = false;
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
     this.id = id;
-    this.#socket = new ClientSocket(
-      socket,
-      () => this.#readOn(),
-      () => ports.flushSoon(this),
-    );
+    const wake = (): void => ports.flushSoon(this);
+    this.#socket = new ClientSocket(socket, () => this.#readOn(), wake);
     this.#ports = ports;
-    this.#pipeline = new Pipeline(ports.dispatcher);
+    this.#replies = new ReplyQueue(wake);
+    const isClosing = (): boolean => this.#isEnding || this.#isClosed;
+    this.#router = new CommandRouter(this, this.#socket.reader, this.#replies, { ...ports, wake, isClosing });
     this.address = this.#socket.address;
     this.localAddress = this.#socket.localAddress;
     this.isNear = isLoopback(socket.remoteAddress ?? '');
@@ -125,9 +106,8 @@ export class Connection implements ClientSession {
 
   push(message: Push, sizeBytes: number): void {
     if (this.#isEnding || this.#isClosed) return;
-    this.#openBytes += sizeBytes;
-    if (this.#openBytes + this.#socket.unsentBytes > behindBytesMax) this.destroy();
-    else this.#answer(message, sizeBytes);
+    if (this.#replies.sizeBytes + sizeBytes + this.#socket.unsentBytes > behindBytesMax) this.destroy();
+    else this.#replies.add(message, this.version, sizeBytes);
   }
 
   unsubscribe(): void {
@@ -151,26 +131,15 @@ export class Connection implements ClientSession {
   /** Writes the replies that are there, as far as none before them is missing. */
   flush(writer: ReplyWriter): void {
     if (this.#isClosed) return;
-    let count = 0;
-    for (const { reply, version, sizeBytes } of this.#slots) {
-      if (reply === undefined) break;
-      this.#openBytes -= sizeBytes;
+    this.#replies.drain((reply, version) => {
       if (isError(reply)) this.port.meter.errorReplies += 1;
       writer.write(reply, version);
-      count += 1;
       if (writer.length > unsentBytesMax) this.#socket.write(writer.take());
-    }
-    if (count === this.#slots.length) this.#slots = [];
-    else if (count > 0) this.#slots.splice(0, count);
+    });
     if (writer.length > 0) this.#socket.write(writer.take());
-    if (this.#slots.length === 0 && this.#next !== undefined) {
-      const next = this.#next;
-      this.#next = undefined;
-      next();
-    }
+    this.#router.onFlushed();
     this.#readOn();
-    const isIdle = this.#slots.length === 0 && this.#next === undefined;
-    if (!isIdle || !(this.#isEnding || (this.#socket.hasEnded && this.#mayRead()))) return;
+    if (!this.#router.isIdle || !(this.#isEnding || (this.#socket.hasEnded && this.#mayRead()))) return;
     if (this.#socket.isClosed) this.#closed();
     else this.#socket.end();
   }
@@ -181,210 +150,32 @@ export class Connection implements ClientSession {
         this.#socket.reader.isTrusted = this.principal !== undefined;
         const args = this.#socket.reader.next();
         if (args === undefined) break;
-        if (args.length > 0) this.#take(args);
+        if (args.length > 0) this.#router.take(args);
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      this.#answer(new ReplyError(`ERR Protocol error: ${error.message}`));
+      this.#replies.add(new ReplyError(`ERR Protocol error: ${error.message}`), this.version);
       this.close();
     }
     this.#socket.regulate(this.#mayRead());
-    if (!this.#socket.isCongested) this.#pipeline.advance();
+    if (!this.#socket.isCongested) this.#router.advance();
   }
 
   #mayRead(): boolean {
-    const isBusy = this.#ports.dispatcher.openUnits > busyUnits && this.#slots.length >= openMaxWhenBusy;
+    const isBusy = this.#ports.dispatcher.openUnits > busyUnits && this.#replies.length >= openMaxWhenBusy;
     const isFull =
       isBusy ||
-      openCommands.isReachedBy(this.#slots.length) ||
-      this.#openBytes > openBytesMax ||
+      openCommands.isReachedBy(this.#replies.length) ||
+      this.#replies.sizeBytes > openBytesMax ||
       this.#socket.isCongested;
-    return !isFull && this.#next === undefined && !this.#isBinding && !this.#isEnding && !this.#isClosed;
-  }
-
-  #take(args: readonly Buffer[]): void {
-    const [name = Buffer.alloc(0)] = args;
-    const command = commandOf(name);
-    if (this.#socket.reader.isCut) {
-      this.#refuse(new Abort(tooLong), this.transaction);
-      return;
-    }
-    if (this.transaction !== undefined && this.#slots.length > 0) this.transaction.isPipelined = true;
-    const refusal = whyNot(command, args, this);
-    if (command === undefined || refusal !== undefined) {
-      if (this.transaction !== undefined) this.transaction.isBroken = true;
-      this.#answer(new ReplyError(refusal ?? ''));
-      // A web page that was made to post here, to a port that only this machine reaches.
-      if (/^(post|host:)$/i.test(name.toString('latin1'))) this.close();
-      return;
-    }
-    this.lastCommand = command.name;
-    this.port.meter.countCommand(command.name);
-    const isQueued = command.kind !== 'connection' || command.inTransaction !== 'unqueued';
-    const transaction = isQueued ? this.transaction : undefined;
-    try {
-      authorize(command, args, this);
-      if (command.kind === 'keys') this.#bind(this.#callOf(args, command), command.bind?.(args, this));
-      else if (transaction !== undefined) this.#queue(transaction, command, args);
-      else if (command.kind === 'connection') this.#ask(command, args);
-      else
-        this.#alone(async () =>
-          command.run({ requester: this.requester, number: this.database, cursors: this.port.shared.cursors }, args),
-        );
-    } catch (error) {
-      this.#refuse(error, transaction);
-    }
-  }
-
-  #refuse(error: unknown, transaction: Transaction | undefined): void {
-    if (transaction !== undefined && error instanceof Abort) {
-      transaction.addRefused(error);
-      this.#answer(queued);
-      return;
-    }
-    if (transaction !== undefined) transaction.isBroken = true;
-    this.#answer(replyErrorOf(error, true));
-  }
-
-  #callOf(args: readonly Buffer[], command = executableOf(args[0] ?? Buffer.alloc(0))): Call {
-    return new Call(this.requester, command, args, idsOfKeys(command, args, this.database), this.database);
-  }
-
-  #bind(call: Call, bound: Call['args'] | Promise<Call['args']> | undefined): void {
-    if (!(bound instanceof Promise)) {
-      this.#call(bound === undefined ? call : this.#callOf(bound));
-      return;
-    }
-    this.#pauseFor(
-      bound
-        .then((args) => this.#isEnding || this.#isClosed || this.#call(this.#callOf(args)))
-        .catch((error) => this.#refuse(error, this.transaction)),
-    );
-  }
-
-  /** Reads no further request until it has settled. */
-  #pauseFor(work: Promise<unknown>): void {
-    this.#isBinding = true;
-    const resume = (): void => {
-      this.#isBinding = false;
-      this.#ports.flushSoon(this);
-    };
-    work.then(resume, resume);
-  }
-
-  #call(call: Call): void {
-    const { inParts } = call.command;
-    const { requestBytes } = this.#socket.reader;
-    if (this.transaction !== undefined) {
-      this.transaction.add(call, requestBytes);
-      this.#answer(queued);
-    } else if (inParts !== undefined && call.hasTooManyKeys) {
-      this.#alone(() => inParts(call));
-    } else {
-      const slot = this.#open(requestBytes);
-      this.#enter([call], undefined, slot.sizeBytes, (reply) => this.#settle(slot, reply));
-    }
-  }
-
-  #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
-    // The commands that shape transactions only affect how later requests are read, so they need not wait.
-    if (command.isAlone === true || (command.inTransaction === undefined && !this.#pipeline.isIdle)) {
-      this.#alone(async () => command.run(this, args));
-      return;
-    }
-    const answer = command.run(this, args);
-    if (answer instanceof Promise) this.#await(() => answer);
-    else if (answer instanceof Transaction) this.#execute(answer);
-    else this.#answer(answer as Reply);
-  }
-
-  #execute(transaction: Transaction): void {
-    const { calls, watched, sizeBytes, refusal } = transaction;
-    if (!transaction.hasDeferred && refusal === undefined) {
-      const slot = this.#open(sizeBytes);
-      this.#enter(calls, watched, sizeBytes, (result) => this.#settle(slot, transaction.replyOf(result)));
-      return;
-    }
-    this.#alone(async () => {
-      const result =
-        refusal ?? (await new Promise<Reply>((resolve) => this.#enter(calls, watched, sizeBytes, resolve)));
-      if (Array.isArray(result)) return transaction.finish(result, this.#ports.requests.clock);
-      this.database = transaction.databaseBefore;
-      return transaction.replyOf(result);
-    });
-  }
-
-  #queue(transaction: Transaction, command: Command, args: readonly Buffer[]): void {
-    if (command.kind !== 'connection' || command.inTransaction === 'atomic') {
-      this.#call(this.#callOf(args));
-      return;
-    }
-    const run = (): Reply => command.run(this, args);
-    const early = command.inTransaction === 'early' ? replyOrError(run) : undefined;
-    if (early instanceof Promise) this.#pauseFor(early);
-    transaction.add(early === undefined ? run : () => early, this.#socket.reader.requestBytes);
-    this.#answer(queued);
-  }
-
-  #enter(calls: Unit['calls'], watched: Unit['watched'], sizeBytes: number, done: (reply: Reply) => void): void {
-    const settle = ({ reply, publications }: Outcome): void => {
-      done(reply);
-      if (publications !== undefined) for (const publication of publications) this.#ports.publish(publication);
-    };
-    this.#pipeline.add({ requester: this.requester, calls, watched, version: this.version, sizeBytes, settle });
-  }
-
-  /** Something that waits for all before, and for which all that follows waits. */
-  #alone(run: () => Promise<Reply>): void {
-    this.#next = () => {
-      this.#await(async (slot) => {
-        const reply = await run();
-        // HELLO replies in the version that it selects.
-        slot.version = this.version;
-        return reply;
-      });
-      this.#next = () => {};
-    };
-    if (this.#slots.length === 0) this.#ports.flushSoon(this);
-  }
-
-  /** Its reply comes before the messages that it causes. */
-  #await(run: (slot: Slot) => Promise<Reply>): void {
-    const slot = this.#open(this.#socket.reader.requestBytes);
-    run(slot).then(
-      (reply) => this.#settle(slot, reply),
-      (error) => this.#settle(slot, replyErrorOf(error, false)),
-    );
-  }
-
-  #open(sizeBytes: number): Slot {
-    const slot: Slot = { reply: undefined, version: this.version, sizeBytes };
-    this.#openBytes += sizeBytes;
-    this.#slots.push(slot);
-    return slot;
-  }
-
-  #settle(slot: Slot, reply: Reply): void {
-    slot.reply = reply;
-    if (reply instanceof OutcomeUnknown) {
-      this.#next = undefined;
-      this.#pipeline.discard();
-      this.close();
-    }
-    if (this.#slots[0] === slot) this.#ports.flushSoon(this);
-  }
-
-  #answer(reply: Reply, sizeBytes = 0): void {
-    this.#slots.push({ reply, version: this.version, sizeBytes });
-    if (this.#slots.length === 1) this.#ports.flushSoon(this);
+    return !isFull && !this.#router.isBlocked && !this.#isEnding && !this.#isClosed;
   }
 
   #closed(): void {
     this.#isClosed = true;
     this.login.close();
-    this.#pipeline.discard();
-    this.#slots = [];
-    this.#next = undefined;
+    this.#router.discard();
+    this.#replies.clear();
     this.transaction = undefined;
     this.unsubscribe();
     this.#ports.onClose();

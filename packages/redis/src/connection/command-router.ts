@@ -1,0 +1,263 @@
+import type { RequestService } from '@holdfast/frontend';
+import { Call } from '../commands/call.ts';
+import type { Command, ConnectionCommand } from '../commands/definition.ts';
+import { idsOfKeys } from '../commands/key-places.ts';
+import { commandOf, executableOf } from '../commands/table.ts';
+import type { Dispatcher } from '../execution/dispatcher.ts';
+import { Abort } from '../execution/interruptions.ts';
+import type { Publication } from '../execution/keyspace.ts';
+import { Pipeline } from '../execution/pipeline.ts';
+import { OutcomeUnknown, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
+import type { Outcome, Unit } from '../execution/unit.ts';
+import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
+import type { RequestReader } from '../protocol/request-reader.ts';
+import type { ClientSession } from './client-session.ts';
+import { authorize, whyNot } from './refusal.ts';
+import type { ReplyQueue, Slot } from './reply-queue.ts';
+import { Transaction } from './transaction.ts';
+
+export interface CommandRouterPorts {
+  readonly requests: RequestService;
+  readonly dispatcher: Dispatcher;
+  readonly publish: (publication: Publication) => void;
+  /** Schedules a flush of the connection, which also resumes reading. */
+  readonly wake: () => void;
+  /** The node has closed the connection, or will after the pending replies. */
+  readonly isClosing: () => boolean;
+}
+
+/** Decides how each command of one connection runs: at once, in the pipeline, in a transaction, or alone. */
+export class CommandRouter {
+  readonly #session: ClientSession;
+  readonly #reader: RequestReader;
+  readonly #replies: ReplyQueue;
+  readonly #ports: CommandRouterPorts;
+  readonly #pipeline: Pipeline;
+  /** The next command waits until all before have their replies. */
+  #next: (() => void) | undefined;
+  #isBinding = false;
+
+  constructor(session: ClientSession, reader: RequestReader, replies: ReplyQueue, ports: CommandRouterPorts) {
+    this.#session = session;
+    this.#reader = reader;
+    this.#replies = replies;
+    this.#ports = ports;
+    this.#pipeline = new Pipeline(ports.dispatcher);
+  }
+
+  /** No further request may be taken for now. */
+  get isBlocked(): boolean {
+    return this.#next !== undefined || this.#isBinding;
+  }
+
+  get isIdle(): boolean {
+    return this.#replies.length === 0 && this.#next === undefined;
+  }
+
+  /** Starts the pipeline's next run. */
+  advance(): void {
+    this.#pipeline.advance();
+  }
+
+  /** Starts the command that waited for the earlier replies, if they have been sent. */
+  onFlushed(): void {
+    const next = this.#next;
+    if (next === undefined || this.#replies.length > 0) return;
+    this.#next = undefined;
+    next();
+  }
+
+  /** Drops the commands that have not started. */
+  discard(): void {
+    this.#next = undefined;
+    this.#pipeline.discard();
+  }
+
+  /** Handles the request that the reader returned last. */
+  take(args: readonly Buffer[]): void {
+    const [name = Buffer.alloc(0)] = args;
+    const command = commandOf(name);
+    if (this.#reader.isCut) {
+      this.#refuse(new Abort(tooLong), this.#session.transaction);
+      return;
+    }
+    if (this.#session.transaction !== undefined && this.#replies.length > 0)
+      this.#session.transaction.isPipelined = true;
+    const refusal = whyNot(command, args, this.#session);
+    if (command === undefined || refusal !== undefined) {
+      if (this.#session.transaction !== undefined) this.#session.transaction.isBroken = true;
+      this.#answer(new ReplyError(refusal ?? ''));
+      // A web page that was made to post here, to a port that only this machine reaches.
+      if (/^(post|host:)$/i.test(name.toString('latin1'))) this.#session.close();
+      return;
+    }
+    this.#session.lastCommand = command.name;
+    this.#session.port.meter.countCommand(command.name);
+    const isQueued = command.kind !== 'connection' || command.inTransaction !== 'unqueued';
+    const transaction = isQueued ? this.#session.transaction : undefined;
+    try {
+      authorize(command, args, this.#session);
+      if (command.kind === 'keys') this.#bind(this.#callOf(args, command), command.bind?.(args, this.#session));
+      else if (transaction !== undefined) this.#queue(transaction, command, args);
+      else if (command.kind === 'connection') this.#ask(command, args);
+      else
+        this.#alone(async () =>
+          command.run(
+            {
+              requester: this.#session.requester,
+              number: this.#session.database,
+              cursors: this.#session.port.shared.cursors,
+            },
+            args,
+          ),
+        );
+    } catch (error) {
+      this.#refuse(error, transaction);
+    }
+  }
+
+  #refuse(error: unknown, transaction: Transaction | undefined): void {
+    if (transaction !== undefined && error instanceof Abort) {
+      transaction.addRefused(error);
+      this.#answer(queued);
+      return;
+    }
+    if (transaction !== undefined) transaction.isBroken = true;
+    this.#answer(replyErrorOf(error, true));
+  }
+
+  #callOf(args: readonly Buffer[], command = executableOf(args[0] ?? Buffer.alloc(0))): Call {
+    return new Call(
+      this.#session.requester,
+      command,
+      args,
+      idsOfKeys(command, args, this.#session.database),
+      this.#session.database,
+    );
+  }
+
+  #bind(call: Call, bound: Call['args'] | Promise<Call['args']> | undefined): void {
+    if (!(bound instanceof Promise)) {
+      this.#call(bound === undefined ? call : this.#callOf(bound));
+      return;
+    }
+    this.#pauseFor(
+      bound
+        .then((args) => this.#ports.isClosing() || this.#call(this.#callOf(args)))
+        .catch((error) => this.#refuse(error, this.#session.transaction)),
+    );
+  }
+
+  /** Reads no further request until it has settled. */
+  #pauseFor(work: Promise<unknown>): void {
+    this.#isBinding = true;
+    const resume = (): void => {
+      this.#isBinding = false;
+      this.#ports.wake();
+    };
+    work.then(resume, resume);
+  }
+
+  #call(call: Call): void {
+    const { inParts } = call.command;
+    const { requestBytes } = this.#reader;
+    if (this.#session.transaction !== undefined) {
+      this.#session.transaction.add(call, requestBytes);
+      this.#answer(queued);
+    } else if (inParts !== undefined && call.hasTooManyKeys) {
+      this.#alone(() => inParts(call));
+    } else {
+      const slot = this.#replies.open(this.#session.version, requestBytes);
+      this.#enter([call], undefined, slot.sizeBytes, (reply) => this.#settle(slot, reply));
+    }
+  }
+
+  #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
+    // The commands that shape transactions only affect how later requests are read, so they need not wait.
+    if (command.isAlone === true || (command.inTransaction === undefined && !this.#pipeline.isIdle)) {
+      this.#alone(async () => command.run(this.#session, args));
+      return;
+    }
+    const answer = command.run(this.#session, args);
+    if (answer instanceof Promise) this.#await(() => answer);
+    else if (answer instanceof Transaction) this.#execute(answer);
+    else this.#answer(answer as Reply);
+  }
+
+  #execute(transaction: Transaction): void {
+    const { calls, watched, sizeBytes, refusal } = transaction;
+    if (!transaction.hasDeferred && refusal === undefined) {
+      const slot = this.#replies.open(this.#session.version, sizeBytes);
+      this.#enter(calls, watched, sizeBytes, (result) => this.#settle(slot, transaction.replyOf(result)));
+      return;
+    }
+    this.#alone(async () => {
+      const result =
+        refusal ?? (await new Promise<Reply>((resolve) => this.#enter(calls, watched, sizeBytes, resolve)));
+      if (Array.isArray(result)) return transaction.finish(result, this.#ports.requests.clock);
+      this.#session.database = transaction.databaseBefore;
+      return transaction.replyOf(result);
+    });
+  }
+
+  #queue(transaction: Transaction, command: Command, args: readonly Buffer[]): void {
+    if (command.kind !== 'connection' || command.inTransaction === 'atomic') {
+      this.#call(this.#callOf(args));
+      return;
+    }
+    const run = (): Reply => command.run(this.#session, args);
+    const early = command.inTransaction === 'early' ? replyOrError(run) : undefined;
+    if (early instanceof Promise) this.#pauseFor(early);
+    transaction.add(early === undefined ? run : () => early, this.#reader.requestBytes);
+    this.#answer(queued);
+  }
+
+  #enter(calls: Unit['calls'], watched: Unit['watched'], sizeBytes: number, done: (reply: Reply) => void): void {
+    const settle = ({ reply, publications }: Outcome): void => {
+      done(reply);
+      if (publications !== undefined) for (const publication of publications) this.#ports.publish(publication);
+    };
+    this.#pipeline.add({
+      requester: this.#session.requester,
+      calls,
+      watched,
+      version: this.#session.version,
+      sizeBytes,
+      settle,
+    });
+  }
+
+  /** Something that waits for all before, and for which all that follows waits. */
+  #alone(run: () => Promise<Reply>): void {
+    this.#next = () => {
+      this.#await(async (slot) => {
+        const reply = await run();
+        // HELLO replies in the version that it selects.
+        slot.version = this.#session.version;
+        return reply;
+      });
+      this.#next = () => {};
+    };
+    if (this.#replies.length === 0) this.#ports.wake();
+  }
+
+  /** Its reply comes before the messages that it causes. */
+  #await(run: (slot: Slot) => Promise<Reply>): void {
+    const slot = this.#replies.open(this.#session.version, this.#reader.requestBytes);
+    run(slot).then(
+      (reply) => this.#settle(slot, reply),
+      (error) => this.#settle(slot, replyErrorOf(error, false)),
+    );
+  }
+
+  #settle(slot: Slot, reply: Reply): void {
+    this.#replies.settle(slot, reply);
+    if (!(reply instanceof OutcomeUnknown)) return;
+    this.discard();
+    this.#session.close();
+  }
+
+  #answer(reply: Reply): void {
+    this.#replies.add(reply, this.#session.version);
+  }
+}
