@@ -8,5 +8,12 @@ export { quorumMargin } from './health/quorum.ts';
 export { Meters } from './meters.ts';
 export type { RedisMeter } from './redis-meter.ts';
 export type { RequestCount, RequestMeter } from './request-meter.ts';
+export {
+  ConnectionMeter,
+  type ListenerCounts,
+  type ListenerName,
+  MemoryMeter,
+  type MemoryStep,
+} from './resource-meters.ts';
 export type { Stopwatch } from './stopwatch.ts';
 export type { WriteParts } from './write-parts.ts';

@@ -2,6 +2,7 @@ import { Durations } from './durations.ts';
 import { FactSources } from './facts.ts';
 import { RedisMeter } from './redis-meter.ts';
 import { RequestMeter } from './request-meter.ts';
+import { ConnectionMeter, MemoryMeter } from './resource-meters.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { WriteParts } from './write-parts.ts';
 
@@ -10,6 +11,8 @@ export class Meters {
   readonly requests = new RequestMeter();
   readonly facts = new FactSources();
   readonly redis = new RedisMeter();
+  readonly memory = new MemoryMeter();
+  readonly connections = new ConnectionMeter();
   readonly writeParts = new WriteParts();
   /** Syncs of the log: nothing is acknowledged before one. */
   readonly logSyncs: Stopwatch;
