@@ -1,5 +1,5 @@
 import { formatTime } from '@holdfast/base';
-import { invalid, type NodeStatus, type RestoreOutcome } from '@holdfast/protocol';
+import { invalid, type RestoreOutcome } from '@holdfast/protocol';
 import { revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
 import { bytesOf, type KeyOptions, linksOf, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
@@ -12,8 +12,6 @@ import { verifyLinks } from './verify-links.ts';
 /** The approximate cost of a merge, per session and per byte of data. */
 const mergeSessionsPerSecond = 50_000;
 const mergeBytesPerSecond = 100_000_000;
-/** Nodes of version 0.1.0 take this many times as long. */
-const oldReleaseFactor = 3;
 
 export interface RestoreBackupOptions extends KeyOptions, PointOptions, Pick<RestorePlan, 'cancellation'> {
   /**
@@ -59,14 +57,14 @@ export async function restoreBackup(
   await verifyLinks(backup, incremental, full, progressOf('verify', bytesOf(incremental)));
   await requireQuorum(client);
   if (mode === undefined) await refuseOverwrite(client);
-  const { clusterId, nodes } = await client.execute<'status'>({ type: 'status' });
+  const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const entries = (point.replayed.at(-1)?.index ?? 0) - point.full.index;
   const state = await stateAt(backup, point, progressOf('replay', entries), options.salvage);
   try {
     const backupRevision = clusterId === point.full.clusterId ? state.revision : revisionOfOtherCluster;
     const deletedAfter = includeDeleted ? null : backupRevision;
     if (!includeDeleted) warnOfUndoneLogouts(state.logTimeMs, clusterId !== point.full.clusterId, options);
-    const onBlocking = () => options.warn?.(blockingWarning(state, nodes));
+    const onBlocking = () => options.warn?.(blockingWarning(state));
     const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking, cancellation };
     const outcome = await restoreSessions(client, state.chunks, plan, progressOf('restore', state.sessions));
     return {
@@ -81,9 +79,8 @@ export async function restoreBackup(
   }
 }
 
-function blockingWarning({ sessions, sizeBytes }: StateAtPoint, nodes: readonly NodeStatus[]): string {
-  const factor = nodes.some(({ version }) => version === '0.1.0') ? oldReleaseFactor : 1;
-  const seconds = factor * (sessions / mergeSessionsPerSecond + sizeBytes / mergeBytesPerSecond);
+function blockingWarning({ sessions, sizeBytes }: StateAtPoint): string {
+  const seconds = sessions / mergeSessionsPerSecond + sizeBytes / mergeBytesPerSecond;
   const duration = seconds < 0.5 ? 'less than a second' : `about ${Math.ceil(seconds)} s`;
   return `after the upload, the cluster will serve no requests for ${duration} while it applies the restore`;
 }

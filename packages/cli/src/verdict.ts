@@ -4,18 +4,18 @@ import { printable } from './format.ts';
 import type { SessionClient } from './io.ts';
 import { isRequestError } from './request-error.ts';
 
-/** The health of the cluster according to the queried node. For version 0.1.0 the rules run here, on what it reports. */
+/** The health of the cluster according to the queried node. Without its overview, the rules run here on its status. */
 export async function healthOf(client: SessionClient, status: ClusterStatus, nowMs: number): Promise<Health> {
   const overview = await overviewOf(client);
   if (overview?.checks !== undefined) return { verdict: overview.verdict, checks: overview.checks };
-  return judge(judgedStatus(status, nowMs, overview), overview?.verdict.findings);
+  return judge(judgedStatus(status, nowMs));
 }
 
 async function overviewOf(client: SessionClient): Promise<Overview | undefined> {
   try {
     return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {
-    // An old node has no overview, and a scoped token may not read it.
+    // A scoped token may not read it.
     if (!isRequestError(error) || (error.code !== 'NOT_SUPPORTED' && error.code !== 'FORBIDDEN')) throw error;
     return undefined;
   }

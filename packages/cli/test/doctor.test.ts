@@ -34,23 +34,12 @@ describe('doctor', () => {
     assert.match(stdout, /failed: \\u001b\[2J/);
   });
 
-  it('runs the rules itself for version 0.1.0, with or without an overview', async () => {
-    const drained = { code: 'node-drained', level: 'warning', text: 'n1 is drained', command: null } as const;
-    const { checks: _, ...old } = overviewOf({
-      leader: null,
-      verdict: { level: 'bad', title: '', findings: [drained] },
-    });
-    for (const overview of [() => old, undefined]) {
-      const io = ioFor(clusterOf([{ facts: null }, down(9_000), down(9_000)], null));
-      io.overview = overview;
-      const { exitCode, stdout } = await io.run('doctor --json');
-      const { verdict, checks }: Health = JSON.parse(stdout);
-      assert.deepEqual([exitCode, verdict.findings[0]?.command], [6, 'holdfast recover --data DIR']);
-      assert.equal(checks.find(({ name }) => name === 'certificates')?.level, 'unknown');
-      assert.equal(
-        verdict.findings.some(({ code }) => code === drained.code),
-        overview !== undefined,
-      );
-    }
+  it('runs the rules itself without an overview', async () => {
+    const io = ioFor(clusterOf([{ facts: null }, down(9_000), down(9_000)], null));
+    io.overview = undefined;
+    const { exitCode, stdout } = await io.run('doctor --json');
+    const { verdict, checks }: Health = JSON.parse(stdout);
+    assert.deepEqual([exitCode, verdict.findings[0]?.command], [6, 'holdfast recover --data DIR']);
+    assert.equal(checks.find(({ name }) => name === 'certificates')?.level, 'unknown');
   });
 });

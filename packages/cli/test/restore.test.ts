@@ -25,12 +25,12 @@ describe('restoring a backup', () => {
     skipped: number,
     skippedDeleted: number,
     mode: string,
-    { clusterId = 'c', revision = 9, version = '0.2.0' } = {},
+    { clusterId = 'c', revision = 9 } = {},
   ): Promise<string> {
     const io = new FakeIo();
     const outcome = { state: 'done', restored: 1, skipped, skippedDeleted, revision };
     const answers: Record<string, unknown> = {
-      status: { clusterId, nodes: [{ version }] },
+      status: { clusterId },
       stats: { totalSessions: 0 },
       'restore-status': outcome,
     };
@@ -100,13 +100,12 @@ describe('restoring a backup', () => {
     assert.match(stderr, /deleted in this cluster: 2; use --include-deleted/);
   });
 
-  it('estimates the pause of a merge from the uncompressed size and the release of the nodes', async () => {
+  it('estimates the pause of a merge from the uncompressed size', async () => {
     const cluster = await FakeCluster.start();
     cluster.dataBytes = 1_000_000;
     for (let i = 0; i < 24; i++) cluster.store(1_000, `s${i}`);
     await rm(directory, { recursive: true });
     await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
     assert.match(await restored(0, 0, '--merge', { revision: 0 }), /no requests for less than a second/);
-    assert.match(await restored(0, 0, '--merge', { revision: 0, version: '0.1.0' }), /no requests for about 1 s/);
   });
 });

@@ -51,7 +51,7 @@ describe('what is remembered of a cluster', () => {
     assert.deepEqual([readsPerSecond.at(-1), writesPerSecond.at(-1)], [60, 8]);
   });
 
-  for (const source of ['counters', 'counters with lost reports', 'the rates of version 0.1.0']) {
+  for (const source of ['counters', 'counters with lost reports']) {
     it(`counts a burst in full whenever it happens, from ${source}`, async () => {
       const everyS = source.includes('lost') ? 4 : 2;
       for (let burstS = 10; burstS < 20; burstS += 1) {
@@ -61,7 +61,7 @@ describe('what is remembered of a cluster', () => {
         await lookFor(30, (second) => {
           const reportS = second - (second % everyS);
           const writesPerSecond = (totalAt(reportS) - totalAt(reportS - 2)) / 2;
-          const writesTotal = source.startsWith('counters') ? totalAt(reportS) : null;
+          const writesTotal = totalAt(reportS);
           return [node(1, { atMs: startMs + reportS * 1_000, figures: { writesPerSecond, writesTotal } })];
         });
         const total = memory.history.writesPerSecond.reduce<number>((sum, rate) => sum + 5 * (rate ?? 0), 0);

@@ -7,18 +7,12 @@ import { dialProblemOf, givenUp, TransportError } from './errors.ts';
 import { provenPeerId } from './peer-proof.ts';
 import type { Channel } from './ports.ts';
 
-/** The far end is there and hung up without a word: it does not understand direct links, or ends at this moment. */
-export class NoDirectLink extends Error {
-  override readonly name = 'NoDirectLink';
-}
-
 /** Never looked at: the certificates of nodes are signed by themselves, and an authority is not asked. */
 let context: SecureContext | undefined;
 
 /**
  * Opens a channel on a link of its own.
  * @throws {TransportError} `UNREACHABLE`, `PROTOCOL_NOT_SUPPORTED`, `WRONG_PEER`, `ABORTED`
- * @throws {NoDirectLink}
  */
 export async function dialDirectly(
   links: DirectLinks,
@@ -65,7 +59,8 @@ export async function dialDirectly(
 
 function refusalOf(cause: unknown, address: string, protocol: string): Error {
   const code = String(Object(cause).code);
-  if (!code.startsWith('ERR_SSL_')) return new NoDirectLink(dialProblemOf(cause), { cause });
+  if (!code.startsWith('ERR_SSL_'))
+    return new TransportError({ code: 'UNREACHABLE', address, problem: dialProblemOf(cause) }, { cause });
   if (code.endsWith('_ALERT_NO_APPLICATION_PROTOCOL')) {
     return new TransportError({ code: 'PROTOCOL_NOT_SUPPORTED', address, protocol }, { cause });
   }

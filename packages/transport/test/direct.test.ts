@@ -171,21 +171,6 @@ describe('a direct link', () => {
     assert.equal(dials, 1);
   });
 
-  it('is not tried through libp2p once its dialler is closed', async () => {
-    let dials = 0;
-    const address = await listen(0, (socket) => {
-      dials += 1;
-      setTimeout(() => socket.destroy(), 50);
-    });
-    const dialler = directly();
-    const dial = dialler.dial(address, protocol, {});
-    const refused = assert.rejects(dial, withCode('CLOSED'));
-    await until(() => dials === 1);
-    await dialler.close();
-    await refused;
-    assert.equal(dials, 1);
-  });
-
   it('says at once that another program has the port, which may speak first, or never but in answer', async () => {
     for (const [greeting, answer] of [
       ['SSH-2.0-OpenSSH_9.6\r\n', ''],

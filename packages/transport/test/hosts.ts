@@ -1,13 +1,12 @@
 /** Hosts for tests on loopback, all closed after each test. */
 import assert from 'node:assert/strict';
-import { createDialler, forgetAddresses } from '../src/dialler.ts';
+import { createDialler } from '../src/dialler.ts';
 import { type Channel, createHost, type Dialler, type Host, type HostOptions, TransportError } from '../src/index.ts';
 
 export const protocol = '/holdfast/test/1';
 const open: Dialler[] = [];
 
 // The process remembers how it reached each address, and the system reuses ephemeral ports.
-beforeEach(forgetAddresses);
 
 /** A host that listens on a free port of loopback. */
 export function listening(options: HostOptions = {}): Promise<Host> {

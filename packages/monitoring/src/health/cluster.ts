@@ -1,5 +1,5 @@
 /** The input of the health rules. */
-import type { BackupStatus, ClusterStatus, NodeOverview, Overview } from '@holdfast/protocol';
+import type { BackupStatus, ClusterStatus, NodeOverview } from '@holdfast/protocol';
 import type { NodeFacts } from '../facts.ts';
 
 export interface JudgedCluster {
@@ -36,12 +36,12 @@ export interface JudgedNode extends Pick<NodeOverview, Reported> {
   readonly backupEveryMs: number | null;
   /** What runs at the address of a member that is down: a node with another key, or this one before it has loaded data. */
   readonly occupant: 'other-node' | 'starting' | null;
-  /** Null while the node is down, and for version 0.1.0. */
+  /** Null while the node is down or has not reported yet. */
   readonly facts: NodeFacts | null;
 }
 
-/** The input as far as a node of version 0.1.0 provides it. */
-export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number, overview?: Overview): JudgedCluster {
+/** The input as far as `status` provides it, for callers that may not read the overview. */
+export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number): JudgedCluster {
   const unknown = {
     downSinceMs: null,
     diskFreeBytes: null,
@@ -57,15 +57,7 @@ export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number, ove
     occupant: null,
     facts: null,
   };
-  return {
-    atMs: overview?.atMs ?? atMs,
-    leader: overview === undefined ? leader : overview.leader,
-    sessionBytes: overview?.sessionBytes ?? 0,
-    nodes: nodes.map((node) => {
-      const details = overview?.nodes.find(({ name, address }) => name === node.name && address === node.address);
-      return { ...unknown, ...details, ...node };
-    }),
-  };
+  return { atMs, leader, sessionBytes: 0, nodes: nodes.map((node) => ({ ...unknown, ...node })) };
 }
 
 export function isVoter({ role }: JudgedNode): boolean {

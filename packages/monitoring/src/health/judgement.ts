@@ -1,5 +1,5 @@
 /** One set of health rules for `doctor`, `status`, `top`, the dashboard and `/readyz`. */
-import type { Finding, HealthCheck, Verdict } from '@holdfast/protocol';
+import type { HealthCheck, Verdict } from '@holdfast/protocol';
 import { backups } from './backups.ts';
 import { certificates } from './certificates.ts';
 import type { Check, Found } from './check.ts';
@@ -31,29 +31,13 @@ const allChecks: readonly Check[] = [
 
 const severity = { bad: 0, warning: 1, notice: 2 } as const;
 
-/** Findings that depend on state that a node of version 0.1.0 does not export, and the check of each. */
-const adoptedCodes: Readonly<Record<string, Check>> = {
-  'disk-slow': fsync,
-  'node-behind': members,
-  'learner-waits': members,
-  'node-drained': members,
-  'backup-old': backups,
-};
-
 export interface Health {
   readonly verdict: Verdict;
   readonly checks: readonly HealthCheck[];
 }
 
-/** @param reported findings of a node of version 0.1.0; those that cannot be derived from `cluster` are adopted */
-export function judge(cluster: JudgedCluster, reported: readonly Finding[] = []): Health {
-  const results = allChecks.map((check) => {
-    const derived = check.findings(cluster);
-    const adopted = reported
-      .filter(({ code }) => adoptedCodes[code] === check && !derived.some((found) => found.code === code))
-      .map((finding) => ({ ...finding, title: 'Available, but needs attention' }));
-    return { check, found: [...derived, ...adopted].sort(bySeverity) };
-  });
+export function judge(cluster: JudgedCluster): Health {
+  const results = allChecks.map((check) => ({ check, found: [...check.findings(cluster)].sort(bySeverity) }));
   return {
     verdict: verdictOf(cluster, results.flatMap(({ found }) => found).sort(bySeverity)),
     checks: results.map(({ check, found }) => resultOf(check, cluster, found)),

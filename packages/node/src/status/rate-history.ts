@@ -50,7 +50,7 @@ export class RateHistory {
     this.#previous = reports;
   }
 
-  /** Undefined across a restart, and for version 0.1.0, which reports rates but no counters. */
+  /** Undefined across a restart. */
   #increasePerMs(previous: HeardFigures, report: HeardFigures): number | undefined {
     const before = previous.figures[`${this.#counter}Total`] ?? null;
     const after = report.figures[`${this.#counter}Total`] ?? null;
