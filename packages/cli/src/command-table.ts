@@ -147,7 +147,7 @@ export const commandTable: readonly CommandEntry[] = [
   },
   {
     name: 'downgrade',
-    summary: 'prepare a stopped node for the previous release',
+    summary: 'check that the previous release can run a stopped node',
     elsewhere: ['rollback'],
     load: async (io) => (await import('./commands/downgrade.ts')).downgradeCommand(io),
   },

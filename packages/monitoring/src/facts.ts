@@ -23,6 +23,8 @@ const factTypes = {
   machineVersion: 'number',
   machineVersionMax: 'number',
   holdUpgrade: 'boolean',
+  /** The names of the members that keep the cluster from its next state machine version. */
+  upgradeWaitsFor: 'strings',
 
   authAlways: 'boolean',
   /** Of the current root secret and, during a rotation, the next. */

@@ -22,9 +22,6 @@ import { Upkeep } from './upkeep/upkeep.ts';
 import { changesMembers, type SystemCommands } from './writes/system-commands.ts';
 import { Writes } from './writes/writes.ts';
 
-/** A start waits no longer than this for each of the commands that tell what the node can run. */
-const SETTLE_VERSION_MS = 500;
-
 /**
  * One copy of the state: Raft and the loop around it (`driver.ts`), the state, the ways of writes and reads through it, and
  * the members. Knows peers only as receivers of messages.
@@ -77,6 +74,7 @@ export class Replica {
       ownRoom: () => this.diskRoom,
       transferLeader: (to) => void this.#members.transfers.transfer(to),
       committedAtMs: () => this.#state.committedAtMs,
+      awaitedMembers: () => this.#upkeep.versions.awaitedMembers,
       accesses: () => this.#upkeep.accesses,
       isReady: () => this.notReady === undefined,
     });
@@ -221,13 +219,9 @@ export class Replica {
     return this.#members.transfers.transfer(to, timeoutMs);
   }
 
-  /**
-   * Tells the cluster what this node can run, and switches to it if all can: what comes after that, such as the first backup,
-   * need not begin anew for it.
-   */
-  async settleVersion(): Promise<void> {
-    // What takes longer, or fails, is done by itself later.
-    await this.#upkeep.versions.look(SETTLE_VERSION_MS).catch(() => {});
+  /** See `VersionSwitch.settle`. */
+  settleVersion(): Promise<void> {
+    return this.#upkeep.versions.settle();
   }
 
   /** Replicates the reads counted so far and hands leadership to `target`; for an orderly stop. */

@@ -198,17 +198,14 @@ describe('a data directory of version 0.1.0', () => {
     await assertUnconverted();
   });
 
-  it('is downgraded to a snapshot file, repeatably', async () => {
-    await create(samples.moving);
-    await assertOpensAs(samples.moving);
-    for (const _round of [1, 2]) {
-      assert.deepEqual(await downgrade(ports, record), { changed: true, machineVersion: 1, sessions: 11 });
-      assert.deepEqual(await engines(), []);
-    }
-    await assertOpensAs(samples.moving);
+  it('is not converted if the node refuses to', async () => {
+    await create(idle);
+    const beforeEngineRewrite = () => Promise.reject(new Error('refused'));
+    await assert.rejects(openStorage({ ...ports, beforeEngineRewrite }, record), /refused/);
+    await assertUnconverted();
   });
 
-  it('is downgraded if its node stopped before it received the data', async () => {
+  it('can be downgraded if its node stopped before it received the data', async () => {
     const joiner = { ...record, nodeId: 2 };
     await createLog(ports, joiner);
     const { machine, engine, log } = await openStorage(ports, joiner);
@@ -216,15 +213,11 @@ describe('a data directory of version 0.1.0', () => {
     await engine.close();
     await log.close();
     await assert.rejects(openSurvivor(ports, joiner), /never received/);
-    assert.equal((await downgrade(ports, joiner)).changed, true);
-    assert.deepEqual([await engines(), await readdir(at('snapshots'))], [[], []]);
+    assert.equal((await downgrade(ports, joiner)).sessions, 0);
   });
 
-  for (const [version, advice] of [
-    [3, /0\.2\.0 needs no downgrade/],
-    [4, /0\.1\.0 and 0\.2\.0 cannot run/],
-  ] as const)
-    it(`is not downgraded once its log contains the switch to version ${version}`, async () => {
+  for (const version of [3, 4])
+    it(`${version === 3 ? 'can' : 'cannot'} be downgraded once its log contains the switch to version ${version}`, async () => {
       await create(idle);
       const { log, engine } = await openStorage(ports, record);
       const commands = [
@@ -243,10 +236,9 @@ describe('a data directory of version 0.1.0', () => {
       log.append({ entries: [{ index: idle.index + 1, term: 1, type: 'EntryNormal', data }] }, () => {});
       await log.close();
       await engine.close();
-      await assert.rejects(downgrade(ports, record), (error: Error & { failure: { hint: string } }) => {
-        assert.match(error.message, new RegExp(`switched to state machine version ${version}`));
-        return advice.test(`${error.message} ${error.failure.hint}`);
-      });
+      const outcome = downgrade(ports, record);
+      if (version === 3) assert.equal((await outcome).machineVersion, 3);
+      else await assert.rejects(outcome, /switched to state machine version 4, which version 0\.2\.0 cannot run/);
       await assertOpensAs(idle);
     });
 });

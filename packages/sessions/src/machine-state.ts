@@ -8,7 +8,7 @@ import { type BackupHold, decodeHolds, encodeHolds } from './restore/backup-hold
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
 import { TokenTable } from './token-table.ts';
 import type { Founding, MemberRecord } from './types.ts';
-import { builtInVersions, firstVersion, type MachineVersions, upgradeRequired } from './versions.ts';
+import { builtInVersions, firstVersion, type MachineVersions, previousVersion, upgradeRequired } from './versions.ts';
 
 const stateFormat = 1;
 const packLimits = { depthMax: 4, itemsMax: 100_000 };
@@ -40,11 +40,20 @@ export interface MachineState {
   collections: CollectionCounters;
 }
 
+/**
+ * All founders must compute the same state. Those of the previous release compute it at the first version, and so does a
+ * lone founder, whose state is not stored. Such a cluster switches in its first entries.
+ */
+function foundingVersion(members: NonNullable<Founding['members']>): number {
+  const common = Math.min(...members.map(({ machineVersion }) => machineVersion));
+  return members.length > 0 && common > previousVersion ? common : firstVersion;
+}
+
 export function foundingState(shards: number, founding: Founding): MachineState {
   const { conf, members = [] } = founding;
   const nextNodeId = Math.max(0, ...members.map(({ nodeId }) => nodeId)) + 1;
   return {
-    version: firstVersion,
+    version: foundingVersion(members),
     appliedIndex: founding.index,
     appliedTerm: founding.term,
     logTimeMs: 0,

@@ -80,6 +80,12 @@ export class MemberTable {
     return versions.length === 0 ? firstVersion : Math.min(...versions);
   }
 
+  /** The members of the configuration that have not registered `version`. */
+  below(version: number): MemberRecord[] {
+    const ids = idsOf(this.#conf);
+    return this.all().filter(({ nodeId, machineVersion }) => machineVersion < version && ids.includes(nodeId));
+  }
+
   /** A configuration took effect: who was in the one before and is in no half of this one has been removed. */
   applyConf(conf: ConfState): void {
     const now = new Set(idsOf(conf));

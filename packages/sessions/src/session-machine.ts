@@ -211,6 +211,10 @@ export class SessionMachine {
     return this.#state.members.commonVersion;
   }
 
+  membersBelow(version: number): readonly MemberRecord[] {
+    return this.#state.members.below(version);
+  }
+
   /** Bytes of changes that the engine does not have yet. */
   get dirtyBytes(): number {
     return this.#store.dirtyBytes + this.#context.staging.dirtyBytes;

@@ -10,8 +10,10 @@ import {
   withLegacyText,
 } from '@holdfast/protocol';
 
-/** The version every cluster begins with. */
+/** The version of an empty log. A new cluster leaves it before it serves. */
 export const firstVersion = 1;
+/** The newest version of release 0.2.0, the only other release whose nodes can run beside this one. */
+export const previousVersion = 3;
 
 export interface MachineVersions {
   /** The oldest and the newest version that this machine can run as. */
@@ -42,11 +44,17 @@ export function upgradeRequired(what: string, version: number, { min, max }: Mac
 }
 
 /** Why a command may not be proposed yet; undefined when it may. */
-export function refuseAbove(active: number, needed: number): Failure | undefined {
+export function refuseAbove(
+  active: number,
+  needed: number,
+  awaitedMembers?: () => readonly string[],
+): Failure | undefined {
   if (needed <= active) return undefined;
+  const names = awaitedMembers?.().join(', ');
+  const waiting = names ? ` (waiting for ${names})` : '';
   return {
     code: 'NOT_SUPPORTED',
-    problem: `this needs state machine version ${needed}, and the cluster is at ${active}: upgrade every member first`,
+    problem: `this needs state machine version ${needed}, and the cluster is at ${active}: upgrade every member first${waiting}`,
   };
 }
 

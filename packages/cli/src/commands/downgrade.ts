@@ -1,4 +1,4 @@
-/** `downgrade --data DIR`: prepares a stopped node for a rollback. */
+/** `downgrade --data DIR`: checks a stopped node before a rollback. */
 import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
 import { printable } from '../format.ts';
@@ -16,9 +16,8 @@ interface DowngradeOptions {
 export function downgradeCommand(io: Io): Command {
   return newCommand(io, 'downgrade')
     .description(
-      "Makes a stopped node's data directory readable by version 0.1.0. " +
-        'This is possible until the cluster switches to state machine version 3. ' +
-        'Version 0.2.0 needs no downgrade, and can run until the switch to version 4.',
+      "Checks that version 0.2.0 can run a stopped node's data directory. " +
+        'It can until the cluster switches to state machine version 4.',
     )
     .requiredOption('--data <dir>', "the node's data directory", pathOption('--data'))
     .option('--encryption-key-file <file>', "the node's encryption key file", pathOption('--encryption-key-file'))
@@ -31,7 +30,7 @@ async function downgrade(io: Io, options: DowngradeOptions): Promise<void> {
   const output = new Output(io, options.json === true);
   if (!output.json) output.hint(`Reading ${printable(options.data)} …`);
   const outcome = await downgradeNode(stoppedNodeOptions(io, options.data, options));
-  const result = outcome.changed ? `Downgraded ${outcome.sessions} sessions` : 'Nothing needed to change';
   if (output.json) output.document({ ...outcome });
-  else output.hint(`${result}. Start this node with version 0.1.0, without --hold-upgrade.`);
+  else
+    output.hint(`Checked ${outcome.sessions} sessions; nothing needed to change. Start this node with version 0.2.0.`);
 }

@@ -2,11 +2,14 @@ import { type Check, type Found, warning } from './check.ts';
 import { isUp, type JudgedCluster } from './cluster.ts';
 import { listed, names } from './wording.ts';
 
+/** Below this state machine version, which is that of 0.2.0, most Redis writes are refused. */
+const fullServiceVersion = 3;
+
 export const versions: Check = {
   name: 'versions',
   covers: ({ version }) => version !== null,
   summary: (cluster) => listed(runningVersions(cluster)),
-  findings: (cluster) => [...mixedVersions(cluster), ...heldUpgrade(cluster)],
+  findings: (cluster) => [...mixedVersions(cluster), ...heldUpgrade(cluster), ...waitingUpgrade(cluster)],
 };
 
 function runningVersions({ nodes }: JudgedCluster): readonly string[] {
@@ -22,13 +25,33 @@ function mixedVersions(cluster: JudgedCluster): Found[] {
   return [warning('versions-differ', 'nodes run different versions', text)];
 }
 
-function heldUpgrade({ nodes }: JudgedCluster): Found[] {
-  // The highest, because a node that is catching up still reports an earlier version.
-  const current = Math.max(0, ...nodes.map(({ facts }) => facts?.machineVersion ?? 0));
-  const holders = nodes.filter(({ facts }) => facts?.holdUpgrade && (facts.machineVersionMax ?? 0) > current);
-  if (holders.length === 0) return [];
+/** The highest, because a node that is catching up still reports an earlier version. */
+function activeVersion({ nodes }: JudgedCluster): number {
+  return Math.max(0, ...nodes.map(({ facts }) => facts?.machineVersion ?? 0));
+}
+
+function heldUpgrade(cluster: JudgedCluster): Found[] {
+  const current = activeVersion(cluster);
+  const holders = cluster.nodes.filter(({ facts }) => facts?.holdUpgrade && (facts.machineVersionMax ?? 0) > current);
+  if (holders.length === 0 || current < fullServiceVersion) return [];
   const text =
     `The upgrade is held at state machine version ${current} by ${names(holders)}: rollback is possible, and features ` +
     'of newer versions are unavailable. To finish it, restart each of these nodes without --hold-upgrade.';
   return [warning('upgrade-held', 'the upgrade is held', text)];
+}
+
+/** In a rolling upgrade, the members that are up are covered by the other findings. */
+function waitingUpgrade(cluster: JudgedCluster): Found[] {
+  const current = activeVersion(cluster);
+  const reports = cluster.nodes.flatMap(({ facts }) =>
+    facts?.machineVersion === current && facts.upgradeWaitsFor !== undefined ? [facts.upgradeWaitsFor] : [],
+  );
+  const awaited = cluster.nodes.filter(({ name }) => reports.length > 0 && reports.every((one) => one.includes(name)));
+  const isLimited = current < fullServiceVersion;
+  if (awaited.length === 0 || (!isLimited && awaited.some(isUp))) return [];
+  const text =
+    `The upgrade is waiting for ${names(awaited)}: the cluster stays at state machine version ${current}` +
+    `${isLimited ? ' and refuses most Redis writes' : ''}. Start each member with the new release, or remove one that ` +
+    'will not return with holdfast remove NAME.';
+  return [warning('upgrade-waiting', `the upgrade is waiting for ${names(awaited)}`, text)];
 }

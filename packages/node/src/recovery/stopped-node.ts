@@ -69,7 +69,7 @@ export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
   });
 }
 
-/** Makes a directory readable by version 0.1.0. @throws {RequestError} */
+/** Checks that the previous release can run a directory. @throws {RequestError} */
 export function downgradeNode(options: StoppedNodeOptions): Promise<DowngradeOutcome> {
   return withDirectory(options, ({ ports, record }) => downgrade(ports, record));
 }

@@ -45,7 +45,6 @@ export async function salvageSurvivor(
       // Only the replay can have applied uncommitted entries.
       commitIndex: commit === 0 || machine.appliedIndex > lastIndex ? machine.appliedIndex : commit,
       term: Math.max(term, machine.appliedTerm),
-      hasRowLayout: false,
       losses: { ...losses, entries, logProblem: problem ?? losses.logProblem },
       close: () => (closing ??= machine.close().then(() => engines.close())),
     };

@@ -23,8 +23,6 @@ export interface Survivor {
   readonly commitIndex: LogIndex;
   /** The highest term that the node has seen. */
   readonly term: Term;
-  /** The directory is still in the format of version 0.1.0. */
-  readonly hasRowLayout: boolean;
   readonly losses: Losses;
   /** May be called more than once. */
   close(): Promise<void>;
@@ -64,7 +62,7 @@ export async function openSurvivor(
     }
     await replayLog(ports, exactReplayer(machine), stored.log, until);
     const losses = { ...noLosses, entries: entriesAfter(stored.log, machine.appliedIndex) ?? null };
-    return { record, machine, commitIndex, term, hasRowLayout, losses, close: () => (closing ??= release()) };
+    return { record, machine, commitIndex, term, losses, close: () => (closing ??= release()) };
   } catch (error) {
     await release();
     throw error;

@@ -144,7 +144,10 @@ async function rebuild(
 ): Promise<OpenedState> {
   const { directory } = engineOptions;
   const isOnDisk = isStored(engineOptions);
-  if (isOnDisk) await setEngineAside(directory);
+  if (isOnDisk) {
+    await ports.beforeEngineRewrite?.();
+    await setEngineAside(directory);
+  }
   let engine: Engine | undefined;
   try {
     engine = await (ports.openEngine ?? openEngine)(engineOptions);
@@ -296,6 +299,7 @@ async function openConverted(
   options: SessionMachineOptions,
 ): Promise<Engine> {
   const { convertInto, report } = ports;
+  await ports.beforeEngineRewrite?.();
   const { directory } = engineOptions;
   const target = { ...engineOptions, directory: convertInto ?? stagedEnginePath(directory) };
   if (convertInto === undefined) report?.('warn', 'converting the storage engine from the format of version 0.1.0');
@@ -303,7 +307,7 @@ async function openConverted(
   await source.close();
   if (convertInto !== undefined) return openEngine(target);
   await commitStagedEngine(directory);
-  report?.('warn', 'converted the storage engine; to return to version 0.1.0, first run holdfast downgrade');
+  report?.('warn', 'converted the storage engine; version 0.1.0 can no longer open it');
   return openEngine(engineOptions);
 }
 

@@ -52,6 +52,7 @@ export class Upkeep {
       machineVersion: machine().version,
       machineVersionMax: machine().versions.max,
       holdUpgrade: settings.holdUpgrade === true,
+      upgradeWaitsFor: this.versions.awaitedMembers,
     }));
   }
 

@@ -1,10 +1,13 @@
 import type { Logger } from '@holdfast/base';
-import type { SessionMachine } from '@holdfast/sessions';
+import { firstVersion, previousVersion, type SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_EVERY_MS = 1_000;
 const COMMAND_TIMEOUT_MS = 5_000;
+const SETTLE_POLL_MS = 20;
+/** After this long a node starts anyway, and the periodic poll does the rest. */
+const SETTLE_TIMEOUT_MS = 5_000;
 
 export interface VersionSwitchPorts {
   readonly nodeId: number;
@@ -18,26 +21,37 @@ export interface VersionSwitchPorts {
 }
 
 /**
- * Rolling upgrades: registers in the log the newest state machine version this node can run and, on the leader,
- * switches to the newest that all members can run. A node that holds the upgrade registers the current version instead,
- * which binds leaders of every release, also while the node is down.
+ * Registers in the log the newest state machine version that this node can run and, on the leader, switches to the newest
+ * that all members can run. A node that holds the upgrade registers the version of the previous release instead, which
+ * binds leaders of every release, also while the node is down.
  */
 export class VersionSwitch {
   readonly #ports: VersionSwitchPorts;
   #timer: Timer | undefined;
   #isStopped = false;
+  /** Undefined until this node is known to be up to date: a switch that it only replays is not reported. */
+  #seenVersion: number | undefined;
+  #reportedWait = '';
 
   constructor(ports: VersionSwitchPorts) {
     this.#ports = ports;
   }
 
+  /** The names of the members that keep the cluster from its next version. */
+  get awaitedMembers(): string[] {
+    const machine = this.#ports.machine();
+    const { version, versions } = machine;
+    const next = Math.min(versions.max, Math.max(previousVersion, version + 1));
+    return next > version ? machine.membersBelow(next).map(({ name }) => name) : [];
+  }
+
   start(): void {
     if (this.#isStopped) return;
-    this.#timer = this.#ports.clock.after(LOOK_EVERY_MS, () => {
-      // What fails now is tried again at the next look.
-      void this.look()
-        .catch(() => {})
-        .then(() => this.start());
+    this.#timer = this.#ports.clock.after(POLL_EVERY_MS, () => {
+      void this.#poll(COMMAND_TIMEOUT_MS).then(() => {
+        this.#reportWait();
+        this.start();
+      });
     });
   }
 
@@ -46,20 +60,73 @@ export class VersionSwitch {
     this.#timer?.cancel();
   }
 
-  /** Does what is to be done now. @throws {RequestError} what a command of it failed with */
-  async look(timeoutMs = COMMAND_TIMEOUT_MS): Promise<void> {
-    const { nodeId, isHeld, machine, commands, isLeader, hasLeader, report } = this.#ports;
-    if (!hasLeader()) return;
-    const own = machine().member(nodeId);
-    const max = isHeld ? machine().version : machine().versions.max;
-    if (own !== undefined && own.machineVersion !== max) {
-      const { name, address } = own;
-      const update = { type: 'update-member', nodeId, name, address, machineVersion: max } as const;
-      await commands.run(update, { timeoutMs });
+  /**
+   * For a node that has caught up and is about to serve. Waits until its version is registered and any switch that this
+   * permits is applied here, so that no client finds a new or fully upgraded cluster at an older version.
+   */
+  async settle(): Promise<void> {
+    const { clock, machine } = this.#ports;
+    const untilMs = clock.monotonicMs() + SETTLE_TIMEOUT_MS;
+    this.#noteVersion();
+    while (!this.#isStopped && clock.monotonicMs() < untilMs) {
+      await this.#poll(untilMs - clock.monotonicMs());
+      if (this.#update() === undefined && machine().commonVersion <= machine().version) return;
+      await new Promise<void>((resolve) => clock.after(SETTLE_POLL_MS, resolve));
     }
-    const { version, commonVersion } = machine();
-    if (!isLeader() || commonVersion <= version) return;
-    const switched = await commands.run({ type: 'set-version', version: commonVersion }, { timeoutMs });
-    report('info', 'every member has been upgraded; switched to a new state machine version', { ...switched });
+  }
+
+  async #poll(timeoutMs: number): Promise<void> {
+    const { machine, commands, isLeader, hasLeader } = this.#ports;
+    if (!hasLeader()) return;
+    try {
+      const update = this.#update();
+      if (update !== undefined) {
+        await commands.run(update, { timeoutMs });
+        this.#noteVersion();
+      }
+      const { version, commonVersion } = machine();
+      if (isLeader() && commonVersion > version)
+        await commands.run({ type: 'set-version', version: commonVersion }, { timeoutMs });
+    } catch {
+      // The next poll tries again.
+    }
+    if (this.#seenVersion !== undefined) this.#noteVersion();
+  }
+
+  /** Undefined if the right version is registered already. */
+  #update() {
+    const { nodeId, isHeld, machine } = this.#ports;
+    const { version, versions } = machine();
+    const machineVersion = isHeld ? Math.min(versions.max, Math.max(version, previousVersion)) : versions.max;
+    const own = machine().member(nodeId);
+    if (own === undefined || own.machineVersion === machineVersion) return undefined;
+    return { type: 'update-member', nodeId, name: own.name, address: own.address, machineVersion } as const;
+  }
+
+  #noteVersion(): void {
+    const { version, revision, commonVersion } = this.#ports.machine();
+    // The log of every cluster begins at the first version. Leaving it before any write is no upgrade.
+    const isBootstrap = version === firstVersion && revision === 0;
+    if (this.#seenVersion !== undefined && version > this.#seenVersion) {
+      const message = `the cluster switched to state machine version ${version}, which cannot be undone`;
+      this.#ports.report('warn', message, { from: this.#seenVersion, version });
+    }
+    this.#seenVersion = isBootstrap ? commonVersion : Math.max(version, this.#seenVersion ?? version);
+  }
+
+  /** During a rolling upgrade, waiting is normal. Below the previous release's version, it costs features. */
+  #reportWait(): void {
+    const { machine, report } = this.#ports;
+    const { version } = machine();
+    const isWaiting = !this.#isStopped && this.#seenVersion !== undefined && version < previousVersion;
+    const names = isWaiting ? this.awaitedMembers.join(', ') : '';
+    if (names !== '' && names !== this.#reportedWait) {
+      report(
+        'warn',
+        `the upgrade is waiting for ${names}: until then the cluster stays at state machine version ${version}, and refuses most Redis writes. ` +
+          'Start each member with this release, or remove one that will not return with holdfast remove NAME',
+      );
+    }
+    this.#reportedWait = names;
   }
 }

@@ -61,6 +61,8 @@ export interface ProposalsPorts {
   /** The version of the state machine in force, and the one that a command needs. */
   readonly activeVersion: () => number;
   readonly versionOf: (operationCode: number, body: Uint8Array) => number;
+  /** The names of the members that keep the cluster from its next version. */
+  readonly awaitedMembers?: (() => readonly string[]) | undefined;
   /** Refuses a command that the active version would apply wrongly. */
   readonly legacyRefusal?: (operationCode: number, body: Uint8Array) => Failure | undefined;
   /** Hands one entry payload to Raft, here or at the leader. */
@@ -116,7 +118,8 @@ export class Proposals {
     }
     const version = this.#ports.versionOf(operationCode, body);
     const refusal =
-      refuseAbove(this.#ports.activeVersion(), version) ?? this.#ports.legacyRefusal?.(operationCode, body);
+      refuseAbove(this.#ports.activeVersion(), version, this.#ports.awaitedMembers) ??
+      this.#ports.legacyRefusal?.(operationCode, body);
     if (refusal !== undefined) {
       target.fail(number, refusal);
       return;

@@ -23,11 +23,12 @@ export class Writes {
       ownRoom,
       transferLeader,
       committedAtMs,
+      awaitedMembers,
       accesses,
       isReady,
     }: Pick<SequencerPorts, 'accesses' | 'isReady'> &
       Pick<StoreGatePorts, 'ownRoom' | 'transferLeader'> &
-      Pick<ProposalsPorts, 'committedAtMs'>,
+      Pick<ProposalsPorts, 'committedAtMs' | 'awaitedMembers'>,
   ) {
     const { clock, meters, report } = environment;
     const { raft, driver, machine } = core;
@@ -39,6 +40,7 @@ export class Writes {
       nowMs: () => clock.monotonicMs(),
       activeVersion: () => machine().version,
       versionOf: versions.ofCommand,
+      awaitedMembers,
       legacyRefusal: (operationCode, body) => legacyRefusal(machine(), operationCode, body),
       propose: (payload) => this.sequencer.propose(payload),
       wake: () => driver.wake(),
