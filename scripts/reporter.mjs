@@ -6,6 +6,17 @@ import mocha from 'mocha';
 const CLOSE_WITHIN_MS = 10_000;
 
 export default class ClosingLine extends mocha.reporters.Spec {
+  /** The time that each file's tests and hooks took. */
+  #fileMs = {};
+
+  constructor(runner, options) {
+    super(runner, options);
+    const add = ({ file, duration = 0 }) => {
+      this.#fileMs[file] = (this.#fileMs[file] ?? 0) + duration;
+    };
+    runner.on('test end', add).on('hook end', add);
+  }
+
   epilogue() {
     super.epilogue();
     const { passes, failures, pending } = this.stats;
@@ -14,7 +25,8 @@ export default class ClosingLine extends mocha.reporters.Spec {
     const close = () => {
       if (countsPath === undefined) console.log(`${passes} passed, ${failures} failed, ${pending} skipped`);
     };
-    if (countsPath !== undefined) appendFileSync(countsPath, `${passes} ${failures} ${pending}\n`);
+    const counts = { passes, failures, pending, fileMs: this.#fileMs };
+    if (countsPath !== undefined) appendFileSync(countsPath, `${JSON.stringify(counts)}\n`);
     close();
     // A run that never ends tells nobody anything. Where nothing is left open, this timer keeps no process alive.
     setTimeout(() => {

@@ -1,9 +1,10 @@
-// Checks types, style and unused code, then runs every test, fast ones first.
+// Checks types, style and unused code, and runs every test. The checks and the unit tests report first.
 //   node scripts/test.mjs [--unit] [mocha options]     --unit: only the unit tests, without the checks
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { getPriority, setPriority, tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -14,16 +15,12 @@ process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 /** Packages whose tests open no sockets and use no real time, so they can run in parallel. */
 const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|sessions|storage';
-/** Packages with network timeouts of a few hundred milliseconds, which run with nothing beside them. */
-const alone = 'client|transport';
-/**
- * The other packages start nodes in the test process, on ephemeral ports. A restarted node needs its port back, so only
- * one lane may use such ports.
- */
-const others = [`packages/!(simulation|cli|${pure}|${alone})`];
+/** Packages with network timeouts of a few hundred milliseconds, which run before any node process starts. */
+const sensitive = 'client|transport';
+/** The other packages start nodes in the test process, on ephemeral ports. */
+const others = [`packages/!(simulation|cli|${pure}|${sensitive})`];
 /** The scenarios with such nodes. The rest start processes on ports from `bench/src/free-port.ts`. */
-const embedded = ['outage', 'readmes', 'redis-applications'].map((name) => `e2e/test/${name}.test.ts`);
-const inParallel = ['--parallel', '--jobs', '2'];
+const embedded = ['e2e/test/@(outage|readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [
   'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|recovery|replacement).test.ts',
@@ -33,26 +30,34 @@ const integration = [
   'packages/raft/test/save-load.test.ts',
 ];
 
-/**
- * Steps run in sequence, the lanes of a step concurrently, and the mocha runs of a lane in sequence. A patient run has
- * a lower priority.
- */
-const unitStep = [[{ args: [...inParallel, ...testsOf([`packages/@(${pure})`]), ...without(integration)] }]];
-const steps = [
-  unitStep,
-  [[{ args: [...inParallel, ...integration, ...testsOf(['bench', 'packages/cli'])] }]],
-  [[{ args: testsOf([`packages/@(${alone})`]) }]],
-  [
-    [
-      { args: testsOf(others) },
-      { args: [...embedded, ...testsOf(['examples/*'])] },
-      { args: testsOf(['packages/simulation']), isPatient: true },
-    ],
-    [{ args: [...testsOf(['e2e']), ...without(embedded)], isPatient: true }],
-  ],
+const checks = [
+  { name: 'types', program: 'tsc', args: ['-p', 'tsconfig.test.json'] },
+  { name: 'style', program: 'biome', args: ['check', '.'] },
+  { name: 'unused code', program: 'knip', args: [] },
+];
+const unit = { name: 'unit', args: [...testsOf([`packages/@(${pure})`]), ...without(integration)] };
+const network = { name: 'network', args: testsOf([`packages/@(${sensitive})`]) };
+/** A restarted node needs its ephemeral port back, so these runs never overlap. */
+const inProcess = [
+  { name: 'in-process nodes', args: testsOf(others) },
+  { name: 'in-process scenarios', args: [...embedded, ...testsOf(['examples/*'])] },
+];
+/** Any idle lane takes the next of these. Runs that mostly wait come first, so that those that compute fill the gaps. */
+const queue = [
+  processTests('[a-c]'),
+  processTests('[d-e]'),
+  { name: 'integration', args: integration },
+  processTests('[!a-e]'),
+  { name: 'simulation', args: testsOf(['packages/simulation']) },
+  { name: 'command line', args: testsOf(['bench', 'packages/cli']) },
 ];
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
-const PATIENT_NICENESS = 5;
+const BACKGROUND_NICENESS = 5;
+const SLOWEST_FILES = 20;
+
+function processTests(initials) {
+  return { name: `e2e ${initials}`, args: [`e2e/test/**/${initials}*.test.ts`, ...without(embedded)] };
+}
 
 function without(files) {
   return files.flatMap((file) => ['--ignore', file]);
@@ -62,56 +67,68 @@ function testsOf(folders) {
   return folders.map((folder) => `${folder}/test/**/*.test.ts`);
 }
 
-/** Resolves to the exit code. What a run says that is not shown at once comes as a whole at its end. */
-function run(name, args, { isShownAtOnce = true, isPatient = false } = {}) {
-  const stdio = isShownAtOnce ? 'inherit' : ['ignore', 'pipe', 'pipe'];
+const asked = process.argv.slice(2).filter((word) => word !== '--unit');
+const results = [];
+/** The output of runs that ended while another one was printing. */
+const held = [];
+let isPrinting = false;
+
+/** One run at a time prints as it goes. The output of the others follows in one piece. */
+async function run({ name, program = 'mocha', args }, niceness = 0) {
+  const isLive = !isPrinting;
+  isPrinting = true;
+  const stdio = isLive ? 'inherit' : ['ignore', 'pipe', 'pipe'];
   const env = { ...process.env, HOLDFAST_TEST_COUNTS: countsPath };
-  const child = spawn(join(root, 'node_modules', '.bin', name), args, { cwd: root, stdio, env });
-  if (isPatient && child.pid) setPriority(child.pid, Math.min(19, getPriority() + PATIENT_NICENESS));
+  const words = program === 'mocha' ? [...asked, ...args] : args;
+  const startS = process.uptime();
+  const child = spawn(join(root, 'node_modules', '.bin', program), words, { cwd: root, stdio, env });
+  if (child.pid) setPriority(child.pid, Math.min(19, getPriority() + niceness));
   const output = [];
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk));
-  return new Promise((resolve, reject) => {
-    child.on('error', reject);
-    child.on('close', (code, signal) => {
-      if (signal) process.kill(process.pid, signal);
-      resolve({ code: code ?? 1, output: Buffer.concat(output) });
-    });
-  });
+  const [code, signal] = await once(child, 'close');
+  if (signal) process.kill(process.pid, signal);
+  results.push({ name, program, code: code ?? 1, startS, endS: process.uptime() });
+  held.push(...output);
+  if (isLive) isPrinting = false;
+  if (!isPrinting) process.stdout.write(Buffer.concat(held.splice(0)));
+}
+
+/** Empties `runs`, which other lanes may share. */
+async function drain(runs, niceness) {
+  while (runs.length > 0) await run(runs.shift(), niceness);
+}
+
+/** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
+async function runAll() {
+  const quick = drain([...checks, unit], BACKGROUND_NICENESS);
+  const quiet = run(network);
+  const starts = [Promise.all([quick, quiet]), quiet, quiet.then(() => drain(inProcess, 0))];
+  await Promise.all(starts.map((start) => start.then(() => drain(queue, BACKGROUND_NICENESS))));
+}
+
+function printTimes(counts) {
+  const files = counts.flatMap(({ fileMs }) => Object.entries(fileMs)).sort(([, left], [, right]) => right - left);
+  const seconds = (value) => `${value.toFixed(0).padStart(5)} s`;
+  console.log('slowest files:');
+  for (const [file, ms] of files.slice(0, SLOWEST_FILES))
+    console.log(`${seconds(ms / 1_000)}  ${relative(root, file)}`);
+  console.log('runs, with start and end:');
+  for (const { name, code, startS, endS } of results) {
+    console.log(`${seconds(startS)}${seconds(endS)}  ${name}${code === 0 ? '' : ': FAILED'}`);
+  }
 }
 
 const isUnitOnly = process.argv.includes('--unit');
-const checks = [
-  ['tsc', ['-p', 'tsconfig.test.json']],
-  ['biome', ['check', '.']],
-  ['knip', []],
-];
-for (const [name, args] of isUnitOnly ? [] : checks) {
-  const { code } = await run(name, args);
-  if (code !== 0) process.exit(code);
-}
+if (asked.some((word) => word.includes('.test.ts')))
+  await drain([...(isUnitOnly ? [] : checks), { name: 'files', args: [] }]);
+else if (isUnitOnly) await run({ ...unit, args: ['--parallel', '--jobs', '2', ...unit.args] });
+else await runAll();
 
-const asked = process.argv.slice(2).filter((word) => word !== '--unit');
-const areFilesNamed = asked.some((word) => word.includes('.test.ts'));
-const selected = isUnitOnly ? [unitStep] : steps;
-const codes = [];
-for (const lanes of areFilesNamed ? [[[{ args: [] }]]] : selected) {
-  const runs = await Promise.all(lanes.map((lane, at) => runLane(lane, at === 0)));
-  for (const { code, output } of runs.flat()) {
-    process.stdout.write(output);
-    codes.push(code);
-  }
-}
-
-async function runLane(lane, isShownAtOnce) {
-  const runs = [];
-  for (const { args, isPatient } of lane) {
-    runs.push(await run('mocha', [...asked, ...args], { isShownAtOnce, isPatient }));
-  }
-  return runs;
-}
-
-const counts = readFileSync(countsPath, 'utf8').trimEnd().split('\n');
-const total = (at) => counts.reduce((sum, line) => sum + Number(line.split(' ')[at]), 0);
-console.log(`${total(0)} passed, ${total(1)} failed, ${total(2)} skipped`);
+const lines = existsSync(countsPath) ? readFileSync(countsPath, 'utf8').trimEnd().split('\n') : [];
+const counts = lines.map((line) => JSON.parse(line));
+const total = (name) => counts.reduce((sum, count) => sum + count[name], 0);
+printTimes(counts);
+console.log(`${total('passes')} passed, ${total('failures')} failed, ${total('pending')} skipped`);
 // A run that could not load its files has no counts.
-process.exitCode = counts.length < codes.length ? 1 : Math.max(...codes);
+const isComplete = counts.length >= results.filter(({ program }) => program === 'mocha').length;
+process.exitCode = isComplete && results.every(({ code }) => code === 0) ? 0 : 1;
