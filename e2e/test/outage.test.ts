@@ -11,27 +11,25 @@ describe('web applications', function () {
   this.timeout(60_000);
   const listen = useServers();
 
-  describe('faults met in use', () => {
-    it('live through an outage of the cluster, with all their sessions, and no rejection that ends a process', async () => {
-      await using cluster = await LocalCluster.start();
-      const client = cluster.client();
-      await client.status();
-      const running = await Promise.all(
-        Object.entries(applications).map(async ([name, serve]) => {
-          const listener = await serve({ client, prefix: `${name}:`, timeoutMs: 300 });
-          return { name, origin: await listen(createServer(listener)) };
-        }),
-      );
-      let reports: OutageReport[] = [];
-      const untaken = await untakenDuring(async () => {
-        const outage = { begin: () => cluster.loseQuorum(), end: () => cluster.restart(), lengthMs: 1_000 };
-        reports = await liveThrough(running, outage);
-      });
-      assert.deepEqual(untaken, []);
-      for (const { name, requests, unanswered, lost } of reports) {
-        assert.ok(requests > 0, name);
-        assert.deepEqual({ name, unanswered, lost }, { name, unanswered: 0, lost: 0 });
-      }
+  it('live through an outage of the cluster, with all their sessions, and no rejection that ends a process', async () => {
+    await using cluster = await LocalCluster.start();
+    const client = cluster.client();
+    await client.status();
+    const running = await Promise.all(
+      Object.entries(applications).map(async ([name, serve]) => {
+        const listener = await serve({ client, prefix: `${name}:`, timeoutMs: 300 });
+        return { name, origin: await listen(createServer(listener)) };
+      }),
+    );
+    let reports: OutageReport[] = [];
+    const untaken = await untakenDuring(async () => {
+      const outage = { begin: () => cluster.loseQuorum(), end: () => cluster.restart(), lengthMs: 1_000 };
+      reports = await liveThrough(running, outage);
     });
+    assert.deepEqual(untaken, []);
+    for (const { name, requests, unanswered, lost } of reports) {
+      assert.ok(requests > 0, name);
+      assert.deepEqual({ name, unanswered, lost }, { name, unanswered: 0, lost: 0 });
+    }
   });
 });

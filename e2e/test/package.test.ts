@@ -108,7 +108,7 @@ new Client({ nodes: [7400] });`;
     await compile('tsc', ['--module', 'esnext', '--moduleResolution', 'bundler']);
   });
 
-  it('faults met in use: loads under the loader of ts-node', async () => {
+  it('loads under the loader of ts-node', async () => {
     const program = `import { Client } from 'holdfast/client';\nconst { name } = Client;\nconsole.log(name);\n`;
     await writeFile(join(project, 'program.mjs'), program);
     const settings = { TS_NODE_TRANSPILE_ONLY: '1', TS_NODE_COMPILER: '@typescript/typescript6' };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeAbandoned, temporaryDirectory } from '../src/temporary-directory.ts';
 
-describe('faults met in use', () => {
+describe('temporary directories', () => {
   const { TMPDIR } = process.env;
   let directory: string;
   beforeEach(() => {

@@ -67,7 +67,7 @@ describe('Better Auth over three nodes', () => {
     assert.equal(await one.api.getSession({ headers }), null);
   });
 
-  describe('faults met in use', () => {
+  describe('behind its own HTTP handler', () => {
     const database = memoryAdapter({ user: [], session: [], account: [], verification: [] });
     const servers: Server[] = [];
     after(() => servers.forEach((server) => void server.close()));

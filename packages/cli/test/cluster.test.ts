@@ -267,7 +267,7 @@ describe('drain', () => {
   });
 });
 
-describe('faults met in use', () => {
+describe('cluster commands with failed nodes, slow clocks and unknown names', () => {
   it('two of three nodes are down: status --check fails, and prints who', async () => {
     const io = new FakeIo();
     io.answer = ({ type }) => {

@@ -41,7 +41,7 @@ async function freePort(): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
-describe('faults met in use', function () {
+describe('the command as a process', function () {
   this.timeout(60_000);
   let directory: string;
   before(() => {

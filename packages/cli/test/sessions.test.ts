@@ -307,22 +307,20 @@ describe('list', () => {
     });
   });
 
-  describe('faults met in use', () => {
-    it('a session with data that is no value is listed as its bytes, and the others as usual', async () => {
-      const io = new FakeIo();
-      const items = [Uint8Array.of(0xc1), encodeValue({ cart: [1] })].map((data, i) => ({
-        id: `s${i}`,
-        data,
-        metadata,
-      }));
-      io.answer = () => ({ items, cursor: null });
-      const { stdout } = await io.run('list --data --json');
-      const listed = JSON.parse(stdout) as { readonly items: readonly { readonly data: unknown }[] };
-      assert.deepEqual(
-        listed.items.map(({ data }) => data),
-        [{ base64: 'wQ==' }, { cart: [1] }],
-      );
-    });
+  it('a session with data that is no value is listed as its bytes, and the others as usual', async () => {
+    const io = new FakeIo();
+    const items = [Uint8Array.of(0xc1), encodeValue({ cart: [1] })].map((data, i) => ({
+      id: `s${i}`,
+      data,
+      metadata,
+    }));
+    io.answer = () => ({ items, cursor: null });
+    const { stdout } = await io.run('list --data --json');
+    const listed = JSON.parse(stdout) as { readonly items: readonly { readonly data: unknown }[] };
+    assert.deepEqual(
+      listed.items.map(({ data }) => data),
+      [{ base64: 'wQ==' }, { cart: [1] }],
+    );
   });
 
   for (const line of [

@@ -38,7 +38,7 @@ describe('token file', () => {
     });
   }
 
-  describe('faults met in use', () => {
+  describe('permissions, links and encodings', () => {
     for (const mode of [0o440, 0o444, 0o640, 0o644]) {
       it(`a file of mode 0${mode.toString(8)}, as secrets are mounted: taken, with a warning`, async () => {
         writeFileSync(file, 'secret\n', { mode });

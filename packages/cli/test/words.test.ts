@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FakeIo } from './fake-io.ts';
 
-describe('faults met in use', () => {
+describe('command-line arguments', () => {
   for (const command of [
     'get',
     'meta',

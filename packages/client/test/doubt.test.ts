@@ -8,7 +8,7 @@ import { clientOf, closeAll, FakeNode, startNode } from './fake-node.ts';
 const problem = 'refused';
 const hint = '';
 
-describe('faults met in use', () => {
+describe('retries on another node', () => {
   afterEach(closeAll);
 
   /** A write whose node died under it, and what the next one says. */

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-describe('faults met in use', function () {
+describe('loading the network code', function () {
   this.timeout(60_000);
 
   it('the first request makes no new globals', async () => {

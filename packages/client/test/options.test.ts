@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Client, type ClientOptions, isRequestError } from '../src/index.ts';
 import { settingsOf } from '../src/options.ts';
 
-describe('faults met in use', () => {
+describe('client options', () => {
   for (const [nodes, addresses] of [
     ['127.0.0.1:7400', ['127.0.0.1:7400']],
     ['a:1, b:2', ['a:1', 'b:2']],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 
-describe('faults met in use', () => {
+describe('reads after unawaited writes', () => {
   afterEach(closeAll);
 
   it('a read behind writes of its session that nobody awaited is sent when they are answered, and others at once', async () => {

@@ -7,7 +7,7 @@ import { Client } from '../src/index.ts';
 import { CrashingNode } from './crashing-node.ts';
 import { closeAll, startNode } from './fake-node.ts';
 
-describe('faults met in use', () => {
+describe('unhandled rejections', () => {
   const events = ['unhandledRejection', 'uncaughtException'];
   const ofProcess: EventEmitter = process;
   const unowned: unknown[] = [];

@@ -29,17 +29,15 @@ describe('the order of requests of one session', () => {
     assert.ok(order.enter(request('get', 'a')));
   });
 
-  describe('faults met in use', () => {
-    it('thousands of writes and reads of one session that nobody awaits leave the process time and memory', () => {
-      const order = new SessionOrder();
-      const writes = Array.from({ length: 10_000 }, () => request('increment', 'hot'));
-      for (const write of writes) {
-        order.enter(write);
-        order.enter(request('get', 'hot'));
-      }
-      let released = 0;
-      for (const write of writes) order.leave(write, () => released++);
-      assert.equal(released, 2 * writes.length - 1);
-    });
+  it('thousands of writes and reads of one session that nobody awaits leave the process time and memory', () => {
+    const order = new SessionOrder();
+    const writes = Array.from({ length: 10_000 }, () => request('increment', 'hot'));
+    for (const write of writes) {
+      order.enter(write);
+      order.enter(request('get', 'hot'));
+    }
+    let released = 0;
+    for (const write of writes) order.leave(write, () => released++);
+    assert.equal(released, 2 * writes.length - 1);
   });
 });

@@ -27,7 +27,7 @@ async function withTimeStopped<T>(run: () => Promise<T>): Promise<T> {
   }
 }
 
-describe('faults met in use', () => {
+describe('deadlines under fake timers and a blocked event loop', () => {
   afterEach(closeAll);
 
   it('calls are answered, or end at their deadline, under fake timers, and all is well afterwards', async () => {

@@ -87,45 +87,43 @@ describe('HoldfastStore', () => {
     assert.equal((await nodes.client.take('\u00101:key'))?.data, 1);
   });
 
-  describe('faults met in use', () => {
-    it('destroys a session without a callback while the cluster is away, as MemoryStore does, and the process goes on', async () => {
-      const store = new HoldfastStore({ client: absentClient });
-      const { untaken, codes } = await untakenOf([
-        () => store.destroy('s'),
-        () => store.set('s', data()),
-        () => store.touch('s', data()),
-        () => store.get('s'),
-        () => store.clear(),
-        () => store.length(),
-        () => store.all(),
-        () => store.ids(),
-        () => store.destroyByUser('1'),
-      ]);
-      store.close();
-      assert.deepEqual(untaken, []);
-      assert.deepEqual(codes, Array(9).fill('NO_QUORUM'));
-    });
+  it('destroys a session without a callback while the cluster is away, as MemoryStore does, and the process goes on', async () => {
+    const store = new HoldfastStore({ client: absentClient });
+    const { untaken, codes } = await untakenOf([
+      () => store.destroy('s'),
+      () => store.set('s', data()),
+      () => store.touch('s', data()),
+      () => store.get('s'),
+      () => store.clear(),
+      () => store.length(),
+      () => store.all(),
+      () => store.ids(),
+      () => store.destroyByUser('1'),
+    ]);
+    store.close();
+    assert.deepEqual(untaken, []);
+    assert.deepEqual(codes, Array(9).fill('NO_QUORUM'));
+  });
 
-    it('finds no session for a cookie that is longer than any id, and keeps one that has such an id', async () => {
-      const { store } = open();
-      for (const id of ['x'.repeat(600), 'ü'.repeat(300), '\ud83c', '']) {
-        assert.equal(await store.get(id), null);
-        await store.destroy(id);
-        await store.set(id, data({ n: id.length }));
-        assert.equal(((await store.get(id)) as SessionData & { n?: number })?.n, id.length);
-        await store.destroy(id);
-        assert.equal(await store.get(id), null);
-      }
-    });
+  it('finds no session for a cookie that is longer than any id, and keeps one that has such an id', async () => {
+    const { store } = open();
+    for (const id of ['x'.repeat(600), 'ü'.repeat(300), '\ud83c', '']) {
+      assert.equal(await store.get(id), null);
+      await store.destroy(id);
+      await store.set(id, data({ n: id.length }));
+      assert.equal(((await store.get(id)) as SessionData & { n?: number })?.n, id.length);
+      await store.destroy(id);
+      assert.equal(await store.get(id), null);
+    }
+  });
 
-    it('lists the other sessions when one cannot be read', async () => {
-      const { store, prefix } = open();
-      await store.set('s', data({ n: 1 }));
-      await nodes.client.store(`${prefix}t`, 'text');
-      assert.deepEqual(
-        (await store.all()).map(({ id }) => id),
-        ['s'],
-      );
-    });
+  it('lists the other sessions when one cannot be read', async () => {
+    const { store, prefix } = open();
+    await store.set('s', data({ n: 1 }));
+    await nodes.client.store(`${prefix}t`, 'text');
+    assert.deepEqual(
+      (await store.all()).map(({ id }) => id),
+      ['s'],
+    );
   });
 });

@@ -98,32 +98,30 @@ describe('the time to live of sessions in Express', () => {
     assert.ok(Number((await metadata())?.ttlMs) > 590_000);
   });
 
-  describe('faults met in use', () => {
-    it('keeps a session whose time to live is shorter than the clock of the application is ahead', async () => {
-      const client = clientOfSlowCluster(nodes.client, 2_400_000);
-      const store = new HoldfastStore({ client, prefix: 'ahead:' });
-      await store.set('s', data({ n: 1 }, 60_000));
-      const found = await read(store);
-      const leftMs = new Date(found.cookie.expires ?? Number.NaN).getTime() - Date.now();
-      assert.ok(leftMs > 50_000 && leftMs <= 60_000, `${leftMs} ms`);
-      await store.set('s', Object.assign(found, { n: 2 }));
-      assert.equal((await read(store)).cookie.originalMaxAge, 60_000);
-      const [listed] = await store.all();
-      const listedMs = new Date(listed?.cookie.expires ?? Number.NaN).getTime() - Date.now();
-      assert.ok(listedMs > 50_000 && listedMs <= 60_000, `${listedMs} ms in the list`);
-    });
+  it('keeps a session whose time to live is shorter than the clock of the application is ahead', async () => {
+    const client = clientOfSlowCluster(nodes.client, 2_400_000);
+    const store = new HoldfastStore({ client, prefix: 'ahead:' });
+    await store.set('s', data({ n: 1 }, 60_000));
+    const found = await read(store);
+    const leftMs = new Date(found.cookie.expires ?? Number.NaN).getTime() - Date.now();
+    assert.ok(leftMs > 50_000 && leftMs <= 60_000, `${leftMs} ms`);
+    await store.set('s', Object.assign(found, { n: 2 }));
+    assert.equal((await read(store)).cookie.originalMaxAge, 60_000);
+    const [listed] = await store.all();
+    const listedMs = new Date(listed?.cookie.expires ?? Number.NaN).getTime() - Date.now();
+    assert.ok(listedMs > 50_000 && listedMs <= 60_000, `${listedMs} ms in the list`);
+  });
 
-    it('tells a touched session that it lives longer, though the touch was too small to be sent', async () => {
-      const { store, metadata } = open();
-      await store.set('s', data({ n: 1 }, 3_600_000));
-      const before = await read(store);
-      const { expiresAt } = (await metadata()) ?? assert.fail('no session');
-      await sleep(100);
-      await store.touch('s', Object.assign(await read(store), { cookie: data({}, 3_600_000).cookie }));
-      const movedMs =
-        Number(new Date(String((await read(store)).cookie.expires))) - Number(new Date(String(before.cookie.expires)));
-      assert.ok(movedMs >= 90, `${movedMs} ms`);
-      assert.equal((await metadata())?.expiresAt, expiresAt);
-    });
+  it('tells a touched session that it lives longer, though the touch was too small to be sent', async () => {
+    const { store, metadata } = open();
+    await store.set('s', data({ n: 1 }, 3_600_000));
+    const before = await read(store);
+    const { expiresAt } = (await metadata()) ?? assert.fail('no session');
+    await sleep(100);
+    await store.touch('s', Object.assign(await read(store), { cookie: data({}, 3_600_000).cookie }));
+    const movedMs =
+      Number(new Date(String((await read(store)).cookie.expires))) - Number(new Date(String(before.cookie.expires)));
+    assert.ok(movedMs >= 90, `${movedMs} ms`);
+    assert.equal((await metadata())?.expiresAt, expiresAt);
   });
 });

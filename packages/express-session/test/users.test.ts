@@ -41,34 +41,32 @@ describe('the sessions of a user in Express', () => {
     }
   });
 
-  describe('faults met in use', () => {
-    it('leaves the sessions of a user under another prefix alone, at a limit and at a logout everywhere', async () => {
-      for (const whenFull of ['drop-oldest', 'reject'] as const) {
-        const office = open({ user }).store;
-        const shop = open({ user, userLimit: { sessions: 1, whenFull } }).store;
-        await office.set('desk', data({ user: 1 }));
-        await shop.set('phone', data({ user: 1 }));
-        const second = shop.set('tablet', data({ user: 1 }));
-        if (whenFull === 'reject') await assert.rejects(second, code('USER_LIMIT'));
-        else await second;
-        assert.deepEqual(await shop.ids(1), [whenFull === 'reject' ? 'phone' : 'tablet']);
-        assert.equal(await shop.destroyByUser('1'), 1);
-        assert.deepEqual(await office.ids('1'), ['desk']);
-        assert.equal(await office.destroyByUser(1), 1);
-      }
-    });
+  it('leaves the sessions of a user under another prefix alone, at a limit and at a logout everywhere', async () => {
+    for (const whenFull of ['drop-oldest', 'reject'] as const) {
+      const office = open({ user }).store;
+      const shop = open({ user, userLimit: { sessions: 1, whenFull } }).store;
+      await office.set('desk', data({ user: 1 }));
+      await shop.set('phone', data({ user: 1 }));
+      const second = shop.set('tablet', data({ user: 1 }));
+      if (whenFull === 'reject') await assert.rejects(second, code('USER_LIMIT'));
+      else await second;
+      assert.deepEqual(await shop.ids(1), [whenFull === 'reject' ? 'phone' : 'tablet']);
+      assert.equal(await shop.destroyByUser('1'), 1);
+      assert.deepEqual(await office.ids('1'), ['desk']);
+      assert.equal(await office.destroyByUser(1), 1);
+    }
+  });
 
-    it('lets a user have as many sessions as the limit says, however many logins there are at once', async () => {
-      const { store } = open({ user, userLimit: { sessions: 2, whenFull: 'drop-oldest' } });
-      await open({ user }).store.set('elsewhere', data({ user: 2 }));
-      await Promise.all(['a', 'b', 'c', 'd', 'e'].map((id) => store.set(id, data({ user: 2 }))));
-      assert.equal((await store.ids(2)).length, 2);
-    });
+  it('lets a user have as many sessions as the limit says, however many logins there are at once', async () => {
+    const { store } = open({ user, userLimit: { sessions: 2, whenFull: 'drop-oldest' } });
+    await open({ user }).store.set('elsewhere', data({ user: 2 }));
+    await Promise.all(['a', 'b', 'c', 'd', 'e'].map((id) => store.set(id, data({ user: 2 }))));
+    assert.equal((await store.ids(2)).length, 2);
+  });
 
-    it('lets all of many logins of one user at once in, where the oldest sessions make room', async () => {
-      const { store } = open({ user, userLimit: { sessions: 3, whenFull: 'drop-oldest' } });
-      await Promise.all(Array.from({ length: 40 }, (_, i) => store.set(`login-${i}`, data({ user: 3 }))));
-      assert.equal((await store.ids(3)).length, 3);
-    });
+  it('lets all of many logins of one user at once in, where the oldest sessions make room', async () => {
+    const { store } = open({ user, userLimit: { sessions: 3, whenFull: 'drop-oldest' } });
+    await Promise.all(Array.from({ length: 40 }, (_, i) => store.set(`login-${i}`, data({ user: 3 }))));
+    assert.equal((await store.ids(3)).length, 3);
   });
 });

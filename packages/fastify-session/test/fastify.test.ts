@@ -148,7 +148,7 @@ describe('a Fastify application', () => {
     await assert.rejects(store.set('s', Object.assign(two, { a: 3 })), isConflict);
   });
 
-  describe('faults met in use', () => {
+  describe('with clock skew and outages', () => {
     it('keeps a user logged in who is in constant use, whatever decides on the time to live', async () => {
       for (const options of [{ disableTTL: true }, { ttl: () => 3_600 }]) {
         const { browser } = await serve(open(options).store, 400);

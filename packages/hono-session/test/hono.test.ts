@@ -89,17 +89,15 @@ describe('a Hono application', () => {
     }
   });
 
-  describe('faults met in use', () => {
-    it('ends no process when the cluster is away: the request fails', async () => {
-      const sessions = new HoldfastSessions({ client: absentClient });
-      const { browser } = serve(sessions);
-      let answer: object | undefined;
-      const login = async () => {
-        answer = await browser.get('/login/ada');
-      };
-      const { untaken } = await untakenOf([login, () => sessions.destroyByUser('ada')]);
-      sessions.close();
-      assert.deepEqual([untaken, answer], [[], { status: 503, body: { error: 'NO_QUORUM' } }]);
-    });
+  it('ends no process when the cluster is away: the request fails', async () => {
+    const sessions = new HoldfastSessions({ client: absentClient });
+    const { browser } = serve(sessions);
+    let answer: object | undefined;
+    const login = async () => {
+      answer = await browser.get('/login/ada');
+    };
+    const { untaken } = await untakenOf([login, () => sessions.destroyByUser('ada')]);
+    sessions.close();
+    assert.deepEqual([untaken, answer], [[], { status: 503, body: { error: 'NO_QUORUM' } }]);
   });
 });

@@ -8,7 +8,7 @@ const open = (options: unknown) => new KeyStore(options as KeyStoreOptions, 'tes
 const refused = (named: RegExp) => (error: unknown) =>
   isRequestError(error) && error.code === 'VALIDATION' && named.test(error.message);
 
-describe('faults met in use', () => {
+describe('key store options', () => {
   for (const [options, named] of [
     [undefined, /the options must be an object, not undefined/],
     [{}, /either the client or the nodes option is required/],

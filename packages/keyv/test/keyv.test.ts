@@ -24,7 +24,7 @@ describe('Keyv over three nodes', () => {
     assert.equal((await nodes.client.take('\u00101:key'))?.data, 1);
   });
 
-  describe('faults met in use', () => {
+  describe('with unusual keys, clock skew and outages', () => {
     const long = 'ä'.repeat(300);
 
     it('a key of 600 bytes: kept, told by the iterator, cleared with its namespace and no other', async () => {

@@ -99,7 +99,7 @@ describe('a Koa application', () => {
     assert.deepEqual((await devices[0]?.browser.get('/'))?.body, {});
   });
 
-  describe('faults met in use', () => {
+  describe('with clock skew and outages', () => {
     it('keeps a session when the clock of the application is ahead of the cluster’s, or behind', async () => {
       for (const aheadMs of [2_400_000, -2_400_000]) {
         const client = clientOfSlowCluster(nodes.client, aheadMs);

@@ -368,33 +368,31 @@ describe('client handler', () => {
     assert.equal(handler.connections, 0);
   });
 
-  describe('faults met in use', () => {
-    it('with 1,000 clients an operator still sees the status; each has a minute, and there are 16 at a time', async () => {
-      serve();
-      for (let i = 0; i < 1_000; i++) await connect();
-      const operator = await connect();
-      await operator.send(status(1));
-      assert.equal(sink.submitted.at(-1)?.query?.type, 'status');
-      sink.submitted.at(-1)?.target.reply(1, 'status', emptyStatus);
-      await settled();
-      assert.equal(operator.replies[0]?.ok, true);
-      for (let i = 1; i < 16; i++) await connect();
-      assert.equal((await connect()).refused?.code, 'OVERLOADED');
-      await clock.pass(60_000);
-      assert.equal(operator.refused?.code, 'OVERLOADED');
-      assert.equal(handler.connections, 1_000);
-    });
+  it('with 1,000 clients an operator still sees the status; each has a minute, and there are 16 at a time', async () => {
+    serve();
+    for (let i = 0; i < 1_000; i++) await connect();
+    const operator = await connect();
+    await operator.send(status(1));
+    assert.equal(sink.submitted.at(-1)?.query?.type, 'status');
+    sink.submitted.at(-1)?.target.reply(1, 'status', emptyStatus);
+    await settled();
+    assert.equal(operator.replies[0]?.ok, true);
+    for (let i = 1; i < 16; i++) await connect();
+    assert.equal((await connect()).refused?.code, 'OVERLOADED');
+    await clock.pass(60_000);
+    assert.equal(operator.refused?.code, 'OVERLOADED');
+    assert.equal(handler.connections, 1_000);
+  });
 
-    it('a node that is starting says so to clients, which then ask again, and serves them once it can', async () => {
-      serve();
-      const door = new ClientDoor(network.createHost('late', '127.0.0.1:7401'));
-      const early = new TestClient(await network.createHost('early').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
-      await early.hello();
-      assert.equal(early.refused?.code, 'NOT_READY');
-      door.open((channel) => handler.accept(channel));
-      const later = new TestClient(await network.createHost('later').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
-      await later.hello();
-      assert.equal(later.welcome?.name, 'n1');
-    });
+  it('a node that is starting says so to clients, which then ask again, and serves them once it can', async () => {
+    serve();
+    const door = new ClientDoor(network.createHost('late', '127.0.0.1:7401'));
+    const early = new TestClient(await network.createHost('early').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
+    await early.hello();
+    assert.equal(early.refused?.code, 'NOT_READY');
+    door.open((channel) => handler.accept(channel));
+    const later = new TestClient(await network.createHost('later').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
+    await later.hello();
+    assert.equal(later.welcome?.name, 'n1');
   });
 });

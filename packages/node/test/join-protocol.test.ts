@@ -185,24 +185,22 @@ describe('joining', () => {
     await assert.rejects(world.join({ addresses: ['127.0.0.1:7402'] }), /this node's own address/);
   });
 
-  describe('faults met in use', () => {
-    it('a node that waits for a majority asks again and again: the member tells each reason once', async () => {
-      let problem = 'no leader';
-      world.member({ allocate: () => Promise.reject(new RequestError({ code: 'NO_QUORUM', problem })) });
-      const abort = new AbortController();
-      world.clock.after(3_000, () => {
-        problem = 'no majority';
-      });
-      world.clock.after(6_000, () => abort.abort());
-      await assert.rejects(world.join({ signal: abort.signal }), { code: 'NO_QUORUM' });
-      assert.deepEqual(world.log, ['warn a join failed: no leader', 'warn a join failed: no majority']);
+  it('a node that waits for a majority asks again and again: the member tells each reason once', async () => {
+    let problem = 'no leader';
+    world.member({ allocate: () => Promise.reject(new RequestError({ code: 'NO_QUORUM', problem })) });
+    const abort = new AbortController();
+    world.clock.after(3_000, () => {
+      problem = 'no majority';
     });
+    world.clock.after(6_000, () => abort.abort());
+    await assert.rejects(world.join({ signal: abort.signal }), { code: 'NO_QUORUM' });
+    assert.deepEqual(world.log, ['warn a join failed: no leader', 'warn a join failed: no majority']);
+  });
 
-    it('a name that stands for all nodes, this one first, leads to the others', async () => {
-      world.member();
-      const placesOf = async () => ['127.0.0.1:7402', '127.0.0.1:1', '127.0.0.1:7401'];
-      assert.deepEqual(await world.join({ addresses: ['all:7400'], placesOf }), reply);
-    });
+  it('a name that stands for all nodes, this one first, leads to the others', async () => {
+    world.member();
+    const placesOf = async () => ['127.0.0.1:7402', '127.0.0.1:1', '127.0.0.1:7401'];
+    assert.deepEqual(await world.join({ addresses: ['all:7400'], placesOf }), reply);
   });
 
   it('refuses another cluster than the one it belongs to', async () => {

@@ -169,19 +169,17 @@ describe('a node', () => {
     });
   });
 
-  describe('faults met in use', () => {
-    it('a logger that throws ends neither the node nor the process; --join to another cluster names both', async () => {
-      const broken = () => {
-        throw new Error('the disk of the logs is full');
-      };
-      const first = await start('one', { ...anyPort, token, log: broken });
-      const second = await start('two', anyPort);
-      await stop(second);
-      await assert.rejects(start('two', { join: [first.address] }), (error) => {
-        assert.ok(error instanceof RequestError && error.failure.code === 'WRONG_CLUSTER', `${error}`);
-        assert.deepEqual([error.failure.expected, error.failure.actual], [second.clusterId, first.clusterId]);
-        return true;
-      });
+  it('a logger that throws ends neither the node nor the process; --join to another cluster names both', async () => {
+    const broken = () => {
+      throw new Error('the disk of the logs is full');
+    };
+    const first = await start('one', { ...anyPort, token, log: broken });
+    const second = await start('two', anyPort);
+    await stop(second);
+    await assert.rejects(start('two', { join: [first.address] }), (error) => {
+      assert.ok(error instanceof RequestError && error.failure.code === 'WRONG_CLUSTER', `${error}`);
+      assert.deepEqual([error.failure.expected, error.failure.actual], [second.clusterId, first.clusterId]);
+      return true;
     });
   });
 });

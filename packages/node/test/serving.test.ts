@@ -106,18 +106,16 @@ describe('a node that starts', () => {
     assert.equal(clock.pending, 0);
   });
 
-  describe('faults met in use', () => {
-    it('whose clock is an hour fast tells no client so: writes of one that was born then are taken', async () => {
-      const cluster = await MemberCluster.start(3);
-      await cluster.kill('n1', 'n2', 'n3');
-      await cluster.start('n3', 'n3:7400', { wallOffsetMs: 3_600_000 });
-      const host = cluster.network.createHost('client');
-      const client = new TestClient(await host.dial('n3:7400', '/holdfast/client/1', {}));
-      await client.hello();
-      const { logTimeMs = Number.NaN } = client.welcome ?? {};
-      assert.ok(logTimeMs <= cluster.clock.wallMs(), `${logTimeMs - cluster.clock.wallMs()} ms in the future`);
-      await cluster.stop();
-    });
+  it('whose clock is an hour fast tells no client so: writes of one that was born then are taken', async () => {
+    const cluster = await MemberCluster.start(3);
+    await cluster.kill('n1', 'n2', 'n3');
+    await cluster.start('n3', 'n3:7400', { wallOffsetMs: 3_600_000 });
+    const host = cluster.network.createHost('client');
+    const client = new TestClient(await host.dial('n3:7400', '/holdfast/client/1', {}));
+    await client.hello();
+    const { logTimeMs = Number.NaN } = client.welcome ?? {};
+    assert.ok(logTimeMs <= cluster.clock.wallMs(), `${logTimeMs - cluster.clock.wallMs()} ms in the future`);
+    await cluster.stop();
   });
 
   it('misses no majority while it commits, and only waits for its vote', async () => {

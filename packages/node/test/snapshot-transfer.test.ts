@@ -358,18 +358,16 @@ describe('snapshots between members', () => {
     });
   }
 
-  describe('faults met in use', () => {
-    it('a node whose state is lost finds it at members that all moved, by --join', async () => {
-      const world = new World();
-      world.serve(1);
-      let count = 0;
-      const take = async (state: IncomingState) => {
-        count = await taken(state);
-      };
-      const moved = { ...member(1), address: 'elsewhere:7400' };
-      await world.run(world.asker(2).lostBy([moved], [member(1).address], take));
-      assert.equal(count, 40);
-    });
+  it('a node whose state is lost finds it at members that all moved, by --join', async () => {
+    const world = new World();
+    world.serve(1);
+    let count = 0;
+    const take = async (state: IncomingState) => {
+      count = await taken(state);
+    };
+    const moved = { ...member(1), address: 'elsewhere:7400' };
+    await world.run(world.asker(2).lostBy([moved], [member(1).address], take));
+    assert.equal(count, 40);
   });
 });
 

@@ -31,10 +31,8 @@ describe('who answers at an address', () => {
     }
   });
 
-  describe('faults met in use', () => {
-    it('a node of another cluster on another machine tells which, without a token', async () => {
-      node('stranger', 'stranger:1', 'theirs');
-      assert.deepEqual(await ask('stranger:1'), { peerId: 'stranger', clusterId: 'theirs' });
-    });
+  it('a node of another cluster on another machine tells which, without a token', async () => {
+    node('stranger', 'stranger:1', 'theirs');
+    assert.deepEqual(await ask('stranger:1'), { peerId: 'stranger', clusterId: 'theirs' });
   });
 });

@@ -166,7 +166,7 @@ describe('session data', () => {
   });
 });
 
-describe('faults met in use', () => {
+describe('unusual session data', () => {
   it('a Float64Array is refused: it came back as memory of the process', () => {
     for (const Kind of [Float64Array, Uint16Array, BigInt64Array, Int8Array, Uint8ClampedArray]) {
       refuses({ v: new Kind(100) }, `v is a ${Kind.name}`);

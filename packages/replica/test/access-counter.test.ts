@@ -223,15 +223,13 @@ describe('the access counter', () => {
     assert.equal(clock.pending, 0);
   });
 
-  describe('faults met in use', () => {
-    it('all nodes are stopped at once after a read: none waits ten seconds for a majority that is gone', async () => {
-      counter.count(session('s', 5), 1);
-      let hasStopped = false;
-      void counter.stop().then(() => {
-        hasStopped = true;
-      });
-      await clock.pass(2_000);
-      assert.equal(hasStopped, true);
+  it('all nodes are stopped at once after a read: none waits ten seconds for a majority that is gone', async () => {
+    counter.count(session('s', 5), 1);
+    let hasStopped = false;
+    void counter.stop().then(() => {
+      hasStopped = true;
     });
+    await clock.pass(2_000);
+    assert.equal(hasStopped, true);
   });
 });

@@ -124,7 +124,7 @@ describe('elapsed time', () => {
   });
 });
 
-describe('faults met in use', () => {
+describe('cluster time after a suspend or a clock step', () => {
   /** The leader's clock of three machines that sleep, and are set, alike. */
   function leading(machine: SleepyMachine): { nowMs: () => number } {
     const elapsed = new ElapsedTime(machine);

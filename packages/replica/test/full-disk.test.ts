@@ -76,19 +76,17 @@ describe('a disk that is nearly full', () => {
     await refusesStores();
   });
 
-  describe('faults met in use', () => {
-    it('a store that was applied and is asked again when there is no room left gets its answer', async () => {
-      await start(3);
-      const identity = client.next();
-      const before = await cluster.complete(cluster.write(1, identity, store('c', 'c')), 'a write');
-      revisionOf(before);
-      for (const { nodeId } of cluster.running) short.add(nodeId);
-      await refusesStores();
-      for (const { nodeId } of cluster.running) {
-        const again = await cluster.complete(cluster.write(nodeId, identity, store('c', 'c')), 'a retry');
-        assert.deepEqual(again, before);
-      }
-    });
+  it('a store that was applied and is asked again when there is no room left gets its answer', async () => {
+    await start(3);
+    const identity = client.next();
+    const before = await cluster.complete(cluster.write(1, identity, store('c', 'c')), 'a write');
+    revisionOf(before);
+    for (const { nodeId } of cluster.running) short.add(nodeId);
+    await refusesStores();
+    for (const { nodeId } of cluster.running) {
+      const again = await cluster.complete(cluster.write(nodeId, identity, store('c', 'c')), 'a retry');
+      assert.deepEqual(again, before);
+    }
   });
 
   it('refuses stores when it is the only one', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { deliver } from '../src/index.ts';
 
-describe('faults met in use', () => {
+describe('callbacks', () => {
   it('a callback is called while the fake timers of a test framework let time stand still', async () => {
     const { setImmediate } = globalThis;
     Object.assign(globalThis, { setImmediate: () => undefined });

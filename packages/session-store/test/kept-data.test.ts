@@ -20,7 +20,7 @@ describe('sessions of web frameworks', () => {
   };
   const read = async (store: SessionStore) => (await store.read('s')) ?? assert.fail('no session');
 
-  describe('faults met in use', () => {
+  describe('with unusual and very many fields', () => {
     const long = 'x'.repeat(513);
 
     for (const [what, kept] of [

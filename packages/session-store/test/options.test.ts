@@ -10,7 +10,7 @@ const refusal = (names: RegExp) => (error: unknown) =>
   names.test(error.message) &&
   error.failure.hint !== '';
 
-describe('faults met in use', () => {
+describe('session store options', () => {
   it('refuses options that mean nothing when the store is made, and names the value', () => {
     const user = () => 'ada';
     const cases: [object | undefined, RegExp][] = [

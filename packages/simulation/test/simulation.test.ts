@@ -25,7 +25,7 @@ describe('a simulated cluster under all faults', function () {
     });
   }
 
-  it('faults met in use: settles when a node opens its storage for long (seed 1000000461)', async () => {
+  it('settles when a node opens its storage for long (seed 1000000461)', async () => {
     await checkSeed(1_000_000_461, { seconds: 60, workload: 'sessions' });
   });
 

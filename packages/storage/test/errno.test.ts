@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { runInNewContext } from 'node:vm';
 import { errnoOf } from '../src/errors.ts';
 
-describe('faults met in use', () => {
+describe('system error codes', () => {
   it('knows the code of a system error in Jest, where the class Error is another one', () => {
     const error: unknown = runInNewContext("Object.assign(new Error('no such file'), { code: 'ENOENT' })");
     assert.equal(error instanceof Error, false);

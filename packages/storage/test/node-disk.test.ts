@@ -14,7 +14,7 @@ const df = `Filesystem 1024-blocks Used Available Capacity Mounted on
 `;
 
 describe('the real disk', () => {
-  describe('faults met in use', () => {
+  describe('on Docker Desktop and Windows', () => {
     async function freeBytes(ports: Partial<SpacePorts>): Promise<number> {
       const space = new FreeSpace({ statfs: async () => share, df: async () => df, ...ports });
       const disk = new NodeDisk({ space });

@@ -43,21 +43,19 @@ describe('a certificate', () => {
     assert.deepEqual(proven, []);
   });
 
-  describe('faults met in use', () => {
-    for (const [clock, aheadMs] of [
-      ['an hour behind', -hour - 60_000],
-      ['at 1980', -46 * year],
-      ['a day ahead', 24 * hour],
-      ['two hundred years ahead', 200 * year],
-    ] as const) {
-      it(`a machine whose clock is ${clock} is reached and reaches others: the key is the identity`, async () => {
-        const peer = peerIdFromPrivateKey(identity);
-        // What nodes of earlier versions make and check.
-        const { cert } = await atClock(aheadMs, () => generateCertificate(identity));
-        assert.ok(peer.equals(await peerOf(new X509Certificate(cert))));
-        const own = new X509Certificate((await makeCertificate(identity)).cert);
-        await atClock(aheadMs, () => verifyPeerCertificate(own.raw, peer));
-      });
-    }
-  });
+  for (const [clock, aheadMs] of [
+    ['an hour behind', -hour - 60_000],
+    ['at 1980', -46 * year],
+    ['a day ahead', 24 * hour],
+    ['two hundred years ahead', 200 * year],
+  ] as const) {
+    it(`a machine whose clock is ${clock} is reached and reaches others: the key is the identity`, async () => {
+      const peer = peerIdFromPrivateKey(identity);
+      // What nodes of earlier versions make and check.
+      const { cert } = await atClock(aheadMs, () => generateCertificate(identity));
+      assert.ok(peer.equals(await peerOf(new X509Certificate(cert))));
+      const own = new X509Certificate((await makeCertificate(identity)).cert);
+      await atClock(aheadMs, () => verifyPeerCertificate(own.raw, peer));
+    });
+  }
 });

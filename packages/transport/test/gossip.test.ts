@@ -48,15 +48,13 @@ describe('gossip', () => {
     }
   });
 
-  describe('faults met in use', () => {
-    it('40 nodes behind one address are heard like others: their score stays 0', () => {
-      const { score } = gossipService({ logger: quietLogger } as unknown as Components) as unknown as WithScore;
-      const peers = Array.from({ length: 40 }, (_, number) => `peer-${number}`);
-      for (const peer of peers) {
-        score.addPeer(peer);
-        score.addIP(peer, '10.0.0.1');
-      }
-      assert.deepEqual([...new Set(peers.map((peer) => score.score(peer)))], [0]);
-    });
+  it('40 nodes behind one address are heard like others: their score stays 0', () => {
+    const { score } = gossipService({ logger: quietLogger } as unknown as Components) as unknown as WithScore;
+    const peers = Array.from({ length: 40 }, (_, number) => `peer-${number}`);
+    for (const peer of peers) {
+      score.addPeer(peer);
+      score.addIP(peer, '10.0.0.1');
+    }
+    assert.deepEqual([...new Set(peers.map((peer) => score.score(peer)))], [0]);
   });
 });

@@ -262,12 +262,10 @@ describe('a host', () => {
     await assert.rejects(host.dial('127.0.0.1:1', protocol, {}), withCode('CLOSED'));
   });
 
-  describe('faults met in use', () => {
-    it('bundled by Nitro, which leaves out what is imported for its effects only: connects on Node 20 too', async () => {
-      Reflect.deleteProperty(Promise, 'withResolvers');
-      const { near } = await connect(await dialling(), await listening());
-      assert.ok('withResolvers' in Promise);
-      near.close();
-    });
+  it('bundled by Nitro, which leaves out what is imported for its effects only: connects on Node 20 too', async () => {
+    Reflect.deleteProperty(Promise, 'withResolvers');
+    const { near } = await connect(await dialling(), await listening());
+    assert.ok('withResolvers' in Promise);
+    near.close();
   });
 });

@@ -27,7 +27,7 @@ describe('unstorage over three nodes', () => {
     assert.equal(client, given);
   });
 
-  describe('faults met in use', () => {
+  describe('with unusual keys, values and clocks', () => {
     it('given by name with nodes, as Nitro does it: works, and closes its own client', async () => {
       // Nitro imports the default export of the package that is named, and calls it with the options.
       const { default: driver } = await import('../src/index.ts');

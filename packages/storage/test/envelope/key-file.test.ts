@@ -81,26 +81,24 @@ describe('key file', () => {
     assert.equal(await readFile(file, 'utf8'), before);
   });
 
-  describe('faults met in use', () => {
-    for (const mode of [0o440, 0o444, 0o640, 0o644]) {
-      it(`a file of mode 0${mode.toString(8)}, as secrets are mounted: taken, with a warning`, async () => {
-        const id = await createKeyFile(file);
-        await chmod(file, mode);
-        const warnings: string[] = [];
-        const keys = await readKeyFile(file, (warning) => warnings.push(warning));
-        assert.deepEqual(
-          keys.map((key) => key.id),
-          [id],
-        );
-        assert.deepEqual(warnings, [`${file} is readable by other users (mode 0${mode.toString(8)})`]);
-      });
-    }
-
-    it('a file in UTF-16: refused by name, and no key is added to it', async () => {
-      const text = `\ufeff${randomBytes(32).toString('hex')}\r\n`;
-      await writeFile(file, text, { encoding: 'utf16le', mode: 0o600 });
-      assert.match(await refusal(readKeyFile(file)), /UTF-16.*save it as UTF-8/);
-      assert.match(await refusal(addKey(file)), /UTF-16/);
+  for (const mode of [0o440, 0o444, 0o640, 0o644]) {
+    it(`a file of mode 0${mode.toString(8)}, as secrets are mounted: taken, with a warning`, async () => {
+      const id = await createKeyFile(file);
+      await chmod(file, mode);
+      const warnings: string[] = [];
+      const keys = await readKeyFile(file, (warning) => warnings.push(warning));
+      assert.deepEqual(
+        keys.map((key) => key.id),
+        [id],
+      );
+      assert.deepEqual(warnings, [`${file} is readable by other users (mode 0${mode.toString(8)})`]);
     });
+  }
+
+  it('a file in UTF-16: refused by name, and no key is added to it', async () => {
+    const text = `\ufeff${randomBytes(32).toString('hex')}\r\n`;
+    await writeFile(file, text, { encoding: 'utf16le', mode: 0o600 });
+    assert.match(await refusal(readKeyFile(file)), /UTF-16.*save it as UTF-8/);
+    assert.match(await refusal(addKey(file)), /UTF-16/);
   });
 });
