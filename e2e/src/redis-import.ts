@@ -54,7 +54,10 @@ export async function importFromRedis(keys: number, print: (line: string) => voi
   const beganMs = performance.now();
   await using importer = new Program([process.execPath, command, ...args, '--follow']);
   importer.child.stderr.on('data', (chunk: string) => print(chunk.trimEnd().replace(/^/gm, '  ')));
-  const memory = new MemoryWatch(importer);
+  let memoryBytes = 0;
+  const sampling = setInterval(() => {
+    if (!importer.hasEnded) memoryBytes = Math.max(memoryBytes, memoryOf(importer.pid ?? 0));
+  }, 500).unref();
   const load = new Load(server.redis, keys);
   await importer.printed(/following:/);
   const copiedInMs = performance.now() - beganMs;
@@ -64,7 +67,7 @@ export async function importFromRedis(keys: number, print: (line: string) => voi
   const stoppedMs = performance.now();
   await importer.stop();
   const endedInMs = performance.now() - stoppedMs;
-  const memoryBytes = memory.stop();
+  clearInterval(sampling);
   print('stopped; comparing');
   const differences = await compare(server.redis, cluster.addresses);
   const againMs = performance.now();
@@ -135,22 +138,6 @@ class Load {
     if (kind < 0.2) return this.#redis.set(keyOf(this.#next++), sessionOf(number, 1), 'EX', 86_400);
     if (kind < 0.6) return this.#redis.expire(keyOf(number), 90_000 + Math.floor(this.#random() * 10_000));
     return this.#redis.set(keyOf(number), sessionOf(number, this.#changes), 'EX', 100_000);
-  }
-}
-
-class MemoryWatch {
-  #highestBytes = 0;
-  readonly #timer: NodeJS.Timeout;
-
-  constructor({ pid = 0 }: Program) {
-    this.#timer = setInterval(async () => {
-      this.#highestBytes = Math.max(this.#highestBytes, await memoryOf(pid).catch(() => 0));
-    }, 500);
-  }
-
-  stop(): number {
-    clearInterval(this.#timer);
-    return this.#highestBytes;
   }
 }
 

@@ -13,33 +13,30 @@ describe('a second process on the data directory of a node', function () {
   this.timeout(120_000);
 
   for (const backend of ['memory', 'disk']) {
-    for (const [where, through] of [
-      ['here', []],
-      ['in another container', container],
-    ] as const) {
-      it(`is refused ${where}, and changes nothing there: backend ${backend}`, async function () {
-        if (through.length > 0 && !canUnshare()) skip(this, 'requires permission to create Linux namespaces');
-        await using cluster = await ClusterProcess.start(1, ['--backend', backend]);
-        const [node] = cluster.nodes;
-        assert.ok(node !== undefined);
-        const writer = new AcknowledgedWriter(cluster.addresses, 'locked');
-        writer.start();
-        await writer.acknowledge(50, 60_000);
-        const args = ['start', '--data', node.dataDirectory, '--listen', '127.0.0.1:0'];
-        for (let attempt = 0; attempt < 2; attempt += 1) {
-          const { code, stdout, stderr } = await holdfast(args, { through });
-          assert.equal(code, 2, stderr);
-          assert.equal(stdout, '');
-          assert.match(stderr, /directory \S+ is in use by process \d+ on host \S+ since \S+Z/);
-          assert.match(stderr, /stop that process, or use another directory/);
-        }
-        await writer.acknowledge(50, 60_000);
-        await writer.stop();
-        assert.equal(node.hasEnded, false);
-        await node.kill();
-        await node.restart();
-        assert.deepEqual(await missingSessions(node.address, writer.ids), []);
-      });
-    }
+    it(`is refused here and in another container, and changes nothing there: backend ${backend}`, async function () {
+      await using cluster = await ClusterProcess.start(1, ['--backend', backend]);
+      const [node] = cluster.nodes;
+      assert.ok(node !== undefined);
+      const writer = new AcknowledgedWriter(cluster.addresses, 'locked');
+      writer.start();
+      await writer.acknowledge(50, 60_000);
+      const args = ['start', '--data', node.dataDirectory, '--listen', '127.0.0.1:0'];
+      const hasContainers = canUnshare();
+      // Each attempt also shows that the one before it did not release the lock.
+      for (const through of hasContainers ? [[], container, container, []] : [[], []]) {
+        const { code, stdout, stderr } = await holdfast(args, { through });
+        assert.equal(code, 2, stderr);
+        assert.equal(stdout, '');
+        assert.match(stderr, /directory \S+ is in use by process \d+ on host \S+ since \S+Z/);
+        assert.match(stderr, /stop that process, or use another directory/);
+      }
+      await writer.acknowledge(50, 60_000);
+      await writer.stop();
+      assert.equal(node.hasEnded, false);
+      await node.kill();
+      await node.restart();
+      assert.deepEqual(await missingSessions(node.address, writer.ids), []);
+      if (!hasContainers) skip(this, 'the container requires permission to create Linux namespaces');
+    });
   }
 });

@@ -1,7 +1,8 @@
 /** The time, memory and disk space that the running programs use. */
-import { readFileSync } from 'node:fs';
+
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { memoryOf } from '../../../e2e/src/memory-of.ts';
 import { Program } from '../../../e2e/src/program.ts';
 import { descendantsCpuUs } from '../cpu.ts';
 
@@ -17,7 +18,7 @@ export async function usageDuring(work: () => Promise<unknown>): Promise<Usage> 
   const processIds = () => Program.running.flatMap(({ pid }) => pid ?? []);
   let memoryBytes = 0;
   const sample = () => {
-    memoryBytes = Math.max(memoryBytes, ...processIds().map(anonymousBytesOf));
+    memoryBytes = Math.max(memoryBytes, ...processIds().map((id) => memoryOf(id, 'RssAnon')));
   };
   sample();
   const timer = setInterval(sample, 100);
@@ -30,10 +31,6 @@ export async function usageDuring(work: () => Promise<unknown>): Promise<Usage> 
     cpuSeconds: (descendantsCpuUs(processIds()) - cpuBeforeUs) / 1e6,
     memoryBytes,
   };
-}
-
-function anonymousBytesOf(processId: number): number {
-  return 1_024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${processId}/status`, 'utf8'))?.[1] ?? 0);
 }
 
 /** Allocated bytes under a path. Files may disappear meanwhile. */

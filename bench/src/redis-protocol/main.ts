@@ -1,9 +1,9 @@
 /** `npm run bench:redis`: the Redis port of a node beside redis-server, both asked the same by the same client. */
 
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { commandIn } from '../../../e2e/src/cluster-process.ts';
+import { memoryOf } from '../../../e2e/src/memory-of.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { freePorts } from '../free-port.ts';
 import { Histogram } from '../histogram.ts';
@@ -103,10 +103,7 @@ async function compare(what: string, sides: readonly Side[], point: Point, optio
 }
 
 function memoryBytesOf(side: Side): number {
-  return side.scene.processIds.reduce((sum, id) => {
-    const [, kibibytes = 'NaN'] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${id}/status`, 'utf8')) ?? [];
-    return sum + Number(kibibytes) * 1_024;
-  }, 0);
+  return side.scene.processIds.reduce((sum, id) => sum + memoryOf(id), 0);
 }
 
 async function compareIdle(sides: readonly Side[], options: Options): Promise<void> {

@@ -111,14 +111,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'the median list by user takes at most 20 ms',
     minutes: 3,
     size: 100_000,
-    load: async () => (await import('./footprint.ts')).proveFootprint,
+    load: async () => (await import('../../../bench/src/costs/footprint.ts')).proveFootprint,
   },
   growth: {
     does: 'Compares CPU per store and per get with SIZE sessions and with 10,000.',
     passesIf: 'a store costs at most 1.3 times as much',
     minutes: 15,
     size: 1_000_000,
-    load: async () => (await import('./growth.ts')).proveGrowth,
+    load: async () => (await import('../../../bench/src/costs/growth.ts')).proveGrowth,
   },
   increments: {
     does: 'Increments 10 counters from 16 workers while the leader is killed SIZE times.',
@@ -216,7 +216,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'no request fails',
     minutes: 2,
     size: 100_000,
-    load: async () => (await import('./http-api.ts')).proveHttpApi,
+    load: async () => (await import('../../../bench/src/costs/http-api.ts')).proveHttpApi,
   },
   'bad-requests': {
     does: 'Sends SIZE malformed requests to each port, beside 1,000 idle connections.',
@@ -230,7 +230,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'a scrape takes at most 10 ms of CPU, and metrics at most 1 % of a request',
     minutes: 3,
     size: 1_000,
-    load: async () => (await import('./metrics.ts')).proveMetrics,
+    load: async () => (await import('../../../bench/src/costs/metrics.ts')).proveMetrics,
   },
   'redis-import': {
     does: 'Imports SIZE keys from a Redis under load, and switches over.',
@@ -258,14 +258,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'the median round trip takes at most 5 times that of SET at the same command rate',
     minutes: 2,
     size: 50_000,
-    load: async () => (await import('./spring-session.ts')).proveSpringSession,
+    load: async () => (await import('../../../bench/src/costs/spring-session.ts')).proveSpringSession,
   },
   'large-collections': {
     does: 'Adds, reads and removes one member among SIZE and among 100, for each type. Prints memory beside Redis.',
     passesIf: 'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms',
     minutes: 2,
     size: 1_000_000,
-    load: async () => (await import('./large-collections.ts')).proveLargeCollections,
+    load: async () => (await import('../../../bench/src/costs/large-collections.ts')).proveLargeCollections,
   },
   'power-cuts': {
     does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',

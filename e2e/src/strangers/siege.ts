@@ -56,7 +56,7 @@ async function siege(port: Siege['port'], number: number, count: number, cluster
     if (code !== 0) throw new Error(`who sent bad requests ended with ${code}`);
   };
   await send(Math.ceil(count * WARM_UP_SHARE));
-  const before = await memoryOf(pid);
+  const before = memoryOf(pid);
   const writer = new AcknowledgedWriter(cluster.addresses, port);
   writer.start();
   const beganMs = performance.now();
@@ -64,7 +64,7 @@ async function siege(port: Siege['port'], number: number, count: number, cluster
   await send(left);
   const endedMs = performance.now();
   await writer.stop();
-  const memoryBytes = [before, await memoryOf(pid)] as const;
+  const memoryBytes = [before, memoryOf(pid)] as const;
   await sleep(Math.max(0, SILENCE_MS - (performance.now() - silentSinceMs)));
   const silentLeft = silent.filter(({ closed }) => !closed).length;
   for (const socket of silent) socket.destroy();

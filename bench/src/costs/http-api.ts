@@ -1,13 +1,14 @@
 /** How fast the HTTP API is, beside the native client: the same stores and reads, as many at a time. */
 import { Agent, request } from 'node:http';
 import { Client } from '@holdfast/client';
-import { freePort } from '../../bench/src/free-port.ts';
-import { ClusterProcess } from './cluster-process.ts';
+import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
+import { print } from '../../../e2e/src/proofs/telling.ts';
+import { freePort } from '../free-port.ts';
 
 const AT_ONCE = 64;
 const SESSIONS = 1_000;
 
-export interface Rate {
+interface Rate {
   readonly what: string;
   readonly perSecond: number;
   readonly p99Ms: number;
@@ -15,7 +16,7 @@ export interface Rate {
 }
 
 /** Half of `count` requests store, and half read, through the first of three nodes. */
-export async function httpRates(count: number): Promise<readonly Rate[]> {
+async function httpRates(count: number): Promise<readonly Rate[]> {
   await using cluster = await ClusterProcess.start(0);
   const port = await freePort();
   const first = await cluster.add(['--http', `127.0.0.1:${port}`]);
@@ -69,4 +70,12 @@ async function measure(what: string, count: number, run: (id: string) => Promise
   const perSecond = (1_000 * count) / (performance.now() - beganMs);
   const p99Ms = tookMs.sort((a, b) => a - b)[Math.ceil(count * 0.99) - 1] ?? Number.NaN;
   return { what, perSecond, p99Ms, failures };
+}
+
+export async function proveHttpApi(requests: number): Promise<boolean> {
+  const rates = await httpRates(requests);
+  for (const { what, perSecond, p99Ms, failures } of rates) {
+    print(`${what}: ${perSecond.toFixed(0)} a second, p99 ${p99Ms.toFixed(1)} ms, ${failures} failed`);
+  }
+  return rates.every(({ failures }) => failures === 0);
 }

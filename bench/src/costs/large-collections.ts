@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
+import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
+import { addNode, redisOf } from '../../../e2e/src/large-data/samples.ts';
+import { memoryOf } from '../../../e2e/src/memory-of.ts';
+import { print } from '../../../e2e/src/proofs/telling.ts';
+import { sleep } from '../../../e2e/src/waiting.ts';
 import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
-import { ClusterProcess } from '../cluster-process.ts';
-import { quantile, timed } from '../collections/timing.ts';
-import { addNode, redisOf } from '../large-data/samples.ts';
-import { memoryOf } from '../memory-of.ts';
-import { sleep } from '../waiting.ts';
-import { print } from './telling.ts';
+import { quantile, timed } from './timing.ts';
 
 type Command = readonly [name: string, ...argumentsAfterKey: (string | number)[]];
 type Operations = Readonly<Record<'add' | 'read' | 'remove', (member: string, rank: number) => Command>>;
@@ -42,12 +42,12 @@ async function measure(operations: Operations, size: number): Promise<boolean> {
   using other = redisOf(node);
   const pids = [node.pid ?? 0, Number(/process_id:(\d+)/.exec(await reference.redis.info('server'))?.[1])];
   await fill([redis], 'small', operations, smallSize);
-  const before = await Promise.all(pids.map(memoryOf));
+  const before = pids.map((pid) => memoryOf(pid));
   await fill([redis, reference.redis], 'large', operations, size);
   const ratio = await compare(redis, operations, size);
-  const [ours, theirs] = (await Promise.all(pids.map(memoryOf))).map((bytes, i) =>
-    Math.round((bytes - (before[i] ?? 0)) / size),
-  );
+  const [ours, theirs] = pids
+    .map((pid) => memoryOf(pid))
+    .map((bytes, i) => Math.round((bytes - (before[i] ?? 0)) / size));
   print(`  resident memory per member: ${ours} bytes; Redis: ${theirs} bytes`);
 
   const waitsMs: number[] = [];

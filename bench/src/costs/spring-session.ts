@@ -1,11 +1,11 @@
 /** Replays the commands of Spring Session's indexed repository, which keeps one set of sessions per minute of expiry. */
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
-import { ClusterProcess } from '../cluster-process.ts';
-import { quantile, timed } from '../collections/timing.ts';
-import { addNode, redisOf } from '../large-data/samples.ts';
-import { sleep } from '../waiting.ts';
-import { print } from './telling.ts';
+import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
+import { addNode, redisOf } from '../../../e2e/src/large-data/samples.ts';
+import { print } from '../../../e2e/src/proofs/telling.ts';
+import { sleep } from '../../../e2e/src/waiting.ts';
+import { quantile, timed } from './timing.ts';
 
 type Command = readonly [name: string, ...args: (string | number | Buffer)[]];
 

@@ -3,20 +3,21 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
-import { type Options, parseArguments } from '../../bench/src/arguments.ts';
-import { buildClient } from '../../bench/src/client-pool.ts';
-import { cpuUsOf } from '../../bench/src/cpu.ts';
-import { freePorts } from '../../bench/src/free-port.ts';
-import { measureSystem } from '../../bench/src/measure.ts';
-import type { Workload } from '../../bench/src/model.ts';
-import { Scene } from '../../bench/src/processes.ts';
-import { holdfast } from '../../bench/src/systems/holdfast.ts';
-import type { RunningSystem } from '../../bench/src/systems/system.ts';
-import { Meters } from '../../packages/monitoring/src/index.ts';
-import { systemClock } from '../../packages/node/src/system-clock.ts';
-import { operationCodes } from '../../packages/protocol/src/index.ts';
-import { ClusterProcess } from './cluster-process.ts';
-import { sleep } from './waiting.ts';
+import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
+import { print } from '../../../e2e/src/proofs/telling.ts';
+import { sleep } from '../../../e2e/src/waiting.ts';
+import { Meters } from '../../../packages/monitoring/src/index.ts';
+import { systemClock } from '../../../packages/node/src/system-clock.ts';
+import { operationCodes } from '../../../packages/protocol/src/index.ts';
+import { type Options, parseArguments } from '../arguments.ts';
+import { buildClient } from '../client-pool.ts';
+import { cpuUsOf } from '../cpu.ts';
+import { freePorts } from '../free-port.ts';
+import { measureSystem } from '../measure.ts';
+import type { Workload } from '../model.ts';
+import { Scene } from '../processes.ts';
+import { holdfast } from '../systems/holdfast.ts';
+import type { RunningSystem } from '../systems/system.ts';
 
 const SESSIONS = 1_000;
 /** Requests that are metered, and those of one frame: it is timed as a whole. */
@@ -24,10 +25,10 @@ const METERED = 8_000_000;
 const FRAME = 16;
 /** What a node does anyway is measured for so long. */
 const IDLE_MS = 5_000;
-const bundle = fileURLToPath(new URL('../../packages/cli/dist/bundle', import.meta.url));
+const bundle = fileURLToPath(new URL('../../../packages/cli/dist/bundle', import.meta.url));
 
 /** Processor time of one node for each scrape, one after the other; what it takes when nobody asks is not in it. */
-export async function costOfScrapes(count: number): Promise<number> {
+async function costOfScrapes(count: number): Promise<number> {
   const [port = 0] = await freePorts(1);
   await using cluster = await ClusterProcess.start(1, ['--http', `127.0.0.1:${port}`]);
   await cluster.add();
@@ -52,7 +53,7 @@ export async function costOfScrapes(count: number): Promise<number> {
 }
 
 /** Processor time of the meters alone for one request, in µs: too little for a benchmark to tell it from chance. */
-export function costOfMetering(): number {
+function costOfMetering(): number {
   const clock = systemClock;
   const { requests } = new Meters(() => clock.monotonicMs());
   const beganUs = process.cpuUsage().user;
@@ -65,7 +66,7 @@ export function costOfMetering(): number {
 }
 
 /** Processor time of three nodes for one request: medians of all rounds. */
-export interface RequestCost {
+interface RequestCost {
   readonly workload: Workload;
   readonly withUs: number;
   readonly withoutUs: number;
@@ -75,7 +76,7 @@ export interface RequestCost {
  * Runs the benchmark on two clusters at once, one as it is, and one whose meters do nothing: whatever else the machine has
  * to do slows both down alike.
  */
-export async function costOfMeters(rounds: number, print: (line: string) => void): Promise<readonly RequestCost[]> {
+async function costOfMeters(rounds: number, print: (line: string) => void): Promise<readonly RequestCost[]> {
   const options = parseArguments(
     '--seconds 3 --warm-up 1 --in-flight 256 --workloads store,get --keys 10000'.split(' '),
   );
@@ -168,4 +169,20 @@ async function withoutMeters(): Promise<string> {
   }
   if (found !== metering.length) throw new Error(`the command has ${found} of ${metering.length} places that measure`);
   return copy;
+}
+
+const METER_ROUNDS = 15;
+
+export async function proveMetrics(scrapes: number): Promise<boolean> {
+  const scrapeMs = await costOfScrapes(scrapes);
+  print(`${scrapes} scrapes: ${scrapeMs.toFixed(2)} ms of processor time each`);
+  const costs = await costOfMeters(METER_ROUNDS, print);
+  for (const { workload, withUs, withoutUs } of costs) {
+    const times = `${withUs.toFixed(1)} µs with meters, ${withoutUs.toFixed(1)} µs without`;
+    print(`processor time of three nodes for a ${workload}: ${times} (medians)`);
+  }
+  const meteringUs = costOfMetering();
+  print(`of it the meters take ${meteringUs.toFixed(3)} µs`);
+  const isNoticed = ({ withUs, withoutUs }: RequestCost) => meteringUs > withUs / 100 || withUs > 1.1 * withoutUs;
+  return scrapeMs <= 10 && !costs.some(isNoticed);
 }

@@ -1,7 +1,8 @@
 /** What an operation costs with many sessions and with few. Two clusters take turns, as the speed of a machine drifts. */
-import { LoadedCluster, type LoadKind } from '../loaded-cluster.ts';
+
+import { print } from '../../../e2e/src/proofs/telling.ts';
 import { printMemory } from './footprint.ts';
-import { print } from './telling.ts';
+import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
 
 const FEW_SESSIONS = 10_000;
 const STORE_RATIO_MAX = 1.3;
@@ -19,7 +20,7 @@ export async function proveGrowth(sessions: number): Promise<boolean> {
   await using many = await LoadedCluster.start(sessions);
   for (const nodes of [many, few]) await nodes.load('fill');
   print(`${sessions} sessions stored`);
-  await printMemory(many);
+  printMemory(many);
   const stores = await compare({ few, many }, 'store', untilWritten(many, 2 * sessions));
   // Reported without a bound: replicating read counts costs more when fewer reads share a session.
   await compare({ few, many }, 'get', Array.from({ length: GET_TURNS }));
@@ -58,6 +59,6 @@ async function compare(
   const manyUs = (many.cpuUs() - manyBeforeUs) / (count * turn.many);
   const costs = `${manyUs.toFixed(1)} µs of processor time each, ${fewUs.toFixed(1)} with ${FEW_SESSIONS} sessions`;
   print(`${kind} ${count * turn.many}: ${costs}; ${(manyUs / fewUs).toFixed(2)} times`);
-  await printMemory(many);
+  printMemory(many);
   return manyUs / fewUs;
 }

@@ -1,18 +1,9 @@
-import { readFile } from 'node:fs/promises';
 import { Client } from '@holdfast/client';
-import { cpuUsOf } from '../../bench/src/cpu.ts';
-import { Choice, idsOf, sampleValue, userOf } from '../../bench/src/workload.ts';
-import { ClusterProcess } from './cluster-process.ts';
+import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
+import { cpuUsOf } from '../cpu.ts';
+import { Choice, idsOf, sampleValue, userOf } from '../workload.ts';
 
 const IN_FLIGHT = 256;
-
-/** Resident memory of a node. */
-export interface Memory {
-  readonly nowBytes: number;
-  /** Of that, pages of files: the program, and tables of the engine. The system takes them back when it needs them. */
-  readonly fileBytes: number;
-  readonly peakBytes: number;
-}
 
 /** `fill` stores one session after the other; the others choose at random. */
 export type LoadKind = 'fill' | 'store' | 'get';
@@ -59,10 +50,6 @@ export class LoadedCluster implements AsyncDisposable {
     return cpuUsOf(this.cluster.nodes.map(({ pid }) => pid ?? 0)) ?? Number.NaN;
   }
 
-  memory(): Promise<Memory[]> {
-    return Promise.all(this.cluster.nodes.map(({ pid }) => memoryOf(pid ?? 0)));
-  }
-
   /** How often each node has written its engine. */
   engineWrites(): Promise<number[]> {
     return Promise.all(this.cluster.nodes.map(({ dashboard }) => engineWritesAt(dashboard)));
@@ -72,12 +59,6 @@ export class LoadedCluster implements AsyncDisposable {
     await this.client.close();
     await this.cluster[Symbol.asyncDispose]();
   }
-}
-
-async function memoryOf(pid: number): Promise<Memory> {
-  const status = await readFile(`/proc/${pid}/status`, 'utf8');
-  const bytesOf = (name: string) => Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)?.[1]) * 1_024;
-  return { nowBytes: bytesOf('VmRSS'), fileBytes: bytesOf('RssFile'), peakBytes: bytesOf('VmHWM') };
 }
 
 async function engineWritesAt(url: string): Promise<number> {

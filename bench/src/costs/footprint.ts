@@ -1,8 +1,9 @@
 /** What nodes take for sessions, and how long a list takes while the engine has none of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { userOf } from '../../../bench/src/workload.ts';
-import { LoadedCluster, type LoadKind } from '../loaded-cluster.ts';
-import { print } from './telling.ts';
+import { memoryOf } from '../../../e2e/src/memory-of.ts';
+import { print } from '../../../e2e/src/proofs/telling.ts';
+import { userOf } from '../workload.ts';
+import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
 
 const SESSIONS_OF_USER = 4;
 
@@ -15,9 +16,10 @@ export async function proveFootprint(sessions: number): Promise<boolean> {
   return (listMs.toSorted((a, b) => a - b)[listMs.length >> 1] ?? Number.NaN) <= 20;
 }
 
-export async function printMemory(nodes: LoadedCluster): Promise<void> {
+export function printMemory(nodes: LoadedCluster): void {
   const megabytes = (sizeBytes: number) => `${Math.round(sizeBytes / 1e6)} MB`;
-  for (const { nowBytes, fileBytes, peakBytes } of await nodes.memory()) {
+  for (const { pid = 0 } of nodes.cluster.nodes) {
+    const [nowBytes, fileBytes, peakBytes] = [memoryOf(pid), memoryOf(pid, 'RssFile'), memoryOf(pid, 'VmHWM')];
     print(`  ${megabytes(nowBytes)} in memory, ${megabytes(fileBytes)} of them files; at most ${megabytes(peakBytes)}`);
   }
 }
@@ -27,7 +29,7 @@ async function load(nodes: LoadedCluster, kind: LoadKind, count: number): Promis
   const longestMs = await nodes.load(kind, count);
   const cpuUs = (nodes.cpuUs() - beforeUs) / count;
   print(`${kind} ${count}: ${cpuUs.toFixed(1)} µs of processor time each; the longest took ${longestMs.toFixed(0)} ms`);
-  await printMemory(nodes);
+  printMemory(nodes);
 }
 
 /** Ten lists one after the other, with gets beside them. */
