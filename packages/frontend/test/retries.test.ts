@@ -19,6 +19,7 @@ const noSpace: Failure = { code: 'NO_SPACE', problem: 'full' };
 const timeout: Failure = { code: 'TIMEOUT', timeoutMs: 1 };
 const forbidden: Failure = { code: 'FORBIDDEN', problem: 'out of scope', hint: '' };
 const tooLarge: Failure = { code: 'TOO_LARGE', what: 'the value', sizeBytes: 2, sizeBytesMax: 1 };
+const internal: Failure = { code: 'INTERNAL', problem: 'no reply' };
 const expired: Failure = { code: 'CLIENT_EXPIRED' };
 
 describe('a request that the node retries', () => {
@@ -75,7 +76,7 @@ describe('a request that the node retries', () => {
   }
 
   for (const later of [notReady, overloaded, noSpace, expired, forbidden, tooLarge]) {
-    for (const first of [unknown, overloaded, timeout]) {
+    for (const first of [unknown, timeout, internal]) {
       it(`reports ${later.code} as an unknown outcome after a proposal ended in ${first.code}`, async () => {
         const outcome = write();
         refusal = later;
@@ -85,6 +86,32 @@ describe('a request that the node retries', () => {
       });
     }
   }
+
+  it('reports OVERLOADED if that is what its replica answered to every attempt', async () => {
+    const outcome = write();
+    await fail(overloaded);
+    await clock.pass(1_000);
+    await fail(overloaded);
+    assert.deepEqual(await outcome, overloaded);
+  });
+
+  it('asks again for the result of a write in doubt while the disks are full', async () => {
+    const outcome = write();
+    for (const failure of [unknown, noSpace]) await fail(failure);
+    succeed();
+    assert.equal(await outcome, undefined);
+  });
+
+  it('submits a deferred write under a new identity, for five seconds', async () => {
+    const execution = requester.request({ type: 'execute', commands: 1, reads: 0, input: new Uint8Array(1) });
+    const rejected = assert.rejects(execution, { code: 'OVERLOADED' });
+    for (let i = 0; i < 10; i += 1) {
+      await clock.pass(500);
+      attempts.at(-1)?.target.reply(0, 'txn', { outcome: 'retry', output: null });
+    }
+    await rejected;
+    assert.deepEqual([attempts.length, attempts.at(-1)?.identity.sequence], [10, 10]);
+  });
 
   it('can be repeated with its request id, and its reply stays cached until then', async () => {
     const outcome = write();

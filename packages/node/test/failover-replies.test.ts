@@ -1,24 +1,28 @@
 import assert from 'node:assert/strict';
-import { type Failure, operationCodes, type ReplyTarget, type RequestSink } from '@holdfast/protocol';
+import { localPrincipal, Requester } from '@holdfast/frontend';
+import type { Failure, LocalState, ReplyTarget, RequestIdentity, RequestSink } from '@holdfast/protocol';
+import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Failover } from '../src/requests/failover.ts';
 
-const identity = { clientId: new Uint8Array(16), bornMs: 0, sequence: 1, lowestUnanswered: 1 };
 const complete = { outcome: 'applied', output: new Uint8Array(1_000) };
 const duplicate = { outcome: 'applied', output: null };
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
+const overloaded: Failure = { code: 'OVERLOADED', problem: 'full' };
 const notProposed: Failure = { code: 'NO_QUORUM', problem: 'no leader' };
 
 type Step = readonly [from: 'local' | 'peer', result: Failure | { outcome: string }];
 
-/** What the caller gets if the attempts end in this order, after 2.5 of its 3 seconds. */
+/** What the caller gets if the attempts end in this order, just before its 3 seconds have passed. */
 async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object[]> {
   const clock = new ManualClock();
   const attempts = new Map<Step[0], ReplyTarget>();
+  let identity: RequestIdentity | undefined;
   const sink = (name: Step[0]): RequestSink => ({
     submitQuery: () => assert.fail('no query was sent'),
     submitWrite(given, _code, _body, timeoutMs, target) {
-      assert.equal(given, identity);
+      identity ??= given;
+      assert.deepEqual(given, identity);
       attempts.set(name, target);
       clock.after(timeoutMs, () => attempts.delete(name) && target.fail(0, unknown));
     },
@@ -34,10 +38,14 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
   const results: object[] = [];
   const caller: ReplyTarget = {
     reply: (_number, _operation, answer) => results.push(answer),
-    fail: (_number, failure) => results.push(failure),
+    fail: (_number, failure) => results.push(failure.code === 'OUTCOME_UNKNOWN' ? unknown : failure),
   };
-  failover.submitWrite(identity, operationCodes.execute, new Uint8Array(100), 3_000, caller, 0);
-  await clock.pass(2_500);
+  const service = testService(undefined, { clock });
+  const state = { isForwarding: () => failover.isForwarding, failOver: () => failover.failOver('TIMEOUT') };
+  service.attach(failover, () => 0, state as LocalState);
+  const request = { type: 'execute', commands: 1, reads: 0, input: new Uint8Array(100) } as const;
+  new Requester(service, localPrincipal('test'), 3_000).send(request, caller);
+  await clock.pass(2_995);
   for (const [from, result] of steps) {
     if ('code' in result) attempts.get(from)?.fail(0, result);
     else attempts.get(from)?.reply(0, 'txn', result);
@@ -67,6 +75,7 @@ describe('a slow Redis write', () => {
     assert.deepEqual(await resultsOf([local(notProposed), peer(notProposed)]), [notProposed]);
     assert.deepEqual(await resultsOf([local(notProposed), peer(unknown)]), [unknown]);
     assert.deepEqual(await resultsOf([local(unknown), peer(notProposed)]), [unknown]);
+    assert.deepEqual(await resultsOf([local(notProposed), peer(overloaded)]), [unknown]);
     assert.deepEqual(await resultsOf([peer(duplicate), local(notProposed)]), [unknown]);
   });
 });

@@ -79,6 +79,8 @@ export interface GroupTotals {
 export interface LocalState {
   /** The local replica is unavailable. Everything but views is forwarded to a peer. */
   isForwarding?(): boolean;
+  /** Reports that the local replica is slow. Resolves after an attempt to connect to a peer. */
+  failOver?(): Promise<void>;
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
   visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;

@@ -47,6 +47,8 @@ export const retryRules: { readonly [Code in FailureCode]: RetryRule } = {
 
 /** A node that has not answered a quick request for this long is passed over for another one. */
 export const failoverAfterMs = 2_000;
+/** A larger write may need all of its time on a healthy node. */
+export const quickWriteBytesMax = 16_384;
 
 const BACKOFF_MS_MIN = 10;
 const BACKOFF_MS_MAX = 200;

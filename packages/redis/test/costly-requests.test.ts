@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Requester } from '@holdfast/frontend';
-import type { Failure, StateView } from '@holdfast/protocol';
+import { type Failure, RequestError, type StateView } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { Call } from '../src/commands/call.ts';
 import { executableOf } from '../src/commands/table.ts';
 import { Transaction } from '../src/connection/transaction.ts';
-import { attemptOnLeader } from '../src/execution/dispatcher.ts';
+import { executeOnLeader } from '../src/execution/dispatcher.ts';
 import { Abort, WorkTimeExceeded } from '../src/execution/interruptions.ts';
 import { OutcomeUnknown } from '../src/execution/problems.ts';
 import { executeRun } from '../src/execution/run.ts';
@@ -93,12 +93,12 @@ describe('the connection commands of a transaction', () => {
 });
 
 describe('a Redis write that the leader does not answer', () => {
-  function attempt(name: string, failure: object): ReturnType<typeof attemptOnLeader> {
+  function attempt(name: string, failure: object): ReturnType<typeof executeOnLeader> {
     const call = callOf(name, ['k'], {
-      send: (_, target) => target.fail(0, failure as Failure),
+      request: () => Promise.reject(new RequestError(failure as Failure)),
       delete: async (ids) => ids.length,
     });
-    return attemptOnLeader(call.requester, [unitOf(call)]);
+    return executeOnLeader(call.requester, [unitOf(call)]);
   }
 
   it('uses the reserve for deletions if the queue is full and it is a DEL', async () => {

@@ -53,9 +53,18 @@ export class Requester extends Operations {
 
   /** Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn. */
   send(request: ListenerRequest, target: ReplyTarget): void {
-    new RetriedRequest(this.service, this.principal, request, target).start(
-      this.#timeoutMs + transferMs(payloadBytes(request)),
-    );
+    const timeoutMs = this.#timeoutMs + transferMs(payloadBytes(request));
+    new RetriedRequest(this.service, this.principal, request, timeoutMs, target).start();
+  }
+
+  /** Like `send`, with a promise. */
+  request<Answer>(request: ListenerRequest): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      this.send(request, {
+        reply: (_number, _operation, answer) => resolve(answer as Answer),
+        fail: (_number, failure) => reject(new RequestError(failure)),
+      });
+    });
   }
 
   protected submit(
@@ -72,7 +81,7 @@ export class Requester extends Operations {
         throw invalid(`${request.type} is read-only and does not accept a request id`, 'omit the request id');
       }
       const repeated = requestId === undefined ? undefined : service.identities.resume(principal.name, requestId);
-      new RetriedRequest(service, principal, request, {
+      new RetriedRequest(service, principal, request, timeoutMs, {
         reply(_number, operation, value) {
           try {
             // Encoding copies the answer out of the replica's memory.
@@ -85,7 +94,7 @@ export class Requester extends Operations {
           if (absentAsUndefined && failure.code === 'NOT_FOUND') resolve(undefined);
           else reject(new RequestError(failure));
         },
-      }).start(timeoutMs, repeated);
+      }).start(repeated);
     });
     return isQuick(request.type) ? answer : this.#within(answer, timeoutMs, signal);
   }

@@ -1,16 +1,21 @@
+import type { Timer } from '@holdfast/base';
 import { formatRequestId } from '@holdfast/client/internal';
 import {
+  backoffMs,
   bornTooLateMs,
   type ClientCommand,
+  type EffectsAnswer,
   type EffectsCommand,
   type ExecuteCommand,
   type Failure,
-  type FailureCode,
-  isRetryable,
+  failoverAfterMs,
   isWrite,
   keptBytesMaxOf,
   keptBytesOf,
+  mayBeApplied,
+  nextStep,
   type Operation,
+  quickWriteBytesMax,
   type ReplyTarget,
   type Request,
   type ViewQuery,
@@ -22,92 +27,96 @@ import type { RequestService } from './request-service.ts';
 /** What clients can send, and what only a listener in this process can. */
 export type ListenerRequest = Request | ViewQuery | ExecuteCommand | EffectsCommand;
 
-const BACKOFF_MS_MIN = 10;
-const BACKOFF_MS_MAX = 200;
+const noEffects: Partial<EffectsAnswer> = {};
+/** How long a write that the leader defers is submitted anew. Redis clients wait no longer. */
+const DEFERRALS_MS = 5_000;
+const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes are in progress for this token' };
 /** The caller did not choose the client id, so its expiry is this node's problem. */
 const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does not know the cluster's time yet" };
-/** A node returns these without checking whether an earlier attempt was applied. */
-const inconclusive: ReadonlySet<FailureCode> = new Set([
-  'NO_SPACE',
-  'NOT_AUTHORISED',
-  'NOT_SUPPORTED',
-  'UPGRADE_REQUIRED',
-  'CORRUPT',
-  'INTERNAL',
-]);
 
 /**
- * A request that the node retries on its caller's behalf until the deadline. All attempts of a write have one identity, so
- * it is applied at most once. After an attempt that may have been applied, a refusal is reported as OUTCOME_UNKNOWN.
+ * A request that the node retries on its caller's behalf until the deadline, by the same rules as the native client. All
+ * attempts of a write have one identity, so it is applied at most once.
+ *
+ * Attempts follow each other, except that a slow `execute` request is hedged: it is sent to a peer as well. Only the attempt
+ * that is applied first receives a long output, so neither may be abandoned for the other.
  */
 export class RetriedRequest implements ReplyTarget {
+  inDoubt = false;
+  isRepeat = false;
   readonly #service: RequestService;
   readonly #principal: Principal;
   readonly #request: ListenerRequest;
   readonly #target: ReplyTarget;
+  readonly #timeoutMs: number;
+  #startedAtMs = 0;
   #deadlineMs = 0;
   #ticket: Ticket | undefined;
-  /** The caller supplied the identity of an earlier request. */
-  #isRepeat = false;
-  #isInDoubt = false;
+  #openAttempts = 0;
+  #hedgeTimer: Timer | undefined;
   #isSubmitting = false;
   #retries = 0;
 
-  constructor(service: RequestService, principal: Principal, request: ListenerRequest, target: ReplyTarget) {
+  constructor(
+    service: RequestService,
+    principal: Principal,
+    request: ListenerRequest,
+    timeoutMs: number,
+    target: ReplyTarget,
+  ) {
     this.#service = service;
     this.#principal = principal;
     this.#request = request;
+    this.#timeoutMs = timeoutMs;
     this.#target = target;
   }
 
-  start(timeoutMs: number, repeated?: Ticket): void {
+  /**
+   * @param repeated the identity of an earlier call
+   * @param startedAtMs when the write was first submitted, if it has been deferred since
+   */
+  start(repeated?: Ticket, startedAtMs?: number): void {
     const nowMs = this.#service.clock.monotonicMs();
-    this.#deadlineMs = nowMs + timeoutMs;
+    this.#startedAtMs = startedAtMs ?? nowMs;
+    this.#deadlineMs = nowMs + this.#timeoutMs;
     this.#ticket = repeated;
-    this.#isRepeat = repeated !== undefined;
+    this.isRepeat = repeated !== undefined;
     this.#attempt(nowMs);
   }
 
   reply(number: number, operation: Operation, answer: object): void {
+    const { type } = this.#request;
+    const { outcome, output } = type === 'execute' || type === 'effects' ? (answer as EffectsAnswer) : noEffects;
+    const lacksOutput = outcome === 'applied' && output === null;
+    this.inDoubt ||= lacksOutput;
+    if (!this.#endAttempt(!lacksOutput)) return;
     this.#ticket?.identity.answered(this.#ticket.sequence, keptBytesOf(operation as ClientCommand['type'], answer));
-    this.#target.reply(number, operation, answer);
+    if (outcome === 'retry') this.#submitAnew();
+    else this.#target.reply(number, operation, answer);
   }
 
   fail(_number: number, failure: Failure): void {
     const ticket = this.#ticket;
-    const { code } = failure;
-    if (ticket !== undefined) {
-      const aheadMs = bornTooLateMs(failure);
-      if (code === 'CLIENT_EXPIRED' || aheadMs !== undefined) {
-        this.#renew(ticket, failure, aheadMs);
-        return;
-      }
-      if (code === 'NOT_READY' && this.#isSubmitting && !this.#isInDoubt && !this.#isRepeat) {
-        // A starting node knows only an old time. The next attempt gets a client id that is created then.
-        this.#releaseTicket(ticket, undefined);
-      }
-      // A proposal can be in the log twice. If the first copy found the client's window full, the second may not.
-      const mayApplyLater = code === 'OVERLOADED' && !this.#isSubmitting;
-      if (mayApplyLater) ticket.identity.refused(ticket.identity.lowestUnanswered(ticket.sequence));
-      this.#isInDoubt ||= mayApplyLater || code === 'OUTCOME_UNKNOWN' || code === 'TIMEOUT';
-      this.#isInDoubt ||= code === 'INTERNAL' && !this.#isSubmitting;
-    }
-    if (isRetryable(failure)) this.#retry(failure);
-    else this.#finish(failure, this.#isConclusive(code));
-  }
-
-  /** Whether a refusal holds for earlier attempts too. */
-  #isConclusive(code: FailureCode): boolean {
-    if (inconclusive.has(code)) return false;
-    // These did not come from the client table. A caller's own invalid or forbidden repeat is reported at once.
-    return !this.#isInDoubt || !(this.#isSubmitting || code === 'FORBIDDEN');
+    this.inDoubt ||= ticket !== undefined && mayBeApplied(failure);
+    if (!this.#endAttempt(false)) return;
+    if (failure.code === 'OVERLOADED') ticket?.identity.refused(ticket.identity.lowestUnanswered(ticket.sequence));
+    const step = nextStep(failure, ticket && this);
+    if (step === 'renew') {
+      this.#retireIdentity(bornTooLateMs(failure));
+      this.#retry(clockUnsettled);
+    } else if (step === 'retry') {
+      // A starting node knows only an old time. The next attempt gets a client id that is created then.
+      if (failure.code === 'NOT_READY' && this.#isSubmitting && !this.inDoubt && !this.isRepeat) this.#retireIdentity();
+      this.#retry(failure);
+    } else this.#finish(failure, step === 'unknown');
   }
 
   #attempt(nowMs: number): void {
     const service = this.#service;
     const request = this.#request;
     const leftMs = Math.max(1, this.#deadlineMs - nowMs);
+    this.#openAttempts += 1;
     if (request.type === 'view') {
       service.submitView(this.#principal, request, leftMs, this);
       return;
@@ -118,17 +127,20 @@ export class RetriedRequest implements ReplyTarget {
     }
     this.#ticket ??= service.identities.begin(this.#principal.name, keptBytesMaxOf(request), nowMs);
     if (this.#ticket === undefined) {
-      this.#retry(windowsFull);
+      this.fail(0, windowsFull);
       return;
     }
     const { identity, sequence } = this.#ticket;
-    const bornMs = service.identities.bornMs(identity);
     const numbered = {
       clientId: identity.clientId,
-      bornMs,
+      bornMs: service.identities.bornMs(identity),
       sequence,
       lowestUnanswered: identity.lowestUnanswered(sequence),
     };
+    const isQuickExecution = request.type === 'execute' && request.input.length <= quickWriteBytesMax;
+    if (isQuickExecution && leftMs > failoverAfterMs && service.state.isForwarding?.() === false) {
+      this.#hedgeTimer = service.clock.after(failoverAfterMs, () => void this.#hedge());
+    }
     this.#isSubmitting = true;
     if (request.type === 'execute' || request.type === 'effects') {
       service.submitExecution(this.#principal, numbered, request, leftMs, this);
@@ -136,42 +148,60 @@ export class RetriedRequest implements ReplyTarget {
     this.#isSubmitting = false;
   }
 
+  async #hedge(): Promise<void> {
+    const { clock, state } = this.#service;
+    const timer = this.#hedgeTimer;
+    await state.failOver?.();
+    const nowMs = clock.monotonicMs();
+    if (timer === this.#hedgeTimer && state.isForwarding?.() === true && nowMs < this.#deadlineMs) this.#attempt(nowMs);
+  }
+
+  /** Whether the outcome of this attempt decides what happens next. False if it comes late, or another is still open. */
+  #endAttempt(isConclusive: boolean): boolean {
+    if (this.#openAttempts === 0) return false;
+    this.#hedgeTimer?.cancel();
+    this.#hedgeTimer = undefined;
+    this.#openAttempts = isConclusive ? 0 : this.#openAttempts - 1;
+    return this.#openAttempts === 0;
+  }
+
   #retry(failure: Failure): void {
     const { clock, closing } = this.#service;
-    const delayMs = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** this.#retries);
-    this.#retries += 1;
-    if (closing.aborted || clock.monotonicMs() + delayMs >= this.#deadlineMs) this.#finish(failure, false);
-    else clock.after(delayMs, () => this.#attempt(clock.monotonicMs()));
+    const delayMs = backoffMs(this.#retries++);
+    if (!closing.aborted && clock.monotonicMs() + delayMs < this.#deadlineMs) {
+      clock.after(delayMs, () => this.#attempt(clock.monotonicMs()));
+    } else this.#finish(failure, this.inDoubt || this.isRepeat);
   }
 
-  /** The client id has expired, or was created by a clock that ran ahead. Only a write that was never applied may change it. */
-  #renew(ticket: Ticket, failure: Failure, aheadMs: number | undefined): void {
-    if (this.#isInDoubt || this.#isRepeat) {
-      this.#finish(failure, !this.#isInDoubt);
-      return;
+  /** The deferral is the recorded result of this identity, so the write needs another. */
+  #submitAnew(): void {
+    const service = this.#service;
+    if (service.clock.monotonicMs() - this.#startedAtMs >= DEFERRALS_MS) this.#target.fail(0, deferred);
+    else {
+      const next = new RetriedRequest(service, this.#principal, this.#request, this.#timeoutMs, this.#target);
+      next.start(undefined, this.#startedAtMs);
     }
-    const bornMs = this.#service.identities.bornMs(ticket.identity);
-    this.#releaseTicket(ticket, aheadMs === undefined ? undefined : bornMs - aheadMs);
-    this.#retry(clockUnsettled);
   }
 
-  /** @param clusterTimeMs if a refusal revealed it */
-  #releaseTicket({ identity, sequence }: Ticket, clusterTimeMs: number | undefined): void {
-    this.#service.identities.retire(this.#principal.name, identity, clusterTimeMs);
+  /** @param aheadMs how far the client id was ahead of the cluster's time, if a refusal revealed it */
+  #retireIdentity(aheadMs?: number): void {
+    if (this.#ticket === undefined) return;
+    const { identities } = this.#service;
+    const { identity, sequence } = this.#ticket;
+    const clusterTimeMs = aheadMs === undefined ? undefined : identities.bornMs(identity) - aheadMs;
+    identities.retire(this.#principal.name, identity, clusterTimeMs);
     identity.answered(sequence, 0);
     this.#ticket = undefined;
   }
 
-  /** @param isConclusive the failure holds for earlier attempts too */
-  #finish(failure: Failure, isConclusive: boolean): void {
+  #finish(failure: Failure, isUnknown: boolean): void {
     if (this.#ticket === undefined) {
       this.#target.fail(0, failure);
       return;
     }
     const { identity, sequence } = this.#ticket;
-    const isUnknown = !isConclusive && (this.#isInDoubt || this.#isRepeat);
     // The cluster keeps an abandoned write's reply while it has space, for a repeat by the caller.
-    if (isUnknown || this.#isRepeat) identity.abandon(sequence);
+    if (isUnknown || this.isRepeat) identity.abandon(sequence);
     else identity.answered(sequence, 0);
     const { clientId, bornMs } = identity;
     this.#target.fail(

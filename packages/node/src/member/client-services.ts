@@ -85,6 +85,7 @@ function clientBirthTimeMs({ replica, isServing }: MemberContext): number {
 function localStateOf({ replica: { requests }, notReady }: MemberContext, failover: Failover): LocalState {
   return {
     isForwarding: () => failover.isForwarding,
+    failOver: () => failover.failOver('TIMEOUT'),
     visitIds: (prefix, nowMs, visit) => requests.visitIds(prefix, nowMs, visit),
     totals: (groupOf, sweepUntilMs) => requests.totals(groupOf, sweepUntilMs),
     causeOf: (id, revision) => requests.causeOf(id, revision),

@@ -2,24 +2,22 @@ import type { Clock, Logger, Timer } from '@holdfast/base';
 import {
   definitionOf,
   type Failure,
+  type FailureCode,
+  failoverAfterMs,
   isQuick,
   type Operation,
   operationCodes,
   type Query,
+  quickWriteBytesMax,
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
 } from '@holdfast/protocol';
 import { isUnavailable } from './forwarding-connection.ts';
-import { HedgedExecution } from './hedged-execution.ts';
 
-/** A local attempt ends after this long, so that a peer can still answer before the caller's deadline. */
-const LOCAL_ATTEMPT_MS = 2_000;
-/** A larger write may need all of its time on a healthy node. */
-const SMALL_WRITE_BYTES = 16_384;
 const PROBE_TIMEOUT_MS = 1_000;
 const PROBE_INTERVAL_MS = 200;
-const slow: Failure = { code: 'NOT_READY', problem: 'the local replica did not answer in time' };
+const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
 
 export interface FailoverPorts {
   readonly clock: Clock;
@@ -36,7 +34,7 @@ export interface FailoverPorts {
 /**
  * Directs the requests of HTTP and Redis callers to a peer while the local replica cannot serve them: it lags, installs a
  * snapshot, has a hung disk or cannot reach the leader. Native clients change nodes themselves.
- * The request service repeats failed requests under the same identity. Only a slow `execute` request is repeated here.
+ * It only routes: `RetriedRequest` repeats a request that fails here.
  */
 export class Failover implements RequestSink {
   readonly #ports: FailoverPorts;
@@ -60,13 +58,21 @@ export class Failover implements RequestSink {
     number: number,
   ): void {
     const remote = this.#remote();
-    if (remote !== undefined) remote.submitWrite(identity, operationCode, body, timeoutMs, target, number);
-    else {
-      const attemptMs = body.length > SMALL_WRITE_BYTES ? timeoutMs : this.attemptMs(timeoutMs);
-      if (operationCode === operationCodes.execute && attemptMs < timeoutMs) {
-        this.#submitHedged(identity, body, timeoutMs, target, number);
-      } else this.#ports.local.submitWrite(identity, operationCode, body, attemptMs, this.observe(target), number);
+    if (remote === undefined) {
+      // An `execute` request is hedged instead of being cut short.
+      const isQuickWrite = operationCode !== operationCodes.execute && body.length <= quickWriteBytesMax;
+      const attemptMs = isQuickWrite ? this.attemptMs(timeoutMs) : timeoutMs;
+      this.#ports.local.submitWrite(identity, operationCode, body, attemptMs, this.observe(target), number);
+      return;
     }
+    let isSent = false;
+    const forwarded: ReplyTarget = {
+      reply: (_number, operation, answer) => target.reply(number, operation, answer),
+      // A peer also answers OVERLOADED when it has no room for the reply to a write that it has applied.
+      fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
+    };
+    remote.submitWrite(identity, operationCode, body, timeoutMs, forwarded, number);
+    isSent = true;
   }
 
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
@@ -83,9 +89,9 @@ export class Failover implements RequestSink {
       );
   }
 
-  /** The timeout of a local attempt. */
+  /** The timeout of a local attempt, which leaves time for a peer to answer. */
   attemptMs(timeoutMs: number): number {
-    return Math.min(timeoutMs, LOCAL_ATTEMPT_MS);
+    return Math.min(timeoutMs, failoverAfterMs);
   }
 
   /** Wraps the target of a local attempt. */
@@ -97,25 +103,16 @@ export class Failover implements RequestSink {
     this.#timer?.cancel();
   }
 
-  /** The local attempt keeps its whole timeout, and a peer is asked as well when it is slow. */
-  #submitHedged(
-    identity: RequestIdentity,
-    body: Uint8Array,
-    timeoutMs: number,
-    target: ReplyTarget,
-    number: number,
-  ): void {
-    const { clock, local } = this.#ports;
-    const deadlineMs = clock.monotonicMs() + timeoutMs;
-    const askPeer = (): void => {
-      const remote = this.#remote();
-      const leftMs = deadlineMs - clock.monotonicMs();
-      if (remote === undefined || leftMs < 1 || !execution.addAttempt()) return;
-      remote.submitWrite(identity, operationCodes.execute, body, leftMs, execution, number);
-    };
-    const timer = clock.after(LOCAL_ATTEMPT_MS, () => this.#onFailure(slow, askPeer));
-    const execution = new HedgedExecution(target, timer);
-    local.submitWrite(identity, operationCodes.execute, body, timeoutMs, this.observe(execution), number);
+  /** Uses a peer until the local replica answers a probe. Resolves after an attempt to connect to one. */
+  async failOver(code: FailureCode): Promise<void> {
+    const { isEnabled, remote, log } = this.#ports;
+    if (!isEnabled()) return;
+    if (!this.#isSuspect) {
+      this.#isSuspect = true;
+      log('info', 'the local replica is unavailable; trying a peer for HTTP and Redis requests', { code });
+      void this.#probe();
+    }
+    await remote.connect();
   }
 
   #remote(): RequestSink | undefined {
@@ -124,19 +121,8 @@ export class Failover implements RequestSink {
 
   /** The failure is passed on after the connection attempt, so that the retry can use it. */
   readonly #onFailure = (failure: Failure, passOn: () => void): void => {
-    const { isEnabled, remote, log } = this.#ports;
-    if (!isUnavailable(failure) || !isEnabled()) {
-      passOn();
-      return;
-    }
-    if (!this.#isSuspect) {
-      this.#isSuspect = true;
-      log('info', 'the local replica is unavailable; trying a peer for HTTP and Redis requests', {
-        code: failure.code,
-      });
-      void this.#probe();
-    }
-    void remote.connect().then(passOn);
+    if (isUnavailable(failure) && this.#ports.isEnabled()) void this.failOver(failure.code).then(passOn);
+    else passOn();
   };
 
   async #probe(): Promise<void> {

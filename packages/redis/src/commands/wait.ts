@@ -1,7 +1,7 @@
 /** WAIT. An acknowledged write is on a quorum already, so only a request for more replicas has to ask the leader. */
 import type { Requester } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
-import { attemptOnLeader } from '../execution/dispatcher.ts';
+import { executeOnLeader } from '../execution/dispatcher.ts';
 import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
 import { Call, type KeyCommand } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
@@ -23,10 +23,10 @@ export const replicasAt: KeyCommand = {
 async function askLeader(requester: Requester, index: number): Promise<number> {
   const call = new Call(requester, replicasAt, [Buffer.from(replicasAt.name), Buffer.from(String(index))], [], 0);
   // Without a leader the count stays as it is.
-  const outcomes = await attemptOnLeader(requester, [{ calls: [call], watched: undefined, version: 2 }]).catch(
+  const outcomes = await executeOnLeader(requester, [{ calls: [call], watched: undefined, version: 2 }]).catch(
     () => [],
   );
-  const reply = outcomes?.[0]?.reply;
+  const reply = outcomes[0]?.reply;
   return reply instanceof EncodedReply ? Number(Buffer.from(reply.bytes).toString('latin1', 1)) : 0;
 }
 

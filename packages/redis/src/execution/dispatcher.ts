@@ -1,17 +1,29 @@
+import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
-import { describe, isRequestError, limits } from '@holdfast/protocol';
+import { describe, type EffectsAnswer, isRequestError, limits } from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
-import { ok, ReplyError } from '../protocol/reply.ts';
+import { ok } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { getString, plainGets, plainStores, setString } from './plain-strings.ts';
-import { isOwnFault, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
-import { executeOnLeader, giveUpAfterMs, readView, writeEffects } from './requests.ts';
+import { isOwnFault, isResultDropped, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
+import { readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
-import { isRead, type Outcome, soleCall, type Unit } from './unit.ts';
-import { type Run, WriteGroups } from './write-groups.ts';
+import { isRead, type OnOutcomes, type Outcome, soleCall, type Unit } from './unit.ts';
+
+/** One request has at most this many units and bytes, unless its first unit alone is larger. */
+export const runUnits = new Threshold('redis.runUnits', 1_024, [1, 4]);
+export const runBytes = new Threshold('redis.runBytes', 524_288, [16, 256]);
+
+/** Consecutive units of one connection. */
+interface Run {
+  readonly requester: Requester;
+  readonly units: readonly Unit[];
+  readonly sizeBytes: number;
+  readonly done: OnOutcomes;
+}
 
 const succeeded: Outcome = { reply: ok };
 
@@ -20,13 +32,13 @@ export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
   readonly #environment: ExecutionEnvironment;
-  readonly #writes: WriteGroups;
+  readonly #soon: (run: () => void) => void;
+  /** The runs for the leader that have arrived in this turn. */
+  readonly #groups = new PassingMap<string, Run[]>();
 
   constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment) {
     this.#environment = environment;
-    this.#writes = new WriteGroups(soon, (requester, units) =>
-      this.#write(requester, units).catch((error) => failed(units, error)),
-    );
+    this.#soon = soon;
   }
 
   submit(run: Run): void {
@@ -34,17 +46,17 @@ export class Dispatcher {
     if (units.every(isRead)) {
       const call = units.length === 1 && units[0] !== undefined ? soleCall(units[0]) : undefined;
       if (call?.isGet === true) getString(requester, call.key, (reply) => done([{ reply }]));
-      else if (readsOnLeader(requester)) this.#writes.add(run);
+      else if (readsOnLeader(requester)) this.#sendToLeader(run);
       else this.#read(run);
       return;
     }
     const stores = plainStores(units);
     if (stores?.length === 1 && stores[0] !== undefined) setString(requester, stores[0], (reply) => done([{ reply }]));
-    else if (stores === undefined) this.#writes.add(run);
+    else if (stores === undefined) this.#sendToLeader(run);
     else {
       writeEffects(requester, stores).then(
         () => done(units.map(() => succeeded)),
-        (error) => (isOwnFault(error) ? this.#writes.add(run) : done(failed(units, error))),
+        (error) => (isOwnFault(error) ? this.#sendToLeader(run) : done(failed(units, error))),
       );
     }
   }
@@ -61,40 +73,72 @@ export class Dispatcher {
       { commands: units.length },
     ).then(
       (result) => {
-        if (result instanceof ListingNeeded) this.#writes.add(run);
+        if (result instanceof ListingNeeded) this.#sendToLeader(run);
         else if (result.length === 0) void afterPause(clock, () => this.#read(run));
-        else if (result[0]?.reply instanceof WorkTimeExceeded) this.#writes.add(run);
+        else if (result[0]?.reply instanceof WorkTimeExceeded) this.#sendToLeader(run);
         else done(result);
       },
       (error) =>
         isRequestError(error) && error.code === 'NOT_READY' && readsOnLeader(requester)
-          ? this.#writes.add(run)
+          ? this.#sendToLeader(run)
           : done(failed(units, error)),
     );
   }
 
-  async #write(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
-    const { service } = requester;
-    const untilMs = service.clock.monotonicMs() + giveUpAfterMs;
-    while (service.clock.monotonicMs() < untilMs) {
-      const outcomes = await attemptOnLeader(requester, units);
-      if (outcomes !== undefined) return outcomes;
+  /** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all. */
+  #sendToLeader(run: Run): void {
+    const { name, role, scope } = run.requester.principal;
+    const key = `${name}\n${role}\n${scope?.db}\n${scope?.prefix}\n${run.units[0]?.calls[0]?.key}`;
+    const group = this.#groups.get(key);
+    if (group !== undefined) {
+      group.push(run);
+      return;
     }
-    throw new ReplyError('LOADING write aborted after repeated conflicts, and nothing was written: retry');
+    const runs = [run];
+    this.#groups.set(key, runs);
+    this.#soon(() => {
+      this.#groups.delete(key);
+      void executeRuns(run.requester, runs);
+    });
   }
 }
 
-/** Undefined if the leader deferred it: nothing was written. */
-export async function attemptOnLeader(
-  requester: Requester,
-  units: readonly Unit[],
-): Promise<readonly Outcome[] | undefined> {
+/** A request may execute only its first units. The runs that it did not reach go into the next one. */
+async function executeRuns(requester: Requester, runs: Run[]): Promise<void> {
+  while (runs.length > 0) {
+    const units = firstUnits(runs);
+    const outcomes = await executeOnLeader(requester, units).catch((error) => failed(units, error));
+    for (let at = 0; at < outcomes.length; ) {
+      const run = runs.shift();
+      if (run === undefined) break;
+      run.done(outcomes.slice(at, at + run.units.length));
+      at += run.units.length;
+    }
+  }
+}
+
+function firstUnits(runs: readonly Run[]): Unit[] {
+  const units: Unit[] = [];
+  let sizeBytes = 0;
+  for (const run of runs) {
+    sizeBytes += run.sizeBytes;
+    const count = units.length + run.units.length;
+    if (units.length > 0 && (runBytes.isExceededBy(sizeBytes) || runUnits.isExceededBy(count))) break;
+    units.push(...run.units);
+  }
+  return units;
+}
+
+/** Returns the outcomes of the first units, at least one. */
+export async function executeOnLeader(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> {
   try {
-    const { outcome, output } = await executeOnLeader(requester, encodeInput(requester.principal, units), units);
-    if (outcome === 'retry') return undefined;
+    const input = encodeInput(requester.principal, units);
+    const counts = { commands: units.length, reads: units.filter(isRead).length };
+    const { output } = await requester.request<EffectsAnswer>({ type: 'execute', ...counts, input });
     if (output === null) throw new OutcomeUnknown();
     return decodeOutput(output);
   } catch (error) {
+    if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;
     const call = units[0] && soleCall(units[0]);
     // Plain deletions always get through: they have a reserve in a full queue, and stop at the work budget.
@@ -103,7 +147,7 @@ export async function attemptOnLeader(
       return [{ reply: await deleteMany(call) }];
     }
     if (error.code !== 'TOO_LARGE') throw error;
-    if (units.length > 1) return attemptOnLeader(requester, units.slice(0, 1));
+    if (units.length > 1) return executeOnLeader(requester, units.slice(0, 1));
     const { failure } = error;
     const isPastBudget = failure.code === 'TOO_LARGE' && failure.sizeBytesMax !== limits.commandBytesMax;
     return [{ reply: isPastBudget ? new Abort(`ERR ${describe(failure)}, and nothing was written`) : pastByteLimit() }];

@@ -1,9 +1,8 @@
 import type { Requester } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
-import type { Dispatcher } from './dispatcher.ts';
+import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
-import { runBytes, runUnits } from './write-groups.ts';
 
 const discarded: Outcome = {
   reply: new ReplyError('LOADING not executed: the outcome of an earlier command is unknown'),
