@@ -45,7 +45,9 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
   service.attach(failover, () => 0, state as LocalState);
   const request = { type: 'execute', commands: 1, reads: 0, input: new Uint8Array(100) } as const;
   new Requester(service, localPrincipal('test'), 3_000).send(request, caller);
-  await clock.pass(2_995);
+  // The peer is asked after two seconds. No time for a retry remains at the end.
+  await clock.pass(2_500);
+  await clock.pass(495);
   for (const [from, result] of steps) {
     if ('code' in result) attempts.get(from)?.fail(0, result);
     else attempts.get(from)?.reply(0, 'txn', result);
