@@ -3,6 +3,7 @@ import {
   bornTooLate,
   type Failure,
   limits,
+  type Operation,
   type ReplyTarget,
   type RequestError,
   type RequestIdentity,
@@ -107,7 +108,7 @@ describe('a request that the node retries', () => {
     const rejected = assert.rejects(execution, { code: 'OVERLOADED' });
     for (let i = 0; i < 10; i += 1) {
       await clock.pass(500);
-      attempts.at(-1)?.target.reply(0, 'txn', { outcome: 'retry', output: null });
+      attempts.at(-1)?.target.reply(0, 'effects' as Operation, { outcome: 'retry', output: null });
     }
     await rejected;
     assert.deepEqual([attempts.length, attempts.at(-1)?.identity.sequence], [10, 10]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { localPrincipal, Requester } from '@holdfast/frontend';
-import type { Failure, LocalState, ReplyTarget, RequestIdentity, RequestSink } from '@holdfast/protocol';
+import type { Failure, LocalState, Operation, ReplyTarget, RequestIdentity, RequestSink } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Failover } from '../src/requests/failover.ts';
@@ -45,12 +45,10 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
   service.attach(failover, () => 0, state as LocalState);
   const request = { type: 'execute', commands: 1, reads: 0, input: new Uint8Array(100) } as const;
   new Requester(service, localPrincipal('test'), 3_000).send(request, caller);
-  // The peer is asked after two seconds. No time for a retry remains at the end.
-  await clock.pass(2_500);
-  await clock.pass(495);
+  await clock.pass(2_995);
   for (const [from, result] of steps) {
     if ('code' in result) attempts.get(from)?.fail(0, result);
-    else attempts.get(from)?.reply(0, 'txn', result);
+    else attempts.get(from)?.reply(0, 'effects' as Operation, result);
     await settled();
   }
   return results;
