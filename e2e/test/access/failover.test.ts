@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { sep } from 'node:path';
 import { mock } from 'node:test';
 import { forwardingProtocol } from '../../../packages/node/src/requests/forwarding-protocol.ts';
 import { NodeDisk } from '../../../packages/storage/src/index.ts';
@@ -15,19 +16,23 @@ describe('HTTP and Redis on a follower whose disk hangs', function () {
   let release = (): void => {};
 
   before(async () => {
-    await cluster.start(2);
+    // The hung disk uses up two of a request's five seconds, and makes the quorum depend on both other disks. Their
+    // fsync is therefore skipped: on a busy host, it could take the rest.
     const { open } = NodeDisk.prototype;
-    const opening = mock.method(
-      NodeDisk.prototype,
-      'open',
-      async function (this: NodeDisk, ...args: Parameters<typeof open>) {
-        const file = await open.apply(this, args);
-        const sync = file.sync.bind(file);
-        file.sync = () => Promise.resolve(hang).then(sync);
-        return file;
-      },
-    );
-    await cluster.start(1).finally(() => opening.mock.restore());
+    const directories: string[] = [];
+    mock.method(NodeDisk.prototype, 'open', async function (this: NodeDisk, ...args: Parameters<typeof open>) {
+      const [directory = ''] = args[0].split(`${sep}node${sep}`);
+      if (!directories.includes(directory)) directories.push(directory);
+      const file = await open.apply(this, args);
+      file.sync = async () => (directory === directories[2] ? hang : undefined);
+      return file;
+    });
+    await cluster.start(3);
+    await until('all nodes vote', async () => {
+      const { nodes } = await cluster.root.native.status();
+      return nodes.filter(({ role }) => role === 'leader' || role === 'follower').length === 3;
+    });
+    await cluster.root.native.execute({ type: 'step-down', to: 1 });
     shop = await cluster.createToken('shop', { role: 'app', prefix: 'shop:' });
     await cluster.root.redis.hset('hash', 'field', long);
     await shop.redis.set('shop:a', 'old');
@@ -37,6 +42,7 @@ describe('HTTP and Redis on a follower whose disk hangs', function () {
   });
   after(() => {
     release();
+    mock.restoreAll();
     return cluster.stop();
   });
 

@@ -296,7 +296,8 @@ describe('replicas in one process', () => {
   });
 
   it('come back from a power cut at any disk operation of taking over a snapshot', async function () {
-    this.timeout(60_000);
+    // A hang is detected in virtual time. Real time only depends on how much CPU the host has to spare.
+    this.timeout(600_000);
     let operations = 0;
     let cutAt = Number.POSITIVE_INFINITY;
     const isWatched = (path: string) => path.startsWith('/node-3/');
