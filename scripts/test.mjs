@@ -42,17 +42,19 @@ const inProcess = [
   { name: 'in-process nodes', args: testsOf(others) },
   { name: 'in-process scenarios', args: [...embedded, ...testsOf(['examples/*'])] },
 ];
+/** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
+const BACKGROUND_NICENESS = 5;
+/** A run that is one process competes with runs that have a process for each node. */
+const SINGLE_PROCESS_NICENESS = 2;
 /** Any idle lane takes the next of these. Runs that mostly wait come first, so that those that compute fill the gaps. */
 const queue = [
   processTests('[a-c]'),
   processTests('[d-e]'),
-  { name: 'integration', args: integration },
+  { name: 'integration', args: integration, niceness: SINGLE_PROCESS_NICENESS },
   processTests('[!a-e]'),
-  { name: 'simulation', args: testsOf(['packages/simulation']) },
+  { name: 'simulation', args: testsOf(['packages/simulation']), niceness: SINGLE_PROCESS_NICENESS },
   { name: 'command line', args: testsOf(['bench', 'packages/cli']) },
 ];
-/** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
-const BACKGROUND_NICENESS = 5;
 const SLOWEST_FILES = 20;
 
 function processTests(initials) {
@@ -74,7 +76,7 @@ const held = [];
 let isPrinting = false;
 
 /** One run at a time prints as it goes. The output of the others follows in one piece. */
-async function run({ name, program = 'mocha', args }, niceness = 0) {
+async function run({ name, program = 'mocha', args, niceness = 0 }) {
   const isLive = !isPrinting;
   isPrinting = true;
   const stdio = isLive ? 'inherit' : ['ignore', 'pipe', 'pipe'];
@@ -95,7 +97,7 @@ async function run({ name, program = 'mocha', args }, niceness = 0) {
 
 /** Empties `runs`, which other lanes may share. */
 async function drain(runs, niceness) {
-  while (runs.length > 0) await run(runs.shift(), niceness);
+  while (runs.length > 0) await run({ niceness, ...runs.shift() });
 }
 
 /** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
