@@ -648,9 +648,9 @@ importers:
       '@holdfast/linearizability':
         specifier: workspace:*
         version: link:../linearizability
-      '@holdfast/monitoring':
+      '@holdfast/node':
         specifier: workspace:*
-        version: link:../monitoring
+        version: link:../node
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -669,6 +669,9 @@ importers:
       '@holdfast/storage':
         specifier: workspace:*
         version: link:../storage
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
     devDependencies:
       esbuild:
         specifier: 0.28.2

@@ -44,10 +44,7 @@ export class Member {
         subscriberCount: (channel, database) => parts.redis?.shared.counts.receivers(channel, database) ?? 0,
       }),
       peers: {
-        send: (messages) => {
-          instruments?.onSend?.(messages);
-          this.#network.links.send(messages);
-        },
+        send: (messages) => this.#network.links.send(messages),
         isReachable: (nodeId) => this.#network.isLinkUp(nodeId),
         fetchState: (wanted) => this.#network.fetchState(wanted),
         fetchEntries: (after, indexMax) => this.#network.fetchEntries(after, indexMax),

@@ -2,13 +2,14 @@
 
 import type { RequestService } from '@holdfast/frontend';
 import type { ProcessGauges } from '@holdfast/monitoring';
-import type { Message, NodeId } from '@holdfast/raft';
+import type { NodeId } from '@holdfast/raft';
 import type { RedisPort } from '@holdfast/redis';
 import type { Environment, Replica, ReplicaSettings, StorageBootPorts, Stored } from '@holdfast/replica';
 import type { DataDirectory, Disk } from '@holdfast/storage';
 import type { Host, HostOptions } from '@holdfast/transport';
 import type { PlacesOf } from './clients/places.ts';
 import type { MemberIdentity } from './member/identity.ts';
+import type { RaftTap } from './raft-transport/peer-links.ts';
 
 export interface Platform extends Pick<Environment, 'clock' | 'random' | 'randomBytes' | 'soon'> {
   /** Lets other events run during a long job. */
@@ -52,8 +53,7 @@ export interface Instruments {
   readonly collectionPageBytes?: number;
   /** Called for every incarnation of the member, before it starts. */
   readonly onMember?: (member: MemberInternals) => void;
-  /** Called before Raft messages are sent. */
-  readonly onSend?: (messages: readonly Message[]) => void;
+  readonly raftTap?: RaftTap;
 }
 
 export interface MemberInternals {

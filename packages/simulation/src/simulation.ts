@@ -1,14 +1,15 @@
 import { checkHistory, type FinalState, findAnomaly, type History } from '@holdfast/linearizability';
 import { machineVersionMax } from '@holdfast/protocol';
-import { Cluster } from './cluster.ts';
+import { Cluster } from './cluster/cluster.ts';
+import type { Machine } from './cluster/machine.ts';
+import { Operator } from './cluster/operator.ts';
 import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
+import { processFaults } from './faults/process-faults.ts';
 import type { Profile } from './faults/profile.ts';
 import { countHits, type ThresholdNumbers } from './faults/thresholds.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
 import { Violation } from './invariants/violation.ts';
-import type { Machine } from './process/machine.ts';
-import { Operator } from './process/operator.ts';
 import { Workload } from './workload/workload.ts';
 import type { Counts } from './world/counts.ts';
 import type { TraceLine } from './world/trace.ts';
@@ -18,6 +19,10 @@ import { World } from './world/world.ts';
 const GROWTH_MS_PER_NODE = 5_000;
 /** After all faults have ended: everything that is promised to come again has come by then. */
 const LIVENESS_MS = 60_000;
+/** The `bootstrap` fault: these faults, often, while the first nodes bootstrap and join. */
+const EARLY_FAULTS = ['crash-in-start', 'crash-at-effect', 'stream-reset', 'partition'] as const;
+const EARLY_FAULT_EVERY_MS = 400;
+const EARLY_FAULT_MS = 2_000;
 const READ_AGAIN_MS = 10;
 const WRITE_AGAIN_MS = 100;
 /** How long a session may be served after its time, when nodes were paused or frames held back. */
@@ -113,10 +118,40 @@ export class Simulation {
   }
 
   async #grow(): Promise<void> {
-    this.#operator.found();
-    const withinMs = GROWTH_MS_PER_NODE * this.world.profile.nodes;
-    await this.#until(() => this.#operator.isSettled, withinMs, 'the cluster grows');
-    await this.#until(() => this.#runsVersion(this.world.profile.firstVersion), withinMs, 'the version is switched');
+    const { faults, nodes } = this.world.profile;
+    if (faults.has('bootstrap')) await this.#bootstrapUnderFaults();
+    else this.#operator.bootstrap();
+    const withinMs = faults.has('bootstrap') ? LIVENESS_MS : GROWTH_MS_PER_NODE * nodes;
+    await this.world.until(() => this.#operator.isSettled && this.cluster.hasConverged, withinMs, 'the cluster grows');
+    await this.world.until(
+      () => this.#runsVersion(this.world.profile.firstVersion),
+      withinMs,
+      'the version is switched',
+    );
+  }
+
+  async #bootstrapUnderFaults(): Promise<void> {
+    const { world, cluster } = this;
+    const target = { world, cluster, operator: this.#operator };
+    const nemesis = new Nemesis(target);
+    processFaults['crash-in-start'](target);
+    nemesis.start(EARLY_FAULTS, EARLY_FAULT_EVERY_MS);
+    this.#operator.bootstrap();
+    await world.scheduler.run(() => world.scheduler.nowMs >= EARLY_FAULT_MS);
+    nemesis.stop();
+    this.#heal();
+  }
+
+  /** Ends what faults have left behind, and starts every node. */
+  #heal(): void {
+    this.world.network.heal();
+    for (const machine of this.cluster.machines) {
+      machine.trouble.heal();
+      machine.clock.drift(1);
+      machine.crashAtNextStart = undefined;
+      machine.life?.crashAtEffect(Number.POSITIVE_INFINITY);
+      machine.start();
+    }
   }
 
   #runsVersion(version: number): boolean {
@@ -124,8 +159,8 @@ export class Simulation {
   }
 
   async #suffer(forMs: number): Promise<void> {
-    const { scheduler } = this.world;
-    this.#nemesis.start();
+    const { scheduler, profile } = this.world;
+    this.#nemesis.start(profile.faults, profile.faultEveryMs);
     const endMs = scheduler.nowMs + forMs;
     await scheduler.run(() => scheduler.nowMs >= endMs);
   }
@@ -139,32 +174,25 @@ export class Simulation {
     if (!disaster.isLossless) {
       // This history ends here. The next begins without sessions.
       this.#workload.stop();
-      await this.#until(() => this.#workload.isIdle, LIVENESS_MS, 'clients give up');
+      await this.world.until(() => this.#workload.isIdle, LIVENESS_MS, 'clients give up');
       this.#checkHistory();
       this.#workload = new Workload(world, cluster.machines);
       this.#workload.start();
     }
     // With a low threshold, each of several replays writes a checkpoint after every entry.
-    await this.#complete(recoverCluster(world, disaster), 10 * LIVENESS_MS, 'the survivor is recovered');
+    await this.world.complete(recoverCluster(world, disaster), 10 * LIVENESS_MS, 'the survivor is recovered');
     this.#nemesis = new Nemesis(target);
     await this.#suffer(world.profile.faultMs / 3);
   }
 
   async #recover(): Promise<void> {
-    const { network, scheduler, trace, profile } = this.world;
+    const { scheduler, trace, profile } = this.world;
     trace.line('nemesis', () => 'all faults end');
     this.world.hasHealed = true;
     this.#nemesis.stop();
     this.#workload.stop();
-    network.heal();
-    for (const machine of this.cluster.machines) {
-      machine.trouble.heal();
-      machine.clock.drift(1);
-      if (profile.faults.has('upgrade')) machine.upgrade();
-      // What it was about to crash at, it does now.
-      machine.life?.crashAtEffect(Number.POSITIVE_INFINITY);
-      machine.start();
-    }
+    if (profile.faults.has('upgrade')) for (const machine of this.cluster.machines) machine.upgrade();
+    this.#heal();
     this.#healedAtMs = scheduler.nowMs;
     const isWell = () => {
       return (
@@ -175,11 +203,11 @@ export class Simulation {
         this.#runsVersion(machineVersionMax)
       );
     };
-    await this.#until(isWell, LIVENESS_MS, 'members settle and converge');
+    await this.world.until(isWell, LIVENESS_MS, 'members settle and converge');
     for (const { machine } of this.cluster.running) {
-      await this.#complete(this.#writeThrough(machine), LIVENESS_MS, `a write and a read through ${machine.name}`);
+      await this.world.complete(this.#writeThrough(machine), LIVENESS_MS, `a write and a read through ${machine.name}`);
     }
-    await this.#until(() => this.cluster.hasConverged, LIVENESS_MS, 'all nodes apply the same');
+    await this.world.until(() => this.cluster.hasConverged, LIVENESS_MS, 'all nodes apply the same');
     this.#recoveredAtMs = scheduler.nowMs;
   }
 
@@ -192,12 +220,12 @@ export class Simulation {
   /** All nodes hold the same bytes: sessions, expiry, members and the table of requests that were applied. */
   async #compare(): Promise<void> {
     const { running } = this.cluster;
-    const states = await this.#complete(this.#readStates(), LIVENESS_MS, 'states of one index are read');
+    const states = await this.world.complete(this.#readStates(), LIVENESS_MS, 'states of one index are read');
     await checkSnapshots(states);
     this.#finals = states.map(({ node, applied, hash }) => ({ node, applied, hash }));
     const [reader] = running;
     if (reader !== undefined) {
-      await this.#complete(this.#workload.readAll(reader.machine), LIVENESS_MS, 'every session is read');
+      await this.world.complete(this.#workload.readAll(reader.machine), LIVENESS_MS, 'every session is read');
     }
   }
 
@@ -243,26 +271,6 @@ export class Simulation {
     const problem =
       result.verdict === 'undecided' ? `too hard to decide: ${result.keys.join(' ')}` : result.explanation;
     throw new Violation('linearizability', problem);
-  }
-
-  async #complete<T>(promise: Promise<T>, withinMs: number, what: string): Promise<T> {
-    let isSettled = false;
-    const settle = () => {
-      isSettled = true;
-    };
-    promise.then(settle, settle);
-    await this.#until(() => isSettled, withinMs, what);
-    return promise;
-  }
-
-  async #until(isSo: () => boolean, withinMs: number, what: string): Promise<void> {
-    const { scheduler } = this.world;
-    const untilMs = scheduler.nowMs + withinMs;
-    await scheduler.run(() => {
-      if (isSo()) return true;
-      if (scheduler.nowMs > untilMs) throw new Violation('liveness', `${what}: not within ${withinMs / 1_000} s`);
-      return false;
-    });
   }
 }
 

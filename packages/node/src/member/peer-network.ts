@@ -41,6 +41,7 @@ export class PeerNetwork {
     this.#onDuplicate = duplicateCheck(context, queries);
     this.links = new PeerLinks({
       ...common,
+      tap: parts.instruments?.raftTap,
       facts: () => replica.frameFacts(),
       confirm: confirmByMembers(queries, directory, nodeId),
       admit: (id, claim, isConnectedElsewhere) => trust.admit(id, claim, isConnectedElsewhere),

@@ -2,7 +2,7 @@ import { invalid, type RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { DataDirectory, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { withinDeadline } from '../start/deadline.ts';
+import { withTimeout } from '../rpc/timeout.ts';
 import { qualifiedClusterId } from './epoch.ts';
 
 const TIMEOUT_MS = 2_000;
@@ -32,7 +32,7 @@ export async function refuseRivalRecovery(
 
   async function isRival(address: string): Promise<boolean> {
     const dial = (signal: AbortSignal) => host.dial(address, protocol, { signal });
-    const channel = await withinDeadline(clock, TIMEOUT_MS, undefined, dial).catch(() => undefined);
+    const channel = await withTimeout(clock, TIMEOUT_MS, undefined, dial).catch(() => undefined);
     void channel?.close();
     return retired.some(({ peerId }) => peerId === channel?.remote.peerId);
   }

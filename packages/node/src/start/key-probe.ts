@@ -1,7 +1,7 @@
 import type { NodeRecord } from '@holdfast/storage';
 import { type Host, TransportError } from '@holdfast/transport';
 import type { Platform } from '../platform.ts';
-import { withinDeadline } from './deadline.ts';
+import { withTimeout } from '../rpc/timeout.ts';
 
 /** Delays a start only if the node's previous address drops packets. */
 const TIMEOUT_MS = 3_000;
@@ -31,7 +31,7 @@ export class KeyProbe {
     const { clock, createHost } = this.#platform;
     const prober = await createHost({});
     try {
-      await withinDeadline(clock, TIMEOUT_MS, undefined, (signal) =>
+      await withTimeout(clock, TIMEOUT_MS, undefined, (signal) =>
         prober.dial(address, this.#protocol, { peerId: this.#peerId, signal }),
       );
       return false;

@@ -19,7 +19,7 @@ import type { NodeConfig } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
 import { addressesIn } from '../membership/known-members.ts';
 import { rejoinNonce } from '../membership/rejoin-nonce.ts';
-import { withinDeadline } from './deadline.ts';
+import { withTimeout } from '../rpc/timeout.ts';
 
 /** How long to wait for a leader: others may be starting too. */
 const JOIN_TIMEOUT_MS = 30_000;
@@ -108,7 +108,7 @@ export class SelfReplacement {
         randomBytes,
         signal,
       });
-    const reply = await withinDeadline(clock, JOIN_TIMEOUT_MS, config.signal, join).catch((error: unknown) => {
+    const reply = await withTimeout(clock, JOIN_TIMEOUT_MS, config.signal, join).catch((error: unknown) => {
       if (error instanceof CopiedDirectoryError) throw error;
       throw error instanceof RequestError ? notGranted(loss, addresses, error.failure) : error;
     });

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Answers, type ClientCommand, checkCommand, decodeValue, machineVersionMax } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
 import { BoundaryInputs } from '../inputs/boundary-inputs.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import { Connection } from '../redis/connection.ts';
 import type { RedisTarget } from '../redis/redis-workload.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';

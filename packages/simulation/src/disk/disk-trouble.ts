@@ -1,5 +1,5 @@
 import type { DiskOperation, MemoryDiskOptions } from '@holdfast/storage';
-import type { Life } from '../process/life.ts';
+import type { Life } from '../cluster/life.ts';
 import type { Random } from '../world/random.ts';
 
 /** How long the operations of a sound disk take, ms. */

@@ -1,21 +1,24 @@
-import { CopiedDirectoryError, CopyGuard, type PeerClaim } from '@holdfast/replica';
-import { MemoryDisk } from '@holdfast/storage';
+import { type MemberInternals, startNodeOn } from '@holdfast/node/simulated';
+import { CopiedDirectoryError } from '@holdfast/replica';
+import { Hardware } from '../cluster/hardware.ts';
+import { Life } from '../cluster/life.ts';
+import type { Machine } from '../cluster/machine.ts';
+import { configOf, platformOf } from '../cluster/platform.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
-import { directoryOf, type Member, type RunningNode } from '../process/node.ts';
-import type { World } from '../world/world.ts';
-import type { Fault } from './fault.ts';
+import type { Fault, Target } from './fault.ts';
 
 const INVARIANT = 'a copy never displaces its original';
-const STARTS = 12;
+const STARTS = 4;
 
 export const copyFaults = {
   /** The disks of one or all running members are copied, and a supervisor restarts each copy in a loop. */
-  copy: ({ world, cluster: { running } }) => {
+  copy: (target) => {
+    const { world, cluster } = target;
     const { copies } = world.random;
+    const { running } = cluster;
     if (running.length === 0) return undefined;
-    for (const { machine, node } of copies.chance(0.5) ? running : [copies.pick(running)]) {
-      new Copy(world, machine, node).supervise().catch((error: unknown) => {
+    for (const { machine } of copies.chance(0.2) ? running : [copies.pick(running)]) {
+      new Copy(target, machine).supervise().catch((error: unknown) => {
         world.fail(error instanceof Violation ? error : new Violation(INVARIANT, String(error)));
       });
     }
@@ -23,64 +26,57 @@ export const copyFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** Runs a start as far as the peer handshake. To get further is a violation. */
+/** The real node, on another machine with a copy of a member's disk. */
 class Copy {
-  readonly #world: World;
+  readonly #target: Target;
   readonly #original: Machine;
-  readonly #member: Member;
-  readonly #disk = new MemoryDisk();
-  #claim: PeerClaim;
+  readonly #hardware: Hardware;
 
-  constructor(world: World, original: Machine, { member, replica, stored }: RunningNode) {
-    this.#world = world;
+  constructor(target: Target, original: Machine) {
+    const { world } = target;
+    world.counts.copies += 1;
+    this.#target = target;
     this.#original = original;
-    this.#member = member;
-    this.#disk.restore(original.disk.copy());
-    this.#claim = { ...replica.trust.claim, term: replica.raft.term, lastIndex: stored.log.lastIndex() };
+    this.#hardware = new Hardware(world, `copy-${world.counts.copies}-of-${original.name}`);
+    this.#hardware.version = original.version;
+    this.#hardware.disk.restore(original.disk.copy());
   }
 
   async supervise(): Promise<void> {
-    const { scheduler, random, trace } = this.#world;
-    const who = `copy of n${this.#member.nodeId}`;
+    const { world } = this.#target;
+    const { name } = this.#hardware;
     let wasRefused = false;
-    for (let start = 0; start < STARTS && !this.#world.hasHealed; start += 1) {
-      const isRefused = await this.#isRefused();
-      trace.line(who, () => (isRefused ? 'refuses to start' : 'does not find its original'));
-      if (wasRefused && !isRefused) throw new Violation(INVARIANT, `the ${who} forgot that it is a copy`);
-      wasRefused = isRefused;
-      this.#disk.crash(random.copies.next);
-      await new Promise<void>((resolve) => void scheduler.after(random.copies.between(10, 2_000), resolve));
+    for (let start = 0; start < STARTS && !world.hasHealed; start += 1) {
+      const outcome = await this.#run();
+      world.trace.line(name, () => outcome);
+      if (wasRefused && outcome === 'ran') throw new Violation(INVARIANT, `${name} forgot that it is a copy`);
+      wasRefused ||= outcome === 'was refused';
+      if (outcome === 'was refused') world.counts.copiesRefused += 1;
     }
   }
 
-  async #isRefused(): Promise<boolean> {
-    const original = this.#original;
-    const guard = new CopyGuard({
-      disk: this.#disk.mount(),
-      directory: directoryOf(this.#member),
-      hasSameKey: async () => original.life?.isPaused === false && this.#world.random.copies.chance(0.5),
+  /** One process, until its power is cut. It often cannot reach its original. */
+  async #run(): Promise<'was refused' | 'ran' | 'did not start'> {
+    const { world } = this.#target;
+    const { network, random, scheduler } = world;
+    const hardware = this.#hardware;
+    network.setLink(hardware.name, this.#original.name, random.copies.chance(0.5) ? 'open' : 'broken');
+    const life = new Life(scheduler);
+    hardware.trouble.life = life;
+    let outcome: 'was refused' | 'ran' | 'did not start' = 'did not start';
+    const onMember = (copy: MemberInternals): void => {
+      outcome = 'ran';
+      world.copyLives.add(copy.replica.trust.claim.life);
+    };
+    const platform = platformOf(world, hardware, life, { onMember, report: () => {} });
+    const config = { ...configOf(world, hardware), name: this.#original.name, join: [], log: () => {} };
+    startNodeOn(platform, config).catch((error: unknown) => {
+      if (error instanceof CopiedDirectoryError && life.isAlive && outcome !== 'ran') outcome = 'was refused';
     });
-    try {
-      await guard.check([original.name]);
-    } catch (error) {
-      if (error instanceof CopiedDirectoryError) return true;
-      throw error;
-    }
-    this.#greetPeers();
-    return false;
-  }
-
-  /** Only those that are connected to the original: for any other, this is a move. */
-  #greetPeers(): void {
-    const { network, random } = this.#world;
-    const { nodeId } = this.#member;
-    this.#claim = { ...this.#claim, bootCounter: this.#claim.bootCounter + 1, life: random.copies.below(2 ** 30) };
-    if (this.#original.member !== this.#member || !network.introductions.isKnownToAll(nodeId)) return;
-    for (const peerId of network.nodeIds()) {
-      const peer = network.endpoint(peerId);
-      if (peer === undefined || peerId === nodeId || peer.life.isPaused || !network.isUp(peerId, nodeId)) continue;
-      if (peer.trust.admit(nodeId, this.#claim, true) !== undefined) continue;
-      throw new Violation(INVARIANT, `n${peerId} admitted a copy of n${nodeId}`);
-    }
+    await scheduler.sleep(random.copies.between(10, 600));
+    life.end();
+    hardware.disk.crash(random.copies.next);
+    network.leave(life, false);
+    return outcome;
   }
 }

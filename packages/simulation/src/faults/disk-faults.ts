@@ -1,5 +1,5 @@
-import type { Machine } from '../process/machine.ts';
-import { directoryOf } from '../process/node.ts';
+import type { Machine } from '../cluster/machine.ts';
+import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import { type Fault, type Target, victim } from './fault.ts';
 
 /** By then peers have noted durably what a node promised before it went down, ms. */
@@ -55,12 +55,23 @@ export const diskFaults = {
     return () => machine.start();
   },
 
-  /** The disk is replaced by an empty one: whoever comes back on it is another member. */
+  /** The node loses its log, all but its key, or its whole disk: whoever comes back is another member. */
   wipe: (target) => {
     const machine = spare(target);
-    if (machine !== undefined) target.operator.reinstall(machine);
+    if (machine === undefined) return undefined;
+    const left = target.world.random.nemesis.pick(['all but the log', 'the key', 'nothing'] as const);
+    machine.crash();
+    if (left === 'all but the log') machine.loseLog();
+    else target.operator.reinstall(machine, { keepsKey: left === 'the key' });
+    return () => machine.start();
+  },
+
+  /** The node restarts in its process, and rebuilds its state from a snapshot file or from a peer. */
+  'engine-damage': (target) => {
+    if (target.world.profile.hasDiskEngine) spare(target)?.damageEngine();
     return undefined;
   },
+
   /** An old copy of the disk is put back. What the node has promised since, only its peers remember. */
   rollback: (target) => {
     const machine = spare(target);
@@ -88,7 +99,7 @@ function flipBit({ world }: Target, machine: Machine): void {
   const { member, disk } = machine;
   if (member === undefined) return;
   const { nemesis } = world.random;
-  const paths = disk.paths().filter((path) => path.startsWith(`${directoryOf(member)}/`));
+  const paths = disk.paths().filter((path) => /^\/(log|snapshots)\//.test(path.slice(DATA_DIRECTORY.length)));
   const logs = paths.filter((path) => path.endsWith('.log')).sort();
   const older = [...logs.slice(0, -1), ...paths.filter((path) => path.endsWith('.snapshot'))];
   if (older.length === 0) return;
@@ -109,22 +120,21 @@ function rollBack({ world, operator }: Target, machine: Machine): void {
   const { member } = machine;
   if (member === undefined) return;
   const copy = machine.disk.copy();
-  const { bootCounter } = member;
   machine.isMarked = true;
   scheduler.after(random.nemesis.between(100, 6_000), () => {
-    if (machine.member !== member || world.hasHealed) return;
+    if (machine.member?.nonce !== member.nonce || world.hasHealed) return;
     machine.crash();
     const downAtMs = scheduler.nowMs;
     const others = [...operator.wanted].filter((other) => other !== machine);
     const lives = others.map(({ life, node }) => (node === undefined ? undefined : life));
     scheduler.after(MEMORY_MS, () => {
-      if (machine.member !== member || world.hasHealed) return;
+      if (machine.member?.nonce !== member.nonce || world.hasHealed) return;
       const haveRun = others.every(({ life, trouble }, i) => {
         if (life === undefined || life !== lives[i] || life.isPaused || life.resumedAtMs > downAtMs) return false;
         return !trouble.isHung && !trouble.isFull;
       });
       if (machine.life === undefined && haveRun && operator.wanted.size === others.length + 1) {
-        machine.rollBack(copy, bootCounter);
+        machine.rollBack(copy);
       }
       machine.isMarked = false;
       machine.start();

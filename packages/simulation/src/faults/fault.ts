@@ -1,7 +1,6 @@
-import type { NodeId } from '@holdfast/raft';
-import type { Cluster } from '../cluster.ts';
-import type { Machine } from '../process/machine.ts';
-import type { Operator } from '../process/operator.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Machine } from '../cluster/machine.ts';
+import type { Operator } from '../cluster/operator.ts';
 import type { World } from '../world/world.ts';
 
 /** What a fault works on. */
@@ -23,6 +22,7 @@ export function victim({ world, cluster }: Target): Machine | undefined {
   return alive.length === 0 ? undefined : nemesis.pick(alive);
 }
 
-export function memberIds({ cluster }: Target): NodeId[] {
-  return cluster.machines.flatMap(({ member }) => (member === undefined ? [] : [member.nodeId]));
+/** Members, and machines that are about to become one. */
+export function installed({ cluster }: Target): Machine[] {
+  return cluster.machines.filter(({ service }) => service !== undefined);
 }

@@ -1,10 +1,11 @@
 /** Every disk but one is destroyed, and the operator recovers the cluster from the survivor. */
-import { openSurvivor, planRecovery, recover } from '@holdfast/replica';
-import { readNodeRecord, settleRecovery } from '@holdfast/storage';
+import { openSurvivor, planRecovery, recover, type StorageBootPorts } from '@holdfast/replica';
+import { type NodeRecord, readNodeRecord, settleRecovery } from '@holdfast/storage';
+import { Life } from '../cluster/life.ts';
+import type { Machine } from '../cluster/machine.ts';
+import { storagePorts } from '../cluster/platform.ts';
 import { Checker } from '../invariants/checker.ts';
-import { Life } from '../process/life.ts';
-import type { Machine } from '../process/machine.ts';
-import { type Member, recordOf, storagePorts } from '../process/node.ts';
+import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { Target } from './fault.ts';
 import { checkSalvage } from './salvage.ts';
@@ -15,7 +16,7 @@ const EFFECTS_MAX = 400;
 
 interface Disaster {
   readonly machine: Machine;
-  readonly member: Member;
+  readonly service: Machine['service'];
   /** The survivor holds every committed entry, so the history must stay linearizable across the recovery. */
   readonly isLossless: boolean;
 }
@@ -42,14 +43,15 @@ export function destroyQuorum({ world, cluster, operator }: Target): Disaster | 
   for (const other of cluster.machines) if (other !== machine) other.clear();
   machine.crash();
   machine.trouble.heal();
-  // Without its member the machine ignores pending restarts.
-  machine.member = undefined;
-  return { machine, member: { ...node.member }, isLossless };
+  // Without its service the machine ignores pending restarts.
+  const { service } = machine;
+  machine.service = undefined;
+  return { machine, service, isLossless };
 }
 
 /** Repeats the recovery until one attempt is not interrupted. After a loss it drops all sessions. */
 export async function recoverCluster(world: World, disaster: Disaster): Promise<void> {
-  const { machine, member, isLossless } = disaster;
+  const { machine, service, isLossless } = disaster;
   const { nemesis, disk } = world.random;
   if (world.profile.hasDiskEngine) await trySalvage(world, disaster);
   let isDone = false;
@@ -71,31 +73,41 @@ export async function recoverCluster(world: World, disaster: Disaster): Promise<
   world.counts[isLossless ? 'losslessRecoveries' : 'lossyRecoveries'] += 1;
   // Raft's invariants hold within one epoch.
   world.checker = new Checker();
-  machine.member = member;
+  machine.service = service;
   machine.start();
 }
 
 /** Afterwards the disk is as it was before. */
-async function trySalvage(world: World, { machine, member }: Disaster): Promise<void> {
+async function trySalvage(world: World, { machine }: Disaster): Promise<void> {
   const copy = machine.disk.copy();
-  const life = new Life(
-    world.scheduler,
-    () => {},
-    () => {},
-  );
+  const life = new Life(world.scheduler);
   machine.trouble.life = life;
-  await checkSalvage(world, storagePorts(world, machine, member, life), recordOf(member));
+  const ports = offlinePorts(world, machine, life);
+  await checkSalvage(world, ports, await recordIn(ports));
   life.end();
   machine.disk.kill();
   machine.disk.restore(copy);
 }
 
-async function attempt(world: World, { machine, member, isLossless }: Disaster, life: Life): Promise<void> {
-  const ports = storagePorts(world, machine, member, life);
+async function attempt(world: World, { machine, isLossless }: Disaster, life: Life): Promise<void> {
+  const ports = offlinePorts(world, machine, life);
   const { disk, directory } = ports;
   await settleRecovery(disk, directory.path);
-  if ((await readNodeRecord(disk, directory.path))?.epoch !== undefined) return;
-  const survivor = await openSurvivor(ports, recordOf(member));
-  world.checker.replayed(member.nodeId, survivor.machine);
+  const record = await recordIn(ports);
+  if (record.recovery !== undefined) return;
+  const survivor = await openSurvivor(ports, record);
+  world.checker.replayed(record.nodeId, survivor.machine);
   await recover(ports, survivor, planRecovery(survivor, { wallMs: machine.clock.wallMs, dropSessions: !isLossless }));
+}
+
+function offlinePorts(world: World, machine: Machine, life: Life): StorageBootPorts {
+  return storagePorts(world, machine, life, (level, message) => {
+    if (level === 'error' && life.isAlive) world.fail(new Violation('checkpoints are intact', message));
+  });
+}
+
+async function recordIn({ disk, directory }: StorageBootPorts): Promise<NodeRecord> {
+  const record = await readNodeRecord(disk, directory.path);
+  if (record === undefined) throw new Error('the survivor has no node.json');
+  return record;
 }

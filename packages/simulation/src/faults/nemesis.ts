@@ -7,8 +7,8 @@ import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
 import type { FaultKind } from './profile.ts';
 
-/** A lost quorum happens once, between two phases of a run. */
-type RecurringKind = Exclude<FaultKind, 'lost-quorum'>;
+/** The others are phases of a run. */
+type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'bootstrap'>;
 
 const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
@@ -28,8 +28,9 @@ export class Nemesis {
     this.#target = target;
   }
 
-  start(): void {
-    for (const kind of this.#target.world.profile.faults) if (kind !== 'lost-quorum') this.#plan(kind);
+  /** @param everyMs mean time between two faults of one kind */
+  start(kinds: Iterable<FaultKind>, everyMs: number): void {
+    for (const kind of kinds) if (kind !== 'lost-quorum' && kind !== 'bootstrap') this.#plan(kind, everyMs);
   }
 
   /** Ends every fault. */
@@ -38,14 +39,12 @@ export class Nemesis {
     for (const end of [...this.#open]) end();
   }
 
-  #plan(kind: RecurringKind): void {
-    const { scheduler, profile, random } = this.#target.world;
-    // Copies must not affect the cluster, so a seed runs the same with and without them.
-    const stream = kind === 'copy' ? random.copies : random.nemesis;
-    scheduler.after(stream.between(0, 2 * profile.faultEveryMs), () => {
+  #plan(kind: RecurringKind, everyMs: number): void {
+    const { scheduler, random } = this.#target.world;
+    scheduler.after(random.nemesis.between(0, 2 * everyMs), () => {
       if (this.#isOver) return;
       this.#begin(kind);
-      this.#plan(kind);
+      this.#plan(kind, everyMs);
     });
   }
 

@@ -1,25 +1,26 @@
-import type { NodeId } from '@holdfast/raft';
-import type { Weather } from '../network/network.ts';
-import { type Fault, memberIds, type Target } from './fault.ts';
+import type { Machine } from '../cluster/machine.ts';
+import type { LinkState } from '../host/link.ts';
+import type { Weather } from '../host/network.ts';
+import { type Fault, installed, type Target } from './fault.ts';
 
 export const networkFaults = {
   loss: ({ world }) => changeWeather(world, { lost: world.random.nemesis.pick([0.01, 0.1, 0.4]) }),
   duplication: ({ world }) => changeWeather(world, { duplicated: world.random.nemesis.pick([0.05, 0.5]) }),
-  reordering: ({ world }) => changeWeather(world, { reorders: true, delayMsMax: 40 }),
+  reordering: ({ world }) => changeWeather(world, { reorderMsMax: 40 }),
   delay: ({ world }) => changeWeather(world, { delayMsMax: world.random.nemesis.pick([20, 100, 600]) }),
   unnoticed: ({ world }) => changeWeather(world, { noticed: world.random.nemesis.pick([0, 0.5]) }),
+  'stream-reset': ({ world }) => changeWeather(world, { streamResets: world.random.nemesis.pick([0.03, 0.1, 0.3]) }),
 
   /** Two halves that hear nothing of each other. */
   partition: (target) => {
     const { nemesis } = target.world.random;
-    const ids = memberIds(target);
-    const isLeft = new Map(ids.map((id) => [id, nemesis.chance(0.5)]));
-    return cut(target, (from, to) => isLeft.get(from) !== isLeft.get(to));
+    const left = new Set(installed(target).filter(() => nemesis.chance(0.5)));
+    return setLinks(target, kindOfCut(target), (from, to) => left.has(from) !== left.has(to));
   },
 
   isolation: (target) => {
     const alone = someone(target);
-    return cut(target, (from, to) => from === alone || to === alone);
+    return setLinks(target, kindOfCut(target), (from, to) => from === alone || to === alone);
   },
 
   /** One node hears nothing, or is not heard, by some or by all. */
@@ -28,22 +29,12 @@ export const networkFaults = {
     const deaf = someone(target);
     const isDeaf = nemesis.chance(0.5);
     const share = nemesis.pick([0.4, 1]);
-    return cut(target, (from, to) => (isDeaf ? to : from) === deaf && nemesis.chance(share));
+    const state = nemesis.pick(['lossy', 'lossy', 'stalled'] as const);
+    return setLinks(target, state, (from, to) => (isDeaf ? to : from) === deaf && nemesis.chance(share));
   },
 
   /** Frames of some links stay on their way, and arrive together. */
-  clog: (target) => {
-    const { network, random, scheduler } = target.world;
-    const links = pairs(target)
-      .filter(() => random.nemesis.chance(0.3))
-      .map(([from, to]) => network.link(from, to));
-    for (const link of links) link.clog();
-    return () => {
-      for (const link of links) {
-        link.unclog((deliver) => void scheduler.after(random.network.between(0, 1), deliver));
-      }
-    };
-  },
+  clog: (target) => setLinks(target, 'stalled', () => target.world.random.nemesis.chance(0.3)),
 } satisfies Record<string, Fault>;
 
 function changeWeather({ network }: Target['world'], change: Partial<Weather>): () => void {
@@ -56,23 +47,26 @@ function changeWeather({ network }: Target['world'], change: Partial<Weather>): 
   };
 }
 
-function cut(target: Target, isCut: (from: NodeId, to: NodeId) => boolean): () => void {
+function kindOfCut({ world: { network, random } }: Target): LinkState {
+  return random.nemesis.chance(0.6 * network.weather.noticed) ? 'broken' : random.nemesis.pick(['stalled', 'lossy']);
+}
+
+function setLinks(target: Target, state: LinkState, isChosen: (from: Machine, to: Machine) => boolean): () => void {
   const { network } = target.world;
-  const chosen = pairs(target).filter(([from, to]) => isCut(from, to));
-  for (const [from, to] of chosen) network.cut(from, to);
+  const machines = installed(target);
+  const chosen = machines.flatMap((from) =>
+    machines.filter((to) => to !== from && isChosen(from, to)).map((to) => [from.name, to.name] as const),
+  );
+  for (const [from, to] of chosen) network.setLink(from, to, state);
   return () => {
-    for (const [from, to] of chosen) network.link(from, to).isCut = false;
+    for (const [from, to] of chosen) network.setLink(from, to, 'open');
   };
 }
 
-function pairs(target: Target): [NodeId, NodeId][] {
-  const ids = memberIds(target);
-  return ids.flatMap((from) => ids.filter((to) => to !== from).map((to): [NodeId, NodeId] => [from, to]));
-}
-
-function someone(target: Target): NodeId {
-  const { leader } = target.cluster;
+function someone(target: Target): Machine {
+  const { leader, machines } = target.cluster;
   const { nemesis } = target.world.random;
-  if (leader !== undefined && nemesis.chance(0.5)) return leader.node.member.nodeId;
-  return nemesis.pick(memberIds(target));
+  if (leader !== undefined && nemesis.chance(0.5)) return leader.machine;
+  const candidates = installed(target);
+  return nemesis.pick(candidates.length > 0 ? candidates : machines);
 }

@@ -1,17 +1,36 @@
 import { machineVersionMax } from '@holdfast/protocol';
-import { type Fault, memberIds } from './fault.ts';
+import { type Fault, victim } from './fault.ts';
 import { NODES_MAX } from './profile.ts';
-
-const REMOVAL_TIMEOUT_MS = 2_000;
 
 /** What an operator may do at any time, and what goes wrong then. */
 export const operationFaults = {
-  transfer: (target) => {
-    const { leader } = target.cluster;
+  transfer: ({ world, cluster: { leader, machines }, operator }) => {
     if (leader === undefined) return undefined;
-    const to = target.world.random.nemesis.pick(memberIds(target));
-    leader.machine.life?.enter(() => void leader.node.replica.transferLeadership(to));
+    const to = world.random.nemesis.pick(machines.flatMap(({ member }) => member?.nodeId ?? []));
+    void operator.request(leader.machine, { type: 'step-down', to });
     return undefined;
+  },
+
+  /** An orderly shutdown, in which a leader hands over, and a start. */
+  restart: (target) => {
+    const machine = victim(target);
+    if (machine?.serving === undefined) return undefined;
+    target.world.counts.gracefulStops += 1;
+    const stopped = machine.stop();
+    return () => void stopped.then(() => machine.start());
+  },
+
+  /** Some machines come back at new addresses, or at each other's. */
+  move: ({ world, cluster }) => {
+    const { nemesis } = world.random;
+    const share = nemesis.pick([0, 0.5, 1]);
+    const one = nemesis.pick(cluster.machines);
+    const chosen = cluster.machines.filter((machine) => machine === one || nemesis.chance(share));
+    const ips = nemesis.chance(0.5) ? chosen.map(({ ip }) => ip).reverse() : [];
+    for (const [i, machine] of chosen.entries()) machine.move(ips[i] ?? world.unusedIp());
+    return () => {
+      for (const machine of chosen) machine.start();
+    };
   },
 
   /** The cluster is to have one member more or less, or another in place of one. */
@@ -20,7 +39,7 @@ export const operationFaults = {
     const { wanted } = operator;
     // Losing a disk was allowed with the members that there were.
     if (cluster.machines.some(({ isInDoubt }) => isInDoubt)) return undefined;
-    const free = cluster.machines.filter((machine) => !wanted.has(machine) && machine.member === undefined);
+    const free = cluster.machines.filter((machine) => !wanted.has(machine) && machine.service === undefined);
     const action = nemesis.pick(['grow', 'shrink', 'replace'] as const);
     if (action !== 'shrink' && free.length > 0 && (action === 'replace' || wanted.size < NODES_MAX)) {
       wanted.add(nemesis.pick(free));
@@ -45,15 +64,13 @@ export const operationFaults = {
       const nodeId = machine.member?.nodeId ?? 0;
       world.counts.concurrentRemovals += 1;
       // The operator repeats a removal that fails.
-      leader.machine.life?.enter(
-        () => void leader.node.replica.membership.remove(nodeId, REMOVAL_TIMEOUT_MS).catch(() => {}),
-      );
+      void operator.request(leader.machine, { type: 'remove-member', nodeId });
     }
     return () => {
       down?.start();
       if (world.hasHealed || machines.some(({ isInDoubt }) => isInDoubt)) return;
       for (const machine of leaving)
-        if (machine.member === undefined && operator.wanted.size < NODES_MAX) operator.wanted.add(machine);
+        if (machine.service === undefined && operator.wanted.size < NODES_MAX) operator.wanted.add(machine);
     };
   },
 

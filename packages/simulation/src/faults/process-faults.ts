@@ -1,8 +1,10 @@
-import type { Machine } from '../process/machine.ts';
+import type { Machine } from '../cluster/machine.ts';
 import { type Fault, type Target, victim } from './fault.ts';
 
 /** Effects that a process may have before it crashes at one. */
 const EFFECTS_MAX = 60;
+/** About as many as a join and the start after it have. */
+const START_EFFECTS_MAX = 150;
 const HOUR_MS = 3_600_000;
 
 export const processFaults = {
@@ -12,6 +14,15 @@ export const processFaults = {
   /** A crash between any two effects: writes, fsyncs, frames, answers. */
   'crash-at-effect': (target) =>
     down(target, (machine) => machine.life?.crashAtEffect(1 + target.world.random.nemesis.below(EFFECTS_MAX))),
+
+  /** The next start of some machines ends in a power cut, be it a bootstrap, a join, a replacement or a restart. */
+  'crash-in-start': ({ world, cluster }) => {
+    const { nemesis } = world.random;
+    for (const machine of cluster.machines) {
+      if (nemesis.chance(0.6)) machine.crashAtNextStart = 1 + nemesis.below(START_EFFECTS_MAX);
+    }
+    return undefined;
+  },
 
   /** A kill or a power cut between two of the engine's next writes. */
   'crash-in-checkpoint': (target) => {

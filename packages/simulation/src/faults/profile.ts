@@ -35,6 +35,12 @@ export const faultKinds = [
   'copy',
   'lost-quorum',
   'removals',
+  'bootstrap',
+  'crash-in-start',
+  'stream-reset',
+  'restart',
+  'move',
+  'engine-damage',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -56,6 +62,8 @@ export type WorkloadKind = (typeof workloadKinds)[number];
 export interface Profile {
   /** Voters to begin with. */
   readonly nodes: number;
+  /** They bootstrap together with `--expect`; undefined: one bootstraps alone, and the others join it. */
+  readonly expect: number | undefined;
   /** Machines that membership changes may use. */
   readonly machines: number;
   /** Length of the phase with faults. */
@@ -92,7 +100,7 @@ export interface Profile {
   readonly ttlMsMax: number;
   readonly leaseReads: boolean;
   readonly workload: WorkloadKind;
-  /** Nodes have a request service and a Redis listener. */
+  /** Nodes have a Redis listener. */
   readonly redis: boolean;
   /** Of collections. */
   readonly pageBytes: number;
@@ -104,6 +112,10 @@ export interface Profile {
   readonly checkpointBytes: number;
   readonly engineWriteMsMax: number;
   readonly sessionMemoryBytes: number;
+  /** 0: unlimited. */
+  readonly snapshotBytesPerSecond: number;
+  /** Flow control window of a channel. */
+  readonly windowBytes: number;
 }
 
 export interface ProfileOptions {
@@ -167,14 +179,17 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     if (kind === 'lost-quorum') return losesQuorum;
     // Rare, because the newest features are disabled until the upgrade completes.
     if (kind === 'upgrade') return random.chance(0.2);
-    return (kind === 'copy' || kind === 'removals' ? new Random(seed, kind) : random).chance(share);
+    // A stream for each, so that a new kind does not change the others.
+    return new Random(seed, kind).chance(share);
   };
   const faults = new Set(options.faults ?? faultKinds.filter(isDrawn));
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
   const edges = random.stream('edges');
+  const majority = Math.floor(nodes / 2) + 1;
   const profile: Profile = {
     nodes,
+    expect: random.stream('bootstrap').pick([0, 0, nodes, nodes, majority]) || undefined,
     machines: Math.min(8, nodes + 2),
     faultMs:
       (options.seconds ?? random.stream('seconds').pick(workload === 'sessions' ? SECONDS : BUSY_SECONDS)) * 1_000,
@@ -195,7 +210,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),
     // Leases count on clocks that run alike and on processes that do not stand still.
     leaseReads: random.chance(0.2) && !faults.has('pause') && !faults.has('clock-drift'),
-    firstVersion: faults.has('upgrade') ? olderVersion(random.stream('version')) : machineVersionMax,
+    firstVersion: faults.has('upgrade') ? machineVersionMax - 1 : machineVersionMax,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),
@@ -205,6 +220,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     stallMsMax: edges.pick([0, 0, 6, 30, 80]),
     yieldMsMax: edges.pick([0, 0, 5, 20, 40]),
     logCacheBytes: edges.pick([0, 512, 1_024 * KIBIBYTE]),
+    snapshotBytesPerSecond: random.pick([0, 1_024 * KIBIBYTE]),
+    windowBytes: random.pick([4, 1_024]) * KIBIBYTE,
     thresholds: drawThresholds(seed, options.thresholds),
     inputBytesMax:
       options.inputBytes ?? (edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000])),
@@ -220,9 +237,4 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     faultEveryMs: 20_000,
     valueBytesMax: 200,
   };
-}
-
-/** Most upgrades begin at the previous version. */
-function olderVersion(random: Random): number {
-  return random.chance(0.4) ? machineVersionMax - 1 : 1 + random.below(machineVersionMax - 1);
 }

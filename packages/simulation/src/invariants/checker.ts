@@ -5,6 +5,7 @@ import type { AppendWork, Log } from '@holdfast/storage';
 import { CommittedLog, type Quorums } from './committed-log.ts';
 import { checkDeparture } from './departures.ts';
 import { WorkBound } from './entry-work.ts';
+import { checkMemberTable } from './identities.ts';
 import { LogMatching } from './log-matching.ts';
 import { LogMirror } from './log-mirror.ts';
 import { StateDigests } from './state-digests.ts';
@@ -47,9 +48,15 @@ export class Checker {
     return mirror;
   }
 
-  /** A node has opened its log; from now on all that goes into it is watched. */
-  opened(nodeId: NodeId, log: Log): void {
+  /**
+   * A node has opened its log; from now on all that goes into it is watched.
+   * @param mayHaveLostState then its log may begin anew, behind the snapshot of a peer
+   */
+  opened(nodeId: NodeId, log: Log, mayHaveLostState: boolean): void {
     const mirror = this.mirror(nodeId);
+    const base = log.firstIndex() - 1;
+    const isBehindSnapshot = log.lastIndex() === base && this.committed.term(base) === log.term(base);
+    if (mayHaveLostState && isBehindSnapshot) mirror.wentBack();
     mirror.opened(nodeId, log);
     const append = log.append.bind(log);
     log.append = (work, done) => {
@@ -179,6 +186,7 @@ export class Checker {
     const applyConfChange = machine.applyConfChange.bind(machine);
     machine.applyConfChange = (index, term, conf) => {
       applyConfChange(index, term, conf);
+      checkMemberTable(machine.members);
       for (const id of machine.removedMemberIds) this.#removed.add(id);
       const { voters, votersOutgoing, learners, learnersNext } = conf;
       const members = new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext]);

@@ -1,7 +1,7 @@
 import type { Answers } from '@holdfast/protocol';
 import { restoreChunks } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
-import type { RunningNode } from '../process/node.ts';
+import type { RunningNode } from '../cluster/node.ts';
 import type { Client } from '../workload/client.ts';
 import type { World } from '../world/world.ts';
 import { Violation } from './violation.ts';

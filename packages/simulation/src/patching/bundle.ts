@@ -34,7 +34,7 @@ export async function withBundle<T>(
       // The Redis package locates the Lua VM relative to itself.
       define: { 'import.meta.url': JSON.stringify(new URL('packages/redis/src/index.ts', root)) },
       logLevel: 'silent',
-      plugins: [nativeModules, patching(patches)],
+      plugins: [nativeModules, withoutLibp2p, patching(patches)],
     });
     return await use(outfile);
   } finally {
@@ -61,6 +61,15 @@ const nativeModules: Plugin = {
     onResolve({ filter: /^(classic-level|msgpackr)$/ }, ({ path, importer }) => ({
       path: createRequire(importer).resolve(path),
       external: true,
+    })),
+};
+
+/** The simulated host replaces libp2p, which would be most of the bundle. */
+const withoutLibp2p: Plugin = {
+  name: 'without-libp2p',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /transport.src.(libp2p-host|identity)\.ts$/ }, () => ({
+      contents: 'export let createHost, generatePrivateKey, peerIdOf;',
     })),
 };
 

@@ -143,6 +143,6 @@ export const membershipBugs: readonly PlantedBug[] = [
         replace: 'if (member.peerId !== peerId) continue;',
       },
     ],
-    foundBy: ['durable stays durable'],
+    foundBy: ['one data directory per node ID'],
   },
 ];

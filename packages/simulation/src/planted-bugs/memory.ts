@@ -4,7 +4,7 @@ import type { PlantedBug } from './planted-bug.ts';
 /** Several entries are applied while one checkpoint is written. */
 const slowCheckpoints = [
   {
-    file: 'packages/simulation/src/process/node.ts',
+    file: 'packages/simulation/src/cluster/platform.ts',
     find: 'life.after(1, resolve)',
     replace: 'life.after(30, resolve)',
   },

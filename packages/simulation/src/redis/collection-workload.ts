@@ -6,8 +6,8 @@ import {
   storeCommand,
   type TxnOperation,
 } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import { Client } from '../workload/client.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';

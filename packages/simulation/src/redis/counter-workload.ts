@@ -1,6 +1,6 @@
 import { type Answers, incrementCommand } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import { Client } from '../workload/client.ts';
 import { type Counted, ExactCounter } from '../workload/exact-counter.ts';
 import type { Scenario } from '../workload/scenario.ts';

@@ -8,9 +8,9 @@ import {
   type TxnAnswer,
   type TxnWrite,
 } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
 import { BoundaryInputs } from '../inputs/boundary-inputs.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import { withRequester } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';

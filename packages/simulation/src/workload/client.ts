@@ -1,6 +1,6 @@
 import type { Operation } from '@holdfast/linearizability';
 import type { Answers, ClientCommand, Command, RequestIdentity, Session, StateQuery } from '@holdfast/protocol';
-import type { Machine } from '../process/machine.ts';
+import type { Machine } from '../cluster/machine.ts';
 import type { World } from '../world/world.ts';
 import { type Answered, absent, type Ending, isAnswer, outputOf, valueIn } from './endings.ts';
 import { commandOf, type Plan } from './operations.ts';

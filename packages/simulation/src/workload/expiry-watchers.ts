@@ -1,6 +1,6 @@
 import { type Answers, encodeValue, storeCommand } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Client } from './client.ts';
 import { ask, chooseMachine } from './request.ts';

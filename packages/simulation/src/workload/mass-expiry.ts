@@ -1,6 +1,6 @@
 import { encodeValue, storeCommand } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Client } from './client.ts';
 

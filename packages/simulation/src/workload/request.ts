@@ -6,8 +6,8 @@ import {
   type RequestIdentity,
   type StateQuery,
 } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import type { Random } from '../world/random.ts';
 
 /** CRASHED: the node died before it answered. DOWN: it did not run. */

@@ -1,8 +1,8 @@
 import { type Answers, type BackupPlace, machineVersionMax } from '@holdfast/protocol';
 import { readLogRange, restoreChunks, tombstoneRetention } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
+import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { Population, Sessions } from './population.ts';

@@ -1,9 +1,9 @@
 import type { ObservedTransaction, Operation } from '@holdfast/linearizability';
 import type { Answers } from '@holdfast/protocol';
 import { BoundaryWorkload } from '../boundaries/boundary-workload.ts';
+import type { Machine } from '../cluster/machine.ts';
 import { checkForOrphanPages } from '../invariants/orphan-pages.ts';
 import { Violation } from '../invariants/violation.ts';
-import type { Machine } from '../process/machine.ts';
 import { CollectionWorkload } from '../redis/collection-workload.ts';
 import { CounterWorkload } from '../redis/counter-workload.ts';
 import { RedisWorkload } from '../redis/redis-workload.ts';

@@ -12,7 +12,32 @@ export function newCounts() {
     stalls: 0,
     crashes: 0,
     stops: 0,
+    /** Snapshots that a running node installed. */
     statesSent: 0,
+    resumedSnapshots: 0,
+    /** Starts that asked their peers for the state. */
+    lostStates: 0,
+    engineRepairs: 0,
+    /** Nodes that began with the cluster, and those that were added to it. */
+    bootstraps: 0,
+    joins: 0,
+    /** During a node's bootstrap or join, and during a later start. */
+    crashesBeforeJoining: 0,
+    crashesInStart: 0,
+    selfReplacements: 0,
+    /** By the operator's request. */
+    replacements: 0,
+    addressChanges: 0,
+    gracefulStops: 0,
+    copies: 0,
+    /** Starts of a copy that its own guard refused, and connections from one that a member refused. */
+    copiesRefused: 0,
+    copiesRefusedByPeers: 0,
+    streamResets: 0,
+    /** Of Raft messages. */
+    lostFrames: 0,
+    duplicatedFrames: 0,
+    reorderedFrames: 0,
     acknowledged: 0,
     redisAcknowledged: 0,
     reads: 0,
@@ -49,6 +74,18 @@ export function newCounts() {
 }
 
 export type Counts = ReturnType<typeof newCounts>;
+
+/** Events that only the node's log shows. */
+const logged = new Map<string, keyof Counts>([
+  ['resuming a snapshot transfer', 'resumedSnapshots'],
+  ['this node has lost its state; requesting a snapshot from the other members', 'lostStates'],
+  ['the storage engine is damaged; restarting the node to rebuild it', 'engineRepairs'],
+]);
+
+export function countLogged(counts: Counts, message: string): void {
+  const name = logged.get(message);
+  if (name !== undefined) counts[name] += 1;
+}
 
 export function addCounts(total: Counts, counts: Counts): void {
   for (const name of Object.keys(total) as (keyof Counts)[]) total[name] += counts[name];

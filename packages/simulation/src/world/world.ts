@@ -1,9 +1,12 @@
+import type { Host } from '@holdfast/transport';
+import { BusyHost } from '../cluster/busy-host.ts';
+import { Life } from '../cluster/life.ts';
+import type { MachineClock } from '../cluster/machine-clock.ts';
 import type { Profile } from '../faults/profile.ts';
-import { Checker, type Seen } from '../invariants/checker.ts';
-import type { Violation } from '../invariants/violation.ts';
-import { Network } from '../network/network.ts';
-import { BusyHost } from '../process/busy-host.ts';
-import type { MachineClock } from '../process/machine-clock.ts';
+import { Network } from '../host/network.ts';
+import { Checker } from '../invariants/checker.ts';
+import { Identities } from '../invariants/identities.ts';
+import { Violation } from '../invariants/violation.ts';
 import { type Counts, newCounts } from './counts.ts';
 import { Random } from './random.ts';
 import { Scheduler } from './scheduler.ts';
@@ -19,12 +22,15 @@ export class World {
   readonly host = new BusyHost(this);
   /** Replaced by a recovery. */
   checker = new Checker();
+  readonly identities = new Identities();
+  /** The incarnation numbers of nodes that run on a copied disk. */
+  readonly copyLives = new Set<number>();
   /** One stream of numbers for each concern, so that a draw here does not change what happens there. */
   readonly random: Readonly<
     Record<'product' | 'turns' | 'disk' | 'network' | 'nemesis' | 'operator' | 'clients' | 'copies' | 'host', Random>
   >;
   /** Machines that something happened in since the end of the last event. */
-  readonly touched = new Set<{ readonly node: { readonly seen: Seen } | undefined }>();
+  readonly touched = new Set<{ readonly node: { look(): void } | undefined }>();
   readonly counts: Counts = newCounts();
   /** Of all machines. */
   readonly clocks: MachineClock[] = [];
@@ -33,6 +39,7 @@ export class World {
   /** All faults have ended: none may begin or go on. */
   hasHealed = false;
   #failure: Violation | undefined;
+  #ips = 0;
 
   constructor(seed: number, profile: Profile, sink: ((line: TraceLine) => void) | undefined) {
     this.seed = seed;
@@ -51,7 +58,42 @@ export class World {
       copies: stream('copies'),
       host: stream('host'),
     };
-    this.network = new Network(this.scheduler, this.random.network, this.trace);
+    this.network = new Network({ ...this, random: this.random.network });
+    this.network.windowBytes = profile.windowBytes;
+  }
+
+  unusedIp(): string {
+    this.#ips += 1;
+    return `10.0.${this.#ips >> 8}.${this.#ips & 0xff}`;
+  }
+
+  /** A transport host for a client, on a machine of that name that never fails. */
+  clientHost(name = 'client'): Host {
+    const ip = this.unusedIp();
+    const endpoint = { name, life: new Life(this.scheduler) };
+    return this.network.createHost(endpoint, { peerId: `client-${ip}`, ip, address: undefined });
+  }
+
+  /** Lets time pass. @throws {Violation} of liveness, or of any invariant meanwhile */
+  async until(isSo: () => boolean, withinMs: number, what: string): Promise<void> {
+    const { scheduler } = this;
+    const untilMs = scheduler.nowMs + withinMs;
+    await scheduler.run(() => {
+      if (isSo()) return true;
+      if (scheduler.nowMs > untilMs) throw new Violation('liveness', `${what}: not within ${withinMs / 1_000} s`);
+      return false;
+    });
+  }
+
+  /** Lets time pass until the promise has settled. */
+  async complete<T>(promise: Promise<T>, withinMs: number, what: string): Promise<T> {
+    let isSettled = false;
+    const settle = () => {
+      isSettled = true;
+    };
+    promise.then(settle, settle);
+    await this.until(() => isSettled, withinMs, what);
+    return promise;
   }
 
   /** Ends the simulation at the end of this event. */
@@ -61,12 +103,7 @@ export class World {
 
   #endTurn(): void {
     this.trace.note(Math.round(this.scheduler.nowMs * 1_000));
-    for (const { node } of this.touched) {
-      if (node === undefined) continue;
-      this.checker.look(node.seen);
-      const { seen } = node;
-      this.trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
-    }
+    for (const { node } of this.touched) node?.look();
     this.touched.clear();
     if (this.#failure !== undefined) throw this.#failure;
   }

@@ -21,7 +21,7 @@ export class Life {
    * @param onEntered something came in: this process may have changed
    * @param onCrashPoint the effect was reached at which this process was to crash; it must end this life
    */
-  constructor(scheduler: Scheduler, onEntered: () => void, onCrashPoint: () => void) {
+  constructor(scheduler: Scheduler, onEntered = (): void => {}, onCrashPoint = (): void => {}) {
     this.#scheduler = scheduler;
     this.#onEntered = onEntered;
     this.#onCrashPoint = onCrashPoint;

@@ -1,16 +1,19 @@
 import type { NodeId } from '@holdfast/raft';
-import { Machine } from './process/machine.ts';
-import type { RunningNode } from './process/node.ts';
-import type { World } from './world/world.ts';
+import type { World } from '../world/world.ts';
+import { Machine } from './machine.ts';
+import type { RunningNode } from './node.ts';
 
-/** The machines of one simulation. The first one founds the cluster. */
+/** The machines of one simulation. */
 export class Cluster {
   readonly machines: readonly Machine[];
   readonly #world: World;
 
   constructor(world: World) {
     this.#world = world;
-    this.machines = Array.from({ length: world.profile.machines }, (_, i) => new Machine(world, `m${i + 1}`));
+    this.machines = Array.from(
+      { length: world.profile.machines },
+      (_, i) => new Machine(world, `m${i + 1}`, () => this.machines),
+    );
   }
 
   get running(): { readonly machine: Machine; readonly node: RunningNode }[] {
@@ -33,22 +36,22 @@ export class Cluster {
     return this.machines.find(({ member }) => member?.nodeId === nodeId);
   }
 
-  /** Everyone who should run does, follows one leader, and has applied all that is committed. */
+  /** Everyone who should run serves, follows one leader, and has applied all that is committed. */
   get hasConverged(): boolean {
     const { leader } = this;
     if (leader === undefined) return false;
     const { commitIndex, term } = leader.node.replica.raft;
-    return this.machines.every(({ member, node }) => {
-      if (member === undefined) return true;
-      if (node === undefined) return false;
+    return this.machines.every(({ service, node, serving }) => {
+      if (service === undefined) return true;
+      if (node === undefined || serving === undefined || !node.isServing()) return false;
       const { raft, machine } = node.replica;
       return raft.term === term && raft.lead === leader.node.member.nodeId && machine.appliedIndex === commitIndex;
     });
   }
 
-  /** A line for each machine that is, or was, a member. */
+  /** A line for each machine that has a node installed. */
   describe(): string[] {
-    return this.machines.filter(({ member }) => member !== undefined).map((machine) => machine.describe());
+    return this.machines.filter(({ service }) => service !== undefined).map((machine) => machine.describe());
   }
 
   /** Ends every process, so that nothing of this run goes on. */

@@ -1,0 +1,47 @@
+/** Why a node may stop by itself. Any other exit is a violation. */
+import { isRetryable, RequestError } from '@holdfast/protocol';
+import { StorageError } from '@holdfast/storage';
+import { Violation } from '../invariants/violation.ts';
+
+const DISK_ERRORS: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO', 'ENGINE_FAILED', 'ENGINE_FULL']);
+/** A member that has not yet noticed the end of a joiner's predecessor takes the joiner for a mistake. */
+const PREDECESSOR_SEEMS_ALIVE = /is already named|is already running at that address/;
+
+export interface ExitCircumstances {
+  /** Its disk has refused something during this process. */
+  readonly hasDiskRefused: boolean;
+  /** Its disk was given other bytes than were written, or an old copy. */
+  readonly wasTampered: boolean;
+  readonly isRemoved: boolean;
+  /** It has not been a member since its disk was emptied. */
+  readonly isJoining: boolean;
+  /** An earlier member has run on this machine, or at its address. */
+  readonly hasPredecessor: boolean;
+}
+
+/** Undefined if the exit is justified. */
+export function judgeExit(who: string, error: unknown, circumstances: ExitCircumstances): Violation | undefined {
+  const causes = causesOf(error);
+  // The applier wraps what the checker throws while an entry is applied.
+  const violation = causes.find((cause) => cause instanceof Violation);
+  if (violation !== undefined || isJustified(causes, circumstances)) return violation;
+  const problem = causes.map((cause) => cause.stack ?? cause.message).join('\ncaused by ');
+  return new Violation('a node stops only for its disk', `${who} stopped, and its disk gave no cause: ${problem}`);
+}
+
+function isJustified(causes: readonly Error[], circumstances: ExitCircumstances): boolean {
+  const { hasDiskRefused, wasTampered, isRemoved, isJoining, hasPredecessor } = circumstances;
+  const [error] = causes;
+  if (hasDiskRefused && causes.some((cause) => cause instanceof StorageError && DISK_ERRORS.has(cause.code)))
+    return true;
+  if (!(error instanceof RequestError)) return false;
+  if (error.code === 'NOT_AUTHORISED') return isRemoved && error.message.includes('was removed');
+  if (error.code === 'CORRUPT') return wasTampered;
+  if (error.code === 'VALIDATION') return isJoining && hasPredecessor && PREDECESSOR_SEEMS_ALIVE.test(error.message);
+  return isJoining && isRetryable(error.failure);
+}
+
+function causesOf(error: unknown): Error[] {
+  if (!(error instanceof Error)) return [new Error(String(error))];
+  return error.cause === undefined ? [error] : [error, ...causesOf(error.cause)];
+}

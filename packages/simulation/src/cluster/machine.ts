@@ -1,0 +1,342 @@
+import type { Logger } from '@holdfast/base';
+import type { EmbeddedNode, NodeConfig } from '@holdfast/node';
+import { type MemberInternals, startNodeOn } from '@holdfast/node/simulated';
+import { machineVersionMax, problemOf } from '@holdfast/protocol';
+import { NONE, type NodeId } from '@holdfast/raft';
+import type { RedisPort } from '@holdfast/redis';
+import type { DiskCopy } from '@holdfast/storage';
+import { raftTap } from '../host/raft-tap.ts';
+import { Violation } from '../invariants/violation.ts';
+import { countLogged } from '../world/counts.ts';
+import type { World } from '../world/world.ts';
+import { judgeExit } from './exits.ts';
+import { Hardware } from './hardware.ts';
+import { Life } from './life.ts';
+import { type Member, RunningNode } from './node.ts';
+import { configOf, DATA_DIRECTORY, platformOf } from './platform.ts';
+
+/** How long the supervisor waits before it restarts a process that stopped by itself. */
+const RESTART_MS = 200;
+
+/** How a node finds its cluster; undefined: it must not be started now. */
+export type StartArguments = Pick<NodeConfig, 'join' | 'expect'> | undefined;
+
+/** One machine, on which a supervisor runs the product's node. */
+export class Machine extends Hardware {
+  /** Asked at every start. Undefined while no node is installed. */
+  service: (() => StartArguments) | undefined;
+  /** For tests: overrides the settings of later starts. */
+  config: Partial<NodeConfig> = {};
+  /** For tests: gets what the node logs. */
+  onLog: Logger | undefined;
+  /** Who ran here last, since the disk was emptied. */
+  member: Member | undefined;
+  /** Known before `member`, from the first start on. */
+  peerId: string | undefined;
+  life: Life | undefined;
+  /** Undefined until a start has opened the storage, and while nothing runs. */
+  node: RunningNode | undefined;
+  /** What `startNode` resolved with; undefined until then. */
+  serving: EmbeddedNode | undefined;
+  redisPort: RedisPort | undefined;
+  /** The next process crashes at this effect, and is restarted. */
+  crashAtNextStart: number | undefined;
+  /** Something was done to its disk that a start has yet to repair. */
+  isSuspect = false;
+  /** An old copy of its disk was taken, and may be put back. */
+  isMarked = false;
+  /** Its disk holds an old copy. */
+  #isRolledBack = false;
+  /** Since it was last empty, its disk was given other bytes than were written, or an old copy. */
+  #wasTampered = false;
+  #isEngineDamaged = false;
+  #hasPredecessor = false;
+  readonly #world: World;
+  readonly #machines: () => readonly Machine[];
+  readonly #deathWatch = new Set<() => void>();
+
+  constructor(world: World, name: string, machines: () => readonly Machine[]) {
+    super(world, name);
+    this.#world = world;
+    this.#machines = machines;
+    world.clocks.push(this.clock);
+  }
+
+  get who(): string {
+    return this.member === undefined ? this.name : `n${this.member.nodeId}`;
+  }
+
+  /** Starts a process; whether it gets to serve shows later. */
+  start(): void {
+    const startArguments = this.life === undefined && !this.clock.isAsleep ? this.service?.() : undefined;
+    if (startArguments === undefined) return;
+    const world = this.#world;
+    const life = this.#newLife();
+    const log: Logger = (level, message, fields) => life.isAlive && this.#log(level, message, fields);
+    const machineNameOf = (id: NodeId) => this.#machines().find(({ member }) => member?.nodeId === id)?.name;
+    const platform = platformOf(world, this, life, {
+      raftTap: raftTap(world, { name: this.name, life }, machineNameOf, () => this.member?.nodeId ?? NONE),
+      onMember: (internals) => life.isAlive && this.#onMember(internals, life),
+      onListening: (peerId) => {
+        if (life.isAlive) this.peerId = peerId;
+      },
+      onRedisPort: (port) => {
+        if (life.isAlive) this.redisPort = port;
+      },
+      report: (level, message, fields) => {
+        log(level, message, fields);
+        if (level === 'error' && life.isAlive) this.#engineIsDamaged(`${message} ${JSON.stringify(fields ?? {})}`);
+      },
+    });
+    world.trace.line(this.who, () => `starts on ${this.name} at ${this.address} ${JSON.stringify(startArguments)}`);
+    const run = async (): Promise<never> => {
+      const node = await startNodeOn(platform, { ...configOf(world, this), ...startArguments, log, ...this.config });
+      if (life.isAlive) this.serving = node;
+      throw await node.failed;
+    };
+    run().catch((error: unknown) => life.isAlive && this.#exited(error));
+  }
+
+  /** Ends the process and cuts the power: what was not synced may be lost or torn. */
+  crash(): void {
+    if (this.life === undefined) return;
+    this.#world.trace.line(this.who, () => 'crashes, power cut');
+    this.disk.crash(this.#world.random.disk.next);
+    this.#end(true);
+  }
+
+  /** Ends the process; what it wrote stays in the system's cache. */
+  kill(): void {
+    if (this.life === undefined) return;
+    this.#world.trace.line(this.who, () => 'is killed');
+    this.disk.kill();
+    this.#end(false);
+  }
+
+  /** Shuts the node down in order, as SIGTERM does. Resolves when the process has ended, in whichever way. */
+  async stop(): Promise<void> {
+    const { life, serving } = this;
+    if (life === undefined || serving === undefined) return this.kill();
+    this.#world.trace.line(this.who, () => 'is told to stop');
+    this.serving = undefined;
+    const stop = () =>
+      serving.stop().then(
+        () => life.isAlive && this.kill(),
+        (error: unknown) => life.isAlive && this.#exited(error),
+      );
+    await new Promise<void>((resolve) => {
+      this.onDeath(resolve);
+      life.enter(() => void stop());
+    });
+  }
+
+  /** Nothing runs on it until it is woken by what this returns. */
+  sleep(): () => void {
+    const { clock, life } = this;
+    if (clock.isAsleep) return () => {};
+    this.#world.trace.line(this.who, () => 'falls asleep');
+    clock.fallAsleep();
+    life?.pause();
+    return () => {
+      this.#world.trace.line(this.who, () => 'wakes');
+      clock.wake();
+      life?.resume();
+      this.start();
+    };
+  }
+
+  /** Puts the newer program in place of the old one; it runs from the next start on. */
+  upgrade(): void {
+    this.#world.trace.line(this.who, () => 'is upgraded');
+    this.version = machineVersionMax;
+    this.kill();
+  }
+
+  /** Kills the process, and gives the machine another IP address. */
+  move(ip: string): void {
+    this.kill();
+    this.#world.trace.line(this.who, () => `moves from ${this.ip} to ${ip}`);
+    this.ip = ip;
+    this.#hasPredecessor = true;
+  }
+
+  /** Puts an old copy in place of its disk. */
+  rollBack(copy: DiskCopy): void {
+    this.#world.trace.line(this.who, () => 'goes back in time');
+    if (this.member === undefined) return;
+    this.disk.restore(copy);
+    this.#isRolledBack = true;
+    this.#wasTampered = true;
+    this.#world.checker.wentBack(this.member.nodeId);
+  }
+
+  /** A bit on its disk is not what was written. */
+  corrupt(path: string, position: number, mask: number): void {
+    this.disk.corrupt(path, position, mask);
+    this.isSuspect = true;
+    this.#wasTampered = true;
+  }
+
+  /** The stopped node loses its log, and keeps all its other files. */
+  loseLog(): void {
+    this.#keepOnly((path) => !path.startsWith(`${DATA_DIRECTORY}/log`));
+    this.isSuspect = true;
+    this.#wasTampered = true;
+  }
+
+  /** The running node finds that its storage engine is damaged. */
+  damageEngine(): void {
+    const { node, life } = this;
+    if (node === undefined) return;
+    this.isSuspect = true;
+    this.#wasTampered = true;
+    this.#isEngineDamaged = true;
+    life?.enter(() => node.stored.engine.reportDamage('a block has a wrong checksum'));
+  }
+
+  /** Uninstalls the node and empties its disk; the member that it held is no more. */
+  clear({ keepsKey = false } = {}): void {
+    this.crash();
+    this.trouble.heal();
+    this.#hasPredecessor ||= this.peerId !== undefined;
+    this.service = undefined;
+    this.member = undefined;
+    if (!keepsKey) this.peerId = undefined;
+    this.isSuspect = false;
+    this.isMarked = false;
+    this.#isRolledBack = false;
+    this.#wasTampered = false;
+    this.#isEngineDamaged = false;
+    this.#keepOnly((path) => keepsKey && path === `${DATA_DIRECTORY}/peer.key`);
+  }
+
+  /** Whether its disk may be worse than it promised, and nobody has noticed yet. */
+  get isInDoubt(): boolean {
+    const { node } = this;
+    if (this.#isRolledBack && node !== undefined && node.replica.raft.lead !== NONE) {
+      // A peer that has not met it yet may know better than those that admitted it.
+      const peers = this.#machines().flatMap((other) => (other === this ? [] : (other.member ?? [])));
+      if (peers.every(({ nodeId }) => node.isLinkUp(nodeId))) this.#isRolledBack = false;
+    }
+    return this.isSuspect || this.isMarked || this.#isRolledBack;
+  }
+
+  /** Calls `run` when the process that runs now has ended. */
+  onDeath(run: () => void): () => void {
+    this.#deathWatch.add(run);
+    return () => this.#deathWatch.delete(run);
+  }
+
+  describe(): string {
+    const { life, node, clock } = this;
+    const offsetMs = Math.round(clock.wallErrorMs);
+    const place = `${this.name} ${this.who} (wall ${offsetMs >= 0 ? '+' : ''}${offsetMs} ms)`;
+    if (life === undefined) return `${place} down`;
+    if (node === undefined) return `${place} starting${this.trouble.isHung ? ', disk hung' : ''}`;
+    const { raft, machine } = node.replica;
+    const { voters, votersOutgoing, learners } = machine.conf;
+    return (
+      `${place} ${raft.state} term ${raft.term} lead ${raft.lead} commit ${raft.commitIndex} applied ${machine.appliedIndex} ` +
+      `log ${node.stored.log.firstIndex()}..${node.stored.log.lastIndex()} voters ${voters} ` +
+      `${votersOutgoing.length > 0 ? `leaving ${votersOutgoing} ` : ''}${learners.length > 0 ? `learners ${learners} ` : ''}` +
+      `${node.isServing() ? '' : 'not serving '}` +
+      `${life.isPaused ? (clock.isAsleep ? 'ASLEEP ' : 'PAUSED ') : ''}${this.trouble.isHung ? 'disk hung ' : ''}${this.trouble.isFull ? 'disk full' : ''}`
+    ).trim();
+  }
+
+  #newLife(): Life {
+    const world = this.#world;
+    const crashAt = this.crashAtNextStart;
+    const crash = (): void => {
+      const isStarting = this.serving === undefined;
+      this.crash();
+      if (crashAt === undefined) return;
+      if (isStarting) world.counts[this.member === undefined ? 'crashesBeforeJoining' : 'crashesInStart'] += 1;
+      world.scheduler.after(world.random.nemesis.between(0, RESTART_MS), () => this.start());
+    };
+    const life = new Life(world.scheduler, () => world.touched.add(this), crash);
+    if (crashAt !== undefined) life.crashAtEffect(crashAt);
+    this.crashAtNextStart = undefined;
+    this.life = life;
+    this.trouble.life = life;
+    this.trouble.hasRefused = false;
+    return life;
+  }
+
+  #onMember(internals: MemberInternals, life: Life): void {
+    const { counts, trace } = this.#world;
+    const { identity, replica, stored } = internals;
+    const previous = this.member;
+    const node = new RunningNode(this.#world, internals, life, this.#wasTampered);
+    if (previous === undefined) counts[replica.machine.appliedIndex === 0 ? 'joins' : 'bootstraps'] += 1;
+    else if (previous.nodeId !== identity.nodeId) {
+      counts.selfReplacements += 1;
+      this.#isRolledBack = false;
+    } else if (previous.address !== identity.address) counts.addressChanges += 1;
+    this.member = identity;
+    this.node = node;
+    this.isSuspect = false;
+    this.#isEngineDamaged = false;
+    const { raft, machine } = replica;
+    trace.line(this.who, () => `runs: term ${raft.term} commit ${raft.commitIndex} applied ${machine.appliedIndex}`);
+    void stored.engine.failed.then(({ code, message }) => {
+      if (code === 'ENGINE_DAMAGED' && life.isAlive) this.#engineIsDamaged(message);
+    });
+    // The process goes on if it can repair itself.
+    void replica.failed.then((error) => {
+      if (this.node === node) this.node = undefined;
+      if (error.cause instanceof Violation) this.#world.fail(error.cause);
+    });
+  }
+
+  /** A node would rebuild its engine, and so hide the bug that damaged it. */
+  #engineIsDamaged(problem: string): void {
+    if (!this.#isEngineDamaged) this.#world.fail(new Violation('checkpoints are intact', `${this.who}: ${problem}`));
+  }
+
+  readonly #log: Logger = (level, message, fields) => {
+    const { trace, counts } = this.#world;
+    trace.line(this.who, () => `${message} ${JSON.stringify(fields ?? {})}`);
+    countLogged(counts, message);
+    this.onLog?.(level, message, fields);
+  };
+
+  #exited(error: unknown): void {
+    const world = this.#world;
+    const { member } = this;
+    world.trace.line(this.who, () => `stops: ${problemOf(error)}`);
+    const violation = judgeExit(this.who, error, {
+      hasDiskRefused: this.trouble.hasRefused,
+      wasTampered: this.#wasTampered,
+      isRemoved: member !== undefined && world.checker.isRemoved(member.nodeId),
+      isJoining: member === undefined,
+      hasPredecessor: this.#hasPredecessor,
+    });
+    if (violation !== undefined) world.fail(violation);
+    world.counts.stops += 1;
+    this.disk.kill();
+    this.#end(false);
+    world.scheduler.after(RESTART_MS, () => this.start());
+  }
+
+  #keepOnly(isKept: (path: string) => boolean): void {
+    const { files, directories } = this.disk.copy();
+    this.disk.restore({
+      files: new Map([...files].filter(([path]) => isKept(path))),
+      directories: new Set([...directories].filter(isKept)),
+    });
+  }
+
+  #end(isPowerCut: boolean): void {
+    const { life } = this;
+    life?.end();
+    this.life = undefined;
+    this.node = undefined;
+    this.serving = undefined;
+    this.redisPort = undefined;
+    if (life !== undefined) this.#world.network.leave(life, isPowerCut);
+    const watchers = [...this.#deathWatch];
+    this.#deathWatch.clear();
+    for (const run of watchers) run();
+  }
+}

@@ -1,0 +1,76 @@
+import type { MemberInternals } from '@holdfast/node/simulated';
+import { NONE } from '@holdfast/raft';
+import type { Replica } from '@holdfast/replica';
+import type { Seen } from '../invariants/checker.ts';
+import { watchCopies } from '../invariants/copies.ts';
+import { watchRemovals } from '../invariants/reachable-quorum.ts';
+import type { Violation } from '../invariants/violation.ts';
+import type { World } from '../world/world.ts';
+import type { Life } from './life.ts';
+import type { MachineClock } from './machine-clock.ts';
+
+const PROVABLY_SLOW_MS = 2_000;
+
+/** Who a node is. A machine that lost its disk holds another member. */
+export type Member = MemberInternals['identity'];
+
+/** One incarnation of the product's member, as the checker watches it. It need not be serving yet. */
+export class RunningNode {
+  readonly member: Member;
+  readonly replica: Replica;
+  readonly stored: MemberInternals['stored'];
+  readonly requests: MemberInternals['requests'];
+  readonly isLinkUp: MemberInternals['isLinkUp'];
+  readonly isServing: MemberInternals['isServing'];
+  readonly #world: World;
+  readonly #seen: Seen;
+  #lead = NONE;
+  #hasFollowed = false;
+
+  /** @param mayHaveLostState its start may have replaced a damaged state, and the log with it, by that of a peer */
+  constructor(world: World, internals: MemberInternals, life: Life, mayHaveLostState: boolean) {
+    ({ identity: this.member, replica: this.replica, stored: this.stored, requests: this.requests } = internals);
+    ({ isLinkUp: this.isLinkUp, isServing: this.isServing } = internals);
+    this.#world = world;
+    const { nodeId } = this.member;
+    world.identities.started(this.member);
+    world.checker.opened(nodeId, this.stored.log, mayHaveLostState);
+    this.#seen = world.checker.begins(nodeId, this.replica);
+    const isReachable = (id: number): boolean => id === nodeId || this.isLinkUp(id);
+    const fail = (violation: Violation): void => void (life.isAlive && world.fail(violation));
+    watchRemovals(this.replica, isReachable, fail);
+    const countRefusal = (): void => {
+      world.counts.copiesRefusedByPeers += 1;
+    };
+    watchCopies(this.replica, world.copyLives, countRefusal, fail);
+  }
+
+  /** Called at the end of every event that reached this node. */
+  look(): void {
+    const { checker, trace, counts } = this.#world;
+    const seen = this.#seen;
+    if (this.replica.machine !== seen.machine) counts.statesSent += 1;
+    checker.look(seen);
+    trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
+    if (this.replica.raft.lead !== this.#lead) this.#leaderChanged();
+  }
+
+  #leaderChanged(): void {
+    const world = this.#world;
+    const { nodeId } = this.member;
+    const { lead, term } = this.replica.raft;
+    this.#lead = lead;
+    world.trace.line(`n${nodeId}`, () => `follows n${lead} in term ${term}`);
+    // Who leads without ever having followed goes by the wall clocks (`replica/cluster-clock`).
+    if (lead === nodeId && !this.#hasFollowed && !canTellTime(world.clocks, this.replica)) world.isTimeInDoubt = true;
+    this.#hasFollowed ||= lead !== NONE && lead !== nodeId;
+  }
+}
+
+/** With three voters or more, one wall clock may be fast, or provably slow because it is behind the log. */
+function canTellTime(clocks: readonly MachineClock[], { machine }: Replica): boolean {
+  const [wrong, ...others] = clocks.filter(({ isWallRight }) => !isWallRight);
+  if (wrong === undefined) return true;
+  if (others.length > 0 || machine.conf.voters.length < 3) return false;
+  return wrong.wallErrorMs > 0 || wrong.wallMs < machine.logTimeMs - PROVABLY_SLOW_MS;
+}

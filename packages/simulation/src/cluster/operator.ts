@@ -1,0 +1,179 @@
+import { Requester, rootPrincipal } from '@holdfast/frontend';
+import { type MembersQuery, problemOf } from '@holdfast/protocol';
+import type { ConfState, NodeId } from '@holdfast/raft';
+import type { World } from '../world/world.ts';
+import type { Cluster } from './cluster.ts';
+import type { Machine, StartArguments } from './machine.ts';
+import type { RunningNode } from './node.ts';
+
+const POLL_EVERY_MS = 300;
+/** The node that was asked may die, and never answer. */
+const COMMAND_TIMEOUT_MS = 2_000;
+/** At each poll. Until then, a removed node finds out by itself, and stops. */
+const UNINSTALL_CHANCE = 0.4;
+
+/**
+ * Runs the cluster with the means of a user: installs nodes with `--join` and `--expect`, and sends the requests of
+ * `holdfast members`. Knows which machines should be members, and takes one step toward that at a time. A step that is
+ * lost is taken again.
+ */
+export class Operator {
+  /** Machines that should vote. */
+  readonly wanted = new Set<Machine>();
+  readonly #world: World;
+  readonly #cluster: Cluster;
+  /** Those that the cluster began with. */
+  #initial: readonly Machine[] = [];
+  /** Those whose last start had `--expect`. */
+  readonly #expecting = new Set<Machine>();
+  #busyUntilMs = 0;
+
+  constructor(world: World, cluster: Cluster) {
+    this.#world = world;
+    this.#cluster = cluster;
+  }
+
+  /** Starts the first machines: all at once with `--expect`, or one alone, which the others then join. */
+  bootstrap(): void {
+    const { nodes, expect } = this.#world.profile;
+    this.#initial = this.#cluster.machines.slice(0, nodes);
+    for (const machine of this.#initial) this.wanted.add(machine);
+    for (const machine of this.#initial.slice(0, expect === undefined ? 1 : nodes)) this.install(machine);
+    this.#poll();
+  }
+
+  /**
+   * The members are settled, and every one of them knows. While only the leader knows that a joint configuration has
+   * ended, the others would ask the members that left for their votes, too.
+   */
+  get isKnownToBeSettled(): boolean {
+    return (
+      this.isSettled &&
+      [...this.wanted].every(({ node }) => node !== undefined && this.#areWantedVoters(node.replica.machine.conf))
+    );
+  }
+
+  /** The members are those that are wanted, all of them voters, and nothing is under way. */
+  get isSettled(): boolean {
+    const state = this.#cluster.leader?.node.replica.machine;
+    if (state === undefined || state.conf.learners.length > 0 || !this.#areWantedVoters(state.conf)) return false;
+    if (this.#cluster.machines.some((machine) => machine.service !== undefined && !this.wanted.has(machine)))
+      return false;
+    return state.conf.voters.every((id) => state.member(id) !== undefined);
+  }
+
+  /** Sets a machine up to run a node, and starts it. */
+  install(machine: Machine): void {
+    machine.service = () => this.#argumentsFor(machine);
+    // Whoever joins takes the newest program there is.
+    machine.version = Math.max(...this.#cluster.machines.map(({ version }) => version));
+    machine.start();
+  }
+
+  /** The data of this machine is gone or not to be trusted: it comes back as another member, the old one is dropped. */
+  reinstall(machine: Machine, options: { readonly keepsKey?: boolean } = {}): void {
+    this.#world.trace.line('operator', () => `reinstalls ${machine.name}${options.keepsKey ? ' with its key' : ''}`);
+    machine.clear(options);
+  }
+
+  /** Sends a request to the node of a machine. Never rejects, and never settles if the node dies. */
+  request({ node, life }: Machine, query: MembersQuery): Promise<void> {
+    const { trace } = this.#world;
+    trace.line('operator', () => JSON.stringify(query));
+    return new Promise((resolve) => {
+      if (node === undefined) return resolve();
+      const requester = new Requester(node.requests, rootPrincipal('operator'), COMMAND_TIMEOUT_MS);
+      const onRefusal = (error: unknown) => trace.line('operator', () => `is refused: ${problemOf(error)}`);
+      life?.enter(
+        () =>
+          void requester
+            .execute(query)
+            .then(() => {}, onRefusal)
+            .then(resolve),
+      );
+    });
+  }
+
+  #areWantedVoters({ voters, votersOutgoing }: ConfState): boolean {
+    if (votersOutgoing.length > 0 || voters.length !== this.wanted.size) return false;
+    return [...this.wanted].every(({ member }) => member !== undefined && voters.includes(member.nodeId));
+  }
+
+  /** `--expect` stays in place, as in a deployment file, until the set of machines changes. */
+  get #keepsExpect(): boolean {
+    const { profile, counts } = this.#world;
+    if (profile.expect === undefined || counts.losslessRecoveries + counts.lossyRecoveries > 0) return false;
+    return this.wanted.size === this.#initial.length && this.#initial.every((machine) => this.wanted.has(machine));
+  }
+
+  #argumentsFor(machine: Machine): StartArguments {
+    const { profile, identities } = this.#world;
+    const isBootstrapped = identities.clusterId !== undefined;
+    if (profile.expect !== undefined && (this.#keepsExpect || !isBootstrapped)) {
+      if (!this.#initial.includes(machine)) return undefined;
+      this.#expecting.add(machine);
+      return { join: this.#initial.map(({ hostAddress }) => hostAddress), expect: profile.expect };
+    }
+    this.#expecting.delete(machine);
+    const others = this.#cluster.machines.filter((other) => other !== machine && other.member !== undefined);
+    // Without data and without `--join`, it would bootstrap a cluster.
+    const mayBeAlone = machine.member !== undefined || (!isBootstrapped && machine === this.#initial[0]);
+    return others.length > 0 || mayBeAlone ? { join: others.map(({ hostAddress }) => hostAddress) } : undefined;
+  }
+
+  #poll(): void {
+    this.#world.scheduler.after(POLL_EVERY_MS, () => {
+      const { leader } = this.#cluster;
+      if (leader !== undefined) {
+        for (const machine of this.#cluster.machines) this.#tend(machine, leader.node);
+        if (this.#world.scheduler.nowMs >= this.#busyUntilMs) this.#changeMembers(leader.machine, leader.node);
+      }
+      this.#poll();
+    });
+  }
+
+  /** All machines that are wanted join at the same time. */
+  #tend(machine: Machine, { replica }: RunningNode): void {
+    const { service, member } = machine;
+    const isWanted = this.wanted.has(machine);
+    if (service === undefined) {
+      if (isWanted) this.install(machine);
+    } else if (member === undefined) {
+      if (!isWanted) machine.clear();
+      else if (this.#expecting.has(machine) && !this.#keepsExpect) {
+        machine.kill();
+        machine.start();
+      }
+    } else if (replica.machine.removedMemberIds.includes(member.nodeId) && replica.areMembersKnown) {
+      if (this.#world.random.operator.chance(UNINSTALL_CHANCE)) this.reinstall(machine);
+    }
+  }
+
+  #changeMembers(machine: Machine, leader: RunningNode): void {
+    const { scheduler, counts } = this.#world;
+    const query = this.#nextChange(leader);
+    if (query === undefined) return;
+    counts[query.type === 'replace-member' ? 'replacements' : 'membershipChanges'] += 1;
+    const untilMs = scheduler.nowMs + COMMAND_TIMEOUT_MS;
+    this.#busyUntilMs = untilMs;
+    void this.request(machine, query).then(() => {
+      if (this.#busyUntilMs === untilMs) this.#busyUntilMs = 0;
+    });
+  }
+
+  #nextChange({ replica: { machine: state } }: RunningNode): MembersQuery | undefined {
+    const { voters, learners } = state.conf;
+    const members: NodeId[] = [...voters, ...learners];
+    const wanted = [...this.wanted];
+    // The earlier ID of a node that came back with its key is dropped by the cluster itself.
+    const unwanted = members.filter((id) => !wanted.some(({ peerId }) => peerId === state.member(id)?.peerId));
+    // Those that are down first: while they count, the cluster refuses to part with one that runs.
+    const down = unwanted.find((id) => this.#cluster.machineOf(id)?.node === undefined);
+    const oldId = down ?? unwanted[0];
+    const haveAllJoined = wanted.every(({ member }) => member !== undefined && members.includes(member.nodeId));
+    if (oldId === undefined || !haveAllJoined) return undefined;
+    const newId = wanted.find(({ name }) => name === state.member(oldId)?.name)?.member?.nodeId;
+    const isReplaced = newId !== undefined && voters.includes(oldId) && this.#world.random.operator.chance(0.7);
+    return isReplaced ? { type: 'replace-member', oldId, newId } : { type: 'remove-member', nodeId: oldId };
+  }
+}

@@ -1,0 +1,153 @@
+/** The platform and the settings with which the product's own start sequence runs on a simulated machine. */
+import type { Logger } from '@holdfast/base';
+import type { NodeConfig } from '@holdfast/node';
+import type { Instruments, Platform } from '@holdfast/node/simulated';
+import { machineVersionMax, operationCodes, versionNeededBy } from '@holdfast/protocol';
+import { RedisPort } from '@holdfast/redis';
+import type { StorageBootPorts } from '@holdfast/replica';
+import { Ballast, checksum, DataDirectory, noCompression } from '@holdfast/storage';
+import { RESERVE_BYTES } from '../disk/disk-trouble.ts';
+import { SimulatedEngine } from '../disk/simulated-engine.ts';
+import type { World } from '../world/world.ts';
+import type { Hardware } from './hardware.ts';
+import type { Life } from './life.ts';
+
+export const DATA_DIRECTORY = '/data';
+/** The root secret of every simulated cluster. */
+export const ROOT_SECRET: Uint8Array = Buffer.from('the root secret of a simulated cluster');
+
+/** What waits for it runs when all that came in at once was taken in. Cheaper than `queueMicrotask`. */
+const endOfTurn = Promise.resolve();
+/** Treats `touch` as a new command, so that native clients also meet refusals before an upgrade. */
+const ofCommand = (code: number, body: Uint8Array): number =>
+  code === operationCodes.touch ? machineVersionMax : versionNeededBy(code, body);
+/** Few shards: their hashes are compared after every entry. */
+const SHARDS = 4;
+const MEBIBYTE = 1_048_576;
+const KEY_BYTES = 8;
+
+export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> {
+  /** For the storage layer's reports. */
+  readonly report: Logger;
+  readonly onListening?: (peerId: string) => void;
+  readonly onRedisPort?: (port: RedisPort) => void;
+}
+
+export function configOf({ profile }: World, hardware: Hardware): Omit<NodeConfig, 'join' | 'log'> {
+  return {
+    dataDirectory: DATA_DIRECTORY,
+    name: hardware.name,
+    listen: hardware.address,
+    token: ROOT_SECRET,
+    shards: SHARDS,
+    // The simulated engine, if any, takes its place.
+    backend: 'memory',
+    backupLogBytesMax: 0,
+    cleanupIntervalMs: profile.cleanupIntervalMs,
+    snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
+    tickMs: profile.tickMs,
+    leaseReads: profile.leaseReads,
+    ...(profile.redis && { redis: { listen: '127.0.0.1:6379' } }),
+  };
+}
+
+export function platformOf(world: World, hardware: Hardware, life: Life, hooks: ProcessHooks): Platform {
+  const { network, profile, random } = world;
+  const storage = storagePorts(world, hardware, life, hooks.report);
+  const { disk, randomBytes, yieldTurn } = storage;
+  const clock = world.host.slowDown(hardware.clock.of(life));
+  const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;
+  const memoryBytes = 100 * MEBIBYTE;
+  const memoryBytesMax = 4_096 * MEBIBYTE;
+  const startedAtMs = clock.wallMs();
+  const ballast = new Ballast(disk, DATA_DIRECTORY, profile.logSegmentBytes);
+  const { directory: _, ...storageOverrides } = storage;
+  return {
+    clock,
+    random: random.product.next,
+    randomBytes,
+    soon: (run) => {
+      if (profile.turnMsMax > 0) life.after(random.turns.between(0, profile.turnMsMax), run);
+      else void endOfTurn.then(() => life.isAlive && run());
+    },
+    yieldTurn,
+    disk,
+    openDirectory: (path) => DataDirectory.openSimulated(disk, path),
+    async setEngineAside(directory) {
+      await disk.remove(directory);
+      await disk.syncDirectory(directory);
+    },
+    generatePrivateKey: async () => randomBytes(KEY_BYTES),
+    peerIdOf,
+    async createHost({ listen, privateKey = randomBytes(KEY_BYTES) }) {
+      const peerId = peerIdOf(privateKey);
+      if (listen !== undefined) hooks.onListening?.(peerId);
+      return network.createHost({ name: hardware.name, life }, { peerId, ip: hardware.ip, address: listen });
+    },
+    placesOf: async (address) => [address],
+    canConnect: async (address) => network.listenerAt(address) !== undefined,
+    async openRedisPort({ listen }, backend, statistics) {
+      const port = RedisPort.unbound(backend, statistics);
+      port.address = listen;
+      hooks.onRedisPort?.(port);
+      return port;
+    },
+    process: {
+      gauges: () => ({
+        ...{ wallMs: clock.wallMs(), version: 'simulated', startedAtMs, processorMs: 0 },
+        ...{ memoryBytes, anonymousMemoryBytes: memoryBytes, memoryBytesMax, heapBytes: memoryBytes },
+      }),
+      memoryBytes: () => memoryBytes,
+      anonymousMemoryBytes: () => memoryBytes,
+      machineMemoryBytes: () => memoryBytesMax,
+    },
+    instruments: {
+      ...hooks,
+      storage: storageOverrides,
+      // Smaller than a user may configure, so that a short run reaches them.
+      settings: {
+        diskSpace: { disk, directory: DATA_DIRECTORY, reserveBytes: RESERVE_BYTES, ballast },
+        logKeepBytes: profile.logKeepBytes,
+        sweepBatchSize: 3,
+        checkpointBytes: profile.checkpointBytes,
+      },
+      collectionPageBytes: profile.pageBytes,
+    },
+  };
+}
+
+/** For a node, and for offline commands. */
+export function storagePorts(world: World, hardware: Hardware, life: Life, report: Logger): StorageBootPorts {
+  const path = DATA_DIRECTORY;
+  const { random, profile, counts } = world;
+  const { blockBytes } = profile;
+  const disk = hardware.disk.mount();
+  const delay = (): Promise<void> => {
+    if (life.isAlive) hardware.trouble.onEngineWrite?.();
+    return life.sleep(random.disk.between(0, profile.engineWriteMsMax));
+  };
+  return {
+    disk,
+    ...(profile.hasDiskEngine && {
+      openEngine: ({ directory }) => SimulatedEngine.open({ disk, directory, delay, counts }),
+    }),
+    machineOptions: { blocks: { blockBytes, segmentBytes: 8 * blockBytes, batchBytes: 8 * blockBytes, mergeWidth: 3 } },
+    sessionMemoryBytes: profile.sessionMemoryBytes,
+    report,
+    directory: {
+      path,
+      logDirectory: `${path}/log`,
+      engineDirectory: `${path}/engine`,
+      snapshotDirectory: `${path}/snapshots`,
+    },
+    compression: noCompression,
+    randomBytes: random.product.bytes,
+    hashBytes: checksum,
+    // Entries are applied between two pieces of a long job.
+    yieldTurn: () => new Promise((resolve) => life.after(1, resolve)),
+    versions: { min: 1, max: hardware.version, ofCommand },
+    logCacheBytes: profile.logCacheBytes,
+    logKeepBytes: profile.logKeepBytes,
+    logSegmentBytes: profile.logSegmentBytes,
+  };
+}

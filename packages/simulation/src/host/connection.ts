@@ -1,0 +1,99 @@
+import type { Life } from '../cluster/life.ts';
+import type { Scheduler } from '../world/scheduler.ts';
+import type { Link } from './link.ts';
+
+/** One process on the network. */
+export interface Endpoint {
+  /** Of its machine. Links are between these names. */
+  readonly name: string;
+  readonly life: Life;
+}
+
+/** What packets travel through. */
+export interface Medium {
+  readonly scheduler: Scheduler;
+  link(from: string, to: string): Link;
+  /** How long the next packet takes. */
+  latencyMs(): number;
+}
+
+/** The packets of one turn, which leave in one write. */
+interface Burst {
+  readonly sentAtMs: number;
+  readonly arrivesAtMs: number;
+  readonly packets: (() => void)[];
+}
+
+/** One end of a TCP connection. A packet is a function that runs in the far process; packets keep their order. */
+export class Connection {
+  readonly endpoint: Endpoint;
+  readonly far: Connection;
+  readonly #medium: Medium;
+  readonly #link: Link;
+  readonly #bursts: Burst[] = [];
+  readonly #closeListeners = new Set<() => void>();
+  #isOpen = true;
+  #isDelivering = false;
+
+  /** Creates both ends. */
+  constructor(medium: Medium, near: Endpoint, far: Endpoint, farEnd?: Connection) {
+    this.endpoint = near;
+    this.#medium = medium;
+    this.#link = medium.link(near.name, far.name);
+    this.far = farEnd ?? new Connection(medium, far, near, this);
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  /** @returns a function that removes the listener */
+  onClose(listener: () => void): () => void {
+    this.#closeListeners.add(listener);
+    return () => this.#closeListeners.delete(listener);
+  }
+
+  send(packet: () => void): void {
+    if (this.#isOpen) this.#enqueue(packet);
+  }
+
+  /** Closes this end now, and the far end after what was sent before. */
+  reset(): void {
+    if (!this.#isOpen) return;
+    this.#enqueue(() => this.far.drop());
+    this.drop();
+  }
+
+  /** Closes this end without telling the other. */
+  drop(): void {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    if (this.endpoint.life.isAlive) for (const listener of [...this.#closeListeners]) listener();
+  }
+
+  #enqueue(packet: () => void): void {
+    const { nowMs } = this.#medium.scheduler;
+    const last = this.#bursts.at(-1);
+    if (last?.sentAtMs === nowMs) last.packets.push(packet);
+    else this.#bursts.push({ sentAtMs: nowMs, arrivesAtMs: nowMs + this.#medium.latencyMs(), packets: [packet] });
+    if (!this.#isDelivering) this.#scheduleNext();
+  }
+
+  readonly #scheduleNext = (): void => {
+    const { scheduler } = this.#medium;
+    const next = this.#bursts[0];
+    this.#isDelivering = next !== undefined;
+    if (next !== undefined) scheduler.after(next.arrivesAtMs - scheduler.nowMs, this.#arrive);
+  };
+
+  readonly #arrive = (): void => {
+    if (this.#link.isBlocked) this.#link.whenUnblocked(this.#scheduleNext);
+    else if (this.far.isOpen) this.far.endpoint.life.enter(this.#deliver);
+  };
+
+  readonly #deliver = (): void => {
+    const { far } = this;
+    for (const packet of this.#bursts.shift()?.packets ?? []) if (far.isOpen && far.endpoint.life.isAlive) packet();
+    this.#scheduleNext();
+  };
+}

@@ -1,0 +1,156 @@
+import { crc32 } from 'node:zlib';
+import { splitHostPort } from '@holdfast/base';
+import { TransportError } from '@holdfast/transport';
+import type { Life } from '../cluster/life.ts';
+import type { Counts } from '../world/counts.ts';
+import type { Random } from '../world/random.ts';
+import type { Scheduler } from '../world/scheduler.ts';
+import type { Trace } from '../world/trace.ts';
+import type { ChannelPorts } from './channel.ts';
+import type { Endpoint } from './connection.ts';
+import { type Fabric, type HostIdentity, SimulatedHost } from './host.ts';
+import { Link, type LinkState } from './link.ts';
+
+/** A peer that vanishes without a reset is noticed by a keepalive within this range. */
+const KEEPALIVE_MS = [500, 15_000] as const;
+
+/** Conditions on the whole network. Chances are per frame. */
+export interface Weather {
+  readonly delayMsMin: number;
+  readonly delayMsMax: number;
+  /** These three affect Raft messages only: see `raft-tap.ts`. */
+  readonly lost: number;
+  readonly duplicated: number;
+  readonly reorderMsMax: number;
+  /** That a stream other than a Raft lane breaks: a join, a snapshot transfer, a peer or client request. */
+  readonly streamResets: number;
+  /** That the end of a process, or a cut, resets its connections. Otherwise they fall silent. */
+  readonly noticed: number;
+}
+
+const fairWeather: Weather = {
+  delayMsMin: 0.1,
+  delayMsMax: 1,
+  lost: 0,
+  duplicated: 0,
+  reorderMsMax: 0,
+  streamResets: 0,
+  noticed: 1,
+};
+
+interface Surroundings {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly trace: Trace;
+  readonly counts: Counts;
+}
+
+/** The only virtual network: hosts, host names, and one-way links between machines, each of which can fail by itself. */
+export class Network implements Fabric {
+  readonly scheduler: Scheduler;
+  weather: Weather = fairWeather;
+  /** Flow control window of every channel. */
+  windowBytes = 1_048_576;
+  /** The IP address of each host name. */
+  readonly dns = new Map<string, string>();
+  readonly #world: Surroundings;
+  readonly #hosts = new Set<SimulatedHost>();
+  readonly #links = new Map<string, Link>();
+
+  constructor(world: Surroundings) {
+    this.scheduler = world.scheduler;
+    this.#world = world;
+  }
+
+  /** @throws {TransportError} ADDRESS_IN_USE */
+  createHost(endpoint: Endpoint, identity: HostIdentity): SimulatedHost {
+    const { address } = identity;
+    if (address !== undefined && this.listenerAt(address) !== undefined) {
+      throw new TransportError({ code: 'ADDRESS_IN_USE', address });
+    }
+    const host = new SimulatedHost(this, endpoint, identity);
+    if (endpoint.life.isAlive) this.#hosts.add(host);
+    return host;
+  }
+
+  unregister(host: SimulatedHost): void {
+    this.#hosts.delete(host);
+  }
+
+  /** A process has ended. After a power cut, no kernel is left to reset its connections until it has booted again. */
+  leave(life: Life, isPowerCut: boolean): void {
+    const { random } = this.#world;
+    const isNoticed = random.chance(this.weather.noticed * (isPowerCut ? 0.7 : 1));
+    for (const host of this.#hosts) {
+      if (host.endpoint.life !== life) continue;
+      this.#hosts.delete(host);
+      for (const connection of host.connections) {
+        if (isNoticed) connection.reset();
+        else this.scheduler.after(random.between(...KEEPALIVE_MS), () => connection.reset());
+      }
+    }
+  }
+
+  listenerAt(address: string): SimulatedHost | undefined {
+    const { host: name, port } = splitHostPort(address);
+    const resolved = `${this.dns.get(name) ?? name}:${port}`;
+    for (const host of this.#hosts) if (host.address === resolved) return host;
+    return undefined;
+  }
+
+  refusesDial(): boolean {
+    return this.#world.random.chance(this.weather.noticed);
+  }
+
+  latencyMs(): number {
+    return this.#world.random.between(this.weather.delayMsMin, this.weather.delayMsMax);
+  }
+
+  channelPorts(protocol: string): ChannelPorts {
+    const { random, trace, counts } = this.#world;
+    const isRaftLane = protocol.includes('/raft-');
+    return {
+      nowMs: () => this.scheduler.nowMs,
+      windowBytes: () => this.windowBytes,
+      carry: (frame) => {
+        trace.note(crc32(frame));
+        const { streamResets } = this.weather;
+        if (isRaftLane || streamResets === 0 || !random.chance(streamResets)) return true;
+        trace.line('network', () => `resets a stream of ${protocol}`);
+        counts.streamResets += 1;
+        return false;
+      },
+    };
+  }
+
+  /** Between two machines, by name. */
+  link(from: string, to: string): Link {
+    const key = `${from}>${to}`;
+    let link = this.#links.get(key);
+    if (link === undefined) {
+      link = new Link();
+      this.#links.set(key, link);
+    }
+    return link;
+  }
+
+  /** A broken link resets the connections between the two machines, whichever opened them. */
+  setLink(from: string, to: string, state: LinkState): void {
+    this.link(from, to).state = state;
+    if (state !== 'broken') return;
+    for (const host of this.#hosts) {
+      const { name, life } = host.endpoint;
+      if (name !== from && name !== to) continue;
+      for (const connection of host.connections) {
+        if (connection.far.endpoint.name !== (name === from ? to : from)) continue;
+        life.after(this.#world.random.between(0.5, 3), () => connection.drop());
+      }
+    }
+  }
+
+  /** Opens all links; what was stalled is delivered now. */
+  heal(): void {
+    this.weather = fairWeather;
+    for (const link of this.#links.values()) link.state = 'open';
+  }
+}

@@ -1,0 +1,24 @@
+import type { Replica } from '@holdfast/replica';
+import { Violation } from './violation.ts';
+
+/**
+ * A node that is connected to a member must refuse a copy of it. To any other node, a copy is indistinguishable from a
+ * move, and the operator must prevent that: here it is refused on the operator's behalf.
+ * @param copyLives the incarnation numbers that copies claim
+ */
+export function watchCopies(
+  { trust, raft }: Replica,
+  copyLives: ReadonlySet<number>,
+  onRefused: () => void,
+  onViolation: (violation: Violation) => void,
+): void {
+  const admit = trust.admit.bind(trust);
+  trust.admit = (nodeId, claim, isConnectedElsewhere) => {
+    if (!copyLives.has(claim.life)) return admit(nodeId, claim, isConnectedElsewhere);
+    if (isConnectedElsewhere !== true) return 'DUPLICATE';
+    const refusal = admit(nodeId, claim, isConnectedElsewhere);
+    if (refusal !== undefined) onRefused();
+    else onViolation(new Violation('a copy never displaces its original', `n${raft.id} admitted a copy of n${nodeId}`));
+    return refusal;
+  };
+}

@@ -1,0 +1,53 @@
+import type { NodeId } from '@holdfast/raft';
+import { Violation } from './violation.ts';
+
+interface Identity {
+  readonly clusterId: string;
+  readonly epoch: number;
+  readonly nodeId: NodeId;
+  /** Of the data directory. */
+  readonly nonce: string;
+}
+
+/** Checks the outcome of every bootstrap, join and self-replacement. */
+export class Identities {
+  #clusterId: string | undefined;
+  readonly #nonces = new Map<string, string>();
+  readonly #nodeIds = new Map<string, NodeId>();
+
+  /** Undefined until a node has bootstrapped. */
+  get clusterId(): string | undefined {
+    return this.#clusterId;
+  }
+
+  /** A node begins to run Raft under this identity. */
+  started({ clusterId, epoch, nodeId, nonce }: Identity): void {
+    this.#clusterId ??= clusterId;
+    if (clusterId !== this.#clusterId) {
+      throw new Violation('one cluster is bootstrapped', `node ${nodeId} runs in ${clusterId}, not ${this.#clusterId}`);
+    }
+    // A recovery from a survivor that lags may hand out the IDs of destroyed nodes again.
+    const key = `${epoch}/${nodeId}`;
+    const owner = this.#nonces.get(key) ?? nonce;
+    if (owner !== nonce) {
+      throw new Violation(
+        'one data directory per node ID',
+        `directories ${owner} and ${nonce} both run node ${nodeId}`,
+      );
+    }
+    this.#nonces.set(key, nonce);
+    checkSameId(nonce, this.#nodeIds.get(nonce) ?? nodeId, nodeId);
+    this.#nodeIds.set(nonce, nodeId);
+  }
+}
+
+/** A join that is repeated after a lost response must not leave a second member behind. */
+export function checkMemberTable(members: readonly Pick<Identity, 'nodeId' | 'nonce'>[]): void {
+  const nodeIds = new Map(members.map(({ nonce, nodeId }) => [nonce, nodeId]));
+  for (const { nonce, nodeId } of members) checkSameId(nonce, nodeId, nodeIds.get(nonce) ?? nodeId);
+}
+
+function checkSameId(nonce: string, one: NodeId, other: NodeId): void {
+  if (one !== other)
+    throw new Violation('one node ID per data directory', `directory ${nonce} has ${one} and ${other}`);
+}

@@ -1,0 +1,41 @@
+import { EventEmitter } from 'node:events';
+import type { Socket } from 'node:net';
+import type { Machine } from '../cluster/machine.ts';
+import { RespClient } from './resp-client.ts';
+
+const latencyMs = 0.1;
+
+/** A connection to the Redis listener of a machine, from the machine itself. It is closed if no listener runs. */
+export function connectRedis(machine: Machine): RespClient {
+  const { life, redisPort } = machine;
+  let inbound = '';
+  // One buffer keeps the bytes in order across a pause of the process.
+  const deliver = (): void => {
+    const bytes = Buffer.from(inbound, 'latin1');
+    inbound = '';
+    if (!client.isClosed && bytes.length > 0) socket.emit('data', bytes);
+  };
+  const client = new RespClient((text) => {
+    inbound += text;
+    life?.after(latencyMs, deliver);
+  });
+  const close = (): void => {
+    client.onClose();
+    life?.after(0, () => socket.emit('close'));
+  };
+  const socket = Object.assign(new EventEmitter(), {
+    remoteAddress: '127.0.0.1',
+    writableLength: 0,
+    write: (bytes: Buffer) => life?.effect() && client.onData(bytes.toString('latin1')),
+    pause: () => {},
+    resume: () => {},
+    destroy: close,
+    destroySoon: close,
+  });
+  if (redisPort === undefined) client.onClose();
+  else {
+    redisPort.accept(socket as unknown as Socket);
+    machine.onDeath(() => client.onClose());
+  }
+  return client;
+}
