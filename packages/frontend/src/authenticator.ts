@@ -49,6 +49,7 @@ const rotated: Failure = { code: 'NOT_READY', problem: 'the root secret has chan
 
 export class Authenticator {
   readonly mode: AuthMode;
+  readonly clock: AuthenticatorOptions['clock'];
   readonly #options: AuthenticatorOptions;
   #rootSecrets: readonly Uint8Array[] = [];
   #rootVerifiers: readonly Verifier[] = [];
@@ -58,6 +59,7 @@ export class Authenticator {
 
   constructor(options: AuthenticatorOptions) {
     this.mode = options.mode;
+    this.clock = options.clock;
     this.#options = options;
   }
 
@@ -73,7 +75,7 @@ export class Authenticator {
 
   /** @param source undefined while the node has no state */
   useTokens(source: TokenSource | undefined): void {
-    this.#tokens = source && new TokenView(source, () => this.#options.clock.monotonicMs());
+    this.#tokens = source && new TokenView(source, () => this.clock.monotonicMs());
   }
 
   /** What a caller gets without credentials, if anything. */
@@ -154,7 +156,7 @@ export class Authenticator {
 
   /** Polling covers every cause alike: log entries, snapshots, expiry, partitions and a changed token file. */
   #schedule(): void {
-    if (this.#watched.size > 0) this.#timer ??= this.#options.clock.after(RECHECK_MS, () => this.#recheck());
+    if (this.#watched.size > 0) this.#timer ??= this.clock.after(RECHECK_MS, () => this.#recheck());
     else {
       this.#timer?.cancel();
       this.#timer = undefined;

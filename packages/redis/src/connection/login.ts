@@ -1,4 +1,3 @@
-import { setTimeout } from 'node:timers/promises';
 import {
   type Authenticator,
   type Caller,
@@ -79,7 +78,7 @@ export class Login {
         if (code === 'NOT_AUTHORISED') throw wrongPassword();
         if (code !== 'NOT_READY' || leftMs <= 0 || this.#isClosed) throw error;
       }
-      await setTimeout(retryMs);
+      await new Promise<void>((resolve) => this.#authenticator.clock.after(retryMs, resolve));
     }
   }
 
