@@ -1,5 +1,6 @@
 import type { ListFilter, Narrowed } from '@holdfast/protocol';
 import type { SessionHead } from '../records/record-codec.ts';
+import { logicalBytes } from '../records/session-record.ts';
 
 /** Whether a list or a count with this filter has the session; one that is past its expiry is in none. */
 export function matches(head: SessionHead, filter: Narrowed<ListFilter>, nowMs: number): boolean {
@@ -10,8 +11,8 @@ export function matches(head: SessionHead, filter: Narrowed<ListFilter>, nowMs: 
     (filter.user === undefined || head.user === filter.user) &&
     (filter.tag === undefined || head.tags.includes(filter.tag)) &&
     (filter.shard === undefined || head.shard === filter.shard) &&
-    head.sizeBytes >= (filter.sizeBytesMin ?? 0) &&
-    head.sizeBytes <= (filter.sizeBytesMax ?? Number.POSITIVE_INFINITY) &&
+    logicalBytes(head) >= (filter.sizeBytesMin ?? 0) &&
+    logicalBytes(head) <= (filter.sizeBytesMax ?? Number.POSITIVE_INFINITY) &&
     isBetween(head.createdAt, filter.createdAfter, filter.createdBefore) &&
     isBetween(head.lastAccessedAt, filter.accessedAfter, filter.accessedBefore) &&
     isExpiryBetween(head.expiresAt, filter.expiresAfter, filter.expiresBefore)
