@@ -81,6 +81,8 @@ function sampleRequests(): readonly Request[] {
     },
     { type: 'revoke-token', name: 'x' },
     { type: 'list-tokens' },
+    { type: 'set-quota', prefix: 'x', db: 0, sessionsMax: null, sizeBytesMax: null, evictAfterMs: null },
+    { type: 'list-quotas' },
     { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null },
     { type: 'restore-drop', restoreId: 'r' },
     ...(fc.sample(fc.oneof(command, query), { seed: 1, numRuns: 1_500 }) as Request[]),

@@ -2,6 +2,7 @@
 export * from './address.ts';
 export type * from './clock.ts';
 export * from './elapsed-time.ts';
+export * from './evict-oldest.ts';
 export * from './logger.ts';
 export * from './passing-map.ts';
 export * from './threshold.ts';

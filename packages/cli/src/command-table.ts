@@ -223,6 +223,11 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/token.ts')).tokenCommand(io),
   },
   {
+    name: 'quota',
+    summary: 'limit the sessions of a scope, and show its usage',
+    load: async (io) => (await import('./commands/quota.ts')).quotaCommand(io),
+  },
+  {
     name: 'key',
     summary: 'create and rotate encryption keys',
     elsewhere: ['encrypt', 'encryption'],

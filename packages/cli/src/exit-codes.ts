@@ -32,6 +32,7 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   NOT_FOUND: exitCodes.notFound,
   CONFLICT: exitCodes.conflict,
   USER_LIMIT: exitCodes.conflict,
+  QUOTA_EXCEEDED: exitCodes.conflict,
   COMPACTED: exitCodes.unexpected,
   BACKUP_GAP: exitCodes.unexpected,
   UNREACHABLE: exitCodes.unreachable,

@@ -10,6 +10,8 @@ export type Failure =
   | { readonly code: 'CONFLICT'; readonly id: string; readonly currentRevision: number | null }
   /** The user has reached the session limit. */
   | { readonly code: 'USER_LIMIT'; readonly user: string; readonly sessionsMax: number }
+  /** The write would take a scope over its quota. Nothing was written. Clients before 0.3.0 report it as VALIDATION. */
+  | { readonly code: 'QUOTA_EXCEEDED'; readonly problem: string }
   /** Events before `revision` are no longer retained. Read the sessions again and start a new watch. */
   | { readonly code: 'COMPACTED'; readonly revision: number }
   /** No member retains the log that an incremental backup needs. Nothing was written. */
@@ -83,6 +85,7 @@ export function describe(failure: Failure): string {
     case 'NOT_READY':
     case 'OVERLOADED':
     case 'NO_SPACE':
+    case 'QUOTA_EXCEEDED':
     case 'BACKUP_GAP':
     case 'RESULT_DROPPED':
     case 'NOT_AUTHORISED':
@@ -134,6 +137,8 @@ export function hintFor(failure: Failure): string {
       return 'read the session again, and retry if the change still applies';
     case 'USER_LIMIT':
       return "delete one of the user's sessions, or use drop-oldest to do so automatically";
+    case 'QUOTA_EXCEEDED':
+      return 'delete sessions in this scope, or raise its quota: see holdfast quota list';
     case 'COMPACTED':
       return 'read the sessions again, then watch from the revision of that read';
     case 'BACKUP_GAP':

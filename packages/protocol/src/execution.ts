@@ -38,6 +38,8 @@ export interface LeaderView {
   readonly isFull: boolean;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;
+  /** Why a quota would refuse these changes; undefined if none would. */
+  refuseQuota?(operations: Effects['operations']): Failure | undefined;
   /** In pages, in no particular order. */
   listIds(prefix: string): AsyncIterable<readonly string[]>;
   /**

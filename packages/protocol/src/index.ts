@@ -35,6 +35,7 @@ export type * from './operations/cluster/drain.ts';
 export type * from './operations/cluster/keys.ts';
 export type * from './operations/cluster/members.ts';
 export type * from './operations/cluster/membership.ts';
+export * from './operations/cluster/quotas.ts';
 export type * from './operations/cluster/status.ts';
 export * from './operations/cluster/tokens.ts';
 export type { AccessLevel } from './operations/definition.ts';

@@ -19,6 +19,7 @@ export const retryRules: { readonly [Code in FailureCode]: RetryRule } = {
   NOT_FOUND: { applied: 'no', retry: 'no' },
   CONFLICT: { applied: 'no', retry: 'no' },
   USER_LIMIT: { applied: 'no', retry: 'no' },
+  QUOTA_EXCEEDED: { applied: 'no', retry: 'no' },
   RESULT_DROPPED: { applied: 'yes', retry: 'no' },
 
   VALIDATION: { applied: 'not this attempt', retry: 'no' },

@@ -138,6 +138,22 @@ describe('bodies', () => {
     'create-token': { name: 'web', role: 'app', prefix: 'web:', db: null, createdAt: 1, expiresAt: 2 },
     'revoke-token': { revoked: true },
     'list-tokens': { items: [{ name: 'web', role: 'read', prefix: null, db: 3, createdAt: 1, expiresAt: null }] },
+    'set-quota': { existed: true },
+    'list-quotas': {
+      items: [
+        {
+          prefix: 'a:',
+          db: 0,
+          sessionsMax: 9,
+          sizeBytesMax: null,
+          evictAfterMs: 5,
+          sessions: 1,
+          sizeBytes: 300,
+          isCounted: true,
+          evictedTotal: 2,
+        },
+      ],
+    },
     drain: { node: 'n1' },
     'restore-status': { state: 'done', restored: 1, skipped: 2, skippedDeleted: 1, revision: 4 },
     members: { items: [{ nodeId: 1, name: 'n1', peerId: 'p', address: 'a:1', role: 'voter' }] },
@@ -198,6 +214,7 @@ describe('bodies', () => {
     { code: 'CONFLICT', id: 'x', currentRevision: null },
     { code: 'CONFLICT', id: 'x', currentRevision: 7 },
     { code: 'USER_LIMIT', user: 'u', sessionsMax: 3 },
+    { code: 'QUOTA_EXCEEDED', problem: 'x' },
     { code: 'COMPACTED', revision: 9 },
     { code: 'BACKUP_GAP', problem: 'x' },
     { code: 'UNREACHABLE', addresses: ['a:1', 'b:2'], problem: 'refused' },
@@ -227,6 +244,7 @@ describe('bodies', () => {
     // These numbers are in logs and on wires: they may be added to, never changed.
     assert.deepEqual([33, 97].map(operationOf), ['load-members', 'read-members']);
     assert.deepEqual([142, 143, 144].map(operationOf), ['execute', 'effects', 'reclaim']);
+    assert.deepEqual([21, 90, 145, 146].map(operationOf), ['set-quota', 'list-quotas', 'quota-baseline', 'evict']);
     assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);
     assert.deepEqual(
       [

@@ -5,7 +5,7 @@ import { Queries } from '../src/reads/queries.ts';
 import type { ViewReads } from '../src/reads/view-reads.ts';
 import type { Watches } from '../src/reads/watches.ts';
 import type { Backups } from '../src/state/backups.ts';
-import type { AccessCounter } from '../src/upkeep/access-counter.ts';
+import type { ReadCounter } from '../src/upkeep/read-counter.ts';
 import type { CountedSession } from '../src/upkeep/read-counts.ts';
 import type { Sweeper } from '../src/upkeep/sweeper.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
@@ -95,6 +95,7 @@ describe('queries', () => {
         seen.push(`${id} ${createdRevision} ${nowMs}`);
         return accesses.pending();
       },
+      isFirstRead: () => false,
       pending: () => ({ count: counted.length, lastAccessedAt: 50 }),
     };
     const backups = { read: async () => ({ chunk: null }) };
@@ -102,11 +103,12 @@ describe('queries', () => {
       machine: () => machine as unknown as SessionMachine,
       sweeper: sweeper as unknown as Sweeper,
       commands: commands as unknown as SystemCommands,
-      accesses: accesses as unknown as AccessCounter,
+      accesses: accesses as unknown as ReadCounter,
       watches: { submit: () => assert.fail() } as unknown as Watches,
       views: { serve: () => assert.fail() } as unknown as ViewReads,
       backups: backups as unknown as Backups,
       nowMs: () => clockMs,
+      notReady: () => undefined,
       engineStats: async () => ({ backend: 'memory' }),
       keys: () => assert.fail(),
     });

@@ -18,7 +18,14 @@ export type Prepare = (base: Baseline | Creation) => Send | undefined;
 const idsPerObjectMax = 8;
 
 /** With these the cluster refused a save: it was not applied, neither then nor now. */
-const refusals: readonly FailureCode[] = ['CONFLICT', 'USER_LIMIT', 'NOT_FOUND', 'TOO_LARGE', 'VALIDATION'];
+const refusals: readonly FailureCode[] = [
+  'CONFLICT',
+  'USER_LIMIT',
+  'QUOTA_EXCEEDED',
+  'NOT_FOUND',
+  'TOO_LARGE',
+  'VALIDATION',
+];
 
 /**
  * Serializes the saves and touches of one session object, so that each builds on the previous baseline. A failed or

@@ -70,7 +70,7 @@ export class SessionWrites {
         return new Baseline(sessionId, metadata, () => fields);
       } catch (error) {
         const code = failureOf(error)?.code;
-        if (code === 'USER_LIMIT' && creation.isEnded) return this.#drop(creation);
+        if ((code === 'USER_LIMIT' || code === 'QUOTA_EXCEEDED') && creation.isEnded) return this.#drop(creation);
         if (isResultDropped(error)) return this.#find(creation, options, fields);
         if (code === 'CLIENT_EXPIRED' && options.requestId !== undefined) return this.#find(creation, options);
         throw error;

@@ -11,6 +11,7 @@ export { shardOf } from './hash.ts';
 export { secretParts } from './legacy/row-keys.ts';
 export { hasRowLayout, readEventRows, rowSnapshot } from './legacy/row-reader.ts';
 export type { StateFacts } from './machine-state.ts';
+export { type Quota, quotaBytesOf } from './quotas/quota.ts';
 export { expiryAfterTouch, isLive, logicalBytes, metadataOf } from './records/session-record.ts';
 export * from './restore/index.ts';
 export * from './salvage/index.ts';

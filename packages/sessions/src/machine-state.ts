@@ -3,6 +3,7 @@
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
 import { MemberTable } from './member-table.ts';
+import { QuotaTable } from './quotas/quota-table.ts';
 import { ShardCounters } from './records/shard-counters.ts';
 import { type BackupHold, decodeHolds, encodeHolds } from './restore/backup-holds.ts';
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
@@ -38,6 +39,8 @@ export interface MachineState {
   tokens: TokenTable;
   /** Not encoded before version 3. */
   collections: CollectionCounters;
+  /** Not encoded while it is empty, as it is before version 4. */
+  quotas: QuotaTable;
 }
 
 /**
@@ -67,6 +70,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
     holds: [],
     tokens: new TokenTable(),
     collections: newCollectionCounters(),
+    quotas: new QuotaTable(),
   };
 }
 
@@ -107,6 +111,7 @@ export function encodeState(state: MachineState): Uint8Array {
     encodeRestoreState(state.restore),
     encodeHolds(state.holds),
     ...(state.version >= 3 ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
+    ...(state.quotas.all.length > 0 ? [state.quotas.export()] : []),
   ]);
 }
 
@@ -135,6 +140,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     holds: decodeHolds(fields.list('holds')),
     tokens: version >= 3 ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
     collections: version >= 3 ? readCollectionCounters(fields) : newCollectionCounters(),
+    quotas: fields.left > 0 ? QuotaTable.import(fields.list('quotas')) : new QuotaTable(),
   };
   fields.end();
   return state;

@@ -22,6 +22,7 @@ import { invariant } from './invariant.ts';
 import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
 import { encodeState, factsOf, type MachineState, type StateFacts } from './machine-state.ts';
 import type { Rest } from './pacer.ts';
+import { Quotas } from './quotas/quotas.ts';
 import { Contents } from './records/contents.ts';
 import type { RecordStore } from './records/record-store.ts';
 import { heldIndices } from './restore/backup-holds.ts';
@@ -69,6 +70,7 @@ export class SessionMachine {
   readonly restores: Restores;
   readonly treeCheck: TreeCheck;
   readonly census: Census;
+  readonly quotas: Quotas;
   readonly recent: RecentChanges;
   #isClosed = false;
 
@@ -106,6 +108,7 @@ export class SessionMachine {
     this.#lister = new Lister({ records, rosters, shards: this.shards, cursorSecret, yieldTurn });
     this.treeCheck = new TreeCheck(state, records, yieldTurn, hashBytes);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());
+    this.quotas = new Quotas(state.quotas, this.#lister, () => this.#refuseScans());
     this.#due = new DueFinder(records, yieldTurn);
   }
 

@@ -129,6 +129,14 @@ export class BoundaryCommands {
       validMs: this.#duration(),
       ...verifierOf(this.#inputs.bytes(32)),
     }),
+    'set-quota': () => ({
+      type: 'set-quota',
+      prefix: this.#inputs.text(128),
+      db: 0,
+      sessionsMax: this.#random.pick([null, 1, Number.MAX_SAFE_INTEGER]),
+      sizeBytesMax: this.#random.pick([null, 1, Number.MAX_SAFE_INTEGER]),
+      evictAfterMs: null,
+    }),
     'revoke-token': () => ({ type: 'revoke-token', name: this.#random.pick(['a', 'b']) }),
   };
 

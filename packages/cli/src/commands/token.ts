@@ -14,8 +14,19 @@ import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient
 import type { Io, SessionClient } from '../io.ts';
 import { Output, text } from '../output.ts';
 import { durationOption, integerOption, usageError } from '../parse.ts';
+import {
+  changeQuota,
+  hasQuotaOptions,
+  listQuotas,
+  type QuotaOptions,
+  quotaCells,
+  quotaColumns,
+  quotaOf,
+  scopeOf,
+  withQuotaOptions,
+} from '../quota-options.ts';
 
-interface CreateOptions extends ClusterOptions {
+interface CreateOptions extends ClusterOptions, QuotaOptions {
   readonly role: TokenInfo['role'];
   readonly prefix?: string;
   readonly db?: number;
@@ -43,8 +54,9 @@ export function tokenCommand(io: Io): Command {
     )
     .addHelpText('after', rolesHelp)
     .action((name: string, options: CreateOptions) => createToken(io, name, options));
+  withQuotaOptions(create);
   const list = clusterCommand(io, 'list')
-    .description('Lists the tokens, without their secrets.')
+    .description('Lists the tokens and the quotas of their scopes, without secrets.')
     .action((options: ClusterOptions) => listTokens(io, options));
   const revoke = clusterCommand(io, 'revoke')
     .description('Revokes a token and closes its connections.')
@@ -59,6 +71,9 @@ export function tokenCommand(io: Io): Command {
 
 function createToken(io: Io, name: string, options: CreateOptions): Promise<void> {
   const { role, prefix = null, db = null, expires: validMs = null } = options;
+  const scope = scopeOf({ prefix, db });
+  if (scope === undefined && hasQuotaOptions(options))
+    throw usageError('a quota needs a scope', 'add --prefix or --db; --db 0 covers all native sessions');
   const token = formatToken(name, randomBytes(tokenSecretBytes));
   return withClient(io, options, async (client) => {
     const info = await client.execute<'create-token'>({
@@ -70,6 +85,13 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
       validMs,
       ...verifierOf(Buffer.from(token)),
     });
+    if (scope !== undefined && hasQuotaOptions(options)) {
+      await changeQuota(client, scope, options).catch(async (error: unknown) => {
+        // This only frees the name: nobody has seen the token.
+        await client.execute<'revoke-token'>({ type: 'revoke-token', name }).catch(() => undefined);
+        throw error;
+      });
+    }
     const output = new Output(io, options.json === true);
     if (output.json) output.document({ ...documentOf(info), token });
     else output.line(token);
@@ -88,17 +110,22 @@ async function warnOfOpenNodes(client: SessionClient, warn: (warning: string) =>
 function listTokens(io: Io, options: ClusterOptions): Promise<void> {
   return withClient(io, options, async (client) => {
     const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
+    const quotas = await listQuotas(client);
+    const quota = (token: TokenInfo) => quotaOf(quotas, scopeOf(token));
     const output = new Output(io, options.json === true, client);
     const stateOf = (token: TokenInfo): string => (isTokenExpired(token, output.nowMs) ? 'expired' : 'active');
     if (output.json) {
-      output.document({ items: items.map((token) => ({ ...documentOf(token), state: stateOf(token) })) });
+      output.document({
+        items: items.map((token) => ({ ...documentOf(token), state: stateOf(token), quota: quota(token) ?? null })),
+      });
       return;
     }
     output.table(
-      ['NAME', 'ROLE', 'PREFIX', 'DB', 'STATE', 'EXPIRES'],
+      ['NAME', 'ROLE', 'PREFIX', 'DB', 'STATE', 'EXPIRES', ...quotaColumns],
       items.map((token) => [
         ...[token.name, token.role, token.prefix, databaseOf(token), stateOf(token)].map(text),
         output.time(token.expiresAt),
+        ...quotaCells(quota(token)),
       ]),
     );
   });

@@ -1,5 +1,5 @@
 /** What roles and scopes allow. Every refusal names the missing right. */
-import { type AccessLevel, type Failure, isInScope, type Scope } from '@holdfast/protocol';
+import { type AccessLevel, describeScope, type Failure, isInScope } from '@holdfast/protocol';
 import type { Principal, Role } from '../principal.ts';
 
 const levels: Readonly<Record<AccessLevel, number>> = { monitor: 0, read: 1, write: 2, admin: 3 };
@@ -36,12 +36,7 @@ export function outsideScope(
 ): Failure {
   return {
     code: 'FORBIDDEN',
-    problem: `'${action}' needs access to ${what} outside the scope of token ${name} (${describeScope(scope)})`,
+    problem: `'${action}' needs access to ${what} outside the scope of token ${name} (${scope === undefined ? 'all keys' : describeScope(scope)})`,
     hint: 'stay within that scope, or use a token that has no scope',
   };
-}
-
-function describeScope(scope: Scope | undefined): string {
-  if (scope === undefined) return 'all keys';
-  return `${scope.prefix === '' ? '' : `prefix ${JSON.stringify(scope.prefix)} in `}database ${scope.db}`;
 }

@@ -73,6 +73,7 @@ export const statusOf: Readonly<Record<FailureCode, number>> = {
   NOT_READY: 503,
   OVERLOADED: 503,
   NO_SPACE: 507,
+  QUOTA_EXCEEDED: 507,
   NOT_AUTHORISED: 401,
   FORBIDDEN: 403,
   TIMEOUT: 504,

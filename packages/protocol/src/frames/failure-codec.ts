@@ -2,7 +2,7 @@
 
 import { Fields } from '../bytes/fields.ts';
 import { decodeArray, encodeArray, type Packed } from '../bytes/pack.ts';
-import type { Failure, FailureCode } from '../errors.ts';
+import { type Failure, type FailureCode, hintFor } from '../errors.ts';
 
 type FieldKind = 'text' | 'integer' | 'integerOrNull' | 'texts';
 
@@ -13,6 +13,7 @@ const failureFields: { readonly [C in FailureCode]: Readonly<Record<string, Fiel
   NOT_FOUND: { id: 'text' },
   CONFLICT: { id: 'text', currentRevision: 'integerOrNull' },
   USER_LIMIT: { user: 'text', sessionsMax: 'integer' },
+  QUOTA_EXCEEDED: { problem: 'text' },
   COMPACTED: { revision: 'integer' },
   BACKUP_GAP: { problem: 'text' },
   UNREACHABLE: { addresses: 'texts', problem: 'text' },
@@ -34,6 +35,9 @@ const failureFields: { readonly [C in FailureCode]: Readonly<Record<string, Fiel
 };
 
 export function encodeFailure(failure: Failure): Uint8Array {
+  // Earlier clients would report an unknown code as INTERNAL, which is no definite refusal. They skip the last value.
+  if (failure.code === 'QUOTA_EXCEEDED')
+    return encodeArray(['VALIDATION', failure.problem.toWellFormed(), hintFor(failure), failure.code]);
   const values: Packed[] = [failure.code];
   const record: Readonly<Record<string, unknown>> = failure;
   for (const name of Object.keys(failureFields[failure.code])) {
@@ -56,6 +60,8 @@ export function decodeFailure(body: Uint8Array): Failure {
     const said = values.slice(1).filter((value) => typeof value === 'string' || typeof value === 'number');
     return { code: 'INTERNAL', problem: `${code}: ${said.join(', ').slice(0, 1_000)}` };
   }
+  if (code === 'VALIDATION' && values[3] === 'QUOTA_EXCEEDED')
+    return { code: 'QUOTA_EXCEEDED', problem: fields.text('problem') };
   const read: [string, unknown][] = [['code', code]];
   // Values after the known ones come from a newer version and are left out: a failure must arrive in any case.
   for (const [name, kind] of Object.entries(failureFields[code])) read.push([name, fields[kind](name)]);

@@ -9,6 +9,7 @@ import { keys } from './cluster/keys.ts';
 import { members } from './cluster/members.ts';
 import { promoteMember, removeMember, replaceMember, stepDown } from './cluster/membership.ts';
 import { overview } from './cluster/overview.ts';
+import { listQuotas, setQuota } from './cluster/quotas.ts';
 import { stats } from './cluster/stats.ts';
 import { status } from './cluster/status.ts';
 import { createToken, listTokens, revokeToken } from './cluster/tokens.ts';
@@ -18,6 +19,7 @@ import { effects, execute } from './internal/execute.ts';
 import { expire } from './internal/expire.ts';
 import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
+import { evict, quotaBaseline } from './internal/quotas.ts';
 import { reclaim } from './internal/reclaim.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
@@ -55,6 +57,7 @@ export const writes = [
   backupRelease,
   createToken,
   revokeToken,
+  setQuota,
 ] as const;
 
 /** What clients can ask of the state: codes 64 to 127, as those below. */
@@ -74,6 +77,7 @@ const stateQueries = [
   backupEnd,
   restoreStatus,
   listTokens,
+  listQuotas,
 ] as const;
 
 /** What clients can ask about the cluster: its nodes know that, not the state. */
@@ -104,6 +108,8 @@ export const systemWrites = [
   execute,
   effects,
   reclaim,
+  quotaBaseline,
+  evict,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

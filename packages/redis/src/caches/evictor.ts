@@ -2,12 +2,12 @@
  * Evicts the keys of one cache. Its size comes from running totals, so a cache within its limit is not scanned for it.
  * Two scans free at least a tenth of the cache, which makes the work per evicted byte constant.
  */
+import { evictOldest } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import { type Answers, type ListItem, limits } from '@holdfast/protocol';
 import type { RedisBackend } from '../backend.ts';
 import type { CacheSettings } from '../settings.ts';
 import { databaseOf, prefixOf } from '../values/ids.ts';
-import { AgeHistogram } from './age-histogram.ts';
 
 /** Eviction shrinks a cache to this share of its limit. */
 const targetShare = 0.9;
@@ -65,23 +65,20 @@ export class Evictor {
     const { database, sizeBytesMax } = this.#settings;
     const { requester, nowMs, report } = this.#node;
     const startedMs = nowMs();
-    const ages = new AgeHistogram();
-    await requester.service.state.visitIds(prefixOf(database), startedMs, (id, sizeBytes, lastAccessedAt) =>
-      ages.add(startedMs - lastAccessedAt, id.length + sizeBytes),
+    const keys = await evictOldest<ListItem>(
+      {
+        visit: (add) =>
+          requester.service.state.visitIds(prefixOf(database), startedMs, (id, sizeBytes, lastAccessedAt) =>
+            add(startedMs - lastAccessedAt, id.length + sizeBytes),
+          ),
+        olderThan: (ageMs) => this.#unusedSince(startedMs - ageMs),
+        ageOf: ({ metadata }) => startedMs - metadata.lastAccessedAt,
+        weightOf: ({ id, metadata }) => id.length + metadata.sizeBytes,
+        remove: (items) => this.#delete(items),
+      },
+      (totalBytes) => (totalBytes > sizeBytesMax ? totalBytes - sizeBytesMax * targetShare : 0),
     );
-    if (ages.totalBytes <= sizeBytesMax) return;
-    const { youngestMs, oldestMs, excessBytes } = ages.cutoff(sizeBytesMax * targetShare);
-    let tiedBytes = excessBytes;
-    const isEvicted = ({ id, metadata }: ListItem): boolean => {
-      if (startedMs - metadata.lastAccessedAt >= oldestMs) return true;
-      if (tiedBytes <= 0) return false;
-      tiedBytes -= id.length + metadata.sizeBytes;
-      return true;
-    };
-    let keys = 0;
-    for await (const items of this.#unusedSince(startedMs - youngestMs))
-      keys += await this.#delete(items.filter(isEvicted));
-    report('info', 'cache size limit exceeded; evicted least recently used keys', { database, keys });
+    if (keys > 0) report('info', 'cache size limit exceeded; evicted least recently used keys', { database, keys });
   }
 
   /** Pages of the keys that were last used at or before a time. Ends early if another node takes over. */

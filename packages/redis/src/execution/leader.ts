@@ -87,6 +87,8 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
       sizeBytes += overheadBytes + bytesOf(operation);
     }
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
+    const overQuota = context.view.leader?.refuseQuota?.(operations);
+    if (overQuota !== undefined) throw new RequestError(overQuota);
     return { operations, causes, output };
   });
 }

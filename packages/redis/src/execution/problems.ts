@@ -64,6 +64,7 @@ function messageOf(failure: Failure): string {
     case 'FORBIDDEN':
       return `NOPERM ${problem}`;
     case 'NO_SPACE':
+    case 'QUOTA_EXCEEDED':
       return `OOM ${problem}`;
     case 'TOO_LARGE':
       return tooLong;
@@ -76,5 +77,8 @@ function messageOf(failure: Failure): string {
 
 /** Whether it was the request itself that was refused, so that others that went with it may do better alone. */
 export function isOwnFault(error: unknown): boolean {
-  return !isRequestError(error) || ['VALIDATION', 'TOO_LARGE', 'NO_SPACE', 'NOT_SUPPORTED'].includes(error.code);
+  return (
+    !isRequestError(error) ||
+    ['VALIDATION', 'TOO_LARGE', 'NO_SPACE', 'QUOTA_EXCEEDED', 'NOT_SUPPORTED'].includes(error.code)
+  );
 }

@@ -18,7 +18,7 @@ import {
   type SessionMachine,
   type SessionRecord,
 } from '@holdfast/sessions';
-import type { AccessCounter } from '../upkeep/access-counter.ts';
+import type { ReadCounter } from '../upkeep/read-counter.ts';
 import { asFailure } from './read-failures.ts';
 
 /** The applied state, and on the leader the overlay on top of it. */
@@ -27,11 +27,14 @@ export class MachineView implements StateView {
   leader?: LeaderView;
   /** A session was reported absent that has expired by `nowMs`, but not yet by log time. */
   isAheadOfLog = false;
+  /** See `ReadCounter.isFirstRead`. */
+  hasFirstRead = false;
   readonly #machine: SessionMachine;
-  readonly #accesses: AccessCounter;
+  readonly #accesses: ReadCounter | undefined;
   readonly #overlay: Overlay | undefined;
 
-  constructor(machine: SessionMachine, accesses: AccessCounter, nowMs: number, overlay?: Overlay) {
+  /** @param accesses undefined: reads are not counted */
+  constructor(machine: SessionMachine, accesses: ReadCounter | undefined, nowMs: number, overlay?: Overlay) {
     this.#machine = machine;
     this.#accesses = accesses;
     this.nowMs = nowMs;
@@ -49,7 +52,10 @@ export class MachineView implements StateView {
       this.isAheadOfLog ||= isLive(record, this.#machine.logTimeMs);
       return null;
     }
-    if (withData) this.#accesses.count(record, this.nowMs);
+    if (withData && this.#accesses !== undefined) {
+      this.hasFirstRead ||= this.#accesses.isFirstRead(record);
+      this.#accesses.count(record, this.nowMs);
+    }
     const metadata = metadataOf(record);
     if (record.collectionBytes === 0) return { metadata, data: withData ? passingCopy(record.data) : undefined };
     const collectionKind = collectionKindOf(record.data);

@@ -10,6 +10,7 @@ import {
   type Session,
   type SessionMetadata,
   type StateQuery,
+  type ViewQuery,
 } from '@holdfast/protocol';
 import {
   expiryAfterTouch,
@@ -19,7 +20,8 @@ import {
   type SessionRecord,
 } from '@holdfast/sessions';
 import type { Backups } from '../state/backups.ts';
-import type { AccessCounter, UncountedReads } from '../upkeep/access-counter.ts';
+import type { UncountedReads } from '../upkeep/access-counter.ts';
+import type { ReadCounter } from '../upkeep/read-counter.ts';
 import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { memberPage } from './member-page.ts';
@@ -37,12 +39,13 @@ export interface QueriesPorts {
   readonly machine: () => SessionMachine;
   readonly sweeper: Sweeper;
   readonly commands: SystemCommands;
-  readonly accesses: AccessCounter;
+  readonly accesses: ReadCounter;
   readonly views: ViewReads;
   readonly watches: Watches;
   readonly backups: Backups;
   /** Log time now, for `--stale` reads. */
   readonly nowMs: () => number;
+  readonly notReady: () => Failure | undefined;
   readonly engineStats: () => Promise<Record<string, number | string>>;
   readonly keys: (rotate: boolean) => Promise<Answers['keys']>;
 }
@@ -66,7 +69,7 @@ export class Queries {
   serve(read: WaitingRead, nowMs: number): void {
     const { query } = read;
     if (isSessionQuery(query)) this.#serveSafely(read, () => this.#serveSession(read, query, nowMs));
-    else if (query.type === 'view') this.#ports.views.serve(read, query, nowMs, () => this.#awaitTime(read));
+    else if (query.type === 'view') this.#serveView(read, query, nowMs);
     else if (query.type === 'watch') this.#ports.watches.submit(query, read.target, read.number);
     else this.#settle(read, query.type, this.#answer(query, nowMs));
   }
@@ -118,10 +121,29 @@ export class Queries {
   }
 
   #serveSession(read: WaitingRead, query: SessionQuery, nowMs: number): void {
+    const { accesses } = this.#ports;
     const machine = this.#ports.machine();
     const record = machine.get(query.id);
     if (expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);
-    else this.#answerSession(read, query, record, nowMs);
+    else if (query.type === 'get' && !read.isCounted && record !== undefined && accesses.isFirstRead(record)) {
+      accesses.count(record, nowMs);
+      this.#awaitCounts(read, nowMs);
+    } else this.#answerSession(read, query, record, nowMs);
+  }
+
+  #serveView(read: WaitingRead, query: ViewQuery, nowMs: number): void {
+    const waits = { forTime: () => this.#awaitTime(read), forCounts: () => this.#awaitCounts(read, nowMs) };
+    this.#ports.views.serve(read, query, nowMs, waits);
+  }
+
+  /** A session that a client has seen must not be evicted afterwards. So the read is logged first, and then runs again. */
+  #awaitCounts(read: WaitingRead, nowMs: number): void {
+    const { accesses, notReady } = this.#ports;
+    void accesses.replicateFirstReads().then(() => {
+      const failure = notReady();
+      if (failure === undefined) this.serve({ ...read, isCounted: true }, nowMs);
+      else read.target.fail(read.number, failure);
+    });
   }
 
   /** Dead stays dead: "not found" for an expiry is told only after log time has passed it, for every later leader. */
@@ -183,7 +205,7 @@ export class Queries {
       read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataOf(record, uncounted) });
       return;
     }
-    const metadata = metadataOf(record, accesses.count(record, nowMs));
+    const metadata = metadataOf(record, read.isCounted ? accesses.pending(record) : accesses.count(record, nowMs));
     const isSkipped = record.collectionBytes > 0 && 'skipsCollection' in query && query.skipsCollection === true;
     const session: Session = {
       id,
@@ -203,6 +225,8 @@ export class Queries {
         return keys(query.rotate);
       case 'list-tokens':
         return { items: machine().tokens.list() };
+      case 'list-quotas':
+        return { items: machine().quotas.list() };
       case 'cleanup':
         return this.#cleanup(nowMs);
       case 'backup-begin':

@@ -21,6 +21,8 @@ export interface WaitingRead {
   readonly deadlineMs: number;
   readonly target: ReplyTarget;
   readonly number: number;
+  /** It has run once, and has waited for its counts to be replicated. */
+  readonly isCounted?: boolean;
 }
 
 interface Round {

@@ -37,12 +37,14 @@ export class Reads {
       firstContext,
     );
     this.watches = new Watches({ ...environment, machine });
+    const notReady = () => state.notReady;
     this.queries = new Queries({
       machine,
       sweeper,
       commands,
       accesses,
-      views: new ViewReads({ clock, machine, accesses, notReady: () => state.notReady }),
+      views: new ViewReads({ clock, machine, accesses, notReady }),
+      notReady,
       watches: this.watches,
       backups: state.backups,
       nowMs: () => clusterClock.nowMs(),

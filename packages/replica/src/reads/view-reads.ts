@@ -1,7 +1,7 @@
 import type { Failure, ViewQuery } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock } from '../time/clock.ts';
-import type { AccessCounter } from '../upkeep/access-counter.ts';
+import type { ReadCounter } from '../upkeep/read-counter.ts';
 import { MachineView } from './machine-view.ts';
 import { asFailure } from './read-failures.ts';
 import type { WaitingRead } from './read-rounds.ts';
@@ -12,8 +12,16 @@ const SLICE_MS = 20;
 interface ViewReadsPorts {
   readonly clock: Clock;
   readonly machine: () => SessionMachine;
-  readonly accesses: AccessCounter;
+  readonly accesses: ReadCounter;
   readonly notReady: () => Failure | undefined;
+}
+
+/** Called instead of answering. */
+interface ViewWaits {
+  /** The answer depends on an expiry that the log has not reached. */
+  readonly forTime?: () => void;
+  /** The query read a session that can be evicted until that read is replicated. */
+  readonly forCounts?: () => void;
 }
 
 /** Serves view queries. Any state at or after a query's read index will do, so they may be postponed. */
@@ -27,15 +35,18 @@ export class ViewReads {
     this.#ports = ports;
   }
 
-  /** @param awaitTime called instead of answering if the answer depends on an expiry that the log has not reached */
-  serve(read: WaitingRead, query: ViewQuery, nowMs: number, awaitTime?: (read: WaitingRead) => void): void {
+  serve(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits = {}): void {
     const { clock, machine, accesses, notReady } = this.#ports;
     if (this.#spentMs >= SLICE_MS) {
-      this.#postponed.push(() => this.serve(read, query, nowMs, awaitTime));
+      this.#postponed.push(() => this.serve(read, query, nowMs, waits));
       return;
     }
     const startedMs = clock.monotonicMs();
-    const view = new MachineView(machine(), accesses, Math.max(nowMs, machine().logTimeMs));
+    const view = new MachineView(
+      machine(),
+      read.isCounted ? undefined : accesses,
+      Math.max(nowMs, machine().logTimeMs),
+    );
     let failure = notReady();
     let answer = {};
     try {
@@ -46,7 +57,8 @@ export class ViewReads {
     this.#spentMs += clock.monotonicMs() - startedMs;
     if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
     if (failure !== undefined) read.target.fail(read.number, failure);
-    else if (view.isAheadOfLog && awaitTime !== undefined) awaitTime(read);
+    else if (view.hasFirstRead && waits.forCounts !== undefined) waits.forCounts();
+    else if (view.isAheadOfLog && waits.forTime !== undefined) waits.forTime();
     else read.target.reply(read.number, 'get', answer);
   }
 

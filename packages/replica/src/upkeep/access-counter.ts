@@ -24,6 +24,8 @@ export interface AccessCounterPorts {
   /** A fresh identity of the node itself, for exactly-once counting. */
   readonly newIdentity: () => { readonly clientId: Uint8Array; readonly bornMs: number };
   readonly onError: (error: unknown) => void;
+  /** Between two batches. Default: a second. */
+  readonly intervalMs?: number;
 }
 
 /**
@@ -72,14 +74,15 @@ export class AccessCounter {
     this.#endPause();
     await new Promise<void>((resolve) => {
       const givingUp = this.#ports.clock.after(STOP_MAX_MS, resolve);
-      void this.#flushRest().finally(() => {
+      void this.flush().finally(() => {
         givingUp.cancel();
         resolve();
       });
     });
   }
 
-  async #flushRest(): Promise<void> {
+  /** Replicates what is counted so far. Never rejects. */
+  async flush(): Promise<void> {
     await this.#flush;
     await this.#flushNow();
   }
@@ -104,9 +107,9 @@ export class AccessCounter {
 
   #schedule(): void {
     if (this.#stopped || this.#flush !== undefined) return;
-    const { clock } = this.#ports;
+    const { clock, intervalMs = FLUSH_INTERVAL_MS } = this.#ports;
     this.#timer?.cancel();
-    const dueMs = isFull(this.#counts) ? 0 : Math.max(0, this.#flushedAtMs + FLUSH_INTERVAL_MS - clock.monotonicMs());
+    const dueMs = isFull(this.#counts) ? 0 : Math.max(0, this.#flushedAtMs + intervalMs - clock.monotonicMs());
     this.#timer = clock.after(dueMs, () => void this.#flushNow());
   }
 
@@ -120,7 +123,7 @@ export class AccessCounter {
   }
 
   async #flushAll(): Promise<void> {
-    const { clock, onError } = this.#ports;
+    const { clock, onError, intervalMs = FLUSH_INTERVAL_MS } = this.#ports;
     if (this.#counts.size === 0) return;
     [this.#flushing, this.#counts] = [this.#counts, this.#flushing];
     this.#unapplied = 0;
@@ -128,7 +131,7 @@ export class AccessCounter {
     // Evenly over the interval: applied one after the other, many of them would hold up every node at once.
     // Larger commands would cost less, but a node that must read their sessions from disk would miss heartbeats.
     const ends = this.#flushing.commandEnds;
-    const pauseMs = Math.floor(FLUSH_INTERVAL_MS / ends.length);
+    const pauseMs = Math.floor(intervalMs / ends.length);
     try {
       let row = 0;
       for (const end of ends) {

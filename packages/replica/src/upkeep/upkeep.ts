@@ -3,29 +3,34 @@ import { NONE } from '@holdfast/raft';
 import type { Core } from '../core.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
-import { AccessCounter } from './access-counter.ts';
 import { PageSweeper } from './page-sweeper.ts';
+import { QuotaKeeper } from './quota-keeper.ts';
+import { ReadCounter } from './read-counter.ts';
 import { Sweeper } from './sweeper.ts';
 import { VersionSwitch } from './version-switch.ts';
 
-/** What a replica proposes of its own accord: reads that were counted, sweeps of expired sessions, newer versions. */
+/** What a replica proposes of its own accord: read counts, sweeps of expired sessions, evictions, newer versions. */
 export class Upkeep {
-  readonly accesses: AccessCounter;
+  readonly accesses: ReadCounter;
   readonly sweeper: Sweeper;
   readonly versions: VersionSwitch;
   readonly #pages: PageSweeper;
+  readonly #quotas: QuotaKeeper;
 
   constructor({ identity, environment, settings }: ReplicaParts, core: Core, commands: SystemCommands) {
     const { clock, report, randomBytes, meters } = environment;
     const { raft, clusterClock, machine } = core;
     const isLeader = () => raft.isLeader;
     const nowMs = () => clusterClock.nowMs();
-    this.accesses = new AccessCounter({
-      clock,
-      commands,
-      newIdentity: () => ({ clientId: randomBytes(16), bornMs: nowMs() }),
-      onError: (error) => report('warn', 'failed to record access counts', { problem: problemOf(error) }),
-    });
+    this.accesses = new ReadCounter(
+      {
+        clock,
+        commands,
+        newIdentity: () => ({ clientId: randomBytes(16), bornMs: nowMs() }),
+        onError: (error) => report('warn', 'failed to record access counts', { problem: problemOf(error) }),
+      },
+      machine,
+    );
     this.sweeper = new Sweeper({
       clock,
       machine,
@@ -38,6 +43,7 @@ export class Upkeep {
       meters,
     });
     this.#pages = new PageSweeper({ clock, machine, commands, isLeader });
+    this.#quotas = new QuotaKeeper({ clock, machine, commands, sweeper: this.sweeper, isLeader, nowMs, report });
     this.versions = new VersionSwitch({
       nodeId: identity.nodeId,
       isHeld: settings.holdUpgrade === true,
@@ -59,6 +65,7 @@ export class Upkeep {
   start(): void {
     this.sweeper.start();
     this.#pages.start();
+    this.#quotas.start();
     this.versions.start();
   }
 
@@ -66,6 +73,7 @@ export class Upkeep {
   stop(): void {
     this.sweeper.stop();
     this.#pages.stop();
+    this.#quotas.stop();
     this.versions.stop();
   }
 }

@@ -18,7 +18,7 @@ import { isLive, type Overlay, type SessionMachine } from '@holdfast/sessions';
 import type { Core } from '../core.ts';
 import { MachineView } from '../reads/machine-view.ts';
 import type { Clock } from '../time/clock.ts';
-import type { AccessCounter } from '../upkeep/access-counter.ts';
+import type { ReadCounter } from '../upkeep/read-counter.ts';
 
 /** A round starts no further request after this long, or with this many bytes of effects. */
 const roundMs = new Threshold('replica.roundMs', 50, [0, 5]);
@@ -41,7 +41,7 @@ const deferral = encodeCommandBody({
 export interface RoundPorts extends Core {
   readonly clock: Clock;
   readonly executor: Executor;
-  readonly accesses: () => AccessCounter;
+  readonly accesses: () => ReadCounter;
   readonly isFull: () => boolean;
 }
 
@@ -74,6 +74,7 @@ export class ExecutionRound {
     this.#view.leader = {
       isFull: ports.isFull(),
       refuseId: (id) => refuseAmbiguousId(this.#machine.version, id),
+      refuseQuota: (operations) => this.#overlay.quotaRefusal(operations),
       listIds: (prefix) => this.#listIds(prefix),
       requestStall: () => ports.driver.stalls.request(),
       replicasAt: (index) =>
@@ -125,7 +126,7 @@ export class ExecutionRound {
       this.#overlay.apply(this.#pending);
     } catch (error) {
       // Nothing has changed, and the state machine will refuse these effects for the same reason.
-      if (!isRequestError(error) || (error.code !== 'VALIDATION' && error.code !== 'TOO_LARGE')) throw error;
+      if (!isRequestError(error) || !['VALIDATION', 'TOO_LARGE', 'QUOTA_EXCEEDED'].includes(error.code)) throw error;
     }
     this.#pending = [];
   }

@@ -50,7 +50,6 @@ function draftAll(context: Context, operations: readonly Effect[]): PagedCollect
     }
     drafts.push(draft);
   }
-  context.pages.counters.nextId = nextId;
   return drafts;
 }
 
@@ -66,6 +65,11 @@ function open({ changes, pages }: Context, { kind }: CollectionEffect, source: s
     throw invalid(`the key does not hold a ${kind}`, 'read the key again');
   }
   return openCollection(record.data, pages.read);
+}
+
+/** Takes the IDs that `draftCollections` gave to new collections. */
+export function reserveCollectionIds({ pages }: Context, operations: readonly Effect[]): void {
+  for (const effect of operations) if (effect.type === 'collection' && effect.source === null) pages.counters.nextId++;
 }
 
 export function runReclaim({ state, reclaimer }: Context, { pages }: RequestOf<'reclaim'>): Reply {

@@ -10,6 +10,7 @@ import {
   type SystemAnswers,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
+import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
 import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
 import { runRestoreBegin, runRestoreChunk, runRestoreCommit, runRestoreDrop } from '../restore/restore-commands.ts';
 import type { Reply } from '../types.ts';
@@ -17,6 +18,7 @@ import { decodeLoggedCommand, upgradeRequired } from '../versions.ts';
 import { runAccess } from './access-command.ts';
 import { runReclaim } from './collection-commands.ts';
 import { type Context, refused } from './context.ts';
+import { Draft } from './draft.ts';
 import { retryExecution, runEffects } from './effects-command.ts';
 import { runIncrement, runPatch, runSave } from './field-commands.ts';
 import { runLoadMembers } from './load-members-command.ts';
@@ -29,20 +31,20 @@ import { runDeleteByUser, runDeleteUnchanged, runRevokeSessions } from './user-c
 
 const marksMax = 8;
 /** What a command may be refused with by an error; CORRUPT is about this node, and must not pass for an answer. */
-const refusals: readonly FailureCode[] = ['VALIDATION', 'TOO_LARGE', 'OVERLOADED'];
+const refusals: readonly FailureCode[] = ['VALIDATION', 'TOO_LARGE', 'OVERLOADED', 'QUOTA_EXCEEDED'];
 
 type Run<T extends CommandType> = (context: Context, command: RequestOf<T>) => Reply;
 
 /** What each command does. The compiler asks for one for every command of the protocol. */
 const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
-  store: runStore,
+  store: withinQuotas(runStore),
   touch: runTouch,
   persist: runPersist,
   delete: runDelete,
-  patch: runPatch,
-  save: runSave,
-  increment: runIncrement,
-  regenerate: runRegenerate,
+  patch: withinQuotas(runPatch),
+  save: withinQuotas(runSave),
+  increment: withinQuotas(runIncrement),
+  regenerate: withinQuotas(runRegenerate),
   take: runTake,
   'load-members': runLoadMembers,
   'delete-by-user': runDeleteByUser,
@@ -65,6 +67,9 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
     operation: 'revoke-token',
     answer: state.tokens.revoke(command),
   }),
+  'set-quota': runSetQuota,
+  'quota-baseline': runQuotaBaseline,
+  evict: runEvict,
   'scoped-write': runScoped,
   'scoped-delete': runScoped,
   effects: runEffects,
@@ -81,6 +86,26 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
 function runCommand(context: Context, command: Exclude<Command, RequestOf<'mark'>>): Reply {
   // The table has it by its type: the command is one that it takes.
   return (runs[command.type] as Run<CommandType>)(context, command);
+}
+
+/** Under a quota, a write runs on a draft: it may remove sessions before it is known whether its result fits. */
+function withinQuotas<C extends { readonly id: string; readonly newId?: string }>(
+  run: (context: Context, command: C) => Reply,
+): (context: Context, command: C) => Reply {
+  return (context, command) => {
+    const { state, changes } = context;
+    if (!state.quotas.covers(command.newId ?? command.id) || changes instanceof Draft) return run(context, command);
+    const draft = new Draft(context);
+    const { conflictsTotal } = state;
+    const reply = run({ ...context, changes: draft }, command);
+    try {
+      if (reply.ok) draft.commit();
+      return reply;
+    } catch (error) {
+      state.conflictsTotal = conflictsTotal;
+      throw error;
+    }
+  };
 }
 
 function runScoped(context: Context, scope: ScopedCommand): Reply {

@@ -3,6 +3,7 @@ import type { PageStore } from '../collections/hidden-records.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
+import type { QuotaCharge } from '../quotas/quota-charge.ts';
 import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
@@ -20,8 +21,8 @@ export interface Context {
   /** Only for counted reads. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
-  /** Only for atomic writes, which charge their work before they commit. */
-  readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove'>;
+  /** Only for eviction and for atomic writes, which charge their work before they commit. */
+  readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict'>;
   readonly work: WorkMeter;
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
@@ -32,6 +33,8 @@ export interface Context {
   readonly contents: Contents;
   readonly times: EntryTimes;
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
+  /** Set in the leader's overlay: what its earlier effects will add to the quotas. */
+  readonly pendingCharge?: QuotaCharge;
   /** Set for a command that must not stop at `limits.endedBytesPerCommandMax`. */
   readonly isAtomic?: boolean;
   /** Set while a scoped token's command runs: only sessions in the scope count as those of a user. */

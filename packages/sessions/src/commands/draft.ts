@@ -1,4 +1,5 @@
-import type { SessionMetadata } from '@holdfast/protocol';
+import { RequestError, type SessionMetadata } from '@holdfast/protocol';
+import { QuotaCharge } from '../quotas/quota-charge.ts';
 import { isApart } from '../records/record-codec.ts';
 import { isLive, metadataOf, withData } from '../records/session-record.ts';
 import type { Roster } from '../records/user-rosters.ts';
@@ -56,11 +57,22 @@ export class Draft implements SessionChanges {
     this.#add(before.id, { before, after: undefined, isTouch: false, isReplaced: false });
   }
 
+  /** @throws {RequestError} QUOTA_EXCEEDED, with nothing changed */
   commit(): void {
+    this.#checkQuotas();
     this.#lastSteps.clear();
     // Each step is released once it is written, so that the data is not in memory twice.
     const steps = this.#steps.reverse();
     for (let step = steps.pop(); step !== undefined; step = steps.pop()) this.#context.applied.applyStep(step);
+  }
+
+  #checkQuotas(): void {
+    const { quotas } = this.#context.state;
+    if (quotas.all.length === 0) return;
+    const charge = new QuotaCharge(quotas);
+    for (const { before, after } of this.#steps) charge.replace((after ?? before)?.id ?? '', before, after);
+    const refusal = charge.refusal();
+    if (refusal !== undefined) throw new RequestError(refusal);
   }
 
   #add(id: string, step: Step): void {

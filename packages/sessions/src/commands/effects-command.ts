@@ -1,8 +1,10 @@
-import { type Effect, type EffectsAnswer, limits, type RequestOf } from '@holdfast/protocol';
+import { type Effect, type EffectsAnswer, limits, RequestError, type RequestOf } from '@holdfast/protocol';
 import { encodeHead } from '../collections/head.ts';
+import type { PagedCollection } from '../collections/paged-collection.ts';
 import { hashId } from '../hash.ts';
+import { chargeOfEffects } from '../quotas/effect-charge.ts';
 import type { Reply } from '../types.ts';
-import { draftCollections } from './collection-commands.ts';
+import { draftCollections, reserveCollectionIds } from './collection-commands.ts';
 import type { Context } from './context.ts';
 import { runPersist } from './persist-command.ts';
 import { runDelete, runStore, runTouch } from './session-commands.ts';
@@ -46,9 +48,22 @@ export function retryExecution(): Reply {
   return { ok: true, operation: 'effects', answer: { outcome: 'retry', output: null } satisfies EffectsAnswer };
 }
 
-/** @throws {RequestError} VALIDATION or TOO_LARGE for member changes, with nothing changed */
-export function applyEffects(context: Context, operations: readonly Effect[]): void {
+/**
+ * Changes nothing, and returns the collections as the effects would leave them.
+ * @throws {RequestError} QUOTA_EXCEEDED; VALIDATION or TOO_LARGE for member changes
+ */
+export function checkEffects(context: Context, operations: readonly Effect[]): PagedCollection[] {
   const drafts = draftCollections(context, operations);
+  if (context.state.quotas.all.length === 0) return drafts;
+  const refusal = chargeOfEffects(context, operations, drafts).refusal(context.pendingCharge);
+  if (refusal !== undefined) throw new RequestError(refusal);
+  return drafts;
+}
+
+/** @throws {RequestError} as `checkEffects`, with nothing changed */
+export function applyEffects(context: Context, operations: readonly Effect[]): void {
+  const drafts = checkEffects(context, operations);
+  reserveCollectionIds(context, operations);
   let next = 0;
   for (const operation of operations) {
     if (operation.type === 'store') runStore(context, operation);

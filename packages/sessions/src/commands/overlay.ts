@@ -1,12 +1,13 @@
-import { type Effect, IdMap, type SessionMetadata } from '@holdfast/protocol';
+import { type Effect, type Failure, IdMap, isRequestError, type SessionMetadata } from '@holdfast/protocol';
 import { copyOf } from '../bytes.ts';
 import type { PageStore } from '../collections/hidden-records.ts';
 import type { ReadPage } from '../collections/pager.ts';
 import { hashId } from '../hash.ts';
+import { QuotaCharge } from '../quotas/quota-charge.ts';
 import { metadataOf } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Context } from './context.ts';
-import { applyEffects } from './effects-command.ts';
+import { applyEffects, checkEffects } from './effects-command.ts';
 import type { SessionChanges } from './session-changes.ts';
 
 /** The applied state plus effects that are not committed yet. It changes nothing, and is valid until a command is applied. */
@@ -17,6 +18,7 @@ export class Overlay implements SessionChanges {
   readonly changed = new IdMap<SessionRecord | undefined>();
   readonly #pages = new Map<string, Uint8Array | undefined>();
   readonly #context: Context;
+  readonly #charge: QuotaCharge;
   #hasChanged = false;
 
   /** @param timeMs the log time at which the effects will be applied */
@@ -26,11 +28,31 @@ export class Overlay implements SessionChanges {
       write: (id, data) => void this.#pages.set(id, data),
       counters: { ...context.pages.counters },
     };
-    this.#context = { ...context, changes: this, pages, times: { ...context.times, timeMs } };
+    this.#charge = new QuotaCharge(context.state.quotas);
+    const times = { ...context.times, timeMs };
+    this.#context = { ...context, changes: this, pages, times, pendingCharge: this.#charge };
     this.revision = context.state.revision;
   }
 
-  /** @throws {RequestError} VALIDATION or TOO_LARGE, with nothing changed, the revision included */
+  /** Why a quota would refuse these effects after the earlier ones; undefined if none would. */
+  quotaRefusal(operations: readonly Effect[]): Failure | undefined {
+    const { quotas } = this.#context.state;
+    const isCovered = (effect: Effect) =>
+      effect.type === 'collection'
+        ? quotas.covers(effect.store.id)
+        : effect.type === 'store' && quotas.covers(effect.id);
+    if (!operations.some(isCovered)) return undefined;
+    try {
+      checkEffects(this.#context, operations);
+      return undefined;
+    } catch (error) {
+      if (!isRequestError(error)) throw error;
+      // The state machine reports all other refusals.
+      return error.code === 'QUOTA_EXCEEDED' ? error.failure : undefined;
+    }
+  }
+
+  /** @throws {RequestError} VALIDATION, TOO_LARGE or QUOTA_EXCEEDED, with nothing changed, the revision included */
   apply(operations: readonly Effect[]): void {
     applyEffects(this.#context, operations);
     if (this.#hasChanged) this.revision += 1;
@@ -52,15 +74,17 @@ export class Overlay implements SessionChanges {
     throw new Error('effects have no user limits');
   }
 
-  put(_before: SessionRecord | undefined, after: SessionRecord): SessionMetadata {
+  put(before: SessionRecord | undefined, after: SessionRecord): SessionMetadata {
+    this.#charge.replace(after.id, before, after);
     // After a touch, the data is a view of memory that the record store may reuse.
     this.changed.set(after.id, { ...after, data: copyOf(after.data) });
     this.#hasChanged = true;
     return metadataOf(after);
   }
 
-  remove({ id }: SessionRecord): void {
-    this.changed.set(id, undefined);
+  remove(before: SessionRecord): void {
+    this.#charge.replace(before.id, before, undefined);
+    this.changed.set(before.id, undefined);
     this.#hasChanged = true;
   }
 }

@@ -134,6 +134,8 @@ export class AppliedChanges implements SessionChanges {
     if (before !== undefined) tombstones.changed(before, after, timeMs, state.version);
     if (before !== undefined) state.counters.remove(before);
     state.counters.add(after);
+    if (before !== undefined) state.quotas.count(before, -1);
+    state.quotas.count(after, 1);
     this.#ports.reclaimer.replaced(before, after);
     if (!isReplaced) this.#records.write(before, after);
     this.#moveInRosters(after.id, before?.user ?? null, after.user);
@@ -152,14 +154,21 @@ export class AppliedChanges implements SessionChanges {
 
   remove(before: SessionRecord): void {
     const { state, tombstones, times } = this.#ports;
+    tombstones.removed(before, state.revision + 1, times.timeMs, state.version);
+    this.evict(before);
+  }
+
+  /** Removes a session without a tombstone. That is no logout, and the tombstones of a flood would grow without limit. */
+  evict(before: SessionRecord): void {
+    const { state, times } = this.#ports;
     this.#hasChanged = true;
     state.counters.remove(before);
+    state.quotas.count(before, -1);
     this.#ports.recent.noteRemoval(before);
     this.#ports.reclaimer.replaced(before, undefined);
     this.#records.write(before, undefined);
     this.#moveInRosters(before.id, before.user, null);
     const isDeleted = isLive(before, times.timeMs);
-    tombstones.removed(before, state.revision + 1, times.timeMs, state.version);
     this.#ended(isDeleted ? 'delete' : 'expire', before, state.revision + 1);
   }
 

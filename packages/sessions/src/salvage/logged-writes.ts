@@ -23,7 +23,7 @@ export interface LoggedWrite {
 }
 
 /** The cluster repeats these by itself, or can do without them. */
-const routineTypes: readonly string[] = ['access', 'expire', 'reclaim', 'mark'];
+const routineTypes: readonly string[] = ['access', 'expire', 'reclaim', 'mark', 'quota-baseline', 'evict'];
 
 /** The writes of an entry that matter to an operator. */
 export function writesOf({ index, payload }: LogEntry): LoggedWrite[] {
@@ -60,7 +60,7 @@ export function unwrapped(operationCode: number, body: Uint8Array): Command | un
 }
 
 export function namedIds(command: Command): readonly string[] {
-  if (command.type === 'expire') return command.ids;
+  if (command.type === 'expire' || command.type === 'evict') return command.ids;
   const ids = command.type === 'effects' ? command.operations.flatMap(idsOfEffect) : idsOf(command as ClientCommand);
   return [...new Set(ids)];
 }

@@ -55,6 +55,8 @@ export function recoveredSnapshot(
 function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }: RecoveredState): MachineState {
   const { members, counters } = state;
   const formerIds = [...members.removedIds(), ...members.all().map(({ nodeId }) => nodeId)];
+  // Sessions may have been dropped, or lost to damage.
+  state.quotas.recount(meta.index);
   return {
     ...state,
     appliedIndex: meta.index,

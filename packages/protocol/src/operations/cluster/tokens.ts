@@ -75,7 +75,7 @@ export const createToken = write({
   check(command) {
     const { name, validMs, storedKey, serverKey } = command;
     checkName(name);
-    checkScope(command);
+    checkRights(command);
     if (validMs !== null && (validMs < 1 || validMs > validMsMax)) {
       throw invalid(`a token cannot expire after ${validMs} ms`, 'specify at most 3650d, or omit the expiry');
     }
@@ -126,13 +126,17 @@ function checkName(name: string): void {
     throw invalid(`the token name ${name} is reserved`, 'use another name');
 }
 
-function checkScope({ role, prefix, db }: TokenRights): void {
+function checkRights({ role, prefix, db }: TokenRights): void {
   if ((prefix !== null || db !== null) && (role === 'admin' || role === 'monitor')) {
     throw invalid(
       `the role ${role} applies to the whole cluster`,
       'omit --prefix and --db, or use the role app or read',
     );
   }
+  checkScope(prefix, db);
+}
+
+export function checkScope(prefix: string | null, db: number | null): void {
   if (db !== null && (db < 0 || db > databaseMax))
     throw invalid(`there is no database ${db}`, `use a database from 0 to ${databaseMax}`);
   if (prefix === null) return;

@@ -25,10 +25,24 @@ export function isInOtherDatabase(id: string): boolean {
 /** Whether an id is in the scope. Logged commands depend on it: a change needs a new state machine version. */
 export function isInScope({ prefix, db }: Scope, id: string): boolean {
   if (db === 0 && isInOtherDatabase(id)) return false;
-  const database = databasePrefix(db);
-  return (
-    id.startsWith(database + prefix) || id.startsWith(database + BINARY_MARK + Buffer.from(prefix).toString('latin1'))
-  );
+  return id.startsWith(databasePrefix(db) + prefix) || id.startsWith(binaryPrefix(prefix, db));
+}
+
+/** Filters without common matches that together match the whole scope, including its binary Redis keys. */
+export function filtersOfScope({ prefix, db }: Scope): Narrowed<{ readonly prefix?: string }>[] {
+  if (prefix === '') return [db === 0 ? { excludedPrefix: DATABASE_MARK } : { prefix: databasePrefix(db) }];
+  return [{ prefix: databasePrefix(db) + prefix }, { prefix: binaryPrefix(prefix, db) }];
+}
+
+/** `isInScope` for many ids. */
+export function scopeTest({ prefix, db }: Scope): (id: string) => boolean {
+  if (prefix === '' && db === 0) return (id) => !isInOtherDatabase(id);
+  const [text, binary] = [databasePrefix(db) + prefix, binaryPrefix(prefix, db)];
+  return (id) => id.startsWith(text) || id.startsWith(binary);
+}
+
+export function describeScope({ prefix, db }: Scope): string {
+  return `${prefix === '' ? '' : `prefix ${JSON.stringify(prefix)} in `}database ${db}`;
 }
 
 /** The filter for those of its matches that are in the scope; undefined when its prefix lies outside. */
@@ -41,6 +55,10 @@ export function narrowToScope<Filter extends { readonly prefix?: string }>(
   if (own === '' && prefix === '') return { ...filter, excludedPrefix: DATABASE_MARK };
   if (isInScope(scope, prefix)) return filter;
   return own.startsWith(prefix) ? { ...filter, prefix: own } : undefined;
+}
+
+function binaryPrefix(prefix: string, db: number): string {
+  return databasePrefix(db) + BINARY_MARK + Buffer.from(prefix).toString('latin1');
 }
 
 function databasePrefix(db: number): string {

@@ -1,0 +1,54 @@
+/** Evicts in order of age with two scans and constant memory. Redis caches and quotas use it. */
+
+/** Each bucket is this much wider than the previous one. */
+const growth = 1.1;
+const stepMs = 100;
+
+/** What may be evicted. A weight is whatever the limit counts: bytes, or 1 for each item. */
+export interface EvictionCandidates<Item> {
+  /** The first scan. */
+  visit(add: (ageMs: number, weight: number) => void): Promise<unknown>;
+  /** The second scan: pages of the candidates that have at least this age. */
+  olderThan(ageMs: number): AsyncIterable<readonly Item[]>;
+  ageOf(item: Item): number;
+  weightOf(item: Item): number;
+  /** @returns how many were removed */
+  remove(items: readonly Item[]): Promise<number>;
+}
+
+/**
+ * Ages that differ by less than a tenth may count as equal.
+ * @param excessOf how much weight to evict, given that of all candidates
+ * @returns how many were removed
+ */
+export async function evictOldest<Item>(
+  candidates: EvictionCandidates<Item>,
+  excessOf: (totalWeight: number) => number,
+): Promise<number> {
+  const buckets: number[] = [];
+  let totalWeight = 0;
+  await candidates.visit((ageMs, weight) => {
+    const step = Math.floor(Math.log(1 + Math.max(0, ageMs) / stepMs) / Math.log(growth));
+    buckets[step] = (buckets[step] ?? 0) + weight;
+    totalWeight += weight;
+  });
+  // What is left of it after the loop must come from the youngest bucket that is affected.
+  let excess = Math.min(totalWeight, excessOf(totalWeight));
+  if (excess <= 0) return 0;
+  let step = buckets.length - 1;
+  for (; step > 0 && excess > (buckets[step] ?? 0); step -= 1) excess -= buckets[step] ?? 0;
+  const isEvicted = (item: Item): boolean => {
+    if (candidates.ageOf(item) >= startOf(step + 1)) return true;
+    if (excess <= 0) return false;
+    excess -= candidates.weightOf(item);
+    return true;
+  };
+  let removed = 0;
+  for await (const items of candidates.olderThan(startOf(step)))
+    removed += await candidates.remove(items.filter(isEvicted));
+  return removed;
+}
+
+function startOf(step: number): number {
+  return stepMs * (growth ** step - 1);
+}

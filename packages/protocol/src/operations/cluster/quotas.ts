@@ -1,0 +1,92 @@
+/** Limits on the sessions of a scope. They apply to its keys, whichever token writes them. */
+import { answer, boolean, each, integer, integerOrNull, members, nested, request, text } from '../../bytes/parts.ts';
+import { invalid } from '../../limits/check-values.ts';
+import { query, write } from '../definition.ts';
+import type { Scope } from '../shared/scope.ts';
+import { checkScope } from './tokens.ts';
+
+export const quotasMax = 256;
+export const quotasSince = 4;
+/** A key counts as at least this many bytes. That covers its metadata, and regenerating a session adds nothing. */
+export const quotaKeyBytesMin = 256;
+
+/** Null: unlimited. */
+export interface QuotaLimits extends Scope {
+  readonly sessionsMax: number | null;
+  readonly sizeBytesMax: number | null;
+  /** The grace period of anonymous sessions that were never read. Null: nothing is evicted. */
+  readonly evictAfterMs: number | null;
+}
+
+/** Expired sessions count until they are swept. */
+export interface QuotaUsage {
+  readonly sessions: number;
+  readonly sizeBytes: number;
+}
+
+export interface QuotaInfo extends QuotaLimits, QuotaUsage {
+  /** False while the existing sessions are being counted. Until then the usage is a lower bound. */
+  readonly isCounted: boolean;
+  readonly evictedTotal: number;
+}
+
+/** Creates or replaces the quota of a scope. Without any limit, it removes the quota. */
+export interface SetQuotaCommand extends QuotaLimits {
+  readonly type: 'set-quota';
+}
+
+const limitParts = {
+  prefix: text,
+  db: integer,
+  sessionsMax: integerOrNull,
+  sizeBytesMax: integerOrNull,
+  evictAfterMs: integerOrNull,
+};
+export const quotaLimitsPart = members<QuotaLimits>(limitParts);
+
+export const setQuota = write({
+  type: 'set-quota',
+  code: 21,
+  access: 'admin',
+  keys: 'none',
+  since: quotasSince,
+  // A flood that has filled the disks is the time to set one.
+  grows: false,
+  idsOf: () => [],
+  request: request<SetQuotaCommand>('set-quota', limitParts),
+  check({ prefix, db, sessionsMax, sizeBytesMax, evictAfterMs }) {
+    checkScope(prefix === '' ? null : prefix, db);
+    for (const [name, value] of Object.entries({ sessionsMax, sizeBytesMax, evictAfterMs })) {
+      if (value === null || (Number.isSafeInteger(value) && value > 0)) continue;
+      throw invalid(`${name} of the quota is ${value}`, 'use a whole number above 0, or null');
+    }
+    if (evictAfterMs !== null && sessionsMax === null && sizeBytesMax === null)
+      throw invalid('eviction needs a limit', 'specify --max-sessions or --max-bytes');
+  },
+  answer: answer<{ readonly existed: boolean }>({ existed: boolean }),
+});
+
+const usageParts = { sessions: integer, sizeBytes: integer, isCounted: boolean, evictedTotal: integer };
+
+export const listQuotas = query({
+  type: 'list-quotas',
+  code: 90,
+  access: 'monitor',
+  keys: 'all',
+  isLinearizable: () => true,
+  isQuick: true,
+  request: request<{ readonly type: 'list-quotas' }>('list-quotas', {}),
+  answer: answer<{ readonly items: readonly QuotaInfo[] }>({
+    items: each(nested(members<QuotaInfo>({ ...limitParts, ...usageParts }))),
+  }),
+});
+
+/**
+ * The usage above which a write is refused. With eviction, writes are admitted while it catches up: a tenth above the
+ * limit for new sessions without a user, and a second tenth for all other writes, which a flood therefore cannot use up.
+ * Logged commands depend on it: a change needs a new state machine version.
+ * @param max one of the quota's limits
+ */
+export function quotaCeiling({ evictAfterMs }: QuotaLimits, max: number, mayUseReserve: boolean): number {
+  return evictAfterMs === null ? max : max + Math.ceil(max / 10) * (mayUseReserve ? 2 : 1);
+}

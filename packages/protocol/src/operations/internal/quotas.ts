@@ -1,0 +1,43 @@
+/** What the leader proposes for quotas. */
+import { answer, boolean, each, integer, request, text } from '../../bytes/parts.ts';
+import { quotasSince } from '../cluster/quotas.ts';
+import { systemWrite } from '../definition.ts';
+import type { Scope } from '../shared/scope.ts';
+
+/** Adds the sessions that a scope had when its quota began to count changes. */
+export interface QuotaBaselineCommand extends Scope {
+  readonly type: 'quota-baseline';
+  /** The log index of that moment. A baseline for any other is ignored. */
+  readonly index: number;
+  readonly sessions: number;
+  readonly sizeBytes: number;
+}
+
+export const quotaBaseline = systemWrite({
+  type: 'quota-baseline',
+  code: 145,
+  since: quotasSince,
+  request: request<QuotaBaselineCommand>('quota-baseline', {
+    prefix: text,
+    db: integer,
+    index: integer,
+    sessions: integer,
+    sizeBytes: integer,
+  }),
+  answer: answer<{ readonly isApplied: boolean }>({ isApplied: boolean }),
+});
+
+/** Removes those of `ids` that the scope's quota may evict at the entry's time, for as long as it needs the room. */
+export interface EvictCommand extends Scope {
+  readonly type: 'evict';
+  readonly ids: readonly string[];
+}
+
+export const evict = systemWrite({
+  type: 'evict',
+  code: 146,
+  since: quotasSince,
+  request: request<EvictCommand>('evict', { prefix: text, db: integer, ids: each(text, 'id') }),
+  /** `left` is as in `delete`. */
+  answer: answer<{ readonly evicted: number; readonly left: number }>({ evicted: integer, left: integer }),
+});

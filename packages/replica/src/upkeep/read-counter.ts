@@ -1,0 +1,48 @@
+import type { SessionMachine, SessionRecord } from '@holdfast/sessions';
+import { AccessCounter, type AccessCounterPorts, type UncountedReads } from './access-counter.ts';
+
+/**
+ * Counts the reads of this node. Most are replicated in batches. That would be too late for the first read of a session
+ * that a quota may evict, so those have a counter of their own, which replicates them at once.
+ */
+export class ReadCounter {
+  readonly #machine: () => SessionMachine;
+  readonly #batched: AccessCounter;
+  readonly #first: AccessCounter;
+
+  constructor(ports: AccessCounterPorts, machine: () => SessionMachine) {
+    this.#machine = machine;
+    this.#batched = new AccessCounter(ports);
+    this.#first = new AccessCounter({ ...ports, intervalMs: 0 });
+  }
+
+  /** Whether a linearizable read of the session must wait for `replicateFirstReads`. */
+  isFirstRead(record: SessionRecord): boolean {
+    return this.#machine().quotas.awaitsFirstRead(record);
+  }
+
+  /** Resolves when the first reads counted so far are applied here, or when that has failed. */
+  replicateFirstReads(): Promise<void> {
+    return this.#first.flush();
+  }
+
+  count(record: SessionRecord, nowMs: number): UncountedReads {
+    return (this.isFirstRead(record) ? this.#first : this.#batched).count(record, nowMs);
+  }
+
+  see(record: SessionRecord, nowMs: number): UncountedReads {
+    return this.#batched.see(record, nowMs);
+  }
+
+  pending(record: SessionRecord): UncountedReads {
+    const [batched, first] = [this.#batched.pending(record), this.#first.pending(record)];
+    return {
+      count: batched.count + first.count,
+      lastAccessedAt: Math.max(batched.lastAccessedAt, first.lastAccessedAt),
+    };
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#batched.stop(), this.#first.stop()]);
+  }
+}

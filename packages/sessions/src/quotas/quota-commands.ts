@@ -1,0 +1,38 @@
+import type { RequestOf, SystemAnswers } from '@holdfast/protocol';
+import type { Context } from '../commands/context.ts';
+import { endInTurn } from '../commands/end-in-turn.ts';
+import { hashId } from '../hash.ts';
+import { logicalBytes } from '../records/session-record.ts';
+import type { Reply } from '../types.ts';
+
+export function runSetQuota({ state }: Context, command: RequestOf<'set-quota'>): Reply {
+  return { ok: true, operation: 'set-quota', answer: { existed: state.quotas.set(command, state.appliedIndex + 1) } };
+}
+
+export function runQuotaBaseline({ state }: Context, command: RequestOf<'quota-baseline'>): Reply {
+  const quota = state.quotas.get(command);
+  const isApplied = quota?.countingSince === command.index;
+  if (isApplied) {
+    quota.sessions += command.sessions;
+    quota.sizeBytes += command.sizeBytes;
+    quota.countingSince = null;
+  }
+  return { ok: true, operation: 'quota-baseline', answer: { isApplied } };
+}
+
+/** The leader chose the sessions from an earlier state, so every condition is checked again. */
+export function runEvict(context: Context, command: RequestOf<'evict'>): Reply {
+  const { state, changes, applied, times } = context;
+  const quota = state.quotas.get(command);
+  let evicted = 0;
+  const left = endInTurn(context, command.ids, (id) => {
+    if (quota === undefined || !quota.hasExcess || !quota.covers(id)) return 0;
+    const record = changes.peek(id, hashId(id));
+    if (record === undefined || !quota.mayEvict(record, times.timeMs)) return 0;
+    applied.evict(record);
+    quota.evictedTotal += 1;
+    evicted += 1;
+    return logicalBytes(record);
+  });
+  return { ok: true, operation: 'evict', answer: { evicted, left } satisfies SystemAnswers['evict'] };
+}

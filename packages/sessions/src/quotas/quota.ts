@@ -1,0 +1,110 @@
+import {
+  describeScope,
+  type Failure,
+  type QuotaInfo,
+  type QuotaLimits,
+  type QuotaUsage,
+  quotaCeiling,
+  quotaKeyBytesMin,
+  scopeTest,
+  utf8Bytes,
+} from '@holdfast/protocol';
+import type { SessionHead } from '../records/record-codec.ts';
+
+/** A net change of usage. */
+export interface UsageChange {
+  sessions: number;
+  sizeBytes: number;
+  /** Of `sessions`, those without a user. */
+  anonymous: number;
+}
+
+type Evictable = Pick<SessionHead, 'user' | 'expiresAt' | 'accessCount' | 'lastAccessedAt'>;
+
+/** What a session counts towards a limit on bytes. @param dataBytes its size as clients see it */
+export function quotaBytesOf(id: string, dataBytes: number): number {
+  return dataBytes + (3 * id.length <= quotaKeyBytesMin ? quotaKeyBytesMin : Math.max(quotaKeyBytesMin, utf8Bytes(id)));
+}
+
+/** Whether eviction may take the session once its grace period is over. */
+export function isUnclaimed(session: Evictable): boolean {
+  return session.accessCount === 0 && session.expiresAt !== null && session.user === null;
+}
+
+/**
+ * The limits and usage of one scope. Counting the existing sessions would be too much work for a log entry, so the usage
+ * starts at zero and follows every change, and the leader adds the baseline later. Until then it is too low, even negative.
+ */
+export class Quota implements QuotaUsage {
+  limits: QuotaLimits;
+  sessions = 0;
+  sizeBytes = 0;
+  /** The log index at which the usage started at zero. Null once the baseline is added. */
+  countingSince: number | null;
+  evictedTotal = 0;
+  readonly covers: (id: string) => boolean;
+
+  constructor(limits: QuotaLimits, countingSince: number | null) {
+    this.limits = limits;
+    this.countingSince = countingSince;
+    this.covers = scopeTest(limits);
+  }
+
+  get info(): QuotaInfo {
+    const usage = { sessions: Math.max(0, this.sessions), sizeBytes: Math.max(0, this.sizeBytes) };
+    return { ...this.limits, ...usage, isCounted: this.countingSince === null, evictedTotal: this.evictedTotal };
+  }
+
+  /** Eviction starts here. */
+  get isExceeded(): boolean {
+    const { sessionsMax, sizeBytesMax } = this.limits;
+    return this.sessions > (sessionsMax ?? this.sessions) || this.sizeBytes > (sizeBytesMax ?? this.sizeBytes);
+  }
+
+  /** The usage above nine tenths of each limit, where eviction stops. */
+  get excess(): QuotaUsage {
+    const above = (used: number, max: number | null) =>
+      max === null ? 0 : Math.max(0, used - max + Math.floor(max / 10));
+    const { sessionsMax, sizeBytesMax } = this.limits;
+    return { sessions: above(this.sessions, sessionsMax), sizeBytes: above(this.sizeBytes, sizeBytesMax) };
+  }
+
+  get hasExcess(): boolean {
+    const { sessions, sizeBytes } = this.excess;
+    return sessions > 0 || sizeBytes > 0;
+  }
+
+  /** Expired sessions are swept early from here on. */
+  get isNearlyFull(): boolean {
+    const { sessionsMax, sizeBytesMax } = this.limits;
+    const isNear = (used: number, max: number | null) => max !== null && used >= Math.floor(0.9 * max) && used > 0;
+    return isNear(this.sessions, sessionsMax) || isNear(this.sizeBytes, sizeBytesMax);
+  }
+
+  /** The grace period starts again with every write. */
+  mayEvict(session: Evictable, timeMs: number): boolean {
+    const { evictAfterMs } = this.limits;
+    return evictAfterMs !== null && isUnclaimed(session) && timeMs - session.lastAccessedAt >= evictAfterMs;
+  }
+
+  /**
+   * Only growth is refused, so a scope above its quota can still be rewritten and shrink.
+   * @param pending changes that will be applied first
+   */
+  refusalOf(change: UsageChange, pending: QuotaUsage | undefined): Failure | undefined {
+    const { sessionsMax, sizeBytesMax } = this.limits;
+    const mayUseReserve = change.sessions <= 0 || change.anonymous <= 0;
+    const passes = (measure: keyof QuotaUsage, max: number | null): boolean =>
+      max !== null &&
+      change[measure] > 0 &&
+      this[measure] + (pending?.[measure] ?? 0) + change[measure] > quotaCeiling(this.limits, max, mayUseReserve);
+    if (passes('sessions', sessionsMax)) return this.#exceeded(`${sessionsMax} sessions`);
+    return passes('sizeBytes', sizeBytesMax) ? this.#exceeded(`${sizeBytesMax} bytes`) : undefined;
+  }
+
+  #exceeded(limit: string): Failure {
+    const eviction = this.limits.evictAfterMs === null ? '' : ', and eviction has not freed enough';
+    const problem = `the write exceeds the quota of ${limit} for ${describeScope(this.limits)}${eviction}`;
+    return { code: 'QUOTA_EXCEEDED', problem };
+  }
+}
