@@ -190,6 +190,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 10,
     load: async () => (await import('./adoption.ts')).proveAdoption,
   },
+  'bot-flood': {
+    does: 'Sends SIZE anonymous sessions through two followers, against a quota of a tenth of that with eviction.',
+    passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',
+    minutes: 2,
+    size: 1_000_000,
+    load: async () => (await import('./bot-flood.ts')).proveBotFlood,
+  },
   'new-clients': {
     does: 'Connects SIZE clients at once, then kills a follower and the leader.',
     passesIf: 'CPU per connect <= 4 ms (node), 10 ms (client); all served in 5 s, 2 s after a kill; no extra election',
