@@ -19,6 +19,7 @@ const failures: { readonly [Code in FailureCode]: Extract<Failure, { code: Code 
   NOT_FOUND: { code: 'NOT_FOUND', id: 'a' },
   CONFLICT: { code: 'CONFLICT', id: 'a', currentRevision: 1 },
   USER_LIMIT: { code: 'USER_LIMIT', user: 'ada', sessionsMax: 1 },
+  QUOTA_EXCEEDED: { code: 'QUOTA_EXCEEDED', problem: 'over the quota' },
   COMPACTED: { code: 'COMPACTED', revision: 1 },
   BACKUP_GAP: { code: 'BACKUP_GAP', problem },
   UNREACHABLE: { code: 'UNREACHABLE', addresses: [], problem },

@@ -1,54 +1,59 @@
-import { evictOldest, type Logger } from '@holdfast/base';
-import { describeScope, filtersOfScope, type ListItem, limits, problemOf } from '@holdfast/protocol';
-import { logicalBytes, type Quota, quotaBytesOf, type SessionMachine } from '@holdfast/sessions';
+import type { Logger } from '@holdfast/base';
+import { describeScope, problemOf } from '@holdfast/protocol';
+import type { Quota, SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
-import type { SystemCommands } from '../writes/system-commands.ts';
+import { type EvictorPorts, QuotaEvictor } from './quota-evictor.ts';
 import type { Sweeper } from './sweeper.ts';
 
 /** A flood must not use up a tenth of a quota between two checks. */
-const INTERVAL_MS = 50;
-const INTERVAL_WITHOUT_QUOTAS_MS = 500;
+const INTERVAL_MS = 25;
+const IDLE_INTERVAL_MS = 500;
 const SWEEP_INTERVAL_MS = 1_000;
 const FAILURE_PAUSE_MS = 1_000;
 const REPORT_INTERVAL_MS = 60_000;
 const COMMAND_TIMEOUT_MS = 5_000;
-/** A round that finds too few candidates is followed by a pause of this multiple of its duration. */
+/** A search that finds few candidates is followed by a pause of this multiple of its duration. */
 const PAUSE_FACTOR = 4;
+/** The same while nothing has to be evicted yet, when the pause is also at least `IDLE_PAUSE_MS`. */
+const IDLE_PAUSE_FACTOR = 100;
+const IDLE_PAUSE_MS = 1_000;
 
-interface QuotaKeeperPorts {
+interface QuotaKeeperPorts extends EvictorPorts {
   readonly clock: Clock;
   readonly machine: () => SessionMachine;
-  readonly commands: SystemCommands;
   readonly sweeper: Sweeper;
-  readonly isLeader: () => boolean;
-  /** Log time now. */
-  readonly nowMs: () => number;
   readonly report: Logger;
 }
 
-/** When the next step of each kind is due for one quota, by the monotonic clock. */
-interface Schedule {
-  runMs: number;
-  sweepMs: number;
-  reportMs: number;
+type Task = 'count' | 'sweep' | 'search' | 'evict' | 'report';
+
+/** What the leader does for one quota. Times are by the monotonic clock. */
+interface Upkeep {
+  readonly quota: Readonly<Quota>;
+  readonly evictor: QuotaEvictor;
+  /** When each task may run again: never, while it is running. */
+  readonly dueMs: Map<Task, number>;
+  idleSearchMs: number;
 }
 
 /** On the leader, counts the existing sessions of new quotas, and makes room in full ones by sweeping and evicting. */
 export class QuotaKeeper {
   readonly #ports: QuotaKeeperPorts;
-  readonly #schedules = new WeakMap<Readonly<Quota>, Schedule>();
+  #upkeeps = new WeakMap<Readonly<Quota>, Upkeep>();
   #timer: Timer | undefined;
   #isStopped = false;
 
   constructor(ports: QuotaKeeperPorts) {
-    this.#ports = ports;
+    this.#ports = { ...ports, isLeader: () => !this.#isStopped && ports.isLeader() };
   }
 
   start(): void {
     if (this.#isStopped) return;
-    const { clock, machine } = this.#ports;
-    this.#timer = clock.after(machine().quotas.all.length > 0 ? INTERVAL_MS : INTERVAL_WITHOUT_QUOTAS_MS, () => {
-      if (this.#leads()) for (const quota of machine().quotas.all) this.#check(machine(), quota);
+    const { clock, machine, isLeader } = this.#ports;
+    const isEvicting = isLeader() && machine().quotas.all.some(({ limits }) => limits.evictAfterMs !== null);
+    this.#timer = clock.after(isEvicting ? INTERVAL_MS : IDLE_INTERVAL_MS, () => {
+      if (!isLeader()) this.#upkeeps = new WeakMap();
+      else if (!machine().restores.isMoving) for (const quota of machine().quotas.all) this.#check(machine(), quota);
       this.start();
     });
   }
@@ -58,111 +63,61 @@ export class QuotaKeeper {
     this.#timer?.cancel();
   }
 
-  #leads(): boolean {
-    return !this.#isStopped && this.#ports.isLeader();
-  }
-
-  /** Quotas run side by side, so that a large one does not hold up the others. */
   #check(machine: SessionMachine, quota: Readonly<Quota>): void {
-    if (machine.restores.isMoving || (quota.countingSince === null && !quota.isNearlyFull)) return;
-    const { clock, report } = this.#ports;
-    const schedule = this.#schedules.get(quota) ?? { runMs: 0, sweepMs: 0, reportMs: 0 };
-    this.#schedules.set(quota, schedule);
-    if (clock.monotonicMs() < schedule.runMs) return;
-    schedule.runMs = Number.POSITIVE_INFINITY;
-    void this.#run(machine, quota, schedule)
-      .catch((error: unknown) => {
-        // All progress is replicated, so the next round or the next leader continues.
-        const fields = { scope: describeScope(quota.limits), problem: problemOf(error) };
-        if (this.#leads()) report('warn', 'quota maintenance failed', fields);
-        return FAILURE_PAUSE_MS;
-      })
-      .then((pauseMs) => {
-        schedule.runMs = clock.monotonicMs() + pauseMs;
-      });
-  }
-
-  /** @returns how long to pause */
-  async #run(machine: SessionMachine, quota: Readonly<Quota>, schedule: Schedule): Promise<number> {
     const { clock, commands, sweeper, nowMs, report } = this.#ports;
-    if (quota.countingSince !== null) {
-      const baseline = await machine.quotas.findBaseline(quota, quota.countingSince);
-      await commands.run(baseline, { timeoutMs: COMMAND_TIMEOUT_MS });
-      return 0;
+    const upkeep = this.#upkeepOf(machine, quota);
+    const { countingSince } = quota;
+    if (countingSince !== null) {
+      this.#run(upkeep, 'count', async () => {
+        await commands.run(await machine.quotas.findBaseline(quota, countingSince), { timeoutMs: COMMAND_TIMEOUT_MS });
+        return 0;
+      });
     }
-    const startedMs = clock.monotonicMs();
-    if (startedMs >= schedule.sweepMs) {
-      schedule.sweepMs = startedMs + SWEEP_INTERVAL_MS;
-      await sweeper.catchUp(nowMs());
-    }
-    if (quota.limits.evictAfterMs === null || !quota.isExceeded) return 0;
-    const { evicted, isShort } = await this.#evict(machine, quota, nowMs() - quota.limits.evictAfterMs);
-    if (evicted > 0 && startedMs >= schedule.reportMs) {
-      schedule.reportMs = startedMs + REPORT_INTERVAL_MS;
+    if (!quota.isNearlyFull) return;
+    this.#run(upkeep, 'sweep', () => sweeper.catchUp(nowMs()).then(() => SWEEP_INTERVAL_MS));
+    if (quota.limits.evictAfterMs === null) return;
+    const { evictor } = upkeep;
+    const isEmpty = !evictor.hasCandidates && (quota.isExceeded || clock.monotonicMs() >= upkeep.idleSearchMs);
+    if (isEmpty || evictor.isRunningLow) this.#run(upkeep, 'search', () => this.#search(upkeep));
+    if (!quota.isExceeded || !evictor.hasCandidates) return;
+    this.#run(upkeep, 'evict', () => evictor.evict().then(() => 0));
+    this.#run(upkeep, 'report', async () => {
       const fields = { scope: describeScope(quota.limits), evictedTotal: quota.evictedTotal };
       report('info', 'quota exceeded; evicting anonymous sessions that were never read', fields);
-    }
-    return isShort ? PAUSE_FACTOR * (clock.monotonicMs() - startedMs) : 0;
+      return REPORT_INTERVAL_MS;
+    });
   }
 
-  /** One round, for one limit. @param lastUsedMs the latest last use whose grace period is over */
-  async #evict(
-    machine: SessionMachine,
-    quota: Readonly<Quota>,
-    lastUsedMs: number,
-  ): Promise<{ readonly evicted: number; readonly isShort: boolean }> {
-    const measure = quota.excess.sessions > 0 ? 'sessions' : 'sizeBytes';
-    const weigh = (id: string, dataBytes: number) => (measure === 'sessions' ? 1 : quotaBytesOf(id, dataBytes));
-    const nowMs = this.#ports.nowMs();
-    let isShort = false;
-    const evicted = await evictOldest<ListItem>(
-      {
-        visit: async (add) => {
-          for (const filter of filtersOfScope(quota.limits)) {
-            await machine.count({ ...filter, accessedBefore: Math.floor(lastUsedMs) + 1 }, nowMs, (id, head) => {
-              if (quota.mayEvict(head, nowMs)) add(lastUsedMs - head.lastAccessedAt, weigh(id, logicalBytes(head)));
-            });
-          }
-        },
-        olderThan: (ageMs) => this.#candidates(machine, quota, Math.floor(lastUsedMs - ageMs) + 1, nowMs),
-        ageOf: ({ metadata }) => lastUsedMs - metadata.lastAccessedAt,
-        weightOf: ({ id, metadata }) => weigh(id, metadata.sizeBytes),
-        remove: (items) => this.#remove(quota, items),
-      },
-      (total) => {
-        isShort = total < quota.excess[measure] / 2;
-        return quota.excess[measure];
-      },
-    );
-    return { evicted, isShort };
+  async #search(upkeep: Upkeep): Promise<number> {
+    const { clock } = this.#ports;
+    const startedMs = clock.monotonicMs();
+    const isEnough = await upkeep.evictor.search();
+    const tookMs = clock.monotonicMs() - startedMs;
+    upkeep.idleSearchMs = startedMs + Math.max(IDLE_PAUSE_MS, IDLE_PAUSE_FACTOR * tookMs);
+    return isEnough ? 0 : PAUSE_FACTOR * tookMs;
   }
 
-  async *#candidates(
-    machine: SessionMachine,
-    quota: Readonly<Quota>,
-    accessedBefore: number,
-    nowMs: number,
-  ): AsyncGenerator<readonly ListItem[]> {
-    for (const scopeFilter of filtersOfScope(quota.limits)) {
-      const filter = { ...scopeFilter, accessedBefore };
-      let cursor: string | null = null;
-      do {
-        if (!this.#leads() || !quota.hasExcess) return;
-        const page = await machine.list({ filter, limit: limits.idsPerCommandMax, cursor }, nowMs);
-        yield page.items.filter(({ metadata }) => quota.mayEvict(metadata, nowMs));
-        cursor = page.cursor;
-      } while (cursor !== null);
+  #upkeepOf(machine: SessionMachine, quota: Readonly<Quota>): Upkeep {
+    let upkeep = this.#upkeeps.get(quota);
+    if (upkeep === undefined) {
+      upkeep = { quota, evictor: new QuotaEvictor(machine, quota, this.#ports), dueMs: new Map(), idleSearchMs: 0 };
+      this.#upkeeps.set(quota, upkeep);
     }
+    return upkeep;
   }
 
-  async #remove({ limits: { prefix, db } }: Readonly<Quota>, items: readonly ListItem[]): Promise<number> {
-    let removed = 0;
-    for (let ids = items.map(({ id }) => id); ids.length > 0; ) {
-      const command = { type: 'evict', prefix, db, ids } as const;
-      const { evicted, left } = await this.#ports.commands.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
-      removed += evicted;
-      ids = ids.slice(ids.length - left);
-    }
-    return removed;
+  /** Starts a task if it is due. @param action resolves to the pause before the next run */
+  #run({ quota, dueMs }: Upkeep, task: Task, action: () => Promise<number>): void {
+    const { clock, isLeader, report } = this.#ports;
+    if (clock.monotonicMs() < (dueMs.get(task) ?? 0)) return;
+    dueMs.set(task, Number.POSITIVE_INFINITY);
+    void action()
+      .catch((error: unknown) => {
+        // All progress is replicated, so the next run or the next leader continues.
+        const fields = { scope: describeScope(quota.limits), task, problem: problemOf(error) };
+        if (isLeader()) report('warn', 'quota maintenance failed', fields);
+        return FAILURE_PAUSE_MS;
+      })
+      .then((pauseMs) => dueMs.set(task, clock.monotonicMs() + pauseMs));
   }
 }
