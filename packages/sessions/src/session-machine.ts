@@ -228,6 +228,10 @@ export class SessionMachine {
     return this.#records.memory;
   }
 
+  get cache(): TableStore['caches'] {
+    return this.#store.caches;
+  }
+
   /** Sessions removed by sweeps since the last `expire` with `endsCleanup`. */
   get removedSinceLastCleanup(): number {
     return this.#state.expiredTotal - this.#state.expiredAtCleanup;

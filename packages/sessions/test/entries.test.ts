@@ -108,10 +108,10 @@ describe('entries in memory', () => {
     const shown = new Shown(1_000_000);
     for (let i = 0; i < 4_000; i += 1) shown.put(`id ${i}`, 'x'.repeat(900));
     for (let i = 0; i < 200; i += 1) shown.entries.tidy();
-    assert.ok(shown.entries.usedBytes > 3_500_000);
+    assert.ok(shown.entries.heap.usedBytes > 3_500_000);
     for (let i = 0; i < 3_900; i += 1) shown.entries.mark(shown.find(`id ${i}`), marks.changed, false);
     for (let i = 0; i < 200; i += 1) shown.entries.tidy();
-    assert.ok(shown.entries.usedBytes <= 1_000_000);
+    assert.ok(shown.entries.heap.usedBytes <= 1_000_000);
     for (let i = 3_900; i < 4_000; i += 1) assert.notEqual(shown.find(`id ${i}`), 0);
   });
 
@@ -123,7 +123,7 @@ describe('entries in memory', () => {
       shown.put(`id ${i}`, 'x'.repeat(600));
       shown.entries.mark(shown.find(`id ${i}`), marks.changed, false);
       if (i % 100 === 0) shown.entries.tidy();
-      peakBytes = Math.max(peakBytes, shown.entries.heldBytes);
+      peakBytes = Math.max(peakBytes, shown.entries.heap.heldBytes);
     }
     assert.ok(peakBytes < 1.06 * memoryBytes, `${peakBytes} bytes`);
   });
@@ -135,7 +135,7 @@ describe('entries in memory', () => {
       shown.put(key, value);
       shown.entries.mark(shown.find(key), marks.changed, false);
       shown.entries.tidy();
-      assert.ok(shown.entries.usedBytes < 2 * memoryBytes, `${shown.entries.usedBytes} bytes after ${key}`);
+      assert.ok(shown.entries.heap.usedBytes < 2 * memoryBytes, `${shown.entries.heap.usedBytes} bytes after ${key}`);
     };
     for (let i = 0; i < 20_000; i += 1) load(`small ${i}`, 'x'.repeat(400));
     const large = 'x'.repeat(500_000);
@@ -151,7 +151,7 @@ describe('entries in memory', () => {
     for (let i = 0; i < 2_000; i += 1) shown.entries.tidy();
     for (let i = 0; i < count; i += 1)
       assert.equal(shown.valueAt(shown.find(`id ${i}`)).length, i % 200 === 0 ? 900 : 1);
-    const spareBytes = shown.entries.heldBytes - shown.entries.usedBytes;
+    const spareBytes = shown.entries.heap.heldBytes - shown.entries.heap.usedBytes;
     assert.ok(spareBytes < 34_000_000, `${spareBytes} bytes of nothing`);
   });
 

@@ -65,7 +65,7 @@ export interface EntriesOptions {
 export class Entries {
   memoryBytes: number;
   readonly #options: EntriesOptions;
-  readonly #heap = new Heap();
+  readonly heap = new Heap();
   readonly #table = new PlaceTable((place) => this.#hasWantedKey(place));
   #wantedKey: DataView = new DataView(new ArrayBuffer(0));
   #wantedBytes = 0;
@@ -90,16 +90,6 @@ export class Entries {
     this.memoryBytes = options.memoryBytes;
   }
 
-  /** Memory that entries take. */
-  get usedBytes(): number {
-    return this.#heap.usedBytes;
-  }
-
-  /** Memory that is held for them. */
-  get heldBytes(): number {
-    return this.#heap.heldBytes;
-  }
-
   /** Places were taken since the last `tidy`. */
   get hasNew(): boolean {
     return this.#stepsOwed > 0;
@@ -117,8 +107,8 @@ export class Entries {
   #hasWantedKey(place: Place): boolean {
     const length = this.#wantedBytes;
     if (this.keyBytesOf(place) !== length) return false;
-    const { view } = this.#heap.slabOf(place);
-    const start = this.#heap.offsetOf(place) + headBytes;
+    const { view } = this.heap.slabOf(place);
+    const start = this.heap.offsetOf(place) + headBytes;
     const key = this.#wantedKey;
     const from = this.#wantedFrom;
     let i = 0;
@@ -137,8 +127,8 @@ export class Entries {
     for (let i = 0; i < hashes.length; i += 1) {
       const place = hashes[i] as number;
       if (place === 0) continue;
-      const { view, slotBytes } = this.#heap.slabOf(place);
-      const start = this.#heap.offsetOf(place);
+      const { view, slotBytes } = this.heap.slabOf(place);
+      const start = this.heap.offsetOf(place);
       const step = Math.min(cacheLineBytes, slotBytes >> 2);
       const first = view.getUint8(start) + view.getUint8(start + step);
       hashes[i] = first + view.getUint8(start + 2 * step) + view.getUint8(start + 3 * step);
@@ -148,9 +138,9 @@ export class Entries {
   /** An entry that is in no table yet; the caller writes its value. */
   make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Place {
     invariant(keyBytes <= 0xffff, 'a key length fits into 16 bits');
-    const place = this.#heap.allocate(headBytes + keyBytes + valueBytes);
-    const { bytes, view } = this.#heap.slabOf(place);
-    const start = this.#heap.offsetOf(place);
+    const place = this.heap.allocate(headBytes + keyBytes + valueBytes);
+    const { bytes, view } = this.heap.slabOf(place);
+    const start = this.heap.offsetOf(place);
     view.setUint32(start + at.hash, hash);
     view.setFloat64(start + at.moment, this.#now);
     view.setUint32(start + at.valueBytes, valueBytes);
@@ -166,10 +156,10 @@ export class Entries {
   /** Changes the length of a value in place. False if its slot would be too small or mostly empty. */
   resize(place: Place, valueBytes: number): boolean {
     if (valueBytes === this.valueBytesOf(place)) return true;
-    const { view, slotBytes } = this.#heap.slabOf(place);
+    const { view, slotBytes } = this.heap.slabOf(place);
     const sizeBytes = headBytes + this.keyBytesOf(place) + valueBytes;
     if (sizeBytes > slotBytes || 2 * sizeBytes < slotBytes) return false;
-    view.setUint32(this.#heap.offsetOf(place) + at.valueBytes, valueBytes);
+    view.setUint32(this.heap.offsetOf(place) + at.valueBytes, valueBytes);
     return true;
   }
 
@@ -243,11 +233,11 @@ export class Entries {
   }
 
   setPosition(place: Place, position: number): void {
-    this.#heap.slabOf(place).view.setUint32(this.#heap.offsetOf(place) + at.position, position);
+    this.heap.slabOf(place).view.setUint32(this.heap.offsetOf(place) + at.position, position);
   }
 
   marksOf(place: Place): number {
-    return this.#heap.slabOf(place).view.getUint8(this.#heap.offsetOf(place) + at.marks);
+    return this.heap.slabOf(place).view.getUint8(this.heap.offsetOf(place) + at.marks);
   }
 
   hasMark(place: Place, mark: number): boolean {
@@ -255,8 +245,8 @@ export class Entries {
   }
 
   mark(place: Place, mark: number, isSet = true): void {
-    const { view } = this.#heap.slabOf(place);
-    const offset = this.#heap.offsetOf(place) + at.marks;
+    const { view } = this.heap.slabOf(place);
+    const offset = this.heap.offsetOf(place) + at.marks;
     const before = view.getUint8(offset);
     const after = isSet ? before | mark : before & ~mark;
     // What is only read need not be written back to memory.
@@ -264,12 +254,12 @@ export class Entries {
   }
 
   slabOf(place: Place): Slab {
-    return this.#heap.slabOf(place);
+    return this.heap.slabOf(place);
   }
 
   /** Where the value begins in its slab. */
   valueAt(place: Place): number {
-    return this.#heap.offsetOf(place) + headBytes + this.keyBytesOf(place);
+    return this.heap.offsetOf(place) + headBytes + this.keyBytesOf(place);
   }
 
   valueBytesOf(place: Place): number {
@@ -277,19 +267,19 @@ export class Entries {
   }
 
   keyBytesOf(place: Place): number {
-    return this.#heap.slabOf(place).view.getUint16(this.#heap.offsetOf(place) + at.keyBytes);
+    return this.heap.slabOf(place).view.getUint16(this.heap.offsetOf(place) + at.keyBytes);
   }
 
   /** A view, good until the end of the turn. */
   keyOf(place: Place): Uint8Array {
-    const start = this.#heap.offsetOf(place) + headBytes;
-    return this.#heap.slabOf(place).bytes.subarray(start, start + this.keyBytesOf(place));
+    const start = this.heap.offsetOf(place) + headBytes;
+    return this.heap.slabOf(place).bytes.subarray(start, start + this.keyBytesOf(place));
   }
 
   /** Below 0 when the key of the entry stands before this one, byte by byte. */
   compareKey(place: Place, key: Uint8Array): number {
-    const { bytes, view } = this.#heap.slabOf(place);
-    const start = this.#heap.offsetOf(place);
+    const { bytes, view } = this.heap.slabOf(place);
+    const start = this.heap.offsetOf(place);
     const ownBytes = view.getUint16(start + at.keyBytes);
     for (let i = 0, end = Math.min(ownBytes, key.length); i < end; i += 1) {
       const difference = (bytes[start + headBytes + i] as number) - (key[i] as number);
@@ -300,8 +290,8 @@ export class Entries {
 
   /** Four bytes of the key as a number; zeros stand behind its end. */
   keyWordOf(place: Place, from: number): number {
-    const { bytes } = this.#heap.slabOf(place);
-    const start = this.#heap.offsetOf(place) + headBytes;
+    const { bytes } = this.heap.slabOf(place);
+    const start = this.heap.offsetOf(place) + headBytes;
     const length = this.keyBytesOf(place);
     let word = 0;
     for (let i = from; i < from + 4; i += 1) word = word * 256 + (i < length ? (bytes[start + i] as number) : 0);
@@ -311,29 +301,30 @@ export class Entries {
   /** A view, good until the end of the turn. */
   valueOf(place: Place): Uint8Array {
     const start = this.valueAt(place);
-    return this.#heap.slabOf(place).bytes.subarray(start, start + this.valueBytesOf(place));
+    return this.heap.slabOf(place).bytes.subarray(start, start + this.valueBytesOf(place));
   }
 
   /** What an entry takes in memory. */
   sizeOf(place: Place): number {
-    return this.#heap.slabOf(place).slotBytes;
+    return this.heap.slabOf(place).slotBytes;
   }
 
   /**
    * Between two entries of the log, when nobody knows a place but the table, the changes and open views: gives places
    * back, lets go what is too much, and moves what keeps slabs from being given back. A bounded piece of work.
    */
-  tidy(): void {
-    if (this.#heap.usedBytes === 0) return;
+  tidy(extraSteps = 0): void {
+    if (this.heap.usedBytes === 0) return;
+    this.#stepsOwed += extraSteps;
     this.#giveBack(freedPerTurn + this.#stepsOwed);
     if (this.#isFull() && this.#currentBytes > this.#options.changedBytes()) {
       const steps = clockStepsPerTurn + this.#stepsOwed;
       this.#clock = this.#table.walk(this.#clock, steps, (place) => this.#letGo(place));
     }
     this.#stepsOwed = 0;
-    const freeBytes = this.#heap.heldBytes - this.#heap.usedBytes;
-    if (this.#toMove.length === 0 && freeBytes > spareBytes && freeBytes * 4 > this.#heap.heldBytes) {
-      this.#toMove = [...(this.#heap.closeSparse() ?? [])];
+    const freeBytes = this.heap.heldBytes - this.heap.usedBytes;
+    if (this.#toMove.length === 0 && freeBytes > spareBytes && freeBytes * 4 > this.heap.heldBytes) {
+      this.#toMove = [...(this.heap.closeSparse() ?? [])];
     }
     for (const place of this.#toMove.splice(-movesPerTurn)) this.#move(place);
   }
@@ -366,13 +357,13 @@ export class Entries {
 
   /** Moves a current entry out of a slab that is being emptied. */
   #move(from: Place): void {
-    if (!this.#heap.isClosing(from)) return;
+    if (!this.heap.isClosing(from)) return;
     if (!this.isCurrent(from)) return;
     const size = headBytes + this.keyBytesOf(from) + this.valueBytesOf(from);
-    const to = this.#heap.allocate(this.sizeOf(from));
-    const start = this.#heap.offsetOf(from);
-    const target = this.#heap.slabOf(to);
-    target.bytes.set(this.#heap.slabOf(from).bytes.subarray(start, start + size), this.#heap.offsetOf(to));
+    const to = this.heap.allocate(this.sizeOf(from));
+    const start = this.heap.offsetOf(from);
+    const target = this.heap.slabOf(to);
+    target.bytes.set(this.heap.slabOf(from).bytes.subarray(start, start + size), this.heap.offsetOf(to));
     this.#currentBytes += target.slotBytes;
     this.replace(from, to);
     this.#options.onMoved(from, to);
@@ -381,18 +372,18 @@ export class Entries {
   #free(place: Place): void {
     invariant(this.#momentOf(place) < 0, 'only a retired entry is freed, and only once');
     this.#setMoment(place, 0);
-    this.#heap.free(place);
+    this.heap.free(place);
   }
 
   #numberAt(place: Place, offset: number): number {
-    return this.#heap.slabOf(place).view.getUint32(this.#heap.offsetOf(place) + offset);
+    return this.heap.slabOf(place).view.getUint32(this.heap.offsetOf(place) + offset);
   }
 
   #momentOf(place: Place): Moment {
-    return this.#heap.slabOf(place).view.getFloat64(this.#heap.offsetOf(place) + at.moment);
+    return this.heap.slabOf(place).view.getFloat64(this.heap.offsetOf(place) + at.moment);
   }
 
   #setMoment(place: Place, moment: Moment): void {
-    this.#heap.slabOf(place).view.setFloat64(this.#heap.offsetOf(place) + at.moment, moment);
+    this.heap.slabOf(place).view.setFloat64(this.heap.offsetOf(place) + at.moment, moment);
   }
 }

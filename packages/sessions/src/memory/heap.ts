@@ -32,6 +32,7 @@ interface OwnedSlab extends Slab {
   isOpen: boolean;
   /** Nothing new comes here: it is being emptied. */
   isClosing: boolean;
+  isRetired: boolean;
 }
 
 /** The first slab of each size of slots is small, and every next one twice as large as that before. */
@@ -67,9 +68,10 @@ export class Heap {
   readonly #freeNumbers: number[] = [];
   /** By the size of slots. */
   readonly #rooms = new Map<number, Room>();
-  readonly #buffers = new SlabBuffers();
+  #buffers = new SlabBuffers();
   #usedBytes = 0;
   #heldBytes = 0;
+  #retiredBytes = 0;
 
   /** What the pieces take, in whole slots. */
   get usedBytes(): number {
@@ -79,6 +81,25 @@ export class Heap {
   /** What the slabs take. */
   get heldBytes(): number {
     return this.#heldBytes;
+  }
+
+  /** What the pieces in retired slabs take. */
+  get retiredBytes(): number {
+    return this.#retiredBytes;
+  }
+
+  /** Never reuses the present slabs, so that the garbage collector frees their blocks after the last piece. */
+  retire(): void {
+    for (const { open } of this.#rooms.values()) open.length = 0;
+    for (const [number, slab] of this.#slabs.entries()) {
+      if (slab === undefined) continue;
+      slab.isOpen = false;
+      slab.isClosing = true;
+      slab.isRetired = true;
+      if (slab.used === 0) this.#dropSlab(number, slab, slab.open);
+    }
+    this.#retiredBytes = this.#usedBytes;
+    this.#buffers = new SlabBuffers();
   }
 
   /** A place for a piece. What its bytes are is left to chance. */
@@ -106,6 +127,7 @@ export class Heap {
     );
     const { slotBytes, slots } = slab;
     this.#usedBytes -= slotBytes;
+    if (slab.isRetired) this.#retiredBytes -= slotBytes;
     slab.used -= 1;
     const { open } = slab;
     // One that is empty stays: the next piece may come soon.
@@ -195,6 +217,7 @@ export class Heap {
       untouched: 0,
       isOpen: slots > 1,
       isClosing: false,
+      isRetired: false,
     };
     const number = this.#freeNumbers.pop() ?? this.#slabs.length;
     invariant(number < 2 ** (32 - slotBits), 'a place fits into 32 bits');
@@ -207,7 +230,7 @@ export class Heap {
     this.#slabs[number] = undefined;
     this.#freeNumbers.push(number);
     this.#heldBytes -= slab.bytes.length;
-    this.#buffers.giveBack(slab.bytes);
+    if (!slab.isRetired) this.#buffers.giveBack(slab.bytes);
     if (slab.isOpen) open.splice(open.indexOf(number), 1);
   }
 }

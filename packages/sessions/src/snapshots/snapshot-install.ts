@@ -33,7 +33,7 @@ export async function installSnapshot(
   try {
     const { state, store } = await load(engine, chunks, options);
     await store.checkpoint(state, [eventRows.map((row) => ({ type: 'put', ...row }))]);
-    store.setCaching(true);
+    store.caches.setEnabled(true);
     return { state, store };
   } catch (error) {
     await engine.clear();
@@ -87,7 +87,7 @@ class Installation {
     this.state = state;
     this.store = new TableStore(engine, state.counters.shards, options);
     // Filling the cache would slow the installation down, for sessions that may never be read.
-    this.store.setCaching(false);
+    this.store.caches.setEnabled(false);
     this.#loader = new ItemLoader(options.hashBytes);
     this.#generations = generationsOf(state);
   }

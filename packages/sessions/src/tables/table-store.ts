@@ -9,6 +9,7 @@ import { Pacer } from '../pacer.ts';
 import { sessionFormat } from '../records/session-format.ts';
 import { tombstoneFormat } from '../restore/tombstones.ts';
 import { keyOf, type StoredTable, Table } from './table.ts';
+import { TableCaches } from './table-caches.ts';
 import type { TableFormat } from './table-parts.ts';
 import { TableView } from './table-view.ts';
 import { writeChanges } from './write-changes.ts';
@@ -50,8 +51,9 @@ export class TableStore {
   readonly io: BlockIo;
   readonly tables: Tables;
   readonly pacer: Pacer;
+  readonly caches: TableCaches<TableName>;
   readonly #manifest: Manifest;
-  readonly #specs: Readonly<Record<TableName, readonly [format: TableFormat, memoryBytes: number]>>;
+  readonly #specs: Readonly<Record<TableName, readonly [format: TableFormat, cacheShare: number]>>;
   #committed: { readonly state: EncodedState; readonly tables: StoredTables } | undefined;
   /** By table: bytes written by checkpoints since the last compaction step. */
   readonly #writtenBytes = byName(() => 0);
@@ -64,16 +66,18 @@ export class TableStore {
     const sessions = sessionFormat(shards, options.hashBytes);
     const plain = { partitions: 1 };
     this.#specs = {
-      sessions: [sessions, memoryBytes],
-      rosters: [plain, memoryBytes / 16],
+      sessions: [sessions, 1],
+      rosters: [plain, 1 / 16],
       stagedSessions: [sessions, 0],
       // A restore visits users in random order, so each miss reads a block.
-      stagedRosters: [plain, memoryBytes / 3],
+      stagedRosters: [plain, 1 / 3],
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
     };
-    this.tables = byName((name) => new Table(this.io, ...this.#specs[name]));
+    const shares = byName((name) => this.#specs[name][1]);
+    this.caches = new TableCaches(() => this.tables, shares, memoryBytes);
+    this.tables = byName((name) => this.#newTable(name));
   }
 
   /** Memory held by changes since the last checkpoint. */
@@ -104,16 +108,15 @@ export class TableStore {
     for (const name of tableNames) this.tables[name].entries.tidy();
   }
 
-  /** Without caching, entries leave memory as soon as they are written. */
-  setCaching(isEnabled: boolean): void {
-    for (const name of tableNames) this.tables[name].entries.memoryBytes = isEnabled ? this.#specs[name][1] : 0;
-  }
-
   /** Replaces a table in constant time. Open views and a running checkpoint keep the old one. */
-  replace(name: TableName, by = new Table(this.io, ...this.#specs[name])): void {
+  replace(name: TableName, by = this.#newTable(name)): void {
     this.tables[name].freezeViews();
     this.tables[name] = by;
-    by.entries.memoryBytes = this.#specs[name][1];
+    by.entries.memoryBytes = this.caches.bytesOf(name);
+  }
+
+  #newTable(name: TableName): Table {
+    return new Table(this.io, this.#specs[name][0], this.caches.bytesOf(name));
   }
 
   async load(root: Root): Promise<void> {

@@ -1,0 +1,56 @@
+import type { Table } from './table.ts';
+
+/** Slots of a table's index that one step visits: a few milliseconds of work. */
+const slotsPerStep = 16_384;
+
+/** Sizes the caches of all tables. What is cached never affects the state. */
+export class TableCaches<Name extends string> {
+  readonly #tables: () => Readonly<Record<Name, Table>>;
+  readonly #shares: Readonly<Record<Name, number>>;
+  #sizeBytes: number;
+  #isEnabled = true;
+
+  /** @param shares of `sizeBytes`, by table */
+  constructor(tables: () => Readonly<Record<Name, Table>>, shares: Readonly<Record<Name, number>>, sizeBytes: number) {
+    this.#tables = tables;
+    this.#shares = shares;
+    this.#sizeBytes = sizeBytes;
+  }
+
+  bytesOf(name: Name): number {
+    return this.#isEnabled ? this.#shares[name] * this.#sizeBytes : 0;
+  }
+
+  /** Without caching, entries leave memory as soon as they are written. */
+  setEnabled(isEnabled: boolean): void {
+    this.#isEnabled = isEnabled;
+    for (const [name, { entries }] of Object.entries<Table>(this.#tables())) {
+      entries.memoryBytes = this.bytesOf(name as Name);
+    }
+  }
+
+  /** Also ends a retirement. */
+  resize(sizeBytes: number): void {
+    this.#sizeBytes = sizeBytes;
+    this.setEnabled(true);
+  }
+
+  /** Stops caching, and stops reusing the memory held so far, which is freed when its last entry has left. */
+  retire(): void {
+    this.setEnabled(false);
+    for (const { entries } of Object.values<Table>(this.#tables())) entries.heap.retire();
+  }
+
+  /**
+   * A bounded step, between log entries. Changed entries leave only with a checkpoint.
+   * @returns the bytes of retired memory that are still in use
+   */
+  evictRetired(): number {
+    let leftBytes = 0;
+    for (const { entries } of Object.values<Table>(this.#tables())) {
+      entries.tidy(slotsPerStep);
+      leftBytes += entries.heap.retiredBytes;
+    }
+    return leftBytes;
+  }
+}
