@@ -4,6 +4,7 @@ export type * from './clock.ts';
 export * from './elapsed-time.ts';
 export * from './evict-oldest.ts';
 export * from './logger.ts';
+export type { Cache, MemoryPressure } from './memory.ts';
 export * from './passing-map.ts';
 export * from './threshold.ts';
 export * from './units.ts';

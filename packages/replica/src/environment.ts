@@ -1,4 +1,4 @@
-import type { Logger } from '@holdfast/base';
+import type { Logger, MemoryPressure } from '@holdfast/base';
 import type { Meters } from '@holdfast/monitoring';
 import type { Clock } from './time/clock.ts';
 
@@ -12,4 +12,6 @@ export interface Environment {
   readonly soon: (run: () => void) => void;
   readonly report: Logger;
   readonly meters: Meters;
+  /** Absent: memory is not limited. */
+  readonly memory?: MemoryPressure;
 }

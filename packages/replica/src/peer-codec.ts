@@ -69,9 +69,11 @@ export const messagesPerFrameMax = 4_096;
 const entriesPerMessageMax = 65_535;
 const confIdsMax = 4_096;
 const nodeIdMax = 0xffff_ffff;
-/** In the byte for room: the place in this list, and a flag. */
+/** In the byte for room: the place in this list, and flags. */
 const diskRooms = ['ok', 'low', 'full'] as const satisfies DiskRoom[];
 const roomRefuses = 4;
+/** Nodes before state machine version 4 reject this flag. */
+const roomLacksMemory = 8;
 const enoughRoom: ToldRoom = { disk: 'ok', refusesStores: false };
 
 /** Never renumber: old and new versions meet during an upgrade. Messages inside one node are not here. */
@@ -245,15 +247,15 @@ export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameH
   return { header, messages };
 }
 
-function roomByte({ disk, refusesStores }: ToldRoom): number {
-  return diskRooms.indexOf(disk) + (refusesStores ? roomRefuses : 0);
+function roomByte({ disk, refusesStores, lacksMemory }: ToldRoom): number {
+  return diskRooms.indexOf(disk) + (refusesStores ? roomRefuses : 0) + (lacksMemory === true ? roomLacksMemory : 0);
 }
 
 function roomOf(byte: number): ToldRoom {
-  const refusesStores = byte >= roomRefuses;
-  const disk = diskRooms[refusesStores ? byte - roomRefuses : byte];
+  const refusesStores = (byte & roomRefuses) !== 0;
+  const disk = diskRooms[byte & ~(roomRefuses | roomLacksMemory)];
   if (disk === undefined) throw malformed(`disk space state ${byte}`);
-  return { disk, refusesStores };
+  return (byte & roomLacksMemory) === 0 ? { disk, refusesStores } : { disk, refusesStores, lacksMemory: true };
 }
 
 function readMessage(cursor: Cursor): Message {

@@ -10,6 +10,7 @@ import { DiskSpace } from './disk-space.ts';
 import { KeyRotation } from './key-rotation.ts';
 import { ReplayPosition } from './replay-position.ts';
 import { Scrubber } from './scrubber.ts';
+import { SessionCache } from './session-cache.ts';
 import { StateKeeper } from './state-keeper.ts';
 import { StateSnapshots } from './state-snapshots.ts';
 
@@ -35,6 +36,7 @@ export class ReplicatedState {
   readonly #keeper: StateKeeper;
   readonly #scrubber: Scrubber;
   readonly #space: DiskSpace;
+  readonly #cache: SessionCache;
   readonly #openReplay: () => Promise<ReplayPosition> | undefined;
   #replay: ReplayPosition | 'opening' | undefined;
   #isHalted = false;
@@ -89,8 +91,17 @@ export class ReplicatedState {
       machine,
       hasRoomFor: (sizeBytes) => this.#space.hasRoomFor(sizeBytes),
       isDiskLow: () => this.#space.room !== 'ok',
+      isMemoryWanted: () => this.#cache.isEmptying,
       followerIndex: () => Math.min(...[...raft.status().progress.values()].map(({ match }) => match)),
       onFatal,
+    });
+    this.#cache = new SessionCache({
+      clock,
+      memory: environment.memory,
+      machine,
+      isReady: () => this.notReady === undefined && !machine().restores.isMoving,
+      checkpoint: () => this.#keeper.flushSoon(),
+      isCheckpointing: () => this.#keeper.isBusy,
     });
     this.keys = new KeyRotation({
       ...environment,
@@ -105,6 +116,7 @@ export class ReplicatedState {
       machine,
       replaceMachine: (replaced) => {
         listener.onReplaced(replaced);
+        this.#cache.applyLimit();
         // Clearing the engine has renewed this promise.
         void engine.failed.then(onFatal);
         this.#applier.resume();
@@ -160,6 +172,7 @@ export class ReplicatedState {
       if (this.#isHalted) await replay.close();
     });
     this.#space.start();
+    this.#cache.start();
     this.#scrubber.start();
     this.#applier.resume();
     this.#keeper.start();
@@ -179,6 +192,7 @@ export class ReplicatedState {
   halt(): void {
     this.#isHalted = true;
     this.#space.stop();
+    this.#cache.stop();
     this.#scrubber.stop();
     this.#applier.stop();
     this.snapshots.stop();

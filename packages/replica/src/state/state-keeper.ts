@@ -22,6 +22,8 @@ export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts
   readonly hasRoomFor: (sizeBytes: number) => boolean;
   /** Whether writes are being refused for lack of disk space. */
   readonly isDiskLow: () => boolean;
+  /** Whether memory waits to be freed by a checkpoint. */
+  readonly isMemoryWanted?: () => boolean;
   readonly meters: Pick<Meters, 'engineWrites'>;
   readonly onFatal: (error: unknown) => void;
 }
@@ -91,6 +93,15 @@ export class StateKeeper {
   makeRoom(): void {
     void this.#retention.releaseSpares();
     if (this.#retention.canShrink) this.#inBackground(() => this.#checkpoint('forced'));
+  }
+
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  /** Writes the changes, so that they can leave memory. */
+  flushSoon(): void {
+    this.#checkpointInBackground();
   }
 
   /** Forces a checkpoint. Resolves to false if a restore or a snapshot prevents it. */
@@ -175,7 +186,7 @@ export class StateKeeper {
 
   /** Only background work that nobody waits for may rest, and only while no disk space needs to be freed. */
   readonly #rest = (): Promise<void> | undefined => {
-    const isAwaited = !this.#isBusy || this.#jobs > 1 || this.#isStopped;
+    const isAwaited = !this.#isBusy || this.#jobs > 1 || this.#isStopped || this.#ports.isMemoryWanted?.() === true;
     return isAwaited || this.#retention.isDue || this.#ports.isDiskLow() ? undefined : this.#pace.rest();
   };
 

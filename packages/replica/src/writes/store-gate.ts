@@ -5,12 +5,16 @@ import type { Clock } from '../time/clock.ts';
 
 /** So long a leader without room goes on taking data while it tries to let one with room lead. */
 const HAND_OVER_MS = 2_000;
+/** The state machine version from which all members can decode `lacksMemory`. */
+const LACKS_MEMORY_SINCE = 4;
 
-/** What a node tells with every frame about the room on disks. */
+/** What a node tells with every frame about free disk space and memory. */
 export interface ToldRoom {
   readonly disk: DiskRoom;
   /** It leads, and takes nothing that makes the data grow. */
   readonly refusesStores: boolean;
+  /** Its memory is exhausted or, if it leads, that of any member. */
+  readonly lacksMemory?: true;
 }
 
 export interface StoreGatePorts {
@@ -18,6 +22,8 @@ export interface StoreGatePorts {
   readonly raft: { readonly id: NodeId; readonly lead: NodeId; readonly isLeader: boolean; status(): RaftStatus };
   readonly conf: () => ConfState;
   readonly ownRoom: () => DiskRoom;
+  readonly lacksMemory: () => boolean;
+  readonly version: () => number;
   readonly isReachable: (nodeId: NodeId) => boolean;
   readonly transferLeader: (to: NodeId) => void;
 }
@@ -26,10 +32,14 @@ export interface StoreGatePorts {
  * Whether more data is taken in. It is while a majority of the voters has room, the leader among them: a leader without
  * room lets another lead. The leader decides, and tells with every frame, so that every node refuses at its own door
  * before anything is proposed. What is under way already still gets in: the reserve is there for that.
+ *
+ * Memory is stricter: one reachable member without it stops all growth. A follower with a full disk only falls behind,
+ * but one without memory would go on applying entries until it is killed.
  */
 export class StoreGate {
   readonly #ports: StoreGatePorts;
   readonly #heard = new Map<NodeId, ToldRoom>();
+  readonly #withoutMemory = new Set<NodeId>();
   #refuses = false;
   #handsOverSinceMs: number | undefined;
 
@@ -38,22 +48,31 @@ export class StoreGate {
   }
 
   get told(): ToldRoom {
-    return { disk: this.#ports.ownRoom(), refusesStores: this.#refuses };
+    const { ownRoom, version, raft } = this.#ports;
+    const disk = ownRoom();
+    if (!this.#lacksMemory()) return { disk, refusesStores: this.#refuses };
+    if (version() >= LACKS_MEMORY_SINCE) return { disk, refusesStores: this.#refuses, lacksMemory: true };
+    return { disk: disk === 'ok' ? 'low' : disk, refusesStores: raft.isLeader };
   }
 
   heard(from: NodeId, told: ToldRoom): void {
     const before = this.#heard.get(from);
     this.#heard.set(from, told);
+    if (told.lacksMemory === true) this.#withoutMemory.add(from);
+    else if (before?.lacksMemory === true) this.#withoutMemory.delete(from);
     if (before?.disk !== told.disk) this.look();
   }
 
   forget(nodeId: NodeId): void {
+    this.#withoutMemory.delete(nodeId);
     if (this.#heard.delete(nodeId)) this.look();
   }
 
   /** Why this write is refused here and now; undefined when it may go on. */
   refusal(operationCode: number): Failure | undefined {
     const { raft } = this.#ports;
+    if (this.#lacksMemory() || this.#withoutMemory.has(raft.lead))
+      return needsRoom(operationCode) ? noMemory : undefined;
     const refuses = raft.isLeader ? this.#refuses : this.#heard.get(raft.lead)?.refusesStores === true;
     return refuses && needsRoom(operationCode) ? noSpace : undefined;
   }
@@ -82,6 +101,13 @@ export class StoreGate {
     this.#handOver((id) => withRoom.includes(id));
   }
 
+  #lacksMemory(): boolean {
+    const { lacksMemory, raft, isReachable } = this.#ports;
+    return (
+      lacksMemory() || (this.#withoutMemory.size > 0 && raft.isLeader && [...this.#withoutMemory].some(isReachable))
+    );
+  }
+
   #handOver(mayLead: (id: NodeId) => boolean): void {
     const { raft, transferLeader } = this.#ports;
     const status = raft.status();
@@ -89,6 +115,11 @@ export class StoreGate {
     if (heir !== undefined) transferLeader(heir);
   }
 }
+
+const noMemory: Failure = {
+  code: 'NO_SPACE',
+  problem: 'a node has reached its memory limit: only reads and writes that add no data are accepted',
+};
 
 const noSpace: Failure = {
   code: 'NO_SPACE',

@@ -53,6 +53,8 @@ export class Writes {
       raft,
       conf: () => machine().conf,
       ownRoom,
+      lacksMemory: () => environment.memory?.isExhausted === true,
+      version: () => machine().version,
       isReachable: peers.isReachable,
       transferLeader,
     });

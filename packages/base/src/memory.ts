@@ -1,0 +1,14 @@
+/** Holds data that can be read or computed again. */
+export interface Cache {
+  readonly sizeBytes: number;
+  /** Sets its limit. Unless the limit grows, the cache also returns unused memory, if possible to the system. */
+  resize(sizeBytesMax: number): void;
+}
+
+/** The node's memory budget, as a part that holds no client buffers sees it. */
+export interface MemoryPressure {
+  /** Writes that add data must be refused. */
+  readonly isExhausted: boolean;
+  /** The budget sizes the cache from now on, up to `sizeBytesMax`. @returns a function that ends this */
+  addCache(cache: Cache, sizeBytesMax: number): () => void;
+}

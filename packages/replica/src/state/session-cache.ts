@@ -1,0 +1,85 @@
+import type { Cache, MemoryPressure } from '@holdfast/base';
+import type { SessionMachine } from '@holdfast/sessions';
+import type { Clock, Timer } from '../time/clock.ts';
+
+const STEP_MS = 5;
+/** Sessions that a backup or snapshot reads stay until it ends, so caching resumes after this many idle steps. */
+const IDLE_STEPS_MAX = 20;
+
+export interface SessionCachePorts {
+  readonly clock: Clock;
+  readonly memory: MemoryPressure | undefined;
+  readonly machine: () => SessionMachine;
+  /** Whether the state machine may be used now. */
+  readonly isReady: () => boolean;
+  /** Starts writing the changes to the engine, if that is possible. */
+  readonly checkpoint: () => void;
+  readonly isCheckpointing: () => boolean;
+}
+
+/**
+ * Lets the memory budget size the session cache. A lower limit alone returns nothing to the system, because the
+ * remaining sessions are spread over all blocks. So the cache is emptied, and fills again in new blocks.
+ */
+export class SessionCache implements Cache {
+  readonly #ports: SessionCachePorts;
+  #sizeBytesMax: number | undefined;
+  #timer: Timer | undefined;
+  #leave: (() => void) | undefined;
+
+  constructor(ports: SessionCachePorts) {
+    this.#ports = ports;
+  }
+
+  get sizeBytes(): number {
+    return this.#ports.machine().memory.usedBytes;
+  }
+
+  get isEmptying(): boolean {
+    return this.#timer !== undefined;
+  }
+
+  start(): void {
+    this.#leave = this.#ports.memory?.addCache(this, this.#ports.machine().memory.budgetBytes);
+  }
+
+  stop(): void {
+    this.#leave?.();
+    this.#timer?.cancel();
+  }
+
+  resize(sizeBytesMax: number): void {
+    const shrinks = sizeBytesMax <= (this.#sizeBytesMax ?? 0);
+    this.#sizeBytesMax = sizeBytesMax;
+    if (this.#timer !== undefined) return;
+    // Later, because the budget may call while a session is being read.
+    if (shrinks) this.#timer = this.#ports.clock.after(0, () => this.#empty());
+    else this.applyLimit();
+  }
+
+  /** Call when the state machine has been replaced. */
+  applyLimit(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (this.#sizeBytesMax !== undefined) this.#ports.machine().cache.resize(this.#sizeBytesMax);
+  }
+
+  #empty(): void {
+    if (this.#ports.isReady()) this.#ports.machine().cache.retire();
+    this.#evict(Number.POSITIVE_INFINITY, 0, false);
+  }
+
+  #evict(beforeBytes: number, idleSteps: number, hasCheckpoint: boolean): void {
+    const { clock, machine, isReady, checkpoint, isCheckpointing } = this.#ports;
+    const leftBytes = isReady() ? machine().cache.evictRetired() : 0;
+    if (leftBytes === 0 || idleSteps > IDLE_STEPS_MAX) {
+      this.applyLimit();
+      return;
+    }
+    // One that was already running does not cover all changes.
+    const begins = !hasCheckpoint && !isCheckpointing();
+    if (begins) checkpoint();
+    const idle = leftBytes < beforeBytes || isCheckpointing() ? 0 : idleSteps + 1;
+    this.#timer = clock.after(STEP_MS, () => this.#evict(leftBytes, idle, hasCheckpoint || begins));
+  }
+}
