@@ -70,6 +70,10 @@ export class StreamChannel implements Channel {
     this.#receiver.onFrame = onFrame;
   }
 
+  set onPartialFrame(onPartialFrame: ((sizeBytes: number) => void) | undefined) {
+    this.#receiver.onPartialFrame = onPartialFrame;
+  }
+
   get onClose(): ((error: Error | undefined) => void) | undefined {
     return this.#onClose;
   }

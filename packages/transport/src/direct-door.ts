@@ -77,7 +77,7 @@ export class DirectDoor {
     const { pendingConnectionsMax, connectionsMax, handshakeTimeoutMs } = this.#options.limits;
     // An error without a listener would end the process.
     socket.on('error', () => {});
-    if (this.#pending.size >= pendingConnectionsMax) {
+    if (this.#pending.size >= pendingConnectionsMax && !this.#dropSilent()) {
       // At once: it has no place to wait in.
       socket.end(turnedAway).destroySoon();
       return;
@@ -101,6 +101,17 @@ export class DirectDoor {
       } else if (this.#links.size < connectionsMax) this.#enqueue(socket);
       else turnAway(socket);
     });
+  }
+
+  /** Closes the oldest socket that has sent nothing, so that idle sockets keep no member or administrator out. */
+  #dropSilent(): boolean {
+    for (const [socket, { secured }] of this.#pending) {
+      if (secured !== undefined || socket.bytesRead > 0) continue;
+      this.#settle(socket);
+      socket.end(turnedAway).destroySoon();
+      return true;
+    }
+    return false;
   }
 
   #settle(socket: Socket): void {

@@ -37,6 +37,11 @@ export class FrameReader {
     return this.#index < this.#chunks.length;
   }
 
+  /** The memory of a frame that has not arrived completely. */
+  get partialBytes(): number {
+    return this.#partial?.length ?? 0;
+  }
+
   /** Whether a frame has begun whose end has not come. */
   get isWithinFrame(): boolean {
     return this.#headerRead > 0;

@@ -7,6 +7,7 @@ import { queueMicrotask } from './timers.ts';
  * the stream is paused, so that its flow control stops the far end after one more window.
  */
 export class FrameReceiver {
+  onPartialFrame: ((sizeBytes: number) => void) | undefined;
   readonly #stream: ByteStream;
   readonly #reader: FrameReader;
   readonly #onError: (error: unknown) => void;
@@ -118,7 +119,10 @@ export class FrameReceiver {
         this.#onError(error);
         return;
       }
-      if (frame === undefined) return;
+      if (frame === undefined) {
+        if (this.#reader.partialBytes > 0) this.onPartialFrame?.(this.#reader.partialBytes);
+        return;
+      }
       this.#onFrame?.(frame);
     }
   }

@@ -37,6 +37,8 @@ export interface Channel {
   onDrain: (() => void) | undefined;
   /** Frames arrive in order, each a view that stays valid. Frames that came before it was set are kept for it. */
   onFrame: ((frame: Uint8Array) => void) | undefined;
+  /** Called when part of a frame has arrived, with the memory that it takes so far. */
+  onPartialFrame?: ((sizeBytes: number) => void) | undefined;
   /** Called once; `error` is undefined when the far end closed in order. */
   onClose: ((error: Error | undefined) => void) | undefined;
   /** Stops `onFrame` calls and, through the link's own flow control, the sender, until `resume`. */

@@ -123,13 +123,26 @@ describe('a direct link', () => {
       const server = await listening({ limits });
       server.handle(protocol, () => {}, anyone);
       const address = addressOf(server);
-      if ('pendingConnectionsMax' in limits) await once(connectSocket(portOf(server), '127.0.0.1'), 'connect');
-      else await directly().dial(address, protocol, {});
+      if ('pendingConnectionsMax' in limits) {
+        const socket = connectSocket(portOf(server), '127.0.0.1').on('error', () => {});
+        await new Promise((resolve) => socket.write(Buffer.of(0x16), resolve));
+        await new Promise((resolve) => setTimeout(resolve, 50));
+      } else await directly().dial(address, protocol, {});
       // Not told apart from a node without direct links, it would be tried through libp2p.
       const dial = dialDirectly(new DirectLinks(1), parseAddress(address), protocol, AbortSignal.timeout(2_000));
       await assert.rejects(dial, /the node is not accepting more connections/);
       if ('connectionsMax' in limits) await (await dialling()).dial(address, protocol, {});
     }
+  });
+
+  it('takes the slot of a socket that has sent nothing', async () => {
+    const server = await listening({ limits: { pendingConnectionsMax: 1 } });
+    server.handle(protocol, () => {}, anyone);
+    const silent = connectSocket(portOf(server), '127.0.0.1').resume();
+    await once(silent, 'connect');
+    const closed = once(silent, 'close');
+    await dialDirectly(new DirectLinks(1), parseAddress(addressOf(server)), protocol, AbortSignal.timeout(2_000));
+    await closed;
   });
 
   it('does no harm when its socket is reset at any moment', async () => {
