@@ -9,6 +9,7 @@ let backup: BackupStatus | null = null;
 const tell = (message: FromThread) => parentPort?.postMessage(message);
 
 const running = startNode({
+  memoryBytesMax: 'auto',
   ...(workerData as ThreadSettings),
   signal: starting.signal,
   backupStatus: () => backup,

@@ -10,5 +10,8 @@ export * from './principal.ts';
 export type { AuditLog } from './requests/audit-log.ts';
 export { RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';
+export type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
+export type { BufferHolder, MemoryBudget, MemoryGauge } from './resources/memory-budget.ts';
+export { Resources } from './resources/resources.ts';
 export { ServedCertificate } from './served-certificate.ts';
 export type { TokenSource } from './token-view.ts';

@@ -7,7 +7,8 @@ export async function listenAt(server: Server, address: string): Promise<string>
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, host, () => {
-      server.off('error', reject);
+      // From now on only `accept` can fail, as without descriptors. That loses one connection, and the server goes on.
+      server.off('error', reject).on('error', () => {});
       resolve();
     });
   });

@@ -1,15 +1,17 @@
 /** The HTTP port of a node: probes, metrics, sessions, and the dashboard. */
 import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
+import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { splitHostPort } from '@holdfast/base';
-import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
-import { problemOf, RequestError } from '@holdfast/protocol';
+import { type ListenerSlots, listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
+import { limits, problemOf, RequestError } from '@holdfast/protocol';
 import type { HttpBackend } from './backend.ts';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
 import { dashboard } from './dashboard/dashboard.ts';
 import type { Door } from './exchange/admission.ts';
-import { Bodies } from './exchange/body.ts';
+import { Bodies, HELD_BYTES_MAX } from './exchange/body.ts';
+import { ClientBuffers } from './exchange/client-buffers.ts';
 import { exchange } from './exchange/exchange.ts';
 import { answerMalformed } from './exchange/malformed.ts';
 import { Router } from './exchange/router.ts';
@@ -27,6 +29,8 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_EVERY_MS = 2_000;
 const CONNECTIONS_MAX = 4_096;
+/** The memory of an idle connection, without and with TLS. */
+const CONNECTION_BYTES = { plain: 16_384, tls: 65_536 };
 /** Of them: from here on connections that are kept but not used make room, since a probe must get through. */
 const CROWDED_SHARE = 0.9;
 /** 16 KiB of headers, and a percent-encoded Redis key of 32 KiB in the path. */
@@ -38,9 +42,9 @@ export class HttpPort {
   /** `host:port` it listens on. */
   readonly address: string;
 
-  private constructor(server: Server, address: string) {
+  private constructor(server: Server, sockets: OpenSockets, address: string) {
     this.#server = server;
-    this.#sockets = new OpenSockets(server);
+    this.#sockets = sockets;
     this.address = address;
   }
 
@@ -50,7 +54,13 @@ export class HttpPort {
    */
   static async open(settings: HttpSettings, backend: HttpBackend): Promise<HttpPort | undefined> {
     const certificate = await ServedCertificate.read(settings, 'http', backend.report);
-    const server = createServerFor(certificate, settings.connectionsMax ?? CONNECTIONS_MAX);
+    const { memory, connections } = backend.requests.resources;
+    const connectionBytes = CONNECTION_BYTES[certificate === undefined ? 'plain' : 'tls'];
+    const slots = connections.listener('http', settings.connectionsMax ?? CONNECTIONS_MAX, connectionBytes);
+    const server = createServerFor(certificate, slots);
+    const sockets = new OpenSockets(server, slots);
+    const accepted = certificate === undefined ? 'connection' : 'secureConnection';
+    server.prependListener(accepted, (socket: Socket) => ClientBuffers.track(socket, memory));
     const names = new Set(
       [splitHostPort(settings.listen).host, ...ownNames(), ...(settings.names ?? [])].map((name) => name.toLowerCase()),
     );
@@ -62,7 +72,9 @@ export class HttpPort {
     };
     const routes = [...probes(backend), metrics(backend), ...clusterRoutes(backend), ...sessionRoutes(backend)];
     const router = new Router([dashboard, ...withDocument(routes)]);
-    const ports = { router, door, requests: backend.requests, bodies: new Bodies() };
+    const heldBytesMax = memory.share(1 / 8, limits.frameBytesMax, HELD_BYTES_MAX);
+    const bodies = new Bodies(heldBytesMax, (sizeBytes) => memory.allocated(sizeBytes));
+    const ports = { router, door, requests: backend.requests, bodies };
     server.on('request', (request, response) => void exchange(request, response, ports));
     server.on('clientError', answerMalformed);
     let address: string;
@@ -81,7 +93,7 @@ export class HttpPort {
       httpCertificateNotBeforeMs: certificate?.validity.notBeforeMs,
       httpCertificateNotAfterMs: certificate?.validity.notAfterMs,
     }));
-    return new HttpPort(server, address);
+    return new HttpPort(server, sockets, address);
   }
 
   /** Ends what is open. */
@@ -92,8 +104,8 @@ export class HttpPort {
   }
 }
 
-function createServerFor(certificate: ServedCertificate | undefined, connectionsMax: number): Server {
-  const limits = {
+function createServerFor(certificate: ServedCertificate | undefined, slots: ListenerSlots): Server {
+  const options = {
     headersTimeout: HEAD_TIMEOUT_MS,
     requestTimeout: REQUEST_TIMEOUT_MS,
     keepAliveTimeout: KEEP_ALIVE_MS,
@@ -103,23 +115,15 @@ function createServerFor(certificate: ServedCertificate | undefined, connections
   };
   const server =
     certificate === undefined
-      ? createServer(limits)
+      ? createServer(options)
       : createTlsServer({
-          ...limits,
+          ...options,
           handshakeTimeout: HEAD_TIMEOUT_MS,
           ...certificate.pem,
         });
-  server.maxConnections = connectionsMax;
-  let open = 0;
-  server.on('connection', (socket) => {
-    open += 1;
-    socket.once('close', () => {
-      open -= 1;
-    });
-    if (open > connectionsMax * CROWDED_SHARE) server.closeIdleConnections();
+  server.on('connection', () => {
+    if (slots.open > slots.max * CROWDED_SHARE) server.closeIdleConnections();
   });
-  // All were busy when the last one came: whoever tries again finds room.
-  server.on('drop', () => server.closeIdleConnections());
   return server;
 }
 

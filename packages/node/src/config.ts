@@ -56,8 +56,14 @@ export interface NodeConfig {
   /** Number of shards, fixed when the cluster is bootstrapped. Default 64. */
   readonly shards?: number;
   /**
+   * Memory limit of the whole process, at least 192 MiB; `'auto'` is that of the container or machine. Near it, the node
+   * shrinks its caches, disconnects the clients with the largest buffers, and refuses writes that add data. Default: 0,
+   * no limit, because the memory of an embedding application counts too.
+   */
+  readonly memoryBytesMax?: number | 'auto';
+  /**
    * Maximum size of the in-memory session cache. A cache miss reads from the storage engine, which takes tens of
-   * microseconds. Default: 1 GiB or a third of the machine's or container's memory, whichever is less.
+   * microseconds. Default: a third of the memory limit (a sixth below 1 GiB), at most 1 GiB.
    */
   readonly sessionMemoryBytes?: number;
   /** Bytes of log retained for lagging followers. Default 64 MiB. */
@@ -117,6 +123,7 @@ export const defaults = {
 
 const SHARDS_MAX = 4_096;
 const COMPRESSION_THRESHOLD_BYTES_MAX = 16 * 1_048_576;
+const MEMORY_BYTES_MIN = 192 * 1_048_576;
 const SESSION_MEMORY_BYTES_MIN = 1_048_576;
 const LOG_KEEP_BYTES_MIN = 1_048_576;
 /** Below it a chunk of 256 KiB would look like a stream that stalls. */
@@ -136,6 +143,14 @@ export function checkConfig(config: NodeConfig): void {
   }
   if (shards !== undefined && !isWhole(shards, 1, SHARDS_MAX)) {
     refuse(`invalid --shards: ${shards}`, `specify an integer from 1 to ${SHARDS_MAX}`);
+  }
+  const { memoryBytesMax = 0 } = config;
+  if (
+    memoryBytesMax !== 0 &&
+    memoryBytesMax !== 'auto' &&
+    !isWhole(memoryBytesMax, MEMORY_BYTES_MIN, Number.MAX_SAFE_INTEGER)
+  ) {
+    refuse(`invalid --max-memory: ${memoryBytesMax} bytes`, 'specify at least 192M, such as 2G, or 0 for no limit');
   }
   if (
     sessionMemoryBytes !== undefined &&

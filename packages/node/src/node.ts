@@ -137,7 +137,8 @@ async function start(
   await copyGuard.check(previousAddresses(known));
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
-  const host = await platform.createHost({ listen, privateKey, gossip: true });
+  const limits = { pendingConnectionsMax: gateways.requests.resources.connections.handshakesMax };
+  const host = await platform.createHost({ listen, privateKey, gossip: true, limits });
   opened.push(() => host.close());
   probe.answerOn(host);
   // After its own port: where that is taken, the one for HTTP mostly is too, and says nothing more.

@@ -1,6 +1,6 @@
 /** Everything through which a node touches the world. `system-platform.ts` is the real one; the simulator has its own. */
 
-import type { RequestService } from '@holdfast/frontend';
+import type { MemoryGauge, RequestService } from '@holdfast/frontend';
 import type { ProcessGauges } from '@holdfast/monitoring';
 import type { NodeId } from '@holdfast/raft';
 import type { RedisPort } from '@holdfast/redis';
@@ -44,6 +44,10 @@ interface ProcessProbes {
   readonly anonymousMemoryBytes: () => number | undefined;
   /** Memory of the machine or container. */
   readonly machineMemoryBytes: () => number;
+  /** Called once, if the node has a memory limit. */
+  readonly memoryGauge?: (limitBytes: number) => MemoryGauge;
+  /** The file descriptor limit, if there is one. */
+  readonly descriptorsMax?: () => number | undefined;
 }
 
 /** Settings that no user can choose, and observation points for invariant checks. */

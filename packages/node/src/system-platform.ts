@@ -5,7 +5,14 @@ import { atTurnEnd, createHost, generatePrivateKey, peerIdOf } from '@holdfast/t
 import { placesOf } from './clients/places.ts';
 import type { Platform } from './platform.ts';
 import { canConnect } from './status/can-connect.ts';
-import { anonymousMemoryBytes, machineMemoryBytes, processGauges } from './status/process-gauges.ts';
+import { processMemoryGauge } from './status/memory-gauge.ts';
+import {
+  anonymousMemoryBytes,
+  descriptorsMax,
+  machineMemoryBytes,
+  processGauges,
+  residentMemoryBytes,
+} from './status/process-gauges.ts';
 import { systemClock } from './system-clock.ts';
 
 /** The real clock, disk and network. */
@@ -26,8 +33,10 @@ export const systemPlatform: Platform = {
   openRedisPort: (settings, backend, statistics) => RedisPort.open(settings, backend, statistics),
   process: {
     gauges: processGauges,
-    memoryBytes: () => process.memoryUsage.rss(),
+    memoryBytes: residentMemoryBytes,
     anonymousMemoryBytes,
     machineMemoryBytes,
+    memoryGauge: processMemoryGauge,
+    descriptorsMax,
   },
 };

@@ -368,7 +368,7 @@ describe('client handler', () => {
     assert.equal(handler.connections, 0);
   });
 
-  it('with 1,000 clients an operator still sees the status; each has a minute, and there are 16 at a time', async () => {
+  it('with 1,000 clients an operator still sees the status; each has a minute, and idle ones make room', async () => {
     serve();
     for (let i = 0; i < 1_000; i++) await connect();
     const operator = await connect();
@@ -377,8 +377,13 @@ describe('client handler', () => {
     sink.submitted.at(-1)?.target.reply(1, 'status', emptyStatus);
     await settled();
     assert.equal(operator.replies[0]?.ok, true);
-    for (let i = 1; i < 16; i++) await connect();
-    assert.equal((await connect()).refused?.code, 'OVERLOADED');
+    const idle: TestClient[] = [];
+    for (let i = 0; i < 17; i++) idle.push(await connect());
+    assert.deepEqual(
+      [operator, ...idle].flatMap((client, at) => (client.refused === undefined ? [] : [at])),
+      [1, 2],
+    );
+    assert.equal(handler.connections, 1_016);
     await clock.pass(60_000);
     assert.equal(operator.refused?.code, 'OVERLOADED');
     assert.equal(handler.connections, 1_000);

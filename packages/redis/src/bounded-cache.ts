@@ -1,13 +1,27 @@
+import type { Cache } from '@holdfast/base';
+
 /** A map that evicts its least recently used entries beyond a total size. */
-export class BoundedCache<Key, Value> {
+export class BoundedCache<Key, Value> implements Cache {
+  /** The limit that it was created with. */
+  readonly fullSize: number;
   readonly #entries = new Map<Key, Value>();
-  readonly #sizeMax: number;
+  #sizeMax: number;
   readonly #sizeOf: (value: Value) => number;
   #size = 0;
 
   constructor(sizeMax: number, sizeOf: (value: Value) => number) {
+    this.fullSize = sizeMax;
     this.#sizeMax = sizeMax;
     this.#sizeOf = sizeOf;
+  }
+
+  get sizeBytes(): number {
+    return this.#size;
+  }
+
+  resize(sizeMax: number): void {
+    this.#sizeMax = sizeMax;
+    this.#evict();
   }
 
   get(key: Key): Value | undefined {
@@ -20,16 +34,22 @@ export class BoundedCache<Key, Value> {
     this.#delete(key);
     this.#entries.set(key, value);
     this.#size += this.#sizeOf(value);
-    if (this.#size <= this.#sizeMax) return;
-    for (const oldest of this.#entries.keys()) {
-      this.#delete(oldest);
-      if (this.#size <= this.#sizeMax) return;
-    }
+    this.#evict();
   }
 
   clear(): void {
     this.#entries.clear();
     this.#size = 0;
+  }
+
+  /** The newest entry stays, so that a large script can still run in a shrunken cache. */
+  #evict(): void {
+    if (this.#size <= this.#sizeMax) return;
+    for (const oldest of this.#entries.keys()) {
+      if (this.#entries.size === 1 && this.#size <= this.fullSize) return;
+      this.#delete(oldest);
+      if (this.#size <= this.#sizeMax) return;
+    }
   }
 
   #delete(key: Key): void {

@@ -9,8 +9,10 @@ import type { RedisBackend } from './backend.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
+import { tooManyClients } from './connection/reserved-commands.ts';
 import { Dispatcher } from './execution/dispatcher.ts';
 import type { Publication } from './execution/keyspace.ts';
+import { valueBytesWithin } from './memory-limits.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
@@ -18,6 +20,8 @@ import type { Statistics } from './statistics.ts';
 
 /** As Redis takes by default. */
 const connectionsMax = 10_000;
+/** The memory of an idle connection, without and with TLS. */
+const connectionBytes = { plain: 8_192, tls: 49_152 };
 const keepAliveMs = 300_000;
 const handshakeTimeoutMs = 10_000;
 /** How long replies that are on their way may take when the node stops. */
@@ -40,12 +44,15 @@ export class RedisPort {
   /** Undefined without TLS. */
   certificate: ServedCertificate | undefined;
 
-  private constructor(server: Server, backend: RedisBackend, statistics: Statistics) {
+  private constructor(server: Server, backend: RedisBackend, statistics: Statistics, isEncrypted = false) {
     this.#server = server;
-    this.#sockets = new OpenSockets(server);
+    const { connections } = backend.requests.resources;
+    const slots = connections.listener('redis', connectionsMax, connectionBytes[isEncrypted ? 'tls' : 'plain']);
+    this.#sockets = new OpenSockets(server, slots);
     this.#backend = backend;
     this.#dispatcher = new Dispatcher(backend.soon, {
       random: backend.random,
+      valueBytesMax: valueBytesWithin(backend.requests.resources.memory),
       subscriberCount: (channel, database) => backend.shared.counts.receivers(channel, database),
     });
     this.#facts = this.#makeFacts(statistics);
@@ -60,7 +67,7 @@ export class RedisPort {
       certificate === undefined
         ? createServer(options)
         : createTlsServer({ ...options, ...certificate.pem, handshakeTimeout: handshakeTimeoutMs });
-    const port = new RedisPort(server, backend, statistics);
+    const port = new RedisPort(server, backend, statistics, certificate !== undefined);
     port.certificate = certificate;
     server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
     try {
@@ -124,14 +131,14 @@ export class RedisPort {
 
   accept(socket: Socket): void {
     const { meter } = this.#facts;
-    if (this.#connections.size >= connectionsMax) {
+    const open = this.#sockets.find(socket);
+    if (open?.slot.isReserved === true) {
       meter.rejectedConnections += 1;
-      socket.on('error', () => socket.destroy());
-      socket.end('-ERR max number of clients reached\r\n', () => socket.destroy());
-      return;
+      open.onDisplaced = () => void socket.write(`-${tooManyClients}\r\n`);
     }
     const id = ++meter.acceptedConnections;
     const connection = new Connection(id, socket, {
+      slot: open?.slot,
       facts: this.#facts,
       authenticator: this.#backend.authenticator,
       dispatcher: this.#dispatcher,

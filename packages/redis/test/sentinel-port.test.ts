@@ -7,6 +7,7 @@ import { Redis } from 'ioredis';
 import { freePort } from '../../../bench/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
+import { testService } from '../../frontend/test/test-service.ts';
 import { ownCertificate } from '../../http/test/own-certificate.ts';
 import { type Endpoints, SentinelPort } from '../src/index.ts';
 import { startRedisNode } from './redis-node.ts';
@@ -34,6 +35,7 @@ describe('the Sentinel port', () => {
     isInService = true;
     sentinel = await SentinelPort.open('127.0.0.1:0', {
       authenticator: authenticatorOf(),
+      resources: testService().resources,
       redisAddress: '0.0.0.0:6379',
       sentinelAddress: () => 'n1:26379',
       certificate: undefined,

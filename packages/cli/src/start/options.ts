@@ -34,6 +34,7 @@ export interface StartOptions {
   readonly compressionThreshold?: number;
   readonly shards?: number;
   readonly cleanupInterval?: number;
+  readonly maxMemory?: number;
   readonly sessionMemory?: number;
   readonly logKeepSize?: number;
   readonly backupLogLimit?: number;
@@ -143,8 +144,13 @@ export function withStartOptions(command: Command): Command {
         interval,
       )
       .option(
+        '--max-memory <size>',
+        "memory limit of the node; 0 disables it (default: the container's or machine's memory)",
+        sizeOption('--max-memory'),
+      )
+      .option(
         '--session-memory <size>',
-        'memory for caching sessions; the rest are read from disk (default 1G, at most a third of system memory)',
+        'memory for caching sessions; the rest are read from disk (default 1G, at most a third of --max-memory)',
         sizeOption('--session-memory'),
       )
       .option(

@@ -39,6 +39,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
     ...(token === undefined ? {} : { token }),
     ...(nextToken === undefined ? {} : { nextToken }),
     ...(options.auth === undefined ? {} : { auth: options.auth }),
+    ...(options.maxMemory === undefined ? {} : { memoryBytesMax: options.maxMemory }),
     ...(sessionMemory === undefined ? {} : { sessionMemoryBytes: sessionMemory }),
     ...(logKeepSize === undefined ? {} : { logKeepBytes: logKeepSize }),
     ...(backupLogLimit === undefined ? {} : { backupLogBytesMax: backupLogLimit }),

@@ -30,6 +30,7 @@ import { accessOf, authorize, type ClientDefinition } from '../authorization/aut
 import { scopedIdentity } from '../authorization/scoped-identity.ts';
 import { affectedUsers, scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
+import { Resources } from '../resources/resources.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
 import { Recorder, type RecorderPorts, Submission } from './submission.ts';
@@ -37,6 +38,8 @@ import { Recorder, type RecorderPorts, Submission } from './submission.ts';
 export interface RequestServicePorts extends RecorderPorts {
   readonly randomBytes: (size: number) => Uint8Array;
   readonly log: Logger;
+  /** Default: no memory budget and no descriptor limit. */
+  readonly resources?: Resources;
 }
 
 /** A native client numbers and retries its writes itself. */
@@ -66,6 +69,7 @@ export class RequestService {
   readonly clock: Clock;
   readonly meter: RequestMeter;
   readonly audit: AuditLog;
+  readonly resources: Resources;
   /** Retry identities for callers whose protocol has none. */
   readonly identities: IdentityPools;
   readonly #recorder: Recorder;
@@ -79,6 +83,7 @@ export class RequestService {
     const { clock, randomBytes, meter, log } = ports;
     this.clock = clock;
     this.meter = meter;
+    this.resources = ports.resources ?? new Resources({ clock, log });
     this.audit = new AuditLog(clock, log);
     this.#recorder = new Recorder(ports, this.audit);
     this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#birthTimeMs() });

@@ -3,7 +3,7 @@ import { finished } from 'node:stream';
 import { RequestError } from '@holdfast/protocol';
 
 /** What all bodies take that are held at once. */
-const HELD_BYTES_MAX = 256 * 1_048_576;
+export const HELD_BYTES_MAX = 256 * 1_048_576;
 /** What is left of a body when its answer is known is still taken, up to this. */
 const REST_BYTES_MAX = 48 * 1_048_576;
 const REST_WITHIN_MS = 2_000;
@@ -14,12 +14,14 @@ const REST_WITHIN_MS = 2_000;
  */
 export class Bodies {
   readonly #heldBytesMax: number;
+  readonly #onChunk: (sizeBytes: number) => void;
   #heldBytes = 0;
   readonly #held = new Map<IncomingMessage, number>();
   /** How to fail each unfinished upload, in the order of their latest chunks. */
   readonly #uploads = new Set<(error: Error) => void>();
 
-  constructor(heldBytesMax = HELD_BYTES_MAX) {
+  constructor(heldBytesMax = HELD_BYTES_MAX, onChunk: (sizeBytes: number) => void = () => {}) {
+    this.#onChunk = onChunk;
     this.#heldBytesMax = heldBytesMax;
   }
 
@@ -50,6 +52,7 @@ export class Bodies {
         this.#uploads.add(end);
         if (sizeBytes > sizeBytesMax) end(tooLarge(sizeBytes, sizeBytesMax));
         else this.#makeRoom();
+        this.#onChunk(chunk.length);
       };
       const stopWatching = finished(request, end);
       request.on('data', onData);

@@ -8,6 +8,7 @@ import { invalid } from '@holdfast/protocol';
 import { admit, type Door, refuseForeignPages } from './admission.ts';
 import { type Answer, failed, json } from './answer.ts';
 import { type Bodies, dropRest } from './body.ts';
+import { ClientBuffers } from './client-buffers.ts';
 import { whenEnded } from './ending.ts';
 import { reconnectAnswer } from './event-source.ts';
 import type { Method } from './route.ts';
@@ -91,11 +92,13 @@ function signalOfEnd(response: ServerResponse): AbortSignal {
 async function send(request: IncomingMessage, response: ServerResponse, answer: Answer): Promise<void> {
   const { status, headers, body } = answer;
   const isWhole = typeof body === 'string' || body instanceof Uint8Array;
+  const sizeBytes = isWhole ? Buffer.byteLength(body) : 0;
+  const buffers = ClientBuffers.of(request.socket);
   // What was not read of the request would be taken for the next one.
   const isUnread = !request.complete;
   response.writeHead(status, {
     ...headers,
-    ...(isWhole && status !== 304 && { 'content-length': Buffer.byteLength(body) }),
+    ...(isWhole && status !== 304 && { 'content-length': sizeBytes }),
     ...(isUnread && { connection: 'close' }),
     'x-content-type-options': 'nosniff',
     'cache-control': String(headers['cache-control'] ?? 'no-store'),
@@ -105,8 +108,9 @@ async function send(request: IncomingMessage, response: ServerResponse, answer: 
   else {
     // The first bit may be long in coming.
     response.flushHeaders();
-    await pipeline(Readable.from(body), response);
+    await pipeline(Readable.from(buffers?.stream(body) ?? body, { highWaterMark: 1 }), response);
   }
+  buffers?.onResponse(response, sizeBytes);
 }
 
 function notThere(path: string): Answer {

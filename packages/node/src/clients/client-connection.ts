@@ -2,7 +2,7 @@
 
 import type { Logger } from '@holdfast/base';
 import { PassingMap } from '@holdfast/base';
-import type { RequestService } from '@holdfast/frontend';
+import type { BufferHolder, ConnectionSlot, RequestService } from '@holdfast/frontend';
 import {
   decodeRequestFrame,
   encodeErrorFrame,
@@ -42,6 +42,8 @@ const queuedQueryBytesMax = 16 * 1_048_576;
 /** A frame of replies is closed when it has reached this; failures are counted with an estimate. */
 const replyFrameBytes = 2 * 1_048_576;
 const failureBytes = 2_048;
+/** What a pending request takes in memory besides its bytes, about. */
+const requestOverheadBytes = 512;
 
 export interface ClientConnectionPorts extends HandshakePorts {
   readonly clock: Clock;
@@ -50,11 +52,19 @@ export interface ClientConnectionPorts extends HandshakePorts {
   readonly log: Logger;
   readonly requests: RequestService;
   readonly onClose: (connection: ClientConnection) => void;
-  /** Serves these operations only, and for a while; any other ends the connection. Undefined: serves all. */
-  readonly restriction: { readonly operationCodes: ReadonlySet<number>; readonly refusal: Failure } | undefined;
+  /** Undefined: serves all operations. */
+  readonly restriction: Restriction | undefined;
 }
 
-export class ClientConnection implements ReplyTarget {
+/** A connection in a reserved slot serves these operations only, and for a while. Any other ends it. */
+interface Restriction {
+  readonly allows: (operationCode: number) => boolean;
+  readonly slot: ConnectionSlot;
+  readonly refusal: Failure;
+}
+
+export class ClientConnection implements ReplyTarget, BufferHolder {
+  readonly listener = 'native';
   readonly #channel: Channel;
   readonly #ports: ClientConnectionPorts;
   #state: 'handshake' | 'open' | 'closed' = 'handshake';
@@ -67,6 +77,8 @@ export class ClientConnection implements ReplyTarget {
   #openBytes = 0;
   #replies: WireReply[] = [];
   #repliesBytes = 0;
+  /** Of a frame that is arriving. */
+  #partialBytes = 0;
   #isPaused = false;
   #frameBytesMax: number = legacyLimits.frameBytesMax;
 
@@ -79,7 +91,18 @@ export class ClientConnection implements ReplyTarget {
     });
     channel.frameBytesMax = handshakeFrameBytesMax;
     channel.onFrame = (frame) => this.#receive(frame);
-    channel.onClose = () => this.#closed();
+    const { memory } = ports.requests.resources;
+    memory.addClient(this);
+    channel.onPartialFrame = (sizeBytes) => {
+      const addedBytes = sizeBytes - this.#partialBytes;
+      this.#partialBytes = sizeBytes;
+      memory.allocated(addedBytes);
+    };
+    channel.onClose = () => {
+      // Not earlier: a channel that is closing still holds its replies.
+      memory.removeClient(this);
+      this.#closed();
+    };
     channel.onDrain = () => this.#drained();
     this.#timer = ports.clock.after(handshakeTimeoutMs, () => {
       this.refuse({ code: 'TIMEOUT', timeoutMs: handshakeTimeoutMs });
@@ -92,6 +115,19 @@ export class ClientConnection implements ReplyTarget {
 
   get waitingReplyBytes(): number {
     return this.#channel.queuedBytes + this.#repliesBytes;
+  }
+
+  get address(): string {
+    return this.#channel.remote.address;
+  }
+
+  get bufferBytes(): number {
+    return this.#partialBytes + this.#openBytes + this.#open.size * requestOverheadBytes + this.waitingReplyBytes;
+  }
+
+  destroy(): void {
+    this.#closed();
+    this.#channel.abort(new Error('the node is low on memory'));
   }
 
   reply(number: number, operation: Operation, answer: object): void {
@@ -139,6 +175,7 @@ export class ClientConnection implements ReplyTarget {
   #receive(frame: Uint8Array): void {
     try {
       if (this.#state === 'closed') return;
+      this.#partialBytes = 0;
       if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
       else this.#handshake.receive(frame);
     } catch (error) {
@@ -176,12 +213,14 @@ export class ClientConnection implements ReplyTarget {
       if (this.#state !== 'open') return;
     }
     const { restriction } = this.#ports;
-    if (restriction === undefined || requests.every((request) => this.#isServed(request))) return;
-    this.refuse(restriction.refusal);
+    this.#ports.requests.resources.memory.allocated(frame.length + requests.length * requestOverheadBytes);
+    if (restriction === undefined) return;
+    if (requests.every((request) => this.#isServed(request))) restriction.slot.keep();
+    else this.refuse(restriction.refusal);
   }
 
   #isServed({ operationCode }: WireRequest): boolean {
-    return this.#ports.restriction?.operationCodes.has(operationCode) !== false;
+    return this.#ports.restriction?.allows(operationCode) !== false;
   }
 
   #submit(client: AcceptedClient, request: WireRequest): void {
@@ -216,6 +255,7 @@ export class ClientConnection implements ReplyTarget {
     if (this.#replies.length === 0) this.#ports.soon(this.#flush);
     this.#replies.push(reply);
     this.#repliesBytes += sizeBytes;
+    this.#ports.requests.resources.memory.allocated(sizeBytes);
   }
 
   readonly #flush = (): void => {
@@ -243,6 +283,7 @@ export class ClientConnection implements ReplyTarget {
     this.#open.clear();
     this.#openBytes = 0;
     this.#replies = [];
+    this.#repliesBytes = 0;
     this.#ports.onClose(this);
   }
 }

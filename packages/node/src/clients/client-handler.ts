@@ -1,30 +1,22 @@
 /** Serves `/holdfast/client/1`: lets clients in and bounds how many there are. */
-import { type Failure, type Operation, operationCodes } from '@holdfast/protocol';
+import type { ListenerSlots } from '@holdfast/frontend';
+import { definitionOfCode, type Failure } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
 import { ClientConnection, type ClientConnectionPorts } from './client-connection.ts';
 import { type ClientDoor, turnAway } from './client-door.ts';
 
 const connectionsMax = 1_000;
-/** Places beyond them for whoever asks for nothing but the following. */
-const operatorsMax = 16;
-const operatorOperations: readonly Operation[] = [
-  'status',
-  'members',
-  'stats',
-  'check',
-  'keys',
-  'step-down',
-  'remove-member',
-  'replace-member',
-  'promote-member',
-  'overview',
-  'drain',
-];
-const operatorCodes: ReadonlySet<number> = new Set(operatorOperations.map((operation) => operationCodes[operation]));
-const isFull: Failure = {
-  code: 'OVERLOADED',
-  problem: `this node has reached its limit of ${connectionsMax} client connections`,
-};
+/** The memory of an idle connection, most of it for TLS. */
+const connectionBytes = 65_536;
+const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };
+
+/** Whether a connection beyond the limit may use the operation: it may use those that need no access to sessions. */
+function isForOperators(operationCode: number): boolean {
+  const definition = definitionOfCode(operationCode);
+  if (definition === undefined || !('access' in definition)) return false;
+  const { access, keys } = definition;
+  return access === 'admin' || access === 'monitor' || keys === 'none';
+}
 
 export interface ClientHandlerOptions extends Omit<ClientConnectionPorts, 'onClose' | 'selfPeerId' | 'restriction'> {
   readonly host: Pick<Host, 'peerId'>;
@@ -43,16 +35,12 @@ export interface ClientHandlerOptions extends Omit<ClientConnectionPorts, 'onClo
 export class ClientHandler {
   readonly #options: ClientHandlerOptions;
   readonly #connections = new Set<ClientConnection>();
-  readonly #ports: Omit<ClientConnectionPorts, 'restriction'>;
+  readonly #slots: ListenerSlots;
   #isClosed = false;
 
   constructor(options: ClientHandlerOptions) {
     this.#options = options;
-    this.#ports = {
-      ...options,
-      selfPeerId: options.host.peerId,
-      onClose: (connection) => this.#connections.delete(connection),
-    };
+    this.#slots = options.requests.resources.connections.listener('native', connectionsMax, connectionBytes);
   }
 
   start(): void {
@@ -94,18 +82,27 @@ export class ClientHandler {
   close(): void {
     this.#isClosed = true;
     for (const connection of this.#connections) {
-      connection.refuse({ code: 'NOT_READY', problem: 'this node is stopping' });
+      connection.refuse(stopping);
     }
   }
 
-  /** Serves one more client, if there is room. */
   accept(channel: Channel): void {
-    const { size } = this.#connections;
-    if (this.#isClosed || size >= connectionsMax + operatorsMax) {
-      turnAway(channel, this.#isClosed ? { code: 'NOT_READY', problem: 'this node is stopping' } : isFull);
+    if (this.#isClosed) {
+      turnAway(channel, stopping);
       return;
     }
-    const restriction = size < connectionsMax ? undefined : { operationCodes: operatorCodes, refusal: isFull };
-    this.#connections.add(new ClientConnection(channel, { ...this.#ports, restriction }));
+    const problem = `this node has reached its limit of ${this.#slots.max} client connections`;
+    const refusal: Failure = { code: 'OVERLOADED', problem };
+    const slot = this.#slots.take(() => connection.refuse(refusal));
+    const connection: ClientConnection = new ClientConnection(channel, {
+      ...this.#options,
+      selfPeerId: this.#options.host.peerId,
+      restriction: slot.isReserved ? { allows: isForOperators, slot, refusal } : undefined,
+      onClose: () => {
+        slot.release();
+        this.#connections.delete(connection);
+      },
+    });
+    this.#connections.add(connection);
   }
 }

@@ -6,6 +6,7 @@ import type { Meters } from '@holdfast/monitoring';
 import {
   CacheKeeper,
   databaseOf,
+  limitRedisMemory,
   type RedisPort,
   SentinelPort,
   type SharedState,
@@ -16,6 +17,7 @@ import type { Member } from '../member.ts';
 import type { Platform } from '../platform.ts';
 import type { EmbeddedNode, ServingNode } from '../running-node.ts';
 import { createAuthenticator, replaceRootSecrets } from '../start/authentication.ts';
+import { createResources } from '../start/resources.ts';
 import { type CurrentNode, httpBackend, redisBackend, sharedRedisState } from './backends.ts';
 import type { OwnRedisPort } from './redis-peers.ts';
 
@@ -28,6 +30,7 @@ export class Gateways {
   readonly #config: NodeConfig;
   readonly #current: CurrentNode = { member: undefined, node: undefined };
   readonly #shared: SharedState;
+  readonly #releaseCaches: () => void;
   #areOpen = false;
   #isClosing = false;
   #http: HttpPort | undefined;
@@ -41,7 +44,11 @@ export class Gateways {
     this.#shared = sharedRedisState(platform, this.#current);
     this.#config = config;
     this.meters = meters;
+    const resources = createResources(platform, config, meters);
+    this.#releaseCaches = limitRedisMemory(resources.memory, this.#shared);
+    resources.memory.start();
     this.requests = new RequestService({
+      resources,
       clock,
       soon,
       randomBytes,
@@ -96,6 +103,7 @@ export class Gateways {
     if (redis.sentinel === undefined) return;
     this.#sentinel = await SentinelPort.open(redis.sentinel, {
       authenticator: this.authenticator,
+      resources: this.requests.resources,
       redisAddress: redis.advertise ?? port.address,
       sentinelAddress: () =>
         this.#current.node === undefined ? null : this.#sentinelAddress(this.#current.node.advertised),
@@ -167,6 +175,8 @@ export class Gateways {
   }
 
   async #closeRest(): Promise<void> {
+    this.requests.resources.memory.stop();
+    this.#releaseCaches();
     await this.#http?.close();
     this.requests.audit.flush();
   }

@@ -28,9 +28,10 @@ export function createMember(
   const { encryptionKeyFile } = config;
   const { clock, random, randomBytes, soon, placesOf, canConnect, instruments } = platform;
   gateways.meters.facts.provide('process', processFacts(platform, config));
+  const { memory } = gateways.requests.resources;
   return new Member({
     identity: { clusterId, epoch, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version },
-    environment: { clock, random, randomBytes, soon, report: config.log, meters: gateways.meters },
+    environment: { clock, random, randomBytes, soon, report: config.log, meters: gateways.meters, memory },
     stored,
     settings: {
       logKeepBytes: config.logKeepBytes ?? defaults.logKeepBytes,

@@ -3,6 +3,7 @@ import type { StorageBootPorts } from '@holdfast/replica';
 import { checksum, type DataDirectory, defaultCompression, Keyring, readKeyFile } from '@holdfast/storage';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
+import { sessionCacheBytes } from './resources.ts';
 
 type StorageConfig = Omit<NodeConfig, 'join'>;
 
@@ -12,11 +13,12 @@ export async function keyringOf({ encryptionKeyFile, log }: StorageConfig): Prom
 }
 
 export function storagePorts(
-  { disk, randomBytes, yieldTurn, process, instruments }: Platform,
+  platform: Platform,
   config: StorageConfig,
   directory: DataDirectory,
   keyring: Keyring | undefined,
 ): StorageBootPorts {
+  const { disk, randomBytes, yieldTurn, instruments } = platform;
   return {
     disk,
     directory,
@@ -28,8 +30,7 @@ export function storagePorts(
       thresholdBytes: config.compressionThresholdBytes ?? defaultCompression.thresholdBytes,
     },
     keyring,
-    sessionMemoryBytes:
-      config.sessionMemoryBytes ?? Math.min(defaults.sessionMemoryBytes, process.machineMemoryBytes() / 3),
+    sessionMemoryBytes: sessionCacheBytes(platform, config),
     logKeepBytes: config.logKeepBytes ?? defaults.logKeepBytes,
     signal: config.signal,
     report: config.log,

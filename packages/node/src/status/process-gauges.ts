@@ -1,36 +1,73 @@
-import { readFileSync } from 'node:fs';
+import { openSync, readFileSync, readSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
 import type { ProcessGauges } from '@holdfast/monitoring';
 import { version } from '../version.ts';
 
 const startedAtMs = Date.now() - process.uptime() * 1_000;
 
 export function processGauges(): ProcessGauges {
-  const { rss, heapUsed } = process.memoryUsage();
   const { user, system } = process.cpuUsage();
   return {
     wallMs: Date.now(),
     version,
     startedAtMs,
-    memoryBytes: rss,
+    memoryBytes: residentMemoryBytes(),
     anonymousMemoryBytes: anonymousMemoryBytes(),
     memoryBytesMax: machineMemoryBytes(),
-    heapBytes: heapUsed,
+    heapBytes: getHeapStatistics().used_heap_size,
     processorMs: (user + system) / 1_000,
   };
 }
 
-/** Resident memory without mapped files, which the kernel reclaims under pressure. Only Linux reports it. */
-export function anonymousMemoryBytes(): number | undefined {
+/** Opened once and never closed: memory must be measurable when no descriptor is free. Null: not Linux. */
+let statusFile: number | null | undefined;
+const statusBytes = Buffer.alloc(4_096);
+
+function statusField(name: string): number | undefined {
   try {
-    const [, kibibytes] = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'latin1')) ?? [];
-    return kibibytes === undefined ? undefined : Number(kibibytes) * 1_024;
+    statusFile ??= process.platform === 'linux' ? openSync('/proc/self/status', 'r') : null;
+    if (statusFile === null) return undefined;
+    const status = statusBytes.toString('latin1', 0, readSync(statusFile, statusBytes, 0, statusBytes.length, 0));
+    const at = status.indexOf(`\n${name}:`);
+    return at < 0 ? undefined : 1_024 * Number.parseInt(status.slice(at + name.length + 2), 10);
   } catch {
     return undefined;
   }
 }
 
+export function residentMemoryBytes(): number {
+  try {
+    return statusField('VmRSS') ?? process.memoryUsage.rss();
+  } catch {
+    return 0;
+  }
+}
+
+/** Resident memory without mapped files, which the kernel reclaims under pressure. Only Linux reports it. */
+export function anonymousMemoryBytes(): number | undefined {
+  return statusField('RssAnon');
+}
+
+/** Undefined if there is no limit. Node.js has already raised the soft limit to the hard one. */
+export function descriptorsMax(): number | undefined {
+  try {
+    const limit =
+      process.platform === 'linux'
+        ? /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1]
+        : (process.report.getReport() as { userLimits?: Record<string, { soft: unknown }> }).userLimits?.open_files
+            ?.soft;
+    return Number.isFinite(Number(limit)) ? Number(limit) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+let machineBytes: number | undefined;
+
 /** What the machine has, or the container that limits this process. */
 export function machineMemoryBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+  // Once, because it reads files.
+  machineBytes ??= Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+  return machineBytes;
 }

@@ -19,6 +19,7 @@ export class ScanCursors {
     cacheBytesMax,
     ({ cursor }) => overheadBytes + (cursor?.length ?? 0),
   );
+  readonly cache = this.#positions;
   readonly #peers: Peers;
   readonly #first: number;
   #issued = 0;

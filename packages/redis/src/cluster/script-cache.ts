@@ -19,6 +19,7 @@ export class ScriptCache {
   readonly #texts = newCache();
   /** By SCRIPT LOAD. A client that generates a script for each EVAL must not evict those of others. */
   readonly #loaded = newCache();
+  readonly caches = [this.#texts, this.#loaded];
   readonly #peers: Peers;
   #flushes = 0;
 

@@ -17,6 +17,14 @@ export interface ClientSession extends Subscriber {
   /** That of this end. */
   readonly localAddress: string;
   readonly bornMs: number;
+  /** Since it last sent something. */
+  readonly idleMs: number;
+  /** Memory held by requests that have no reply yet, and by an open transaction. */
+  readonly inputBytes: number;
+  /** Replies and messages that the client has not read. */
+  readonly outputBytes: number;
+  /** Both, with subscriptions and watched keys. */
+  readonly bufferBytes: number;
   /** It connected over loopback. */
   readonly isNear: boolean;
   /** Undefined until it has authenticated. */

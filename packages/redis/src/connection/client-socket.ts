@@ -25,13 +25,13 @@ export class ClientSocket {
   #mayBeCongested = false;
 
   /** @param onChange it has ended or closed, or can take more replies */
-  constructor(socket: Socket, onData: () => void, onChange: () => void) {
+  constructor(socket: Socket, onData: (sizeBytes: number) => void, onChange: () => void) {
     this.#socket = socket;
     this.address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
     this.localAddress = joinHostPort(socket.localAddress ?? '', socket.localPort ?? 0);
     socket.on('data', (bytes: Buffer) => {
       this.reader.push(bytes);
-      onData();
+      onData(bytes.length);
     });
     socket.on('drain', onChange);
     socket.on('end', () => {
@@ -81,6 +81,7 @@ export class ClientSocket {
   }
 
   destroy(): void {
+    this.reader.clear();
     this.#socket.destroy();
   }
 }

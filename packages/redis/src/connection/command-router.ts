@@ -168,7 +168,7 @@ export class CommandRouter {
       this.#alone(() => inParts(call));
     } else {
       const slot = this.#replies.open(this.#session.version, requestBytes);
-      this.#enter([call], undefined, slot.sizeBytes, (reply) => this.#settle(slot, reply));
+      this.#enter([call], undefined, slot.requestBytes, (reply) => this.#settle(slot, reply));
     }
   }
 

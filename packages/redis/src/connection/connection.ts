@@ -2,19 +2,29 @@
 
 import type { Socket } from 'node:net';
 import { isLoopback, Threshold } from '@holdfast/base';
-import { type Authenticator, type Principal, Requester, type RequestService } from '@holdfast/frontend';
+import {
+  type Authenticator,
+  type BufferHolder,
+  type ConnectionSlot,
+  type Principal,
+  Requester,
+  type RequestService,
+} from '@holdfast/frontend';
 import type { Dispatcher } from '../execution/dispatcher.ts';
 import type { Publication, WatchedKey } from '../execution/keyspace.ts';
 import { timeoutMs } from '../execution/requests.ts';
+import { subscriptionKinds } from '../messages/channels.ts';
+import { requestBytesMax } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
-import { ProtocolError } from '../protocol/request-reader.ts';
+import { argumentOverheadBytes, ProtocolError } from '../protocol/request-reader.ts';
 import type { ClientSession, PortFacts } from './client-session.ts';
 import { ClientSocket, unsentBytesMax } from './client-socket.ts';
 import { CommandRouter } from './command-router.ts';
 import { Login } from './login.ts';
 import { noAuth } from './refusal.ts';
 import { ReplyQueue } from './reply-queue.ts';
+import { isForAdministrators, tooManyClients } from './reserved-commands.ts';
 import type { Transaction } from './transaction.ts';
 
 /** Requests without a reply: from here on nothing more is read. */
@@ -28,8 +38,12 @@ const openBytesMax = 8 * 1_048_576;
 const strangerMs = 10_000;
 /** Messages cannot wait until there is room: a subscriber that is so far behind loses its connection. */
 const behindBytesMax = 32 * 1_048_576;
+/** What a pending command, a subscription or a watched key takes in memory besides its bytes, about. */
+const overheadBytes = 512;
 
 export interface ConnectionPorts {
+  /** Undefined for a connection that uses no descriptor. */
+  readonly slot: ConnectionSlot | undefined;
   readonly facts: PortFacts;
   readonly authenticator: Authenticator;
   readonly requests: RequestService;
@@ -40,7 +54,8 @@ export interface ConnectionPorts {
   readonly onClose: () => void;
 }
 
-export class Connection implements ClientSession {
+export class Connection implements ClientSession, BufferHolder {
+  readonly listener = 'redis';
   readonly id: number;
   readonly address: string;
   readonly localAddress: string;
@@ -62,21 +77,28 @@ export class Connection implements ClientSession {
   readonly #replies: ReplyQueue;
   readonly #router: CommandRouter;
   #requester: Requester | undefined;
+  #receivedAtMs: number;
+  /** An estimate for the commands that are pending or in a transaction. */
+  #commandOverheadBytes = 0;
+  /** Subscriptions and watched keys, added up again only when their number has changed. */
+  #names = { count: 0, sizeBytes: 0 };
   #isEnding = false;
   #isClosed = false;
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
     this.id = id;
     const wake = (): void => ports.flushSoon(this);
-    this.#socket = new ClientSocket(socket, () => this.#readOn(), wake);
+    this.#socket = new ClientSocket(socket, (sizeBytes) => this.#received(sizeBytes), wake);
     this.#ports = ports;
-    this.#replies = new ReplyQueue(wake);
+    this.#replies = new ReplyQueue(ports.requests.resources.memory, wake);
+    this.#receivedAtMs = ports.requests.clock.monotonicMs();
     const isClosing = (): boolean => this.#isEnding || this.#isClosed;
     this.#router = new CommandRouter(this, this.#socket.reader, this.#replies, { ...ports, wake, isClosing });
     this.address = this.#socket.address;
     this.localAddress = this.#socket.localAddress;
     this.isNear = isLoopback(socket.remoteAddress ?? '');
     this.login = new Login(ports.authenticator, { address: this.address, isLocal: this.isNear }, () => this.destroy());
+    ports.requests.resources.memory.addClient(this);
     if (this.principal !== undefined) return;
     const timer = ports.requests.clock.after(strangerMs, () => {
       if (this.principal === undefined) this.close();
@@ -86,6 +108,29 @@ export class Connection implements ClientSession {
 
   get isEnding(): boolean {
     return this.#isEnding || this.#socket.hasEnded;
+  }
+
+  get idleMs(): number {
+    return this.#ports.requests.clock.monotonicMs() - this.#receivedAtMs;
+  }
+
+  get inputBytes(): number {
+    const queuedBytes = this.#replies.requestBytes + Math.min(this.transaction?.sizeBytes ?? 0, requestBytesMax);
+    return this.#socket.reader.heldBytes + queuedBytes + Math.floor(this.#commandOverheadBytes);
+  }
+
+  get outputBytes(): number {
+    return this.#replies.replyBytes + this.#socket.unsentBytes;
+  }
+
+  get bufferBytes(): number {
+    const count = this.subscriptions + this.watched.size;
+    if (count !== this.#names.count) {
+      const names = [this.watched.keys(), ...subscriptionKinds.map((kind) => this.port.channels[kind].of(this))];
+      this.#names = { count, sizeBytes: count * overheadBytes };
+      for (const some of names) for (const { length } of some) this.#names.sizeBytes += 2 * length;
+    }
+    return this.inputBytes + this.outputBytes + this.#names.sizeBytes;
   }
 
   get port(): PortFacts {
@@ -106,7 +151,7 @@ export class Connection implements ClientSession {
 
   push(message: Push, sizeBytes: number): void {
     if (this.#isEnding || this.#isClosed) return;
-    if (this.#replies.sizeBytes + sizeBytes + this.#socket.unsentBytes > behindBytesMax) this.destroy();
+    if (this.#replies.requestBytes + this.outputBytes + sizeBytes > behindBytesMax) this.destroy();
     else this.#replies.add(message, this.version, sizeBytes);
   }
 
@@ -131,17 +176,26 @@ export class Connection implements ClientSession {
   /** Writes the replies that are there, as far as none before them is missing. */
   flush(writer: ReplyWriter): void {
     if (this.#isClosed) return;
+    const pending = this.#replies.length;
     this.#replies.drain((reply, version) => {
       if (isError(reply)) this.port.meter.errorReplies += 1;
       writer.write(reply, version);
       if (writer.length > unsentBytesMax) this.#socket.write(writer.take());
     });
     if (writer.length > 0) this.#socket.write(writer.take());
+    if (this.transaction === undefined) this.#commandOverheadBytes *= this.#replies.length / Math.max(1, pending);
     this.#router.onFlushed();
     this.#readOn();
     if (!this.#router.isIdle || !(this.#isEnding || (this.#socket.hasEnded && this.#mayRead()))) return;
     if (this.#socket.isClosed) this.#closed();
     else this.#socket.end();
+  }
+
+  #received(sizeBytes: number): void {
+    const { clock, resources } = this.#ports.requests;
+    this.#receivedAtMs = clock.monotonicMs();
+    this.#readOn();
+    resources.memory.allocated(sizeBytes);
   }
 
   #readOn(): void {
@@ -150,7 +204,7 @@ export class Connection implements ClientSession {
         this.#socket.reader.isTrusted = this.principal !== undefined;
         const args = this.#socket.reader.next();
         if (args === undefined) break;
-        if (args.length > 0) this.#router.take(args);
+        if (args.length > 0) this.#take(args);
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
@@ -161,22 +215,38 @@ export class Connection implements ClientSession {
     if (!this.#socket.isCongested) this.#router.advance();
   }
 
+  #take(args: readonly Buffer[]): void {
+    const { slot } = this.#ports;
+    if (slot?.isReserved === true) {
+      if (!isForAdministrators(args)) {
+        this.#replies.add(new ReplyError(tooManyClients), this.version);
+        this.close();
+        return;
+      }
+      slot.keep();
+    }
+    this.#commandOverheadBytes += overheadBytes + args.length * argumentOverheadBytes;
+    this.#router.take(args);
+  }
+
   #mayRead(): boolean {
     const isBusy = this.#ports.dispatcher.openUnits > busyUnits && this.#replies.length >= openMaxWhenBusy;
     const isFull =
       isBusy ||
       openCommands.isReachedBy(this.#replies.length) ||
-      this.#replies.sizeBytes > openBytesMax ||
+      this.#replies.requestBytes + this.#replies.replyBytes > openBytesMax ||
       this.#socket.isCongested;
     return !isFull && !this.#router.isBlocked && !this.#isEnding && !this.#isClosed;
   }
 
   #closed(): void {
     this.#isClosed = true;
+    this.#ports.requests.resources.memory.removeClient(this);
     this.login.close();
     this.#router.discard();
     this.#replies.clear();
     this.transaction = undefined;
+    this.watched.clear();
     this.unsubscribe();
     this.#ports.onClose();
   }

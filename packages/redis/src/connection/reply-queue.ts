@@ -1,23 +1,29 @@
+import type { MemoryBudget } from '@holdfast/frontend';
 import type { Reply } from '../protocol/reply.ts';
+import { replyBytes } from '../protocol/reply-size.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 
 /** The position of a reply among the others. */
 export interface Slot {
   reply: Reply | undefined;
   version: ProtocolVersion;
-  /** Of the request, or of a message. */
-  readonly sizeBytes: number;
+  readonly requestBytes: number;
+  replyBytes: number;
 }
 
 /** Keeps the replies of one connection in the order of their requests. */
 export class ReplyQueue {
-  /** Of the requests and messages in the queue. */
-  sizeBytes = 0;
+  /** Of the requests whose replies have not been sent. */
+  requestBytes = 0;
+  /** Of the replies and messages that wait here. */
+  replyBytes = 0;
   #slots: Slot[] = [];
   readonly #onReady: () => void;
+  readonly #memory: MemoryBudget;
 
   /** @param onReady the first reply can be sent */
-  constructor(onReady: () => void) {
+  constructor(memory: MemoryBudget, onReady: () => void) {
+    this.#memory = memory;
     this.#onReady = onReady;
   }
 
@@ -26,28 +32,33 @@ export class ReplyQueue {
   }
 
   /** Reserves the position of a reply that comes later. */
-  open(version: ProtocolVersion, sizeBytes: number): Slot {
-    const slot: Slot = { reply: undefined, version, sizeBytes };
-    this.sizeBytes += sizeBytes;
+  open(version: ProtocolVersion, requestBytes: number): Slot {
+    const slot: Slot = { reply: undefined, version, requestBytes, replyBytes: 0 };
+    this.requestBytes += requestBytes;
     this.#slots.push(slot);
     return slot;
   }
 
-  settle(slot: Slot, reply: Reply): void {
+  /** The memory budget may close the connection during this call. */
+  settle(slot: Slot, reply: Reply, sizeBytes = replyBytes(reply)): void {
     slot.reply = reply;
+    slot.replyBytes = sizeBytes;
+    this.replyBytes += sizeBytes;
     if (this.#slots[0] === slot) this.#onReady();
+    this.#memory.allocated(sizeBytes);
   }
 
-  add(reply: Reply, version: ProtocolVersion, sizeBytes = 0): void {
-    this.settle(this.open(version, sizeBytes), reply);
+  add(reply: Reply, version: ProtocolVersion, sizeBytes?: number): void {
+    this.settle(this.open(version, 0), reply, sizeBytes);
   }
 
   /** Removes the replies that no missing one precedes. */
   drain(send: (reply: Reply, version: ProtocolVersion) => void): void {
     let count = 0;
-    for (const { reply, version, sizeBytes } of this.#slots) {
+    for (const { reply, version, requestBytes, replyBytes } of this.#slots) {
       if (reply === undefined) break;
-      this.sizeBytes -= sizeBytes;
+      this.requestBytes -= requestBytes;
+      this.replyBytes -= replyBytes;
       send(reply, version);
       count += 1;
     }
@@ -57,6 +68,7 @@ export class ReplyQueue {
 
   clear(): void {
     this.#slots = [];
-    this.sizeBytes = 0;
+    this.requestBytes = 0;
+    this.replyBytes = 0;
   }
 }

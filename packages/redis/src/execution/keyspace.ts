@@ -34,6 +34,8 @@ export interface ExecutionEnvironment {
   readonly tickMs?: number | undefined;
   /** The page size of new collections. All their thresholds derive from it, so tests lower it. */
   readonly collectionPageBytes?: number | undefined;
+  /** Of the values that one unit reads, and of its reply, if the node's memory budget lowers these limits. */
+  readonly valueBytesMax?: number | undefined;
   readonly random: () => number;
   readonly subscriberCount: (channel: Buffer, database: number) => number;
 }
@@ -62,7 +64,7 @@ export class Keyspace {
   readonly nowMs: number;
   readonly view: StateView;
   readonly environment: ExecutionEnvironment;
-  readonly #memory = new MemoryUse();
+  readonly #memory: MemoryUse;
   readonly #listings: Listings | undefined;
   readonly #keys = new IdMap<Key>();
   #publications: Publication[] | undefined;
@@ -74,6 +76,7 @@ export class Keyspace {
     this.nowMs = view.nowMs;
     this.environment = environment;
     this.#listings = listings;
+    this.#memory = new MemoryUse(environment.valueBytesMax);
   }
 
   /** Approximate size of the values used so far. */
@@ -206,7 +209,7 @@ export class Keyspace {
     if (!this.has(id)) return false;
     // The event of a deletion carries the last value. For trees, the state machine bounds that.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
-      this.#memory.count(key.loaded?.metadata.sizeBytes ?? 0);
+      this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
     key.cause = cause;
     return true;

@@ -115,10 +115,11 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
 }
 
 /** Refuses replies before they are copied. The leader logs them, so its limit is lower. */
-function checkReplyBytes(sizeBytes: number, { view }: Keyspace): void {
+function checkReplyBytes(sizeBytes: number, { view, environment }: Keyspace): void {
   if (view.leader !== undefined && sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-  if (sizeBytes > replyBytesMax) {
-    throw new Abort(`ERR the reply exceeds the limit of ${replyBytesMax} bytes: request less data at once`);
+  const sizeBytesMax = Math.min(replyBytesMax, environment.valueBytesMax ?? replyBytesMax);
+  if (sizeBytes > sizeBytesMax) {
+    throw new Abort(`ERR the reply exceeds the limit of ${sizeBytesMax} bytes: request less data at once`);
   }
 }
 

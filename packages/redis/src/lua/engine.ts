@@ -33,7 +33,7 @@ export function shaOf(source: Uint8Array): string {
 }
 
 class LuaEngine {
-  readonly #images = new BoundedCache<string, Image>(imageBytesMax, ({ data, heap }) => data.length + heap.length);
+  readonly images = new BoundedCache<string, Image>(imageBytesMax, ({ data, heap }) => data.length + heap.length);
   #instance: Machine | undefined;
   #initial: Image | undefined;
 
@@ -45,14 +45,14 @@ class LuaEngine {
   /** @throws {ReplyError} */
   compile(source: Buffer, limit: TimeLimit): Image {
     const sha = shaOf(source);
-    const cached = this.#images.get(sha);
+    const cached = this.images.get(sha);
     if (cached !== undefined) return cached;
     this.#machine.restore(this.load());
     const code = source.toString('latin1', 0, 2) === '#!' ? source.subarray(source.indexOf('\n')) : source;
     const [problem] = this.#machine.evaluate('return _G()', [code], 0, this.#host(limit));
     if (problem !== undefined) throw new ReplyError(`ERR Error compiling script (new function): ${problem}`);
     const image = this.#machine.save();
-    this.#images.set(sha, image);
+    this.images.set(sha, image);
     return image;
   }
 

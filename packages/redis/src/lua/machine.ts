@@ -61,6 +61,12 @@ declare const WebAssembly: {
 
 const longjmp = Symbol('longjmp');
 let compiled: object | undefined;
+let limitMiB = memoryMiB;
+
+/** Lowers the memory limit of scripts in this process. It has no effect once a script has run. */
+export function limitLuaMemory(sizeBytes: number): void {
+  if (compiled === undefined) limitMiB = Math.min(limitMiB, Math.floor(sizeBytes / 1_048_576));
+}
 
 export class Machine {
   /** After a trap, memory outside the images may be damaged too. */
@@ -74,7 +80,7 @@ export class Machine {
   #isResp3 = false;
 
   constructor() {
-    compiled ??= new WebAssembly.Module(instrument(readWasmFile(), interruptImport, memoryMiB * 1_048_576));
+    compiled ??= new WebAssembly.Module(instrument(readWasmFile(), interruptImport, limitMiB * 1_048_576));
     const names = WebAssembly.Module.imports(compiled).map(({ name }) => name);
     assert.equal(names[interruptImport], 'fd_close');
     const denied = names.map((name) => [name, () => exceed(`stopped the Lua VM (${name})`)]);
@@ -208,7 +214,7 @@ export class Machine {
 }
 
 function outOfMemory(): never {
-  return exceed(`exceeded the memory limit of ${memoryMiB} MiB`);
+  return exceed(`exceeded the memory limit of ${limitMiB} MiB`);
 }
 
 export function exceed(what: string): never {

@@ -1,4 +1,4 @@
-import { MapReply, PairsReply, type Reply, Resp3Reply, SetReply, Status } from './reply.ts';
+import { EncodedReply, MapReply, PairsReply, type Reply, Resp3Reply, SetReply, Status } from './reply.ts';
 
 /** The shortest element is a RESP3 null. */
 const elementBytesMin = 3;
@@ -7,6 +7,7 @@ const elementBytesMin = 3;
 export function replyBytes(reply: Reply): number {
   if (typeof reply === 'string' || reply instanceof Uint8Array) return elementBytesMin + reply.length;
   if (Array.isArray(reply)) return reply.reduce((sum: number, item: Reply) => sum + replyBytes(item), 0);
+  if (reply instanceof EncodedReply) return reply.bytes.length;
   if (reply instanceof Status) return replyBytes(reply.text);
   if (reply instanceof MapReply || reply instanceof SetReply) return replyBytes(reply.items);
   if (reply instanceof PairsReply) return replyBytes(reply.pairs);

@@ -13,6 +13,9 @@ export class ProtocolError extends Error {
   override readonly name = 'ProtocolError';
 }
 
+/** What the object for an argument takes in memory, about. */
+export const argumentOverheadBytes = 112;
+
 const nothing: Buffer = Buffer.alloc(0);
 const newline = 0x0a;
 const carriageReturn = 0x0d;
@@ -58,6 +61,22 @@ export class RequestReader {
   /** Bytes that wait here. */
   get waitingBytes(): number {
     return this.#bytes.length - this.#at + this.#laterBytes;
+  }
+
+  /** Its memory, including the arguments of an incomplete request. */
+  get heldBytes(): number {
+    const count = this.#arguments.length;
+    const keptBytes = count === 0 ? 0 : Math.min(this.requestBytes - Math.max(0, this.#argumentBytes), requestBytesMax);
+    return this.#bytes.length + this.#laterBytes + keptBytes + count * argumentOverheadBytes;
+  }
+
+  /** Drops all input, when the connection has closed. */
+  clear(): void {
+    this.#bytes = nothing;
+    this.#at = 0;
+    this.#later = [];
+    this.#laterBytes = 0;
+    this.#arguments = [];
   }
 
   /**

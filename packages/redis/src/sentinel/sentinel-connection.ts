@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { joinHostPort } from '@holdfast/base';
-import type { Authenticator } from '@holdfast/frontend';
+import type { Authenticator, BufferHolder } from '@holdfast/frontend';
 import { greetingIn, loginIn } from '../commands/connection.ts';
 import { matches } from '../commands/glob.ts';
 import { Login } from '../connection/login.ts';
@@ -27,7 +27,9 @@ export interface SentinelFacts {
 }
 
 /** One client of the Sentinel port. It can only learn addresses, and needs a password only with `--auth always`. */
-export class SentinelConnection {
+export class SentinelConnection implements BufferHolder {
+  readonly listener = 'sentinel';
+  readonly address: string;
   readonly #socket: Socket;
   readonly #facts: SentinelFacts;
   readonly #writer: ReplyWriter;
@@ -42,8 +44,9 @@ export class SentinelConnection {
     this.#socket = socket;
     this.#facts = facts;
     this.#writer = writer;
+    const address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
+    this.address = address;
     if (facts.authenticator.mode === 'always') {
-      const address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
       this.#login = new Login(facts.authenticator, { address, isLocal: false }, () => socket.destroy());
       socket.once('close', () => this.#login?.close());
     }
@@ -53,6 +56,16 @@ export class SentinelConnection {
       this.#answerAll();
     });
     socket.on('error', () => socket.destroy());
+  }
+
+  get bufferBytes(): number {
+    let sizeBytes = this.#reader.heldBytes + this.#socket.writableLength;
+    for (const names of [this.#channels, this.#patterns]) for (const { length } of names) sizeBytes += length;
+    return sizeBytes;
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
   }
 
   get isListening(): boolean {

@@ -4,7 +4,7 @@
  */
 
 import { createServer, type Server, type Socket } from 'node:net';
-import type { Authenticator } from '@holdfast/frontend';
+import type { Authenticator, Resources } from '@holdfast/frontend';
 import { listenAt, OpenSockets, type ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -13,6 +13,7 @@ import { SentinelConnection, type SentinelFacts } from './sentinel-connection.ts
 import type { Endpoints, Topology } from './topology.ts';
 
 const connectionsMax = 10_000;
+const connectionBytes = 8_192;
 const keepAliveMs = 300_000;
 const refreshEveryMs = 1_000;
 const closeWithinMs = 1_000;
@@ -20,6 +21,7 @@ const closeWithinMs = 1_000;
 /** The node behind the port. */
 export interface SentinelBackend {
   readonly authenticator: Authenticator;
+  readonly resources: Resources;
   readonly redisAddress: string;
   /** The address that peers list for this port; null until it is known. */
   readonly sentinelAddress: () => string | null;
@@ -50,7 +52,10 @@ export class SentinelPort {
 
   private constructor(server: Server, backend: SentinelBackend) {
     this.#server = server;
-    this.#sockets = new OpenSockets(server);
+    this.#sockets = new OpenSockets(
+      server,
+      backend.resources.connections.listener('sentinel', connectionsMax, connectionBytes),
+    );
     this.#backend = backend;
     const facts: SentinelFacts = {
       authenticator: backend.authenticator,
@@ -58,7 +63,6 @@ export class SentinelPort {
       topology: () => this.#update(),
     };
     const accept = (socket: Socket): void => this.#accept(socket, facts);
-    server.maxConnections = connectionsMax;
     server.on('connection', backend.certificate === undefined ? accept : withOptionalTls(backend.certificate, accept));
   }
 
@@ -129,6 +133,11 @@ export class SentinelPort {
   #accept(socket: Socket, facts: SentinelFacts): void {
     const connection = new SentinelConnection(socket, facts, this.#writer);
     this.#connections.add(connection);
-    socket.once('close', () => this.#connections.delete(connection));
+    const { memory } = this.#backend.resources;
+    memory.addClient(connection);
+    socket.once('close', () => {
+      this.#connections.delete(connection);
+      memory.removeClient(connection);
+    });
   }
 }

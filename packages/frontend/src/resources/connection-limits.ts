@@ -1,0 +1,148 @@
+/**
+ * Divides the file descriptors of the process among its listeners. A connection that arrives at the limit is not
+ * refused at once: it takes a reserved slot, in which its listener serves administrators only.
+ */
+import type { Clock, Logger } from '@holdfast/base';
+import type { ConnectionMeter, ListenerCounts, ListenerName } from '@holdfast/monitoring';
+
+/** LevelDB keeps table files open with up to a fifth of the descriptors. */
+const TABLE_SHARE = 1 / 5;
+/** For unfinished handshakes on the port of members and native clients. */
+const HANDSHAKE_SHARE = 1 / 16;
+/** For the runtime, the log, snapshots, backups and peers. */
+const FIXED_DESCRIPTORS = 96;
+/** Of each listener: it has this many ordinary slots whatever the others use, and this many reserved ones. */
+const GUARANTEED_SLOTS = 16;
+const RESERVED_SLOTS = 16;
+const LISTENERS = 4;
+/** The most that one listener takes of the descriptors for clients, and its idle connections of the memory budget. */
+const LISTENER_SHARE = 0.8;
+const MEMORY_SHARE = 1 / 8;
+const LOG_INTERVAL_MS = 60_000;
+
+export interface ConnectionLimitsPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly meter: ConnectionMeter;
+  readonly memoryLimitBytes: number;
+  /** Undefined if the system has no limit, or does not report it. */
+  readonly descriptorsMax?: number | undefined;
+}
+
+export interface ConnectionSlot {
+  readonly isReserved: boolean;
+  /** An administrator uses this reserved slot, so others are displaced first. */
+  keep(): void;
+  /** Call when the connection ends. Further calls do nothing. */
+  release(): void;
+}
+
+export class ConnectionLimits {
+  /** Connections to the port of members and native clients that have not finished their handshake. */
+  readonly handshakesMax: number;
+  readonly #ports: ConnectionLimitsPorts;
+  /** Descriptors that the listeners share. */
+  readonly #sharedMax: number;
+
+  constructor(ports: ConnectionLimitsPorts) {
+    this.#ports = ports;
+    const { descriptorsMax = Number.POSITIVE_INFINITY, meter, memoryLimitBytes } = ports;
+    meter.descriptorsMax = descriptorsMax;
+    const affordable = Math.min(HANDSHAKE_SHARE * descriptorsMax, memoryLimitBytes / 1_048_576);
+    this.handshakesMax = Math.min(2_048, Math.max(GUARANTEED_SLOTS, Math.floor(affordable)));
+    const keptBack = FIXED_DESCRIPTORS + this.handshakesMax + LISTENERS * (GUARANTEED_SLOTS + RESERVED_SLOTS);
+    this.#sharedMax = Math.floor((1 - TABLE_SHARE) * descriptorsMax) - keptBack;
+  }
+
+  /**
+   * @param connectionsMax the limit if descriptors and memory suffice
+   * @param connectionBytes the memory that an idle connection takes
+   */
+  listener(name: ListenerName, connectionsMax: number, connectionBytes: number): ListenerSlots {
+    const { meter, memoryLimitBytes } = this.#ports;
+    const { listeners } = meter;
+    const ownMax = Math.min(LISTENER_SHARE * this.#sharedMax, (MEMORY_SHARE * memoryLimitBytes) / connectionBytes);
+    const max = (): number => {
+      let left = this.#sharedMax;
+      for (const [other, { open }] of listeners) if (other !== name) left -= open;
+      return Math.min(connectionsMax, Math.max(GUARANTEED_SLOTS, Math.floor(Math.min(ownMax, left))));
+    };
+    const slots = new ListenerSlots(name, max, this.#ports);
+    slots.rejected = listeners.get(name)?.rejected ?? 0;
+    listeners.set(name, slots);
+    return slots;
+  }
+}
+
+interface Reservation {
+  isKept: boolean;
+  readonly displace: () => void;
+}
+
+export class ListenerSlots implements ListenerCounts {
+  open = 0;
+  rejected = 0;
+  readonly #name: ListenerName;
+  readonly #max: () => number;
+  readonly #ports: ConnectionLimitsPorts;
+  /** Oldest first. */
+  readonly #reserved = new Set<Reservation>();
+  #loggedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(name: ListenerName, max: () => number, ports: ConnectionLimitsPorts) {
+    this.#name = name;
+    this.#max = max;
+    this.#ports = ports;
+  }
+
+  get max(): number {
+    return this.#max();
+  }
+
+  /**
+   * Never fails: if all reserved slots are taken too, the oldest is given to the new connection.
+   * @param displace must close the connection, which has lost its reserved slot
+   */
+  take(displace: () => void): ConnectionSlot {
+    if (this.open >= this.max) return this.#reserve(displace);
+    this.open += 1;
+    let isOpen = true;
+    const release = (): void => {
+      if (isOpen) this.open -= 1;
+      isOpen = false;
+    };
+    return { isReserved: false, keep: () => {}, release };
+  }
+
+  #reserve(displace: () => void): ConnectionSlot {
+    this.rejected += 1;
+    this.#log();
+    const others = [...this.#reserved];
+    const oldest = others.length < RESERVED_SLOTS ? undefined : (others.find(({ isKept }) => !isKept) ?? others[0]);
+    if (oldest !== undefined) {
+      this.#reserved.delete(oldest);
+      oldest.displace();
+    }
+    const reservation = { isKept: false, displace };
+    this.#reserved.add(reservation);
+    const keep = (): void => {
+      reservation.isKept = true;
+    };
+    return { isReserved: true, keep, release: () => void this.#reserved.delete(reservation) };
+  }
+
+  #log(): void {
+    const { clock, log, descriptorsMax = null } = this.#ports;
+    if (clock.monotonicMs() - this.#loggedAtMs < LOG_INTERVAL_MS) return;
+    this.#loggedAtMs = clock.monotonicMs();
+    const { open, max, rejected } = this;
+    log('warn', 'the connection limit is reached; look for a connection leak, or raise ulimit -n and --max-memory', {
+      event: 'connections',
+      listener: this.#name,
+      open,
+      max,
+      rejected,
+      descriptorsMax,
+    });
+  }
+}

@@ -1,0 +1,209 @@
+/**
+ * Keeps a node below its memory limit. Memory use is measured, not added up, so it includes indexes, garbage and
+ * whatever else the process holds. Only the buffers of clients are counted, to find those that hold most.
+ */
+import type { Cache, Clock, Logger, MemoryPressure, Timer } from '@holdfast/base';
+import type { ListenerName, MemoryMeter } from '@holdfast/monitoring';
+import { CacheSizes } from './cache-sizes.ts';
+
+/** Shares of the limit at which each step begins or ends. The rest absorbs what is under way, and the kernel's buffers. */
+const GROW_BELOW = 0.7;
+const SHRINK_AT = 0.75;
+const DISCONNECT_AT = 0.8;
+const REFUSE_AT = 0.85;
+const ACCEPT_BELOW = 0.8;
+/** Clients may always hold this share together, so that reads go on when data has taken the rest. */
+const CLIENT_SHARE_MIN = 1 / 16;
+/** Sockets can fill memory within one turn of the event loop, so a check also follows each such share of traffic. */
+const CHECK_SHARE = 1 / 128;
+const CHECK_MS = 250;
+/** The session cache returns its memory only after a checkpoint. */
+const SHRINK_INTERVAL_MS = 2_000;
+/** Between other changes of the cache sizes, and between log entries about disconnected clients. */
+const QUIET_MS = 10_000;
+
+export interface MemoryGauge {
+  /** Must be cheap. It may collect garbage first, if much has accumulated. */
+  usedBytes(): number;
+  collectGarbage(): void;
+}
+
+/** A connection on any listener. */
+export interface BufferHolder {
+  readonly listener: ListenerName;
+  readonly address: string;
+  /** Requests, replies and subscriptions. Read at every check. */
+  readonly bufferBytes: number;
+  /** Closes the connection at once, and drops its buffers. */
+  destroy(): void;
+}
+
+export interface MemoryBudgetPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly meter: MemoryMeter;
+  /** Undefined: memory is neither measured nor limited. */
+  readonly limit?: { readonly sizeBytes: number; readonly gauge: MemoryGauge } | undefined;
+}
+
+export class MemoryBudget implements MemoryPressure {
+  /** Infinite without a budget. */
+  readonly limitBytes: number;
+  isExhausted = false;
+  readonly #ports: MemoryBudgetPorts;
+  readonly #caches = new CacheSizes();
+  readonly #clients = new Set<BufferHolder>();
+  #bytesUntilCheck: number;
+  #isChecking = false;
+  #timer: Timer | undefined;
+  #resizedAtMs = Number.NEGATIVE_INFINITY;
+  #disconnectedAtMs = Number.NEGATIVE_INFINITY;
+  #loggedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: MemoryBudgetPorts) {
+    this.#ports = ports;
+    this.limitBytes = ports.limit?.sizeBytes ?? Number.POSITIVE_INFINITY;
+    this.#bytesUntilCheck = CHECK_SHARE * this.limitBytes;
+    ports.meter.limitBytes = this.limitBytes;
+  }
+
+  /** For a limit that follows the budget. */
+  share(share: number, sizeBytesMin: number, sizeBytesMax: number): number {
+    return Math.min(sizeBytesMax, Math.max(sizeBytesMin, Math.floor(share * this.limitBytes)));
+  }
+
+  addCache(cache: Cache, sizeBytesMax: number): () => void {
+    return this.#ports.limit === undefined ? () => {} : this.#caches.add(cache, sizeBytesMax);
+  }
+
+  addClient(client: BufferHolder): void {
+    this.#clients.add(client);
+  }
+
+  removeClient(client: BufferHolder): void {
+    this.#clients.delete(client);
+  }
+
+  /** Call after a client's buffers have grown. Any client may be destroyed during the call, also that one. */
+  allocated(sizeBytes: number): void {
+    this.#bytesUntilCheck -= sizeBytes;
+    if (this.#bytesUntilCheck < 0) this.#check();
+  }
+
+  start(): void {
+    if (this.#ports.limit === undefined) return;
+    this.#timer = this.#ports.clock.after(CHECK_MS, () => this.start());
+    this.#check();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #check(): void {
+    const { clock, meter, limit } = this.#ports;
+    if (limit === undefined || this.#isChecking) return;
+    this.#isChecking = true;
+    try {
+      this.#bytesUntilCheck = CHECK_SHARE * this.limitBytes;
+      const nowMs = clock.monotonicMs();
+      meter.usedBytes = limit.gauge.usedBytes();
+      meter.clientBytes = 0;
+      for (const client of this.#clients) meter.clientBytes += client.bufferBytes;
+      this.#sizeCaches(limit.gauge, nowMs);
+      this.#disconnectClients(nowMs);
+      this.#gateWrites(limit.gauge);
+      if (this.isExhausted) meter.step = 'refusing-writes';
+      else if (nowMs - this.#disconnectedAtMs < QUIET_MS) meter.step = 'disconnecting-clients';
+      else meter.step = this.#caches.share < 1 ? 'shrinking-caches' : 'ok';
+    } finally {
+      this.#isChecking = false;
+    }
+  }
+
+  /** Buffers count twice, because they are about to be copied: requests into the log, replies into sockets. */
+  get #expectedShare(): number {
+    const { usedBytes, clientBytes } = this.#ports.meter;
+    return (usedBytes + clientBytes) / this.limitBytes;
+  }
+
+  #sizeCaches(gauge: MemoryGauge, nowMs: number): void {
+    const { meter, log } = this.#ports;
+    const caches = this.#caches;
+    const sinceMs = nowMs - this.#resizedAtMs;
+    if (this.#expectedShare < SHRINK_AT) {
+      if (caches.share === 1 || sinceMs < QUIET_MS) return;
+      if (this.#expectedShare + caches.growthBytes / this.limitBytes >= GROW_BELOW) return;
+      this.#resizedAtMs = nowMs;
+      caches.grow();
+      log('info', 'memory is available again: enlarged the caches', this.#fields({ cacheShare: caches.share }));
+      return;
+    }
+    if (sinceMs < (caches.canShrink ? SHRINK_INTERVAL_MS : QUIET_MS)) return;
+    this.#resizedAtMs = nowMs;
+    this.#measureWithoutGarbage(gauge);
+    if (this.#expectedShare < SHRINK_AT) return;
+    if (caches.canShrink) {
+      caches.shrink();
+      meter.cacheShrinks += 1;
+      log('warn', 'memory is low: shrank the caches', this.#fields({ cacheShare: caches.share }));
+    } else if (this.isExhausted) caches.shrink();
+  }
+
+  #disconnectClients(nowMs: number): void {
+    const { meter, log } = this.#ports;
+    const excessBytes = ((this.#expectedShare - DISCONNECT_AT) * this.limitBytes) / 2;
+    const allowedBytes = Math.max(CLIENT_SHARE_MIN * this.limitBytes, meter.clientBytes - excessBytes);
+    if (meter.clientBytes <= allowedBytes) return;
+    const largestFirst = [...this.#clients]
+      .map((client) => ({ client, bufferBytes: client.bufferBytes }))
+      .sort((a, b) => b.bufferBytes - a.bufferBytes);
+    for (const { client, bufferBytes } of largestFirst) {
+      if (meter.clientBytes <= allowedBytes) break;
+      const { listener, address } = client;
+      this.#clients.delete(client);
+      client.destroy();
+      meter.clientBytes -= bufferBytes;
+      meter.disconnectedClients += 1;
+      const isQuiet = nowMs - this.#loggedAtMs >= QUIET_MS;
+      if (isQuiet) this.#loggedAtMs = nowMs;
+      const fields = { listener, address, bufferBytes, disconnectedClients: meter.disconnectedClients };
+      log(
+        isQuiet ? 'warn' : 'debug',
+        'memory is low: disconnected the client with the largest buffers',
+        this.#fields(fields),
+      );
+    }
+    this.#disconnectedAtMs = nowMs;
+  }
+
+  #gateWrites(gauge: MemoryGauge): void {
+    const { meter, log } = this.#ports;
+    if (this.isExhausted) {
+      if (meter.usedBytes >= ACCEPT_BELOW * this.limitBytes) return;
+      this.isExhausted = false;
+      log('warn', 'memory is available again: accepting writes', this.#fields());
+    } else if (meter.usedBytes >= REFUSE_AT * this.limitBytes) {
+      this.#measureWithoutGarbage(gauge);
+      // With a margin, or every check would collect garbage.
+      if (meter.usedBytes < ACCEPT_BELOW * this.limitBytes) return;
+      this.isExhausted = true;
+      meter.writeRefusals += 1;
+      log(
+        'error',
+        'memory is exhausted: refusing writes that add data; delete sessions or raise --max-memory',
+        this.#fields(),
+      );
+    }
+  }
+
+  #measureWithoutGarbage(gauge: MemoryGauge): void {
+    gauge.collectGarbage();
+    this.#ports.meter.usedBytes = gauge.usedBytes();
+  }
+
+  #fields(more: Parameters<Logger>[2] = {}): Parameters<Logger>[2] {
+    const { usedBytes, limitBytes, clientBytes } = this.#ports.meter;
+    return { event: 'memory', usedBytes, limitBytes, clientBytes, ...more };
+  }
+}

@@ -1,0 +1,29 @@
+import type { Clock, Logger } from '@holdfast/base';
+import { ConnectionMeter, MemoryMeter } from '@holdfast/monitoring';
+import { ConnectionLimits } from './connection-limits.ts';
+import { MemoryBudget, type MemoryBudgetPorts } from './memory-budget.ts';
+
+export interface ResourcesPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly meters?: { readonly memory: MemoryMeter; readonly connections: ConnectionMeter };
+  readonly memoryLimit?: MemoryBudgetPorts['limit'];
+  readonly descriptorsMax?: number | undefined;
+}
+
+/** What all listeners of a node share. Without limits, only those of each listener apply. */
+export class Resources {
+  readonly memory: MemoryBudget;
+  readonly connections: ConnectionLimits;
+
+  constructor({ clock, log, meters, memoryLimit, descriptorsMax }: ResourcesPorts) {
+    this.memory = new MemoryBudget({ clock, log, meter: meters?.memory ?? new MemoryMeter(), limit: memoryLimit });
+    this.connections = new ConnectionLimits({
+      clock,
+      log,
+      meter: meters?.connections ?? new ConnectionMeter(),
+      memoryLimitBytes: this.memory.limitBytes,
+      descriptorsMax,
+    });
+  }
+}

@@ -1,0 +1,72 @@
+import type { ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { joinHostPort } from '@holdfast/base';
+import type { BufferHolder, MemoryBudget } from '@holdfast/frontend';
+import { limits } from '@holdfast/protocol';
+import { whenEnded } from './ending.ts';
+
+/** A stalled event stream keeps a page of events, both encoded and decoded. */
+const STALLED_STREAM_BYTES = 2 * limits.eventPageBytesMax;
+
+const bySocket = new WeakMap<Socket, ClientBuffers>();
+
+/** What one HTTP connection holds, for the memory budget. */
+export class ClientBuffers implements BufferHolder {
+  readonly listener = 'http';
+  readonly address: string;
+  readonly #socket: Socket;
+  readonly #memory: MemoryBudget;
+  /** Of the socket's input, when the last request was answered. */
+  #answeredBytes = 0;
+  /** Of responses that wait behind another one. */
+  #queuedBytes = 0;
+  #isStreaming = false;
+
+  private constructor(socket: Socket, memory: MemoryBudget) {
+    this.#socket = socket;
+    this.#memory = memory;
+    this.address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
+  }
+
+  static track(socket: Socket, memory: MemoryBudget): void {
+    const buffers = new ClientBuffers(socket, memory);
+    bySocket.set(socket, buffers);
+    memory.addClient(buffers);
+    socket.once('close', () => memory.removeClient(buffers));
+  }
+
+  static of(socket: Socket): ClientBuffers | undefined {
+    return bySocket.get(socket);
+  }
+
+  get bufferBytes(): number {
+    const { bytesRead, writableLength, writableNeedDrain } = this.#socket;
+    const streamBytes = this.#isStreaming && writableNeedDrain ? STALLED_STREAM_BYTES : 0;
+    return bytesRead - this.#answeredBytes + writableLength + this.#queuedBytes + streamBytes;
+  }
+
+  /** Call after the whole response was written. */
+  onResponse(response: ServerResponse, sizeBytes: number): void {
+    this.#answeredBytes = this.#socket.bytesRead;
+    this.#isStreaming = false;
+    if (response.socket === null) {
+      this.#queuedBytes += sizeBytes;
+      whenEnded(response, () => {
+        this.#queuedBytes -= sizeBytes;
+      });
+    }
+    this.#memory.allocated(sizeBytes);
+  }
+
+  async *stream<Chunk extends string | Uint8Array>(chunks: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
+    this.#isStreaming = true;
+    for await (const chunk of chunks) {
+      this.#memory.allocated(chunk.length);
+      yield chunk;
+    }
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+}

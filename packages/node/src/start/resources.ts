@@ -1,0 +1,35 @@
+/** How a node divides its memory and its file descriptors. */
+import { Resources } from '@holdfast/frontend';
+import type { Meters } from '@holdfast/monitoring';
+import { defaults, type NodeConfig } from '../config.ts';
+import type { Platform } from '../platform.ts';
+
+type MemoryConfig = Pick<NodeConfig, 'memoryBytesMax' | 'sessionMemoryBytes'>;
+
+export function createResources({ clock, process }: Platform, config: NodeConfig, meters: Meters): Resources {
+  const sizeBytes = limitOf(process, config);
+  return new Resources({
+    clock,
+    log: config.log,
+    meters,
+    memoryLimit:
+      sizeBytes === undefined ? undefined : process.memoryGauge && { sizeBytes, gauge: process.memoryGauge(sizeBytes) },
+    descriptorsMax: process.descriptorsMax?.(),
+  });
+}
+
+/** The full size of the session cache. The budget may shrink it. */
+export function sessionCacheBytes({ process }: Platform, config: MemoryConfig): number {
+  const limitBytes = limitOf(process, config);
+  if (config.sessionMemoryBytes !== undefined) {
+    return Math.min(config.sessionMemoryBytes, (2 / 3) * (limitBytes ?? Number.POSITIVE_INFINITY));
+  }
+  const totalBytes = limitBytes ?? process.machineMemoryBytes();
+  // The runtime takes much of a small container.
+  return Math.floor(Math.min(defaults.sessionMemoryBytes, totalBytes / (totalBytes < 1_024 * 1_048_576 ? 6 : 3)));
+}
+
+function limitOf(process: Platform['process'], { memoryBytesMax }: MemoryConfig): number | undefined {
+  if (memoryBytesMax === undefined || memoryBytesMax === 0) return undefined;
+  return Math.min(memoryBytesMax === 'auto' ? Number.POSITIVE_INFINITY : memoryBytesMax, process.machineMemoryBytes());
+}

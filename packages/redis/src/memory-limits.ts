@@ -1,0 +1,24 @@
+/** The limits and caches of this package that follow the node's memory budget. */
+import type { MemoryBudget } from '@holdfast/frontend';
+import type { SharedState } from './cluster/shared-state.ts';
+import { valueBytesMax } from './execution/memory-use.ts';
+import { lua } from './lua/engine.ts';
+import { limitLuaMemory } from './lua/machine.ts';
+
+const mebibyte = 1_048_576;
+
+/** Of the values that one command, transaction or script reads, and of its reply. The largest transaction still fits. */
+export function valueBytesWithin(memory: MemoryBudget): number {
+  return memory.share(1 / 12, 20 * mebibyte, valueBytesMax);
+}
+
+/** @returns a function that takes the caches out of the budget again */
+export function limitRedisMemory(memory: MemoryBudget, shared: SharedState): () => void {
+  limitLuaMemory(memory.share(1 / 8, 32 * mebibyte, Number.POSITIVE_INFINITY));
+  const removals = [lua.images, shared.cursors.cache, ...shared.scripts.caches].map((cache) =>
+    memory.addCache(cache, memory.share(cache.fullSize / (2_048 * mebibyte), mebibyte, cache.fullSize)),
+  );
+  return () => {
+    for (const remove of removals) remove();
+  };
+}
