@@ -1,0 +1,144 @@
+/** Runs misbehaving clients against nodes with real memory limits. Linux only. */
+import { randomBytes } from 'node:crypto';
+import { parseArgs } from 'node:util';
+import { Client } from '@holdfast/client';
+import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
+import { holdfast } from '../cluster-process.ts';
+import { ForkedModule } from '../program.ts';
+import { mebibytes, print, seconds } from '../proofs/telling.ts';
+import { sleep } from '../waiting.ts';
+import { GoodClient } from './good-client.ts';
+import { LimitedCluster } from './limited-cluster.ts';
+import { floodPrefix, largeKeys, loads } from './loads.ts';
+import type { LoadRequest } from './loads-main.ts';
+
+const SESSIONS_MIN = 400_000;
+const SESSIONS_MAX = 20_000_000;
+const { values } = parseArgs({
+  options: {
+    seconds: { type: 'string', default: '300' },
+    limits: { type: 'string', default: '256,512' },
+    nodes: { type: 'string', default: '3' },
+    only: { type: 'string', default: [...Object.keys(loads), 'all', 'capacity'].join() },
+    verbose: { type: 'boolean', default: false },
+  },
+});
+const scenarios = values.only.split(',');
+const unknown = scenarios.find((name) => !(name in loads) && name !== 'all' && name !== 'capacity');
+if (unknown !== undefined) throw new Error(`--only takes all, capacity, ${Object.keys(loads).join(', ')}`);
+
+const trace = values.verbose ? print : () => {};
+let hasFailed = false;
+let running: LimitedCluster | undefined;
+for (const signal of ['SIGINT', 'SIGTERM']) {
+  process.once(signal, () => void Promise.resolve(running?.[Symbol.asyncDispose]()).then(() => process.exit(1)));
+}
+
+/** Prints the result of a scenario. @returns whether all nodes are still running */
+async function report(nodes: LimitedCluster, limitBytes: number, text: string, problems: string[]): Promise<boolean> {
+  const peakBytes = nodes.takePeakBytes();
+  const dead = nodes.cluster.nodes.filter(({ hasEnded }) => hasEnded);
+  for (const node of dead)
+    problems.unshift(`${node.name} ended with ${await node.ended()}: ${node.stderr.slice(-2_000)}`);
+  if (peakBytes > limitBytes) problems.push('a node exceeded the limit');
+  print(`${problems.length === 0 ? 'ok    ' : 'FAILED'} ${text}; peak ${mebibytes(peakBytes)}`);
+  for (const problem of problems) print(`       ${problem}`);
+  hasFailed ||= problems.length > 0;
+  return dead.length === 0;
+}
+
+async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string): Promise<boolean> {
+  const { addresses } = nodes.cluster;
+  const isAll = name === 'all';
+  const durationSeconds = isAll ? Number(values.seconds) : Math.max(6, Number(values.seconds) / 10);
+  const problems: string[] = [];
+  await using load = await ForkedModule.start<LoadRequest, string>(new URL('./loads-main.ts', import.meta.url), []);
+  const good = await GoodClient.start(nodes.ports);
+  const writer = new AcknowledgedWriter(addresses, name);
+  writer.start();
+  await writer.acknowledge(addresses.length).catch(() => problems.push('writes were refused before the load began'));
+  const done = load.request({
+    names: isAll ? Object.keys(loads) : [name],
+    nodes: nodes.ports,
+    seconds: durationSeconds,
+  });
+  await sleep(700 * durationSeconds);
+  for (const address of addresses.slice(0, 2)) {
+    const { code, stderr } = await holdfast(['status', '--node', address]);
+    if (code !== 0) problems.push(`holdfast status failed at ${address}: ${stderr.trim()}`);
+  }
+  await done;
+  await Promise.all([good.stop(), writer.stop(), load.kill()]);
+  if (good.failures.length > 0) problems.push(`${good.failures.length} reads failed, first ${good.failures[0]}`);
+  for (const address of addresses) {
+    const missing = await missingSessions(address, writer.ids).catch((error) => [String(error)]);
+    if (missing.length > 0) problems.push(`${missing.length} acknowledged writes are missing, first ${missing[0]}`);
+  }
+  const text = `${name}: ${good.reads} reads, slowest ${seconds(good.slowestMs)}; ${writer.ids.length} writes`;
+  return report(nodes, limitBytes, text, problems);
+}
+
+async function runLoads(limitBytes: number, names: readonly string[]): Promise<void> {
+  await using nodes = await LimitedCluster.start(Number(values.nodes), limitBytes, []);
+  running = nodes;
+  print(`${mebibytes(limitBytes)} per node, ${nodes.hasCgroups ? 'in cgroups' : 'by --max-memory'}`);
+  await using client = new Client({ nodes: nodes.cluster.addresses, timeoutMs: 120_000 });
+  await client.store('good', 'value');
+  for (const key of largeKeys) await client.store(key, randomBytes(500_000).toString('hex'));
+  for (const name of names) {
+    if (!(await runLoad(nodes, limitBytes, name))) break;
+    if (name === 'session-flood') await client.deleteMatching({ prefix: floodPrefix });
+  }
+  for (const { stderr } of nodes.cluster.nodes) trace(stderr);
+}
+
+/** Fills one node until it refuses, reads the sessions back, and deletes them. It must then accept writes again. */
+async function runCapacity(limitBytes: number): Promise<void> {
+  await using nodes = await LimitedCluster.start(1, limitBytes, []);
+  running = nodes;
+  await using client = new Client({ nodes: nodes.cluster.addresses, timeoutMs: 60_000 });
+  const idOf = (index: number): string => `${floodPrefix}${index.toString(16).padStart(26, '0')}`;
+  const data = randomBytes(512);
+  const store = (index: number) => client.store(idOf(index), data, { ttlMs: 86_400_000, user: `user-${index >> 1}` });
+  const inParallel = (work: () => Promise<void>) => Promise.all(Array.from({ length: 256 }, work));
+  const problems: string[] = [];
+  const refused = new Set<number>();
+  let count = 0;
+  let text = 'capacity';
+  try {
+    await inParallel(async () => {
+      while (refused.size === 0 && count < SESSIONS_MAX) {
+        const index = count++;
+        if (index % 100_000 === 0) trace(`${index} sessions; peak ${mebibytes(nodes.peakBytes)}`);
+        await store(index).catch((error) => (error.code === 'NO_SPACE' ? refused.add(index) : Promise.reject(error)));
+      }
+    });
+    text += `: refused after ${count - refused.size} sessions of 512 bytes`;
+    if (count - refused.size < SESSIONS_MIN) problems.push(`expected at least ${SESSIONS_MIN}`);
+    trace(text);
+    let next = 0;
+    await inParallel(async () => {
+      for (let index = next++; index < count; index = next++) {
+        if (!refused.has(index) && (await client.get(idOf(index))) === undefined)
+          throw new Error(`lost ${idOf(index)}`);
+      }
+    });
+    trace('deleting');
+    await client.deleteMatching({ prefix: floodPrefix });
+    const beganMs = performance.now();
+    while (!(await store(0).catch((error) => (performance.now() - beganMs < 60_000 ? false : Promise.reject(error))))) {
+      await sleep(100);
+    }
+    text += `, accepted again ${seconds(performance.now() - beganMs)} after their deletion`;
+  } catch (error) {
+    problems.push(`after ${count} sessions: ${String(error)}`);
+  }
+  await report(nodes, limitBytes, text, problems);
+  for (const { stderr } of nodes.cluster.nodes) trace(stderr);
+}
+
+const limitsBytes = values.limits.split(',').map((limit) => Number(limit) * 1_048_576);
+const loadNames = scenarios.filter((name) => name !== 'capacity');
+if (loadNames.length > 0) for (const limitBytes of limitsBytes) await runLoads(limitBytes, loadNames);
+if (scenarios.includes('capacity')) await runCapacity(Math.min(...limitsBytes));
+process.exitCode = hasFailed ? 1 : 0;
