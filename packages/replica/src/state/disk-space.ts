@@ -86,8 +86,10 @@ export class DiskSpace {
       const isFull = log.noSpace !== undefined;
       // The ballast must fit in again, too.
       const enough = this.#room === 'ok' ? reserveBytes : reserveBytes * ENOUGH_FACTOR;
-      const wanted = enough + (ballast.isHeld ? 0 : ballast.sizeBytes) + owedBytes();
-      this.#note(isFull ? 'full' : freeBytes < wanted ? 'low' : 'ok', { directory, freeBytes, reserveBytes });
+      const unflushedBytes = owedBytes();
+      const neededBytes = enough + (ballast.isHeld ? 0 : ballast.sizeBytes) + unflushedBytes;
+      const facts = { directory, freeBytes, neededBytes, reserveBytes, unflushedBytes };
+      this.#note(isFull ? 'full' : freeBytes < neededBytes ? 'low' : 'ok', facts);
       if (this.#room === 'ok' && !ballast.isHeld) await ballast.hold();
     } catch (error) {
       report('debug', 'failed to determine free disk space', { problem: String(error) });
@@ -97,13 +99,14 @@ export class DiskSpace {
     onLook();
   }
 
-  #note(room: DiskRoom, facts: { directory: string; freeBytes: number; reserveBytes: number }): void {
+  #note(room: DiskRoom, facts: Readonly<Record<string, string | number>>): void {
     const { report } = this.#ports;
     if (room === this.#room) return;
     this.#room = room;
     const fields = { event: 'disk', disk: room, ...facts };
     if (room === 'ok') report('warn', 'the disk has free space again', fields);
-    else if (room === 'low') report('warn', 'the disk is nearly full; free some disk space', fields);
+    else if (room === 'low')
+      report('warn', 'the disk is nearly full: free space must cover the reserve plus unflushed data', fields);
     else report('error', 'the disk is full: cannot allocate the next log file', fields);
   }
 }

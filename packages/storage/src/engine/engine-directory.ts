@@ -7,6 +7,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { unusable } from '../directory/json-file.ts';
 import { NodeDisk } from '../disk/node-disk.ts';
+import { errnoOf } from '../errors.ts';
 
 const LINK_HOPS_MAX = 40;
 
@@ -58,10 +59,14 @@ export async function dropEngineAside(directory: string): Promise<void> {
 export function stagedEnginePath(directory: string): string {
   const { current, staged } = replacementPaths(directory);
   if (canRename(current)) return staged;
-  throw unusable(
+  throw cannotRename(directory, current);
+}
+
+function cannotRename(directory: string, path: string): Error {
+  return unusable(
     directory,
-    `${current} cannot be renamed, because it is a mount point or its parent is not writable`,
-    'move its contents into a subdirectory of that disk, make `engine` a symbolic link to it, then start again',
+    `${path} cannot be renamed, because it is a mount point or its parent is not writable`,
+    'copy the whole data directory to one volume (cp -aL), and start the node on the copy',
   );
 }
 
@@ -119,7 +124,9 @@ async function discard(directory: string, unwanted: string): Promise<void> {
 
 async function move(from: string, to: string): Promise<void> {
   const disk = new NodeDisk();
-  await disk.rename(from, to);
+  await disk.rename(from, to).catch((error: unknown) => {
+    throw errnoOf(error) === 'EBUSY' && process.platform !== 'win32' ? cannotRename(from, from) : error;
+  });
   await disk.syncDirectory(resolve(to, '..'));
 }
 
