@@ -45,4 +45,4 @@ async function checkCanaries(cluster: SecuredCluster): Promise<string> {
 
 const [clone] = process.argv.slice(2);
 await checkCluster();
-console.log(clone === undefined ? 'skipped: no clone of the previous release was given' : await checkRelease(clone));
+console.log(clone === undefined ? 'skipped: no clone of a release was given' : await checkRelease(clone));

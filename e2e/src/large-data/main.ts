@@ -1,4 +1,4 @@
-/** The longest keys and the largest values on every path of real nodes. Argument: a built clone of the previous release. */
+/** The longest keys and the largest values on every path of real nodes. Argument: a built clone of version 0.1.0. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { Client } from '@holdfast/client';
 import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
-import { mixedCluster, previousClient } from './previous-release.ts';
+import { previousClient } from './previous-release.ts';
 import {
   addNode,
   longText,
@@ -96,5 +96,4 @@ async function run(): Promise<number> {
 }
 
 const elections = await run();
-if (clone !== undefined) await mixedCluster(clone);
 assert.equal(elections, 0, 'large writes caused an election');

@@ -9,12 +9,11 @@ import { Client } from '@holdfast/client';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
-import { hasListeners, needsDowngrade, released } from './release.ts';
+import { hasListeners, isPrevious, released, runReleased } from './release.ts';
 
 /** Enough for a flush to go through `engine/BATCH`, and for the log to be compacted. */
 const SESSIONS = 1_500;
 const external = fileURLToPath(new URL('../../../examples/engine-file/src/file-engine.js', import.meta.url));
-const throughRelease = ['sh', '-c', 'node=$1; shift 2; exec "$node" "$0" "$@"', released];
 const cases = {
   plain: { backend: 'disk', isEncrypted: false },
   encrypted: { backend: 'disk', isEncrypted: true },
@@ -36,8 +35,8 @@ async function takeOver(backend: string, isEncrypted: boolean): Promise<string> 
   const at = (name: string) => join(cluster.directory, name);
   await writeFile(at('keys'), randomBytes(32).toString('hex'), { mode: 0o600 });
   const keys = isEncrypted ? ['--encryption-key-file', at('keys')] : [];
-  const run = async (args: readonly string[], through: readonly string[] = []) => {
-    const { code, stderr } = await holdfast([...args, ...keys], { through });
+  const run = async (args: readonly string[]) => {
+    const { code, stderr } = await holdfast([...args, ...keys]);
     assert.equal(code, 0, `holdfast ${args.join(' ')}: ${stderr}`);
   };
   const oldFlags = [...keys, ...(hasListeners ? ['--http', 'none'] : [])];
@@ -49,7 +48,7 @@ async function takeOver(backend: string, isEncrypted: boolean): Promise<string> 
   await write(node, 0);
   await until('the log is compacted', async () => !existsSync(at('n1/log/0000000000000001.log')), 60_000);
   const backedUp = await contentsOf(node);
-  await run(['backup', 'create', at('backup'), '--node', node.address], throughRelease);
+  await runReleased('backup', 'create', at('backup'), '--node', node.address, ...keys);
   await node.stop();
   await node.start(oldFlags, released);
   await write(node, SESSIONS / 2);
@@ -63,7 +62,7 @@ async function takeOver(backend: string, isEncrypted: boolean): Promise<string> 
 
   if (isEncrypted) await run(['recover', '--data', at('n1'), '--dry-run']);
   else await run(['backup', 'create', at('offline'), '--data', at('n1')]);
-  const isConverted = needsDowngrade && backend !== 'memory';
+  const isConverted = !isPrevious && backend !== 'memory';
   if (isConverted) {
     const killed = assert.rejects(node.start(newFlags), /SIGKILL/);
     await Promise.all([killed, killWhen(node, () => existsSync(at('n1/engine.new')))]);
@@ -74,17 +73,19 @@ async function takeOver(backend: string, isEncrypted: boolean): Promise<string> 
   const after = await contentsOf(node);
   await node.kill();
 
-  if (isConverted) await assert.rejects(node.start(oldFlags, released), /ended with 1 .*format.* 2/s);
-  if (needsDowngrade) await run(['downgrade', '--data', at('n1')]);
-  await node.start(oldFlags, released);
-  assert.deepEqual(await contentsOf(node), after);
-  await node.stop();
+  if (isConverted) await assert.rejects(node.start(oldFlags, released), /ended with exit 1.*format.* 2/s);
+  await run(['downgrade', '--data', at('n1')]);
+  if (isPrevious) {
+    await node.start(oldFlags, released);
+    assert.deepEqual(await contentsOf(node), after);
+    await node.stop();
+  }
 
   await node.start(newFlags);
   assert.deepEqual(await contentsOf(node), after);
   await run(['restore', at('backup'), '--replace', '--include-deleted', '--yes', '--node', node.address]);
   assert.deepEqual(await contentsOf(node), backedUp);
-  return `converted ${before.length} sessions${leftBatch ? ' with a leftover BATCH' : ''}, downgraded ${after.length}, restored ${backedUp.length}`;
+  return `opened ${before.length} sessions${leftBatch ? ' with a leftover BATCH' : ''}, restarted with ${after.length}, restored ${backedUp.length}`;
 }
 
 async function killWhen(node: NodeProcess, isDue: () => boolean): Promise<void> {

@@ -1,17 +1,35 @@
 /** The built clone of a release that the first argument names. */
+import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Client } from '@holdfast/client';
+import { commandIn } from '../cluster-process.ts';
+import { runProgram } from '../program.ts';
 
-const clone = process.argv[2];
-const inClone = (path: string) => resolve(process.env.INIT_CWD ?? '.', clone ?? '', path);
+const clone = resolve(process.env.INIT_CWD ?? '.', process.argv[2] ?? '');
 
-export const released = inClone('packages/cli/bin/holdfast.js');
+export const released = commandIn(clone);
 /** The earlier build of version 0.1.0 has neither an HTTP nor a Redis listener. */
-export const hasListeners = existsSync(inClone('packages/redis'));
-/** Version 0.1.0 has another engine layout, so a rollback to it needs `holdfast downgrade`. */
-export const needsDowngrade = !existsSync(inClone('packages/sessions/src/blocks'));
+export const hasListeners = existsSync(resolve(clone, 'packages/redis'));
+/** It is 0.2.0, which runs beside this release. Version 0.1.0 does not, and its engine must be converted. */
+export const isPrevious = existsSync(resolve(clone, 'packages/sessions/src/blocks'));
 
-if (clone === undefined || !existsSync(released)) {
+if (process.argv[2] === undefined || !existsSync(released)) {
   console.error('the first argument must be the directory of a built clone of a release');
   process.exit(2);
+}
+
+/** Runs a command of the release, which must succeed. @returns its output */
+export async function runReleased(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runProgram([process.execPath, released, ...args]);
+  assert.equal(code, 0, `holdfast ${args.join(' ')} of the release: ${stderr}`);
+  return stdout;
+}
+
+export async function releasedClient(nodes: readonly string[]): Promise<Client> {
+  const library: { Client: typeof Client } = await import(
+    pathToFileURL(resolve(clone, 'packages/client/dist/index.js')).href
+  );
+  return new library.Client({ nodes, timeoutMs: 60_000 });
 }

@@ -123,5 +123,6 @@ const noMemory: Failure = {
 
 const noSpace: Failure = {
   code: 'NO_SPACE',
-  problem: 'too few nodes have free disk space: only reads and writes that add no data are accepted',
+  problem:
+    'too few nodes have free disk space for their reserve plus unflushed data: only reads and writes that add no data are accepted',
 };

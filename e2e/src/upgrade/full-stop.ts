@@ -1,0 +1,166 @@
+/** Upgrades a three-node cluster of any release with a full stop, and then uses the release's backup and clients. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { Client } from '@holdfast/client';
+import { Redis } from 'ioredis';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
+import { print } from '../proofs/telling.ts';
+import { until } from '../waiting.ts';
+import { RedisWriter } from './redis-writer.ts';
+import { hasListeners, isPrevious, released, releasedClient, runReleased } from './release.ts';
+
+const TIMEOUT_MS = 60_000;
+const SESSIONS = 2_000;
+
+await using cluster = await ClusterProcess.start(0);
+const redisAddresses = new Map<NodeProcess, string>();
+const [n1, n2, n3] = [await newNode('n1'), await newNode('n2'), await newNode('n3')];
+for (const node of [n1, n2, n3]) await joinCluster(node, released);
+const addresses = [n1.address, n2.address, n3.address];
+const nodeFlag = ['--node', addresses.join(',')];
+const members = await runReleased('members', '--json', ...nodeFlag);
+
+await write(0);
+const backup = join(cluster.directory, 'backup');
+await runReleased('backup', 'create', backup, ...nodeFlag);
+await write(SESSIONS / 2);
+await runReleased('backup', 'create', backup, '--incremental', ...nodeFlag);
+const expected = await contentsOf(n1.address);
+const redis = hasListeners ? new RedisWriter([...redisAddresses.values()]) : undefined;
+await until('Redis writes are acknowledged', async () => redis === undefined || redis.streak >= 200, TIMEOUT_MS);
+await redis?.stop();
+
+if (!isPrevious) await refusesRunningCluster();
+await Promise.all([n1.stop(), n2.kill(), n3.stop()]);
+await Promise.all([start(n1), start(n2)]);
+await waitsForLastMember();
+await start(n3);
+for (const node of [n1, n2, n3])
+  await until('the switch is logged', async () => /switched to state machine version 4/.test(node.stderr), TIMEOUT_MS);
+// A node that could not read its directory would have rejoined under a new id.
+assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
+for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /damaged|rebuilding/);
+for (const address of addresses) assert.deepEqual(await contentsOf(address), expected);
+await run('check');
+print(`full stop: ${expected.length} sessions and ${(await redis?.verify()) ?? 0} Redis writes are on every node`);
+
+await servesReleasedClients();
+await refusesReleasedJoiner();
+await Promise.all([n1.stop(), n2.stop(), n3.stop()]);
+await restoresBackup();
+
+async function newNode(name: string): Promise<NodeProcess> {
+  const node = new NodeProcess(name, join(cluster.directory, name), []);
+  cluster.nodes.push(node);
+  if (redisAddresses.size < 3) redisAddresses.set(node, `127.0.0.1:${await freePort()}`);
+  return node;
+}
+
+function start(node: NodeProcess, executable?: string, flags: readonly string[] = []): Promise<void> {
+  const address = redisAddresses.get(node);
+  const listeners = ['--http', 'none', ...(address === undefined ? [] : ['--redis', address])];
+  return node.start([...(executable === released && !hasListeners ? [] : listeners), ...flags], executable);
+}
+
+async function joinCluster(node: NodeProcess, executable?: string): Promise<void> {
+  const seed = node === n1 ? [] : ['--join', n1.address];
+  await start(node, executable, ['--name', node.name, '--listen', `127.0.0.1:${await freePort()}`, ...seed]);
+}
+
+async function run(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await holdfast([...args, ...nodeFlag]);
+  assert.equal(code, 0, `holdfast ${args.join(' ')}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+async function write(from: number): Promise<void> {
+  await using client = await releasedClient(addresses);
+  const writes = Array.from({ length: SESSIONS }, async (_, i) => {
+    const id = `session:${from + i}`;
+    const data = { text: randomBytes(i % 20 ? 50 : 5_000).toString('hex') };
+    await client.store(id, data, { ttlMs: 3_600_000, user: `u${i % 100}`, tags: ['t'] });
+    if (i % 50 === 1) await client.delete(id);
+  });
+  await Promise.all(writes);
+}
+
+/** As the release's own client library reads them. */
+async function contentsOf(address: string): Promise<string[]> {
+  await using client = await releasedClient([address]);
+  const sessions: string[] = [];
+  for await (const { id, data, metadata } of client.loadAll({ tag: 't' }))
+    sessions.push(JSON.stringify([id, data, metadata.createdAt, metadata.expiresAt, metadata.user]));
+  return sessions.sort();
+}
+
+async function refusesRunningCluster(): Promise<void> {
+  const refusal = /ended with exit 2.*runs version 0\.1\.0.*upgrade every member to 0\.2\.0/s;
+  await n3.stop();
+  await assert.rejects(start(n3), refusal);
+  assert.ok(!existsSync(join(n3.dataDirectory, 'engine.new')));
+  await start(n3, released);
+  assert.deepEqual(await contentsOf(n3.address), expected);
+  await assert.rejects(joinCluster(await newNode('early')), refusal);
+  assert.equal(await runReleased('members', '--json', ...nodeFlag), members);
+  print('running cluster: an upgraded member and a new node are refused, and the directory still opens in the release');
+}
+
+async function waitsForLastMember(): Promise<void> {
+  const status = async () => (await holdfast(['status', '--node', n1.address])).stdout;
+  await until('status names the member', async () => /upgrade is waiting for n3/.test(await status()), TIMEOUT_MS);
+  assert.deepEqual(await contentsOf(n1.address), expected);
+  if (isPrevious) return;
+  await until('the log names the member', async () => /upgrade is waiting for n3/.test(n2.stderr), TIMEOUT_MS);
+  const client = new Redis(`redis://${redisAddresses.get(n1)}`);
+  await assert.rejects(client.incr('counter'), /waiting for n3/).finally(() => client.disconnect());
+
+  // Whether it becomes ready depends on how soon it is recognized.
+  const outdated = start(n3, released).catch(() => {});
+  for (const node of [n1, n2])
+    await until('the peer is refused', async () => /n3 .*runs version 0\.1\.0/.test(node.stderr), TIMEOUT_MS);
+  const write = await holdfast(['store', 'late', '1', '--node', n3.address, '--timeout', '3s']);
+  assert.notEqual(write.code, 0);
+  await n3.kill();
+  await outdated;
+  print('missing member: the log, errors and status name it, and it is refused when it returns with the release');
+}
+
+async function servesReleasedClients(): Promise<void> {
+  for (const address of addresses) {
+    await using client = await releasedClient([address]);
+    await using watch = client.watch({ prefix: 'old:' });
+    await watch.begin();
+    await client.store('old:a', { visits: 1 }, { user: 'ann', ttlMs: 60_000 });
+    await client.increment('old:a', 'visits', { by: 2 });
+    await client.patch('old:a', { set: { name: 'Ann' } });
+    await client.regenerate('old:a', 'old:b');
+    assert.deepEqual((await client.get('old:b'))?.data, { visits: 3, name: 'Ann' });
+    assert.equal((await watch.next()).value?.id, 'old:a');
+    await client.deleteByUser('ann');
+    assert.equal(await client.count({ prefix: 'old:' }), 0);
+    await runReleased('store', 'command', `"${address}"`, '--node', address);
+    assert.match(await runReleased('get', 'command', '--node', address), new RegExp(address));
+  }
+  for (const command of ['status', 'members', 'stats', 'list', 'check']) await runReleased(command, ...nodeFlag);
+  print('clients: the library and the commands of the release work through every node');
+}
+
+async function refusesReleasedJoiner(): Promise<void> {
+  await assert.rejects(joinCluster(await newNode('late'), released), /ended with exit 1.*version 0\.3\.0 or later/s);
+  assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
+  print('join: a node of the release is refused, and leaves no member behind');
+}
+
+async function restoresBackup(): Promise<void> {
+  await using restored = await ClusterProcess.start(3, ['--http', 'none']);
+  const { code, stderr } = await holdfast(['restore', backup, '--node', restored.addresses.join(',')]);
+  assert.equal(code, 0, stderr);
+  for (const address of restored.addresses) assert.deepEqual(await contentsOf(address), expected);
+  for (const node of restored.nodes) assert.doesNotMatch(node.stderr, /upgrade|state machine version/);
+  await using client = new Client({ nodes: restored.addresses });
+  await client.check();
+  print(`backup: a full and an incremental backup of the release restore ${expected.length} sessions into three nodes`);
+}
