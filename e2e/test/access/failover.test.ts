@@ -80,7 +80,7 @@ describe('HTTP and Redis on a follower whose disk hangs', function () {
 
   it('accepts forwarded requests only from members', async () => {
     const host = await createHost({ privateKey: await generatePrivateKey() });
-    const closed = host.dial(cluster.nodes[0]!.address, forwardingProtocol, {}).then(
+    const closed = host.dial(cluster.nodes[0]!.address, forwardingProtocol.id, {}).then(
       (channel) =>
         new Promise((_, reject) => {
           channel.onClose = reject;

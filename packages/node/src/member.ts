@@ -63,12 +63,7 @@ export class Member {
     this.#network = network;
     this.#cluster = new ClusterServices(context, network, (forMs) => this.observation.drain(forMs));
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
-    this.redisPeers = new RedisPeers(
-      network.queries,
-      () => network.connectedPeers(),
-      () => this.#replica.machine.version,
-      parts.redis,
-    );
+    this.redisPeers = new RedisPeers(network.queries, () => network.connectedPeers(), parts.redis);
     this.observation = new Observation({
       ...context,
       directory: network.directory,

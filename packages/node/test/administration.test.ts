@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { RequestError } from '@holdfast/protocol';
 import type { ConfState, NodeId } from '@holdfast/raft';
 import type { Replica, TransferOutcome } from '@holdfast/replica';
 import { Administration } from '../src/membership/administration.ts';
@@ -47,9 +46,7 @@ describe('what operators change', () => {
       members: () => ({ items: [] }),
       happenings: { tell: (_level, _kind, text) => void happened.push(text) },
       queries: {
-        ask: async (nodeId: NodeId, question: { readonly kind: string }) => {
-          // As a node of the first release does.
-          if (nodeId === 2) throw new RequestError({ code: 'VALIDATION', problem: `no ${question.kind}`, hint: '' });
+        ask: async (nodeId: NodeId) => {
           asked.push(nodeId);
           return {} as never;
         },
@@ -71,8 +68,6 @@ describe('what operators change', () => {
     assert.deepEqual(await administration.drain({ type: 'drain', nodeId: 3, forMs: 0 }), { node: 'n3' });
     assert.deepEqual([drainedMs, asked], [[600_000], [3]]);
     assert.deepEqual(happened, ['n1 is drained for 10m in preparation for shutdown', 'n3 is accepting requests again']);
-    const old = administration.drain({ type: 'drain', nodeId: 2, forMs: 1 });
-    await assert.rejects(old, { code: 'NOT_SUPPORTED' });
   });
 
   it('does nothing when the one that is named leads already, here or elsewhere', async () => {

@@ -6,16 +6,7 @@ import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { PlacesOf } from '../src/clients/places.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
-import {
-  decodeJoinAsk,
-  decodeJoinChallenge,
-  decodeJoinHello,
-  decodeJoinReply,
-  encodeJoinChallenge,
-  encodeJoinReply,
-  type JoinReply,
-  type JoinRequest,
-} from '../src/membership/join-protocol.ts';
+import { type JoinReply, type JoinRequest, joinAdmission, joinHandshake } from '../src/membership/join-protocol.ts';
 import { JoinServer } from '../src/membership/join-server.ts';
 import { MemoryNetwork } from './memory-network.ts';
 
@@ -134,13 +125,16 @@ describe('joining', () => {
     world.network.createHost('thief', '127.0.0.1:7401').handle('/holdfast/join/1', (channel) => {
       channel.onFrame = (frame) => {
         heard.push(frame);
-        const { challenge } = decodeJoinHello(frame);
+        const { challenge } = joinHandshake.request.decode(frame, true);
         const guess = proof(token, 'holdfast join', 'joiner', 'joiner', 'thief', 'cluster', challenge, challenge);
-        channel.send(encodeJoinChallenge({ clusterId: 'cluster', challenge, tokenRequired: true, proof: guess }));
+        channel.send(
+          joinHandshake.response.encode({ clusterId: 'cluster', challenge, tokenRequired: true, proof: guess }, true),
+        );
       };
     });
     await assert.rejects(world.join({ token }), { code: 'NOT_AUTHORISED' });
-    assert.equal(heard.map(decodeJoinHello).length, 2, 'only a hello for each of the two secrets a member can have');
+    const hellos = heard.map((frame) => joinHandshake.request.decode(frame, true).useNextSecret);
+    assert.deepEqual(hellos, [false, true], 'only a hello for each of the two secrets a member can have');
   });
 
   it('asks again while the cluster is not ready', async () => {
@@ -212,17 +206,20 @@ describe('joining', () => {
   it('survives arbitrary bytes on both sides with typed errors', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
-        for (const decode of [decodeJoinHello, decodeJoinAsk, decodeJoinChallenge, decodeJoinReply]) {
-          assert.throws(() => decode(noise), RequestError);
+        for (const { decode } of [joinHandshake, joinAdmission].flatMap(({ request, response }) => [
+          request,
+          response,
+        ])) {
+          assert.throws(() => decode(noise, false), RequestError);
         }
       }),
     );
-    const whole = encodeJoinReply(reply);
+    const whole = joinAdmission.response.encode(reply, false);
     fc.assert(
       fc.property(fc.nat({ max: whole.length - 1 }), fc.integer({ min: 1, max: 255 }), (at, bits) => {
         const damaged = Uint8Array.from(whole, (byte, i) => (i === at ? byte ^ bits : byte));
         try {
-          decodeJoinReply(damaged);
+          joinAdmission.response.decode(damaged, false);
         } catch (error) {
           assert.ok(error instanceof RequestError, String(error));
         }

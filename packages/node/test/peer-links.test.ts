@@ -4,7 +4,7 @@ import { message } from '../../raft/test/message.ts';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
-import { encodeHello } from '../src/raft-transport/peer-handshake.ts';
+import { peerHandshake } from '../src/raft-transport/peer-handshake.ts';
 import { PeerLinks } from '../src/raft-transport/peer-links.ts';
 import { member, type TestNode, World } from './peer-links-world.ts';
 import { silentLog } from './silent-log.ts';
@@ -233,7 +233,7 @@ describe('peer links', () => {
       const channel = await stranger.dial('127.0.0.1:7401', control, {});
       const answers: Uint8Array[] = [];
       channel.onFrame = (frame) => answers.push(frame);
-      channel.send(encodeHello({ ...hello, ...said }));
+      channel.send(peerHandshake.request.encode({ ...hello, ...said }, true));
       await settled();
       return Buffer.from(answers[0] ?? new Uint8Array())
         .toString('latin1')
@@ -355,7 +355,7 @@ describe('peer links', () => {
         channel.onClose = () => {
           closed = true;
         };
-        channel.send(encodeHello(hello));
+        channel.send(peerHandshake.request.encode(hello, true));
         await settled();
         channel.send(...encodeMessages({ epoch: 0, logTimeMs: 0, wallMs: 0 }, [wrong]));
         await settled();

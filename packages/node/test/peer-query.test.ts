@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
-import { confirmByMembers, PeerQueries } from '../src/rpc/peer-query.ts';
-import { MemoryNetwork } from './memory-network.ts';
+import { confirmByMembers, PeerQueries, peerQueryProtocol } from '../src/rpc/peer-query.ts';
+import { type MemoryChannel, MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
 
 function member(nodeId: number): Member {
@@ -30,7 +30,7 @@ describe('peer query', () => {
     const one = node(1, [1, 2]);
     const two = node(2, [1, 2]);
     two.queries.handle('hashes-at', async ({ index }, from) => ({ shardHashes: [`${from}`, `${index}`] }));
-    assert.deepEqual(await one.queries.ask(2, { kind: 'hashes-at', index: 9 }, 1_000), { shardHashes: ['1', '9'] });
+    assert.deepEqual(await one.queries.ask(2, { kind: 'hashes-at', index: 9 }), { shardHashes: ['1', '9'] });
   });
 
   it('forwards a join and brings back the reply whole', async () => {
@@ -49,42 +49,54 @@ describe('peer query', () => {
       asked.push(request);
       return reply;
     });
-    const request = { peerId: 'peer-3', nonce: 'n', name: 'n3', address: 'a:1' };
-    assert.deepEqual(await one.queries.ask(2, { kind: 'allocate-member', ...request }, 1_000), reply);
+    const request = { peerId: 'peer-3', nonce: 'n', name: 'n3', address: 'a:1', formerNodeId: 1, machineVersion: 4 };
+    assert.deepEqual(await one.queries.ask(2, { kind: 'allocate-member', ...request }), reply);
     assert.deepEqual(asked, [request]);
   });
 
   it('passes on the failure of a handler', async () => {
     const one = node(1, [1, 2]);
     node(2, [1, 2]);
-    await assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }, 1_000), { code: 'NOT_READY' });
+    await assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'NOT_READY' });
   });
 
   it('times out while the far node thinks', async () => {
     const one = node(1, [1, 2]);
     const two = node(2, [1, 2]);
     two.queries.handle('hashes-at', () => new Promise(() => {}));
-    const asked = assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }, 500), { code: 'TIMEOUT' });
-    await clock.pass(600);
+    const asked = assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'TIMEOUT' });
+    await clock.pass(5_100);
     await asked;
   });
 
   it('fails at once when nobody is there, and in time when nothing answers', async () => {
     const one = node(1, [1, 2]);
-    await assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }, 500), { code: 'UNREACHABLE' });
+    await assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });
     node(2, [1, 2]);
     network.cut('peer-1', 'peer-2');
-    const asked = assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }, 500), { code: 'UNREACHABLE' });
-    await clock.pass(600);
+    const asked = assert.rejects(one.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });
+    await clock.pass(5_100);
     await asked;
   });
 
   it('answers members of its own cluster only', async () => {
     node(2, [2]);
     const stranger = node(1, [1, 2]);
-    await assert.rejects(stranger.queries.ask(2, { kind: 'hashes-at', index: 1 }, 500), { code: 'NOT_AUTHORISED' });
+    await assert.rejects(stranger.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'NOT_AUTHORISED' });
     const other = node(3, [2, 3], 1, 'other');
-    await assert.rejects(other.queries.ask(2, { kind: 'hashes-at', index: 1 }, 500), { code: 'WRONG_CLUSTER' });
+    await assert.rejects(other.queries.ask(2, { kind: 'hashes-at', index: 1 }), { code: 'WRONG_CLUSTER' });
+  });
+
+  it('serves members while other callers occupy all their streams', async () => {
+    const one = node(1, [1, 2]);
+    node(2, [1, 2]);
+    const stranger = network.createHost('stranger');
+    const channels: MemoryChannel[] = [];
+    for (let i = 0; i < peerQueryProtocol.streamsMax + 3; i += 1) {
+      channels.push((await stranger.dial(member(2).address, peerQueryProtocol.id, {})) as MemoryChannel);
+    }
+    const found = await one.queries.ask(2, { kind: 'confirm-member', nodeId: 1, peerId: 'peer-1' });
+    assert.deepEqual([found?.member, channels.filter(({ isClosed }) => isClosed).length], [member(1), 3]);
   });
 
   it('believes one member with a newer configuration about a stranger', async () => {

@@ -160,6 +160,6 @@ describe('the network half over real hosts', () => {
       return each;
     });
     queries[1]?.handle('hashes-at', ({ index }) => ({ shardHashes: [`hash at ${index}`] }));
-    assert.deepEqual(await queries[0]?.ask(2, { kind: 'hashes-at', index: 5 }, 2_000), { shardHashes: ['hash at 5'] });
+    assert.deepEqual(await queries[0]?.ask(2, { kind: 'hashes-at', index: 5 }), { shardHashes: ['hash at 5'] });
   });
 });

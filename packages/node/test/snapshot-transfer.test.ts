@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import type { IncomingState, ServedState } from '@holdfast/replica';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
@@ -7,7 +8,7 @@ import { type Member, MemberDirectory } from '../src/membership/member-directory
 import { PeerQueries } from '../src/rpc/peer-query.ts';
 import { fetchLostState } from '../src/snapshots/lost-state.ts';
 import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
-import { encodeFooter, encodeOffer, snapshotFrames } from '../src/snapshots/snapshot-frames.ts';
+import { snapshotFooter, snapshotFrames, snapshotOffer } from '../src/snapshots/snapshot-frames.ts';
 import { SnapshotServer } from '../src/snapshots/snapshot-server.ts';
 import { MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
@@ -82,7 +83,7 @@ class World {
   }
 
   #state(indexMin: number): ServedState {
-    if (indexMin > meta.index) throw new Error(`the state here ends at ${meta.index}`);
+    if (indexMin > meta.index) throw new RequestError({ code: 'TIMEOUT', timeoutMs: 2_000 });
     const world = this;
     async function* chunks(): AsyncGenerator<Uint8Array> {
       for (let i = 0; i < world.count; i += 1) {
@@ -142,7 +143,8 @@ describe('snapshots between members', () => {
   it('says what the last one said when nobody serves', async () => {
     const world = new World();
     world.serve(1);
-    await assert.rejects(world.asker(2).fetch([1], 101), { code: 'REFUSED', message: /ends at 100/ });
+    await assert.rejects(world.asker(2).fetch([1], 101), { code: 'BUSY', message: /not yet applied log entry 101/ });
+    assert.deepEqual(world.warnings, [], 'a member that lags is no fault');
     await assert.rejects(world.asker(3).fetch([]), { code: 'CLOSED' });
   });
 
@@ -346,9 +348,9 @@ describe('snapshots between members', () => {
       const world = new World();
       world.network.createHost('peer-1', member(1).address).handle(protocol, (channel) => {
         channel.onFrame = () => {};
-        channel.send(encodeOffer({ transferId: 1, meta }));
+        channel.send(snapshotOffer.response.encode({ transferId: 1, meta }, true));
         for (let i = 0; i < 2; i += 1) channel.send(new Uint8Array([snapshotFrames.chunk]), bytes(10));
-        channel.send(encodeFooter(footer));
+        channel.send(snapshotFooter.encode(footer, true));
       });
       const { chunks } = await world.asker(2).fetch([1]);
       const all = async () => {

@@ -8,6 +8,7 @@ export { exactTextSince, withLegacyText } from './bytes/legacy-text.ts';
 export * from './bytes/map-fields.ts';
 export * from './bytes/number-value.ts';
 export * from './bytes/pack.ts';
+export * as parts from './bytes/parts.ts';
 export * from './bytes/passing-bytes.ts';
 export * from './bytes/text.ts';
 export * from './client-birth.ts';

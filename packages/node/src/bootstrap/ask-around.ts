@@ -1,14 +1,13 @@
 /** One question to each name: who is there? */
 import { describe, problemOf, proof, RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
-import type { Channel, Host } from '@holdfast/transport';
+import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
 import { whoIsAt } from '../membership/who-is-there.ts';
-import { Conversation } from '../rpc/conversation.ts';
-import { decodeStanding, encodeQuestion, foundingProofParts, foundingProtocol, isProved } from './founding-protocol.ts';
+import { connect, isUnsupported } from '../rpc/client.ts';
+import type { RpcStream } from '../rpc/stream.ts';
+import { foundingPoll, foundingProofParts, foundingProtocol, isProved } from './founding-protocol.ts';
 import type { Neighbour } from './rules.ts';
-
-const answerTimeoutMs = 3_000;
 
 export interface AskAroundPorts {
   readonly host: Host;
@@ -46,26 +45,20 @@ export async function askAround(names: readonly string[], ports: AskAroundPorts)
 async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']> {
   const { host, clock, token, address } = ports;
   if (place === host.address || place === address) return 'self';
-  const abort = new AbortController();
-  const timer = clock.after(answerTimeoutMs, () => abort.abort(new Error('timed out')));
-  let channel: Channel;
+  let stream: RpcStream;
   try {
-    channel = await dial(place, ports, abort.signal);
+    stream = await open(place, ports);
   } catch (error) {
     if (isSelf(error, host.peerId)) return 'self';
-    return Object(error).code === 'PROTOCOL_NOT_SUPPORTED' ? memberAt(place, ports) : { problem: whyNot(error) };
-  } finally {
-    timer.cancel();
+    return isUnsupported(error) ? memberAt(place, ports) : { problem: whyNot(error) };
   }
-  const { peerId } = channel.remote;
-  const conversation = new Conversation(channel, clock);
+  const { peerId } = stream.channel.remote;
   try {
     if (peerId === host.peerId) return 'self';
     const ends = [host.peerId, peerId] as const;
     const own = token === undefined ? null : proof(token, ...foundingProofParts('asker', ...ends));
-    conversation.send(encodeQuestion(own));
-    const answer = decodeStanding(await conversation.next(answerTimeoutMs));
-    if (isProved(token, answer.proof, foundingProofParts('answerer', ...ends))) return { peerId, ...answer.standing };
+    const { proof: theirs, ...standing } = await stream.call(foundingPoll, { proof: own });
+    if (isProved(token, theirs, foundingProofParts('answerer', ...ends))) return { peerId, ...standing };
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
     if (!(error instanceof RequestError)) return { problem: problemOf(error) };
@@ -73,7 +66,7 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
     const member = error.code === 'NOT_AUTHORISED' ? await whoIsAt(place, { host, clock, clusterId: '' }) : undefined;
     return member ?? { problem: describe(error.failure) };
   } finally {
-    void conversation.close();
+    void stream.close();
   }
 }
 
@@ -83,18 +76,18 @@ async function memberAt(place: string, { host, clock }: AskAroundPorts): Promise
   return member ?? { problem: 'the remote node is starting' };
 }
 
-async function dial(place: string, { host, lastAt }: AskAroundPorts, signal: AbortSignal): Promise<Channel> {
-  const before = lastAt.get(place);
+async function open(address: string, { host, clock, lastAt }: AskAroundPorts): Promise<RpcStream> {
+  const before = lastAt.get(address);
   try {
-    if (before !== undefined) return await host.dial(place, foundingProtocol, { peerId: before, signal });
+    if (before !== undefined) return await connect({ host, clock }, foundingProtocol, { address, peerId: before });
   } catch (error) {
     // Another node is there now, or the same with another key.
     if (Object(error).code !== 'WRONG_PEER') throw error;
-    lastAt.delete(place);
+    lastAt.delete(address);
   }
-  const channel = await host.dial(place, foundingProtocol, { signal });
-  lastAt.set(place, channel.remote.peerId);
-  return channel;
+  const stream = await connect({ host, clock }, foundingProtocol, { address });
+  lastAt.set(address, stream.channel.remote.peerId);
+  return stream;
 }
 
 /** The place is told beside it. */

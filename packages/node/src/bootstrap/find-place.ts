@@ -5,6 +5,7 @@ import { describe, isRetryable, RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { Agreement } from '@holdfast/storage';
 import type { JoinReply } from '../membership/join-protocol.ts';
+import { sleep } from '../rpc/timeout.ts';
 import { type AskAroundPorts, askAround, type Found, nodeAt } from './ask-around.ts';
 import { refuseMistakes } from './mistakes.ts';
 import { type Candidate, decide, type Neighbour, type Step } from './rules.ts';
@@ -61,7 +62,7 @@ export async function findPlace(options: FindPlaceOptions): Promise<Agreement | 
       joined === undefined ? note.tell(whatIsMissing(self, others, found, expect)) : note.tell(joined.problem, 0);
     // Where all start on a busy machine, questions must not take the time that the others need to start.
     pauseMs = Math.min(pauseMsMax, Math.max(isNews ? pauseMsMin : 2 * pauseMs, 2 * tookMs));
-    await unlessAborted(new Promise<void>((resolve) => void clock.after(pauseMs, resolve)), signal);
+    await unlessAborted(sleep(clock, pauseMs), signal);
   }
 }
 

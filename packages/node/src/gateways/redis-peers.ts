@@ -1,13 +1,10 @@
 /** What the Redis ports of a cluster tell each other: where they are, and what is published. Nothing of it is stored. */
 
-import { RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Endpoints, OtherPort, SharedState } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
-import type { Published } from './redis-codecs.ts';
+import type { Published } from '../rpc/queries.ts';
 
-const ASK_MS = 1_000;
-const PUBLISH_MS = 3_000;
 /** What waits for one member. Beyond it, messages are lost to that member. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
 /** With the longest message on top, it still fits into one question. */
@@ -32,25 +29,15 @@ interface Batch {
 export class RedisPeers {
   readonly #queries: PeerQueries;
   readonly #linked: () => readonly NodeId[];
-  readonly #version: () => number;
   readonly #own: () => Endpoints;
   readonly #endpoints = new Map<NodeId, Endpoints>();
   /** Of members to which a batch is on its way. */
   readonly #waiting = new Map<NodeId, Batch[]>();
 
-  /**
-   * @param linked the other members that can be reached now
-   * @param version the state machine version in force
-   */
-  constructor(
-    queries: PeerQueries,
-    linked: () => readonly NodeId[],
-    version: () => number,
-    own: OwnRedisPort | undefined,
-  ) {
+  /** @param linked the other members that can be reached now */
+  constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined) {
     this.#queries = queries;
     this.#linked = linked;
-    this.#version = version;
     this.#own = () => ({ redis: own?.offer()?.address ?? null, sentinel: own?.sentinel() ?? null });
     queries.handle('redis-endpoints', (endpoints, from) => {
       this.#endpoints.set(from, endpoints);
@@ -58,25 +45,24 @@ export class RedisPeers {
     });
     if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.answer(from, body));
     queries.handle('redis-port', () => own?.offer() ?? null);
-    for (const kind of ['publish', 'publish-in-database'] as const) {
-      queries.handle(kind, ({ messages }) => {
-        for (const published of messages) own?.deliver(published);
-        return {};
-      });
-    }
+    queries.handle('publish-in-database', ({ messages }) => {
+      for (const published of messages) own?.deliver(published);
+      return {};
+    });
   }
 
   /** The reachable peers that answer `askState`. */
   sharingState(): readonly NodeId[] {
-    return this.#version() >= 3 ? this.#linked() : [];
+    return this.#linked();
   }
 
   askState(nodeId: NodeId, body: Uint8Array): Promise<Uint8Array> {
-    return this.#queries.ask(nodeId, { kind: 'redis-state', body }, ASK_MS);
+    return this.#queries.ask(nodeId, { kind: 'redis-state', body });
   }
 
   async otherPorts(): Promise<readonly OtherPort[]> {
-    const ports = await Promise.all(this.#linked().map((nodeId) => this.#askPort(nodeId)));
+    const ask = (nodeId: NodeId) => this.#queries.ask(nodeId, { kind: 'redis-port' }).catch(() => null);
+    const ports = await Promise.all(this.#linked().map(ask));
     return ports.filter((port) => port !== null);
   }
 
@@ -91,19 +77,10 @@ export class RedisPeers {
     await Promise.all(linked.map(async (nodeId) => this.#endpoints.set(nodeId, await this.#askEndpoints(nodeId))));
   }
 
-  async #askEndpoints(nodeId: NodeId): Promise<Endpoints> {
-    try {
-      return await this.#queries.ask(nodeId, { kind: 'redis-endpoints', ...this.#own() }, ASK_MS);
-    } catch (error) {
-      const isSilent = error instanceof RequestError && (error.code === 'TIMEOUT' || error.code === 'UNREACHABLE');
-      // Releases before 0.2.0 refuse the question, and report only their Redis port.
-      const port = isSilent ? null : await this.#askPort(nodeId);
-      return { redis: port?.address ?? null, sentinel: this.#endpoints.get(nodeId)?.sentinel ?? null };
-    }
-  }
-
-  #askPort(nodeId: NodeId): Promise<OtherPort | null> {
-    return this.#queries.ask(nodeId, { kind: 'redis-port' }, ASK_MS).catch(() => null);
+  #askEndpoints(nodeId: NodeId): Promise<Endpoints> {
+    return this.#queries
+      .ask(nodeId, { kind: 'redis-endpoints', ...this.#own() })
+      .catch(() => ({ redis: null, sentinel: this.#endpoints.get(nodeId)?.sentinel ?? null }));
   }
 
   publish(published: Published): void {
@@ -126,9 +103,7 @@ export class RedisPeers {
   async #send(nodeId: NodeId, batches: Batch[]): Promise<void> {
     this.#waiting.set(nodeId, batches);
     for (let batch = batches.shift(); batch !== undefined && this.#linked().includes(nodeId); batch = batches.shift()) {
-      // Before version 3 a peer may know only `publish`, and there are no scoped tokens.
-      const kind = this.#version() >= 3 ? 'publish-in-database' : 'publish';
-      await this.#queries.ask(nodeId, { kind, messages: batch.messages }, PUBLISH_MS).catch(() => {});
+      await this.#queries.ask(nodeId, { kind: 'publish-in-database', messages: batch.messages }).catch(() => {});
     }
     this.#waiting.delete(nodeId);
   }

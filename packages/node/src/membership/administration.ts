@@ -38,7 +38,7 @@ export class Administration {
 
   /**
    * Tells a node that it is about to be stopped.
-   * @throws {RequestError} VALIDATION for no member; NOT_SUPPORTED when it is of a version that has no `/readyz`
+   * @throws {RequestError} VALIDATION for no member
    */
   async drain({ nodeId, forMs }: DrainQuery): Promise<Answers['drain']> {
     const { replica, queries, drainHere, happenings } = this.#ports;
@@ -46,15 +46,7 @@ export class Administration {
     if (member === undefined)
       throw refused(`node ${nodeId} is not a member`, 'specify an id shown by holdfast members');
     if (nodeId === replica.raft.id) drainHere(forMs);
-    else {
-      try {
-        await queries.ask(nodeId, { kind: 'drain', forMs }, TIMEOUT_MS);
-      } catch (error) {
-        if (!(error instanceof RequestError) || error.code !== 'VALIDATION') throw error;
-        const problem = `${member.name} runs a version that does not support draining`;
-        throw new RequestError({ code: 'NOT_SUPPORTED', problem }, { cause: error });
-      }
-    }
+    else await queries.ask(nodeId, { kind: 'drain', forMs });
     const how =
       forMs === 0
         ? 'is accepting requests again'

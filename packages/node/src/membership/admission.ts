@@ -2,15 +2,13 @@ import { RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
+import { KeyInUseError } from '../rpc/envelope.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { isLearner, isVoter } from '../status/cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
-import { keyInUse } from './key-in-use.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
-import { formerIdIn } from './rejoin-nonce.ts';
 
 const TIMEOUT_MS = 5_000;
-const FORWARD_TIMEOUT_MS = 12_000;
 /** A node just let in has no link yet, and could pass for one that is lost. */
 const LINK_WITHIN_MS = 3_000;
 
@@ -47,7 +45,7 @@ export class Admission {
     this.#refuseConflicts(request);
     if (raft.lead === NONE)
       throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
-    return queries.ask(raft.lead, { kind: 'allocate-member', ...request }, FORWARD_TIMEOUT_MS);
+    return queries.ask(raft.lead, { kind: 'allocate-member', ...request });
   }
 
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
@@ -56,7 +54,11 @@ export class Admission {
     this.#refuseConflicts(request);
     this.#refuseRemoved(request);
     this.#refuseTakenName(request);
-    const { nodeId } = await commands.run({ type: 'allocate-member', ...request }, { timeoutMs: TIMEOUT_MS });
+    const { peerId, nonce, name, address } = request;
+    const { nodeId } = await commands.run(
+      { type: 'allocate-member', peerId, nonce, name, address },
+      { timeoutMs: TIMEOUT_MS },
+    );
     await membership.addLearner(nodeId, TIMEOUT_MS);
     const members = machine().members.map((member) => ({
       nodeId: member.nodeId,
@@ -75,9 +77,8 @@ export class Admission {
   }
 
   /** A damaged log must not undo a removal. An old image of a node that is a member under a newer id may rejoin. */
-  #refuseRemoved({ peerId, nonce }: JoinRequest): void {
+  #refuseRemoved({ peerId, formerNodeId: formerId }: JoinRequest): void {
     const { directory } = this.#ports;
-    const formerId = formerIdIn(nonce);
     if (formerId === undefined || !directory.isRemoved(formerId) || directory.byPeerId(peerId) !== undefined) return;
     throw removedFromCluster();
   }
@@ -90,7 +91,7 @@ export class Admission {
     const { directory, machine, isReachable } = this.#ports;
     const running = directory.members().filter(({ nodeId }) => isReachable(nodeId));
     const original = running.find((member) => member.peerId === peerId);
-    if (original !== undefined) throw keyInUse(original.address);
+    if (original !== undefined) throw new KeyInUseError(original.address);
     const owner = directory.byPeerId(peerId);
     if (owner !== undefined && owner.name !== name && othersOfName(machine(), name, peerId).length > 0) {
       const problem = `this node is named ${name}, but its peer.key belongs to member ${owner.name}`;

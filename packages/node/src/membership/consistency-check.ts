@@ -76,7 +76,7 @@ export class ConsistencyCheck {
     const { selfNodeId, queries } = this.#ports;
     try {
       if (nodeId === selfNodeId) return await this.ownHashesAt(index);
-      const { shardHashes } = await queries.ask(nodeId, { kind: 'hashes-at', index }, TIMEOUT_MS);
+      const { shardHashes } = await queries.ask(nodeId, { kind: 'hashes-at', index });
       return shardHashes;
     } catch (error) {
       if (isRequestError(error) && error.code === 'CORRUPT') throw error;

@@ -2,8 +2,6 @@ import type { NodeId } from '@holdfast/raft';
 import type { MemberContext } from '../member/context.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
-const QUERY_TIMEOUT_MS = 2_000;
-
 /**
  * Handles a peer's refusal `DUPLICATE`. The peer may only hold a dead connection to this node's previous process, so
  * this node stops only if it finds the other process itself.
@@ -17,7 +15,7 @@ export function duplicateCheck(
 
   async function check(refusedBy: NodeId): Promise<void> {
     const question = { kind: 'confirm-member', nodeId, peerId } as const;
-    const other = await queries.ask(refusedBy, question, QUERY_TIMEOUT_MS).catch(() => null);
+    const other = await queries.ask(refusedBy, question).catch(() => null);
     if (other === null) return;
     const { address } = other.member;
     // Of two processes that both serve, the copy is the one that remembers the address of the other.

@@ -1,28 +1,24 @@
 /** How a new node becomes a member: asks one of the addresses it was given until it has an id. */
 
 import { type Failure, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
 import type { Clock, CopyGuard } from '@holdfast/replica';
-import type { Channel, Host } from '@holdfast/transport';
+import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
-import { Conversation } from '../rpc/conversation.ts';
+import { connect, isUnsupported } from '../rpc/client.ts';
+import { KeyInUseError } from '../rpc/envelope.ts';
+import { markChallenge } from '../rpc/legacy.ts';
+import type { RpcStream } from '../rpc/stream.ts';
 import { sleep, withTimeout } from '../rpc/timeout.ts';
 import {
   challengeBytes,
-  decodeJoinChallenge,
-  decodeJoinReply,
-  encodeJoinAsk,
-  encodeJoinHello,
   type JoinReply,
+  joinAdmission,
+  joinHandshake,
   joinProofParts,
   joinProtocol,
-  nextSecretMarker,
 } from './join-protocol.ts';
-import { addressUsingKey } from './key-in-use.ts';
 
-const dialMs = 3_000;
-const frameTimeoutMs = 5_000;
-/** The member may have to wait for an election and for two entries. */
-const replyTimeoutMs = 20_000;
 const pauseMs = 200;
 
 export interface JoinOptions {
@@ -35,6 +31,10 @@ export interface JoinOptions {
   readonly advertise: string;
   /** Random text of this data directory. */
   readonly nonce: string;
+  /** The ID that this node had before it lost its data. */
+  readonly formerNodeId?: NodeId;
+  /** The newest state machine version that this node supports. */
+  readonly machineVersion?: number;
   /** The cluster's shared secret; both ends prove that they know it. */
   readonly token: Uint8Array | undefined;
   /** Also accepted, during a rotation. */
@@ -81,8 +81,8 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
         // All nodes may be named, by one name or by many, and this one is among them.
         const isPassed = error instanceof SelfError && places.length > 1;
         const failure = error instanceof RequestError && !isPassed ? error.failure : unreachable(address, error);
-        const suspect = error instanceof SelfError ? address : addressUsingKey(failure);
-        if (suspect !== undefined) await options.copyGuard?.check([suspect]);
+        if (error instanceof SelfError) await options.copyGuard?.check([address]);
+        if (error instanceof KeyInUseError) await options.copyGuard?.check([error.address]);
         // The next address would say the same, or the command is wrong: no use in asking on.
         if (!isRetryable(failure)) throw error instanceof RequestError ? error : new RequestError(failure);
         failures.push(failure);
@@ -96,54 +96,36 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
   }
 }
 
-async function askOne(host: Host, address: string, options: Attempt, wantsNext = false): Promise<JoinReply> {
+async function askOne(host: Host, address: string, options: Attempt, useNextSecret = false): Promise<JoinReply> {
   if (address === host.address || address === options.advertise) throw isSelf(address);
-  const { clock, signal } = options;
-  const conversation = new Conversation(await dial(host, address, clock, signal), clock);
-  const onAbort = (): void => void conversation.close();
-  signal.addEventListener('abort', onAbort);
+  const stream = await connect({ ...options, host }, joinProtocol, { address }).catch((error: unknown) => {
+    throw dialFailure(error, address);
+  });
   try {
-    return await converse(host, address, conversation, options, wantsNext);
+    if (stream.channel.remote.peerId === host.peerId) throw isSelf(address);
+    return await converse(host, address, stream, options, useNextSecret);
   } catch (error) {
-    if (wantsNext || !(error instanceof OtherSecretError)) throw error;
+    if (useNextSecret || !(error instanceof OtherSecretError)) throw error;
     return askOne(host, address, options, true);
   } finally {
-    signal.removeEventListener('abort', onAbort);
-    void conversation.close();
+    void stream.close();
   }
-}
-
-async function dial(host: Host, address: string, clock: Clock, signal: AbortSignal): Promise<Channel> {
-  const abort = new AbortController();
-  const timer = clock.after(dialMs, () => abort.abort(new Error('timed out')));
-  try {
-    const channel = await host.dial(address, joinProtocol, { signal: AbortSignal.any([signal, abort.signal]) });
-    if (channel.remote.peerId !== host.peerId) return channel;
-    void channel.close();
-  } catch (error) {
-    throw dialFailure(error, address);
-  } finally {
-    timer.cancel();
-  }
-  throw isSelf(address);
 }
 
 async function converse(
   host: Host,
   address: string,
-  conversation: Conversation,
-  { token, nextToken, name, advertise, nonce, clusterId, randomBytes }: JoinOptions,
-  wantsNext: boolean,
+  stream: RpcStream,
+  { token, nextToken, name, advertise, nonce, formerNodeId, machineVersion, clusterId, randomBytes }: JoinOptions,
+  useNextSecret: boolean,
 ): Promise<JoinReply> {
   const own = randomBytes(challengeBytes);
-  if (wantsNext) own.set(nextSecretMarker);
-  const hasToken = token !== undefined;
-  conversation.send(encodeJoinHello({ challenge: own, hasToken }));
-  const answer = decodeJoinChallenge(await conversation.next(frameTimeoutMs));
+  if (useNextSecret && stream.isLegacy) markChallenge(own);
+  const answer = await stream.call(joinHandshake, { challenge: own, hasToken: token !== undefined, useNextSecret });
   if (clusterId !== undefined && answer.clusterId !== clusterId) {
     throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: answer.clusterId });
   }
-  const peers = { joiner: host.peerId, member: conversation.channel.remote.peerId };
+  const peers = { joiner: host.peerId, member: stream.channel.remote.peerId };
   const challenges = { joiner: own, member: answer.challenge };
   let ownProof: Uint8Array | null = null;
   if (token !== undefined) {
@@ -160,8 +142,14 @@ async function converse(
     }
     ownProof = proof(shared, ...joinProofParts('joiner', peers, answer.clusterId, challenges));
   }
-  conversation.send(encodeJoinAsk({ proof: ownProof, nonce, name, address: advertise }));
-  const reply = decodeJoinReply(await conversation.next(replyTimeoutMs));
+  const reply = await stream.call(joinAdmission, {
+    proof: ownProof,
+    nonce,
+    name,
+    address: advertise,
+    formerNodeId,
+    machineVersion,
+  });
   if (reply.clusterId !== answer.clusterId) {
     throw new RequestError({ code: 'WRONG_CLUSTER', expected: answer.clusterId, actual: reply.clusterId });
   }
@@ -171,7 +159,7 @@ async function converse(
 function dialFailure(error: unknown, address: string): RequestError {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   const problem = problemOf(error);
-  if (code === 'PROTOCOL_NOT_SUPPORTED') {
+  if (isUnsupported(error)) {
     // A member that is still starting does not speak it yet, so this may pass.
     return new RequestError({
       code: 'NOT_READY',

@@ -9,25 +9,21 @@ import {
   passwordCredential,
 } from '@holdfast/frontend';
 import { problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
-import { type Clock, PeerError } from '@holdfast/replica';
-import type { Channel, Host } from '@holdfast/transport';
-import { Conversation } from '../rpc/conversation.ts';
+import type { Clock } from '@holdfast/replica';
+import type { Host, Remote } from '@holdfast/transport';
+import { RpcServer } from '../rpc/server.ts';
+import type { RpcStream } from '../rpc/stream.ts';
 import {
   challengeBytes,
-  decodeJoinAsk,
-  decodeJoinHello,
-  encodeJoinChallenge,
-  encodeJoinRefusal,
-  encodeJoinReply,
+  type JoinHello,
   type JoinReply,
   type JoinRequest,
+  joinAdmission,
+  joinHandshake,
   joinProofParts,
   joinProtocol,
-  nextSecretMarker,
 } from './join-protocol.ts';
 
-const joinsMax = 16;
-const frameTimeoutMs = 5_000;
 /** Strangers may call under as many keys as they like. */
 const failuresMax = 256;
 
@@ -46,66 +42,43 @@ export interface JoinServerOptions {
   readonly allocate: (request: JoinRequest) => Promise<JoinReply>;
 }
 
-/** Serves `/holdfast/join/1`, the only thing besides the client protocol that strangers may speak. */
 export class JoinServer {
   readonly #options: JoinServerOptions;
-  readonly #conversations = new Set<Conversation>();
+  readonly #server: RpcServer<JoinHello>;
   /** What was last told of each peer: one that waits for a majority tries again twice a second. */
   readonly #failures = new Map<string, string>();
 
   constructor(options: JoinServerOptions) {
     this.#options = options;
+    this.#server = new RpcServer(joinProtocol, {
+      host: options.host,
+      clock: options.clock,
+      handle: (hello, stream) => this.#admit(hello, stream),
+      onError: (error, remote) => this.#noteFailure(remote, problemOf(error)),
+    });
   }
 
   start(): void {
-    this.#options.host.handle(joinProtocol, (channel) => void this.#serve(channel));
+    this.#server.start();
   }
 
   close(): void {
-    for (const conversation of this.#conversations) conversation.abort(new PeerError('CLOSED', 'the node is stopping'));
+    this.#server.close();
   }
 
-  async #serve(channel: Channel): Promise<void> {
-    const { clock, log } = this.#options;
-    const { peerId } = channel.remote;
-    const conversation = new Conversation(channel, clock);
-    try {
-      if (this.#conversations.size >= joinsMax) {
-        throw new RequestError({
-          code: 'OVERLOADED',
-          problem: `the limit of ${joinsMax} concurrent joins has been reached`,
-        });
-      }
-      this.#conversations.add(conversation);
-      const reply = await this.#admit(conversation, channel);
-      conversation.send(encodeJoinReply(reply));
-      this.#failures.delete(peerId);
-      log('info', 'a node joined', { node: reply.nodeId, peerId });
-    } catch (error) {
-      this.#noteFailure(channel, problemOf(error));
-      conversation.send(encodeJoinRefusal(error));
-    }
-    // The joiner closes when it has read the answer; one that does not is cut off.
-    await conversation.next(frameTimeoutMs).catch(() => undefined);
-    this.#conversations.delete(conversation);
-    void conversation.close();
-  }
-
-  #noteFailure({ remote: { peerId, address } }: Channel, problem: string): void {
+  #noteFailure({ peerId, address }: Remote, problem: string): void {
     if (this.#failures.get(peerId) === problem) return;
     if (this.#failures.size >= failuresMax) this.#failures.clear();
     this.#failures.set(peerId, problem);
     this.#options.log('warn', 'a join failed', { peerId, address, problem });
   }
 
-  async #admit(conversation: Conversation, channel: Channel): Promise<JoinReply> {
-    const { clusterId, authenticator, randomBytes, host, allocate } = this.#options;
-    const { peerId, address, loopback } = channel.remote;
+  async #admit(hello: JoinHello, stream: RpcStream): Promise<void> {
+    const { clusterId, authenticator, randomBytes, host, allocate, audit, log } = this.#options;
+    const { peerId, address, loopback } = stream.channel.remote;
     const caller = { address, isLocal: loopback };
-    const hello = decodeJoinHello(await conversation.next(frameTimeoutMs));
     // Tokens admit no members. The member proves itself first, so the joiner chooses the root secret.
-    const wantsNext = nextSecretMarker.every((byte, i) => hello.challenge[i] === byte);
-    const token = authenticator.rootSecrets.at(wantsNext ? -1 : 0);
+    const token = authenticator.rootSecrets.at(hello.useNextSecret ? -1 : 0);
     if (token === undefined && !loopback)
       throw refused('this member does not accept joins from other machines', noTokenHere);
     if (token === undefined && hello.hasToken)
@@ -117,18 +90,20 @@ export class JoinServer {
     const peers = { joiner: peerId, member: host.peerId };
     const ownProof = tokenRequired ? proof(token, ...joinProofParts('member', peers, clusterId, challenges)) : null;
     const { member: challenge } = challenges;
-    conversation.send(encodeJoinChallenge({ clusterId, challenge, tokenRequired, proof: ownProof }));
-    const ask = decodeJoinAsk(await conversation.next(frameTimeoutMs));
+    stream.send(joinHandshake.response, { clusterId, challenge, tokenRequired, proof: ownProof });
+    const { proof: given, ...joiner } = await stream.receive(joinAdmission.request, joinProtocol.requestTimeoutMs);
     const credentials: Credential[] = [];
     if (tokenRequired) {
-      const given = ask.proof ?? new Uint8Array(0);
-      const isValid = verifyProof(token, given, ...joinProofParts('joiner', peers, clusterId, challenges));
+      const isValid =
+        given !== null && verifyProof(token, given, ...joinProofParts('joiner', peers, clusterId, challenges));
       credentials.push(isValid ? passwordCredential(token) : invalidCredential);
     }
     const { principal } = await authenticator.authenticate(caller, credentials);
-    const reply = await allocate({ peerId, nonce: ask.nonce, name: ask.name, address: ask.address });
-    this.#options.audit.action(principal, 'join', 'ok', `nodeId=${reply.nodeId} name=${JSON.stringify(ask.name)}`);
-    return reply;
+    const reply = await allocate({ ...joiner, peerId });
+    audit.action(principal, 'join', 'ok', `nodeId=${reply.nodeId} name=${JSON.stringify(joiner.name)}`);
+    stream.send(joinAdmission.response, reply);
+    this.#failures.delete(peerId);
+    log('info', 'a node joined', { node: reply.nodeId, peerId });
   }
 }
 

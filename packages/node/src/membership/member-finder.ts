@@ -16,7 +16,6 @@ const pauseMsMax = 2_000;
 /** A member may be gone for good, and its address another's. */
 const ledPauseMsMax = 15_000;
 const restMs = 1_000;
-const askTimeoutMs = 2_000;
 
 export interface MemberFinderPorts {
   readonly host: Host;
@@ -132,7 +131,7 @@ export class MemberFinder {
     const asked = reached[this.#looks % reached.length];
     if (asked === undefined) return [];
     const question = { kind: 'confirm-member', nodeId, peerId } as const;
-    const found = await this.#ports.queries.ask(asked.nodeId, question, askTimeoutMs).catch(() => null);
+    const found = await this.#ports.queries.ask(asked.nodeId, question).catch(() => null);
     return found === null ? [] : [found.member.address];
   }
 

@@ -5,21 +5,23 @@ import { limits, problemOf } from '@holdfast/protocol';
 import { type Clock, PeerError, type Timer } from '@holdfast/replica';
 import type { Channel, Host } from '@holdfast/transport';
 import type { Member } from '../membership/member-directory.ts';
-import { introduce, type PeerAnswer, type PeerHello, type PeerRefusal, type PeerWelcome } from './peer-handshake.ts';
+import { connect } from '../rpc/client.ts';
+import type { RpcStream } from '../rpc/stream.ts';
+import {
+  type LaneName,
+  laneFrameBytesMax,
+  laneProtocol,
+  type PeerHello,
+  type PeerRefusal,
+  type PeerWelcome,
+  peerHandshake,
+} from './peer-handshake.ts';
 
-/** `control` must never wait behind bulk: votes, heartbeats, acknowledgements, read rounds. `append` carries entries. */
-export type LaneName = 'control' | 'append';
-export const laneNames: readonly LaneName[] = ['control', 'append'];
-export const laneProtocols: Readonly<Record<LaneName, string>> = {
-  control: '/holdfast/raft-control/1',
-  append: '/holdfast/raft-append/1',
-};
 /** Bytes that may wait in a lane; what comes beyond them is dropped, which Raft permits. */
 const queuedBytesMax: Readonly<Record<LaneName, number>> = {
   control: 1_048_576,
   append: 8 * 1_048_576 + limits.entryBytesMax,
 };
-const dialTimeoutMs = 3_000;
 const redialMsMin = 20;
 const redialMsMax = 500;
 /** A channel that lived this long was no failure. */
@@ -66,7 +68,7 @@ export class PeerLane {
 
   /** Dials now unless that is under way or done. */
   connect(): void {
-    if (this.#state === 'idle' || this.#state === 'waiting') this.#dial();
+    if (this.#state === 'idle' || this.#state === 'waiting') void this.#dial();
   }
 
   /** The peer listens somewhere else now. An open channel stays; a dial to the old address is given up. */
@@ -75,8 +77,7 @@ export class PeerLane {
     this.#member = member;
     if (!moved || this.#state === 'open' || this.#state === 'idle') return;
     this.#failures = 0;
-    this.#release();
-    this.#dial();
+    void this.#dial();
   }
 
   /** Queues one frame. False when it was dropped: no channel, or too much waits already. */
@@ -118,53 +119,42 @@ export class PeerLane {
     channel.abort(reason);
   }
 
-  #dial(): void {
+  async #dial(): Promise<void> {
     this.#release();
     this.#state = 'dialing';
-    const attempt = this.#attempt;
-    const { host, clock } = this.#ports;
-    const abort = new AbortController();
-    this.#abortDial = abort;
-    this.#timer = clock.after(dialTimeoutMs, () =>
-      this.#failed(new PeerError('STALLED', 'connection attempt timed out')),
-    );
-    host
-      .dial(this.#member.address, laneProtocols[this.name], { peerId: this.#member.peerId, signal: abort.signal })
-      .then(
-        (channel) => {
-          if (attempt !== this.#attempt)
-            return channel.abort(new PeerError('CLOSED', 'the connection is no longer needed'));
-          this.#timer?.cancel();
-          this.#abortDial = undefined;
-          this.#channel = channel;
-          introduce(channel, this.#ports.hello(), clock, (answer) => {
-            if (attempt === this.#attempt) this.#introduced(channel, answer);
-          });
-        },
-        (error: unknown) => {
-          if (attempt === this.#attempt) this.#failed(error);
-        },
-      );
+    const { host, clock, hello } = this.#ports;
+    this.#abortDial = new AbortController();
+    const { signal } = this.#abortDial;
+    let stream: RpcStream;
+    let answer: PeerWelcome | PeerRefusal;
+    try {
+      stream = await connect({ host, clock, signal }, laneProtocol(this.name), this.#member);
+      answer = await stream.call(peerHandshake, hello());
+      if (typeof answer === 'string') void stream.close();
+      else this.#channel = stream.detach();
+    } catch (error) {
+      // This aborts the signal, and with it the stream.
+      if (!signal.aborted) this.#failed(error);
+      return;
+    }
+    if (signal.aborted) return;
+    this.#abortDial = undefined;
+    if (typeof answer === 'string') this.#refused(answer);
+    else this.#opened(stream.channel, answer);
   }
 
-  #introduced(channel: Channel, answer: PeerAnswer | PeerError): void {
-    if (answer instanceof PeerError) {
-      this.#channel = undefined;
-      this.#failed(answer);
-      return;
-    }
-    if (!answer.ok) {
-      this.#channel = undefined;
-      this.#ports.onRefused(answer.refusal);
-      if (this.#state === 'dialing') this.#failed(new PeerError('REFUSED', `rejected by the peer: ${answer.refusal}`));
-      return;
-    }
+  #refused(refusal: PeerRefusal): void {
+    this.#ports.onRefused(refusal);
+    if (this.#state === 'dialing') this.#failed(new PeerError('REFUSED', `rejected by the peer: ${refusal}`));
+  }
+
+  #opened(channel: Channel, welcome: PeerWelcome): void {
     channel.onFrame = () => this.reset(new PeerError('MALFORMED', 'unexpected frame on a send-only channel'));
     channel.onClose = (error) => this.reset(new PeerError('CLOSED', error?.message ?? 'closed by the peer'));
-    if (this.name === 'append') channel.frameBytesMax = limits.frameBytesMax;
+    channel.frameBytesMax = laneFrameBytesMax[this.name];
     this.#state = 'open';
     this.#openedAtMs = this.#ports.clock.monotonicMs();
-    const objection = this.#ports.onOpen(answer.welcome);
+    const objection = this.#ports.onOpen(welcome);
     if (objection !== undefined) this.reset(objection);
   }
 
@@ -183,6 +173,6 @@ export class PeerLane {
     const pauseMs = Math.min(redialMsMax, redialMsMin * 2 ** Math.min(this.#failures, 10)) * (0.5 + random() / 2);
     this.#failures += 1;
     this.#state = 'waiting';
-    this.#timer = clock.after(pauseMs, () => this.#dial());
+    this.#timer = clock.after(pauseMs, () => void this.#dial());
   }
 }

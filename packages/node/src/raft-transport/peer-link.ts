@@ -1,12 +1,18 @@
 /** Everything between this node and one other member: two lanes out, two lanes in, and whether they live. */
 
-import { limits } from '@holdfast/protocol';
 import type { Message, NodeId } from '@holdfast/raft';
 import { decodeMessages, type PeerClaim, PeerError, type PeerFrameHeader } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import type { Member } from '../membership/member-directory.ts';
-import type { PeerHello, PeerRefusal, PeerWelcome } from './peer-handshake.ts';
-import { type LaneName, laneNames, PeerLane, type PeerLanePorts } from './peer-lane.ts';
+import {
+  type LaneName,
+  laneFrameBytesMax,
+  laneNames,
+  type PeerHello,
+  type PeerRefusal,
+  type PeerWelcome,
+} from './peer-handshake.ts';
+import { PeerLane, type PeerLanePorts } from './peer-lane.ts';
 
 /** An open incoming control lane silent for this long is dead: its sender sends at least once a second. */
 const silenceMsMax = 4_000;
@@ -72,7 +78,7 @@ export class PeerLink {
     const previous = this.#incoming.get(lane);
     if (previous !== undefined) drop(previous, new PeerError('CLOSED', 'replaced by a newer channel'));
     this.#observeBoot(bootCounter);
-    if (lane === 'append') channel.frameBytesMax = limits.frameBytesMax;
+    channel.frameBytesMax = laneFrameBytesMax[lane];
     this.#incoming.set(lane, channel);
     this.#heardAtMs = this.#ports.clock.monotonicMs();
     channel.onClose = () => {

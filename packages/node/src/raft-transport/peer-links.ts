@@ -14,16 +14,22 @@ import {
   PeerError,
   type Timer,
 } from '@holdfast/replica';
-import type { Channel, Host } from '@holdfast/transport';
+import type { Host, Remote } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
-import { awaitFirstFrame, decodeHello, encodeAnswer, type PeerHello, type PeerRefusal } from './peer-handshake.ts';
-import { type LaneName, laneNames, laneProtocols } from './peer-lane.ts';
+import { RpcServer } from '../rpc/server.ts';
+import type { RpcStream } from '../rpc/stream.ts';
+import {
+  type LaneName,
+  laneNames,
+  laneProtocol,
+  type PeerHello,
+  type PeerRefusal,
+  peerHandshake,
+} from './peer-handshake.ts';
 import { PeerLink } from './peer-link.ts';
 
 /** A lane on which nothing was sent for so long carries an empty frame: clocks, and proof of life. */
 const keepAliveMs = 1_000;
-/** Channels that have not said who they are, or wait for a member's word on it. */
-const strangersMax = 64;
 /** Peers whose refusal is remembered. */
 const refusedMax = 256;
 
@@ -76,7 +82,7 @@ export class PeerLinks {
   readonly #options: PeerLinksOptions;
   readonly #links = new Map<NodeId, PeerLink>();
   readonly #sentAtMs = new Map<NodeId, number>();
-  #strangers = 0;
+  readonly #servers: readonly RpcServer<PeerHello>[];
   /** Why each was refused last, by peer id: it comes again every second, and is told once. */
   readonly #refusals = new Map<string, PeerRefusal>();
   #timer: Timer | undefined;
@@ -97,12 +103,19 @@ export class PeerLinks {
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
+    this.#servers = laneNames.map(
+      (lane) =>
+        new RpcServer(laneProtocol(lane), {
+          ...options,
+          handle: (hello, stream) => this.#welcome(lane, hello, stream),
+        }),
+    );
   }
 
   /** Accepts channels and dials every member. Takes over `host.onPeerDisconnect`. Set the callbacks before. */
   start(): void {
     const { host, directory } = this.#options;
-    for (const lane of laneNames) host.handle(laneProtocols[lane], (channel) => this.#welcome(lane, channel));
+    for (const server of this.#servers) server.start();
     host.onPeerDisconnect = (peerId) => this.#disconnected(peerId);
     this.#unsubscribe = directory.subscribe(() => this.#follow());
     this.#follow();
@@ -143,6 +156,7 @@ export class PeerLinks {
     this.#closed = true;
     this.#timer?.cancel();
     this.#unsubscribe?.();
+    for (const server of this.#servers) server.close();
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
   }
@@ -238,71 +252,40 @@ export class PeerLinks {
   }
 
   /** A channel came in. Nothing of it counts before its opener has proved to be a member. */
-  #welcome(lane: LaneName, channel: Channel): void {
-    if (this.#closed || this.#strangers >= strangersMax) {
-      channel.abort(new PeerError('REFUSED', 'too many pending peer handshakes'));
+  async #welcome(lane: LaneName, hello: PeerHello, stream: RpcStream): Promise<void> {
+    const { self, directory } = this.#options;
+    const { remote } = stream.channel;
+    const refusal = await this.#judge(hello, remote.peerId);
+    const link = this.#links.get(hello.from);
+    if (this.#closed) return;
+    if (refusal !== undefined || link === undefined) {
+      this.#noteRefusal(lane, remote, refusal ?? 'NOT_A_MEMBER');
+      stream.send(peerHandshake.response, refusal ?? 'NOT_A_MEMBER');
       return;
     }
-    this.#strangers += 1;
-    awaitFirstFrame(channel, this.#options.clock, (frame) => {
-      if (frame instanceof PeerError) {
-        this.#strangers -= 1;
-        return;
-      }
-      let gone = false;
-      channel.onClose = () => {
-        gone = true;
-      };
-      this.#judge(channel, frame)
-        .then((verdict) => gone || this.#settle(lane, channel, verdict))
-        .catch((error: unknown) => channel.abort(error instanceof Error ? error : new Error(String(error))))
-        .finally(() => {
-          this.#strangers -= 1;
-        });
-    });
+    this.#refusals.delete(remote.peerId);
+    stream.send(peerHandshake.response, { ...claimOf(self), configurationIndex: directory.configurationIndex });
+    link.accept(lane, stream.detach(), hello.bootCounter);
+    if (hello.address !== null) directory.observeAddress(hello.from, hello.address);
   }
 
-  async #judge(channel: Channel, frame: Uint8Array): Promise<PeerHello | PeerRefusal> {
+  async #judge(hello: PeerHello, peerId: string): Promise<PeerRefusal | undefined> {
     const { self, directory, confirm, admit } = this.#options;
-    const hello = decodeHello(frame);
-    if (hello === undefined) return 'UPGRADE_REQUIRED';
     if (hello.clusterId !== self.clusterId) return 'WRONG_CLUSTER';
     if (hello.epoch !== self.epoch) return 'WRONG_EPOCH';
     // Whoever was removed may know this node by an earlier id only; nobody else will tell it.
     if (directory.isRemoved(hello.from)) return admit?.(hello.from, hello) ?? 'REMOVED';
     if (hello.to !== self.nodeId) return 'WRONG_NODE';
-    const { peerId } = channel.remote;
     if (directory.get(hello.from) === undefined) await confirm?.(hello.from, peerId);
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
     const link = this.#links.get(hello.from);
     // A restart at the same address does not wait for the old connection to time out.
     const refusal = admit?.(hello.from, hello, link?.isHeard === true && hello.address !== member.address);
-    return refusal ?? (hello.bootCounter < (link?.bootCounter ?? 0) ? 'STALE_BOOT' : hello);
+    return refusal ?? (hello.bootCounter < (link?.bootCounter ?? 0) ? 'STALE_BOOT' : undefined);
   }
 
-  #settle(lane: LaneName, channel: Channel, verdict: PeerHello | PeerRefusal): void {
-    if (this.#closed) {
-      channel.abort(new PeerError('CLOSED', 'this node is stopping'));
-      return;
-    }
-    const { self, directory } = this.#options;
-    const link = typeof verdict === 'string' ? undefined : this.#links.get(verdict.from);
-    if (typeof verdict === 'string' || link === undefined) {
-      const refusal = typeof verdict === 'string' ? verdict : 'NOT_A_MEMBER';
-      this.#noteRefusal(lane, channel, refusal);
-      channel.send(encodeAnswer({ ok: false, refusal }));
-      void channel.close();
-      return;
-    }
-    this.#refusals.delete(channel.remote.peerId);
-    const { configurationIndex } = directory;
-    channel.send(encodeAnswer({ ok: true, welcome: { ...claimOf(self), configurationIndex } }));
-    link.accept(lane, channel, verdict.bootCounter);
-    if (verdict.address !== null) directory.observeAddress(verdict.from, verdict.address);
-  }
-
-  #noteRefusal(lane: LaneName, { remote: { peerId, address } }: Channel, refusal: PeerRefusal): void {
+  #noteRefusal(lane: LaneName, { peerId, address }: Remote, refusal: PeerRefusal): void {
     if (this.#refusals.get(peerId) === refusal) return;
     if (this.#refusals.size >= refusedMax) this.#refusals.clear();
     this.#refusals.set(peerId, refusal);

@@ -2,10 +2,10 @@ import { invalid, type RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { DataDirectory, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { withTimeout } from '../rpc/timeout.ts';
+import { withStream } from '../rpc/client.ts';
+import { recoveredProtocolId } from '../rpc/legacy.ts';
+import { isMatch, probeProtocol, serveProbe } from '../rpc/probe.ts';
 import { qualifiedClusterId } from './epoch.ts';
-
-const TIMEOUT_MS = 2_000;
 
 /**
  * Keeps two survivors that were both recovered from serving as two clusters. Each announces itself before it looks for
@@ -25,17 +25,17 @@ export async function refuseRivalRecovery(
   if (recovery === undefined) return;
   const { fromEpoch, retired } = recovery;
   if (recovery.rival !== undefined) throw refusal(recovery.rival);
-  const protocol = `/holdfast/recovered/${qualifiedClusterId({ clusterId, epoch: fromEpoch })}`;
-  host.handle(protocol, (channel) => void channel.close());
+  const origin = qualifiedClusterId({ clusterId, epoch: fromEpoch });
+  const protocol = { ...probeProtocol('/holdfast/recovered/2'), legacyId: recoveredProtocolId(origin) };
+  serveProbe({ host, clock }, protocol, origin);
   // The operator has chosen this survivor by adding members.
   if (members.length > 1) return;
 
-  async function isRival(address: string): Promise<boolean> {
-    const dial = (signal: AbortSignal) => host.dial(address, protocol, { signal });
-    const channel = await withTimeout(clock, TIMEOUT_MS, undefined, dial).catch(() => undefined);
-    void channel?.close();
-    return retired.some(({ peerId }) => peerId === channel?.remote.peerId);
-  }
+  const isRival = (address: string): Promise<boolean> =>
+    withStream({ host, clock }, protocol, { address }, async (stream) => {
+      const wasMember = retired.some(({ peerId }) => peerId === stream.channel.remote.peerId);
+      return wasMember && (await isMatch(stream, origin));
+    }).catch(() => false);
 
   const addresses = [...new Set([...retired.map(({ address }) => address), ...join])];
   const results = await Promise.all(addresses.map(isRival));

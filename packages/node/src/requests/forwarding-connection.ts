@@ -3,7 +3,6 @@ import {
   encodeQuery,
   type Failure,
   isQuick,
-  limits,
   type Operation,
   operationCodes,
   problemOf,
@@ -49,7 +48,6 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     this.#channel = channel;
     this.#clock = clock;
     this.#clusterId = clusterId;
-    channel.frameBytesMax = limits.frameBytesMax;
     channel.onFrame = (frame) => {
       try {
         deliverReply(frame, this);

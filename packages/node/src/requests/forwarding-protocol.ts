@@ -2,21 +2,28 @@
 import {
   type Answers,
   decodeAnswer,
-  decodeArray,
   decodeFailure,
   decodeQuery,
   encodeAnswer,
-  encodeArray,
   encodeFailure,
   type Failure,
-  Fields,
+  limits,
   type Operation,
+  parts,
   type ReplyTarget,
+  RequestError,
   type RequestIdentity,
   type RequestSink,
 } from '@holdfast/protocol';
+import type { Endpoint } from '../rpc/protocol.ts';
+import { bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
 
-export const forwardingProtocol = '/holdfast/forward/1';
+/** It needs no second ID, because 0.2.0 ignores trailing values here. */
+export const forwardingProtocol: Endpoint = {
+  id: '/holdfast/forward/1',
+  dialTimeoutMs: 500,
+  frameBytesMax: limits.frameBytesMax,
+};
 /** In each direction. */
 export const queuedBytesMax = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
@@ -29,57 +36,63 @@ export interface ForwardedRequest {
   readonly timeoutMs: number;
 }
 
+const identity = members<RequestIdentity>({
+  clientId: bytes,
+  bornMs: integer,
+  sequence: integer,
+  lowestUnanswered: integer,
+});
+const requestFrame = message(
+  'a forwarded request',
+  limits.frameBytesMax,
+  members({
+    clusterId: text,
+    number: integer,
+    operationCode: integer,
+    body: bytes,
+    timeoutMs: integer,
+    identity: orNull(nested(identity)),
+  }),
+);
+/** Without an operation, the body is a failure. */
+const replyFrame = message(
+  'the reply to a forwarded request',
+  limits.frameBytesMax,
+  members({ number: integer, operation: textOrNull, body: bytes, output: parts.trailing(bytesOrNull) }),
+);
+
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
-  const { identity: id, operationCode, body, timeoutMs } = request;
-  const identity = id && [id.clientId, id.bornMs, id.sequence, id.lowestUnanswered];
-  return encodeArray([clusterId, number, operationCode, body, Math.ceil(timeoutMs), identity]);
+  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(request.timeoutMs) }, false);
 }
 
 /** @throws for a malformed frame, or one from another cluster or recovery epoch */
 export function submitRequest(frame: Uint8Array, clusterId: string, sink: RequestSink, target: ReplyTarget): void {
-  const fields = open(frame);
-  fields.choice('clusterId', [clusterId]);
-  const number = fields.integer('number');
-  const operationCode = fields.integer('operationCode');
-  const body = fields.bytes('body');
-  const timeoutMs = fields.integer('timeoutMs');
-  const id = fields.listOrNull('identity');
-  if (id === null) {
-    sink.submitQuery(decodeQuery(operationCode, body), timeoutMs, target, number);
-    return;
-  }
-  const identity = {
-    clientId: id.bytes('clientId'),
-    bornMs: id.integer('bornMs'),
-    sequence: id.integer('sequence'),
-    lowestUnanswered: id.integer('lowestUnanswered'),
-  };
-  sink.submitWrite(identity, operationCode, body, timeoutMs, target, number);
+  const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = requestFrame.decode(frame, false);
+  if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
+  if (identity === null) sink.submitQuery(decodeQuery(operationCode, body), timeoutMs, target, number);
+  else sink.submitWrite(identity, operationCode, body, timeoutMs, target, number);
 }
 
 export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
   // The encoded answer of an execution omits a long output.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  return encodeArray([number, operation, encodeAnswer(operation, answer as Answers[Operation]), output]);
+  return replyFrame.encode(
+    { number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output },
+    false,
+  );
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
-  return encodeArray([number, null, encodeFailure(failure)]);
+  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined }, false);
 }
 
 /** @throws for a malformed frame */
 export function deliverReply(frame: Uint8Array, target: ReplyTarget): void {
-  const fields = open(frame);
-  const number = fields.integer('number');
-  if (fields.skipNull()) {
-    target.fail(number, decodeFailure(fields.bytes('failure')));
+  const { number, operation, body, output } = replyFrame.decode(frame, false);
+  if (operation === null) {
+    target.fail(number, decodeFailure(body));
     return;
   }
-  const operation = fields.text('operation') as Operation;
-  const answer = decodeAnswer(operation, fields.bytes('answer'));
-  target.reply(number, operation, fields.skipNull() ? answer : { ...answer, output: fields.bytes('output') });
-}
-
-function open(frame: Uint8Array): Fields {
-  return new Fields(decodeArray(frame, 'a forwarding frame'), 'a forwarding frame');
+  const answer = decodeAnswer(operation as Operation, body);
+  target.reply(number, operation as Operation, output ? { ...answer, output } : answer);
 }

@@ -3,6 +3,8 @@ import { limits, problemOf, type ReplyTarget, type RequestSink } from '@holdfast
 import type { NodeId } from '@holdfast/raft';
 import type { Channel, Host } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
+import { dial } from '../rpc/client.ts';
+import { memberOf } from '../rpc/server.ts';
 import { ForwardingConnection } from './forwarding-connection.ts';
 import {
   congested,
@@ -12,8 +14,6 @@ import {
   queuedBytesMax,
   submitRequest,
 } from './forwarding-protocol.ts';
-
-const DIAL_MS = 500;
 
 export interface ForwardingPorts {
   readonly host: Host;
@@ -44,7 +44,7 @@ export class Forwarding {
   }
 
   start(): void {
-    this.#ports.host.handle(forwardingProtocol, (channel) => this.#serve(channel));
+    this.#ports.host.handle(forwardingProtocol.id, (channel) => this.#serve(channel));
   }
 
   /** Tries the next peer unless there is a connection. Never rejects. */
@@ -66,13 +66,7 @@ export class Forwarding {
     const peers = connectedPeers().flatMap((nodeId) => directory.get(nodeId) ?? []);
     const peer = peers[this.#dials++ % peers.length];
     if (peer === undefined) return;
-    const abort = new AbortController();
-    const timer = clock.after(DIAL_MS, () => abort.abort(new Error('timed out')));
-    // Releases before 0.2.0 refuse the protocol.
-    const channel = await host
-      .dial(peer.address, forwardingProtocol, { peerId: peer.peerId, signal: abort.signal })
-      .catch(() => undefined);
-    timer.cancel();
+    const { channel } = (await dial({ host, clock }, forwardingProtocol, peer).catch(() => undefined)) ?? {};
     if (channel === undefined) return;
     this.#channels.add(channel);
     this.#connection = new ForwardingConnection(channel, clock, clusterId, () => this.#channels.delete(channel));
@@ -108,9 +102,7 @@ export class Forwarding {
 
   /** Checked for every request, since a member can be removed while it is connected. */
   #admit(channel: Channel): boolean {
-    const { directory } = this.#ports;
-    const member = directory.byPeerId(channel.remote.peerId);
-    if (!this.#isClosed && member !== undefined && !directory.isRemoved(member.nodeId)) return true;
+    if (!this.#isClosed && memberOf(this.#ports.directory, channel.remote.peerId) !== undefined) return true;
     channel.abort(new Error('only members can forward requests'));
     return false;
   }

@@ -1,129 +1,61 @@
-/** Rare questions between members, one short stream each: `/holdfast/peer/1`. */
-
-import type { Logger } from '@holdfast/base';
-import {
-  decodeArray,
-  decodeFailure,
-  encodeArray,
-  encodeFailure,
-  type Failure,
-  Fields,
-  limits,
-  type Packed,
-  problemOf,
-  RequestError,
-} from '@holdfast/protocol';
-import type { LogIndex, NodeId } from '@holdfast/raft';
-import { type Clock, type LogPlace, PeerError } from '@holdfast/replica';
-import type { LogEntry } from '@holdfast/sessions';
-import type { Channel, Host } from '@holdfast/transport';
-import { type RedisQuestions, redisCodecs } from '../gateways/redis-codecs.ts';
-import {
-  decodeJoinReply,
-  encodeJoinReply,
-  type JoinReply,
-  type JoinRequest,
-  readMember,
-} from '../membership/join-protocol.ts';
+/** Sends and serves the queries of `queries.ts`, one per stream. */
+import type { Clock, Logger } from '@holdfast/base';
+import { limits, problemOf, RequestError } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import { PeerError } from '@holdfast/replica';
+import type { Host } from '@holdfast/transport';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
-import { Conversation } from './conversation.ts';
-import type { QueryCodec } from './query-codec.ts';
+import { connect } from './client.ts';
+import { ok, refusal } from './envelope.ts';
+import type { Method, Protocol } from './protocol.ts';
+import { type QueryKind, queries, type RequestOf, type ResponseOf } from './queries.ts';
+import { members, message, nested, partOf, type Schema, text, variants, versioned } from './schema.ts';
+import { RpcServer } from './server.ts';
+import type { RpcStream } from './stream.ts';
 
-export const peerQueryProtocol = '/holdfast/peer/1';
-const version = 1;
-/** From an unknown peer. A member may send a large published message. */
-const questionBytesMax = 1_048_576;
-const servedMax = 64;
-const requestTimeoutMs = 5_000;
-const confirmTimeoutMs = 2_000;
+/** A request, with the kind that selects its definition. */
+type Query<K extends QueryKind = QueryKind> = { readonly kind: K } & RequestOf<K>;
+type Handler<K extends QueryKind> = (request: RequestOf<K>, from: NodeId) => Promise<ResponseOf<K>> | ResponseOf<K>;
 
-/** What members ask each other, and what they answer. */
-export interface PeerQuestions extends RedisQuestions {
-  /** Shard hashes of the far node as of exactly this applied index; it waits until it is there. */
-  'hashes-at': { question: { readonly index: LogIndex }; answer: { readonly shardHashes: readonly string[] } };
-  /** Whether replicated state there shows this member. */
-  'confirm-member': {
-    question: { readonly nodeId: NodeId; readonly peerId: string };
-    answer: { readonly member: Member; readonly configurationIndex: LogIndex } | null;
-  };
-  /** The next applied entries behind a place in the log. */
-  'log-entries': {
-    question: LogPlace & { readonly indexMax: LogIndex };
-    answer: { readonly entries: readonly LogEntry[] };
-  };
-  /** Input for the health rules. Version 0.1.0 refuses this query. */
-  facts: { question: Record<never, never>; answer: { readonly json: string } };
-  /** A join, forwarded to the leader. */
-  'allocate-member': { question: JoinRequest; answer: JoinReply };
-  /** The far node is about to be stopped. The first release does not know this question. */
-  drain: { question: { readonly forMs: number }; answer: Record<never, never> };
+interface QueryFrame {
+  /** As `qualifiedClusterId`. */
+  readonly clusterId: string;
+  readonly query: { readonly kind: QueryKind };
 }
-export type PeerQuestionKind = keyof PeerQuestions;
-type Handler<K extends PeerQuestionKind> = (
-  question: PeerQuestions[K]['question'],
-  from: NodeId,
-) => Promise<PeerQuestions[K]['answer']> | PeerQuestions[K]['answer'];
 
-type Codec<K extends PeerQuestionKind> = QueryCodec<PeerQuestions[K]>;
+const kinds = Object.keys(queries) as QueryKind[];
 
-const codecs: { readonly [K in PeerQuestionKind]: Codec<K> } = {
-  'hashes-at': {
-    ask: ({ index }) => [index],
-    readQuestion: (fields) => ({ index: fields.integer('index') }),
-    answer: ({ shardHashes }) => [shardHashes],
-    readAnswer: (fields) => ({ shardHashes: fields.texts('shardHashes') }),
-  },
-  'confirm-member': {
-    ask: ({ nodeId, peerId }) => [nodeId, peerId],
-    readQuestion: (fields) => ({ nodeId: fields.integer('nodeId'), peerId: fields.text('peerId') }),
-    answer: (found) =>
-      found === null
-        ? [false]
-        : [
-            true,
-            found.configurationIndex,
-            [found.member.nodeId, found.member.peerId, found.member.address, found.member.name],
-          ],
-    readAnswer: (fields) => {
-      if (!fields.boolean('found')) return null;
-      const configurationIndex = fields.integer('configurationIndex');
-      return { configurationIndex, member: readMember(fields.list('member')) };
-    },
-  },
-  'log-entries': {
-    ask: ({ index, term, indexMax }) => [index, term, indexMax],
-    readQuestion: (fields) => ({
-      index: fields.integer('index'),
-      term: fields.integer('term'),
-      indexMax: fields.integer('indexMax'),
-    }),
-    answer: ({ entries }) => [entries.map(({ index, term, payload }) => [index, term, payload])],
-    readAnswer: (fields) => ({ entries: readEntries(fields.list('entries')) }),
-  },
-  facts: {
-    ask: () => [],
-    readQuestion: () => ({}),
-    answer: ({ json }) => [json],
-    readAnswer: (fields) => ({ json: fields.text('json') }),
-  },
-  'allocate-member': {
-    ask: ({ peerId, nonce, name, address }) => [peerId, nonce, name, address],
-    readQuestion: (fields) => ({
-      peerId: fields.text('peerId'),
-      nonce: fields.text('nonce'),
-      name: fields.text('name'),
-      address: fields.text('address'),
-    }),
-    answer: (reply) => [encodeJoinReply(reply)],
-    readAnswer: (fields) => decodeJoinReply(fields.bytes('reply')),
-  },
-  drain: {
-    ask: ({ forMs }) => [forMs],
-    readQuestion: (fields) => ({ forMs: fields.integer('forMs') }),
-    answer: () => [],
-    readAnswer: () => ({}),
-  },
-  ...redisCodecs,
+function byKind<T>(make: (kind: QueryKind) => T): Record<QueryKind, T> {
+  return Object.fromEntries(kinds.map((kind) => [kind, make(kind)])) as Record<QueryKind, T>;
+}
+
+const request = message<QueryFrame>('the peer query', limits.frameBytesMax, (isLegacy) => {
+  const cases = byKind((kind) => {
+    const { write, read } = nested(partOf(queries[kind].request as Schema<object>, isLegacy));
+    return { write, read: (...from: Parameters<typeof read>) => ({ ...read(...from), kind }) };
+  });
+  const query = variants<QueryFrame['query'], QueryKind>(cases, ({ kind }) => kind);
+  return versioned(null, 1, members({ clusterId: text, query }));
+});
+
+export const queryMethods = byKind((kind) => ({
+  request,
+  response: message('the response of a peer', limits.frameBytesMax, (isLegacy) =>
+    ok(nested(partOf(queries[kind].response as Schema<unknown>, isLegacy)), isLegacy),
+  ),
+  timeoutMs: queries[kind].timeoutMs,
+})) as { readonly [K in QueryKind]: Method<QueryFrame, ResponseOf<K>> };
+
+export const peerQueryProtocol: Protocol<QueryFrame, 'members'> = {
+  id: '/holdfast/peer/2',
+  legacyId: '/holdfast/peer/1',
+  callers: 'members',
+  request,
+  dialTimeoutMs: 2_000,
+  requestTimeoutMs: 5_000,
+  streamsMax: 64,
+  frameBytesMax: limits.frameBytesMax,
+  refuse: refusal.encode,
 };
 
 export interface PeerQueriesOptions {
@@ -134,15 +66,30 @@ export interface PeerQueriesOptions {
   readonly log: Logger;
 }
 
-/** Asks members and answers them. `confirm-member` is answered from the directory without a handler. */
+/** Queries members and answers them. `confirm-member` is answered from the directory without a handler. */
 export class PeerQueries {
   readonly #options: PeerQueriesOptions;
-  readonly #handlers: { [K in PeerQuestionKind]?: Handler<K> } = {};
-  readonly #conversations = new Set<Conversation>();
+  readonly #handlers = new Map<QueryKind, (request: never, from: NodeId) => unknown>();
+  readonly #server: RpcServer<QueryFrame, 'members'>;
+  readonly #outbound = new Set<RpcStream>();
 
   constructor(options: PeerQueriesOptions) {
     this.#options = options;
-    const { directory } = options;
+    const { directory, clusterId, log } = options;
+    this.#server = new RpcServer(peerQueryProtocol, {
+      ...options,
+      checkRecipient({ clusterId: expected }) {
+        if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
+      },
+      handle: async ({ query: { kind, ...request } }, stream, from) => {
+        const handler = this.#handlers.get(kind);
+        if (handler === undefined) {
+          throw new RequestError({ code: 'NOT_READY', problem: `this node is not ready for ${kind} queries` });
+        }
+        stream.send<unknown>(queryMethods[kind].response, await handler(request as never, from.nodeId));
+      },
+      onError: (error, { peerId }) => log('debug', 'a peer query failed', { peerId, problem: problemOf(error) }),
+    });
     this.handle('confirm-member', ({ nodeId, peerId }) => {
       const member = directory.confirm(nodeId, peerId);
       return member === undefined ? null : { member, configurationIndex: directory.configurationIndex };
@@ -150,158 +97,65 @@ export class PeerQueries {
   }
 
   start(): void {
-    this.#options.host.handle(peerQueryProtocol, (channel) => void this.#serve(channel));
+    this.#server.start();
   }
 
-  /** Answers questions of one kind. What it throws reaches the asker as a RequestError. */
-  handle<K extends PeerQuestionKind>(kind: K, handler: Handler<K>): void {
-    // The mapped type ties handler and kind together; assignment through a type parameter needs this view of it.
-    (this.#handlers as Record<K, Handler<K>>)[kind] = handler;
+  /** An error that `handler` throws reaches the caller as a RequestError. */
+  handle<K extends QueryKind>(kind: K, handler: Handler<K>): void {
+    this.#handlers.set(kind, handler);
   }
 
   /**
-   * Every question but `publish` may be asked again.
-   * @throws {RequestError} what the far node answered; UNREACHABLE when nothing was sent; TIMEOUT after `timeoutMs` or
-   * when the stream broke
+   * @throws {RequestError} the peer's refusal, which is VALIDATION if its release lacks the query; UNREACHABLE if
+   * nothing was sent; TIMEOUT if no response came in time or the stream broke
    */
-  ask<K extends PeerQuestionKind>(
-    nodeId: NodeId,
-    question: { readonly kind: K } & PeerQuestions[K]['question'],
-    timeoutMs: number,
-  ): Promise<PeerQuestions[K]['answer']> {
-    const { clusterId } = this.#options;
-    return this.#talk(nodeId, timeoutMs, (conversation, leftMs) => askOn(conversation, clusterId, question, leftMs));
+  async ask<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
+    return (await this.#call(this.#member(nodeId), query)).response;
   }
 
-  /** How long a question that takes no work is on its way there and back. @throws {RequestError} as `ask` */
-  roundTripMs(nodeId: NodeId, timeoutMs: number): Promise<number> {
-    const { clock, clusterId } = this.#options;
-    return this.#talk(nodeId, timeoutMs, async (conversation, leftMs, { peerId }) => {
-      const askedAtMs = clock.monotonicMs();
-      await askOn(conversation, clusterId, { kind: 'confirm-member', nodeId, peerId }, leftMs);
-      return clock.monotonicMs() - askedAtMs;
-    });
+  /** The latency of a trivial query, without the dial. @throws {RequestError} as `ask` */
+  async roundTripMs(nodeId: NodeId): Promise<number> {
+    const member = this.#member(nodeId);
+    return (await this.#call(member, { kind: 'confirm-member', nodeId, peerId: member.peerId })).tookMs;
   }
 
   close(): void {
-    for (const conversation of this.#conversations) conversation.abort(new PeerError('CLOSED', 'the node is stopping'));
+    this.#server.close();
+    for (const stream of this.#outbound) stream.abort(new PeerError('CLOSED', 'the node is stopping'));
   }
 
-  async #talk<A>(
-    nodeId: NodeId,
-    timeoutMs: number,
-    talk: (conversation: Conversation, leftMs: number, member: Member) => Promise<A>,
-  ): Promise<A> {
-    const { clock, directory } = this.#options;
-    const member = directory.get(nodeId);
-    if (member === undefined) {
-      throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: `node ${nodeId} is not a member` });
-    }
+  #member(nodeId: NodeId): Member {
+    const member = this.#options.directory.get(nodeId);
+    if (member !== undefined) return member;
+    throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: `node ${nodeId} is not a member` });
+  }
+
+  async #call<K extends QueryKind>(member: Member, query: Query<K>) {
+    const { clock, clusterId } = this.#options;
+    const method: Method<QueryFrame, ResponseOf<K>> = queryMethods[query.kind];
+    const { timeoutMs } = method;
     const untilMs = clock.monotonicMs() + timeoutMs;
-    const conversation = new Conversation(await this.#dial(member, timeoutMs), clock);
-    this.#conversations.add(conversation);
-    try {
-      return await talk(conversation, Math.max(0, untilMs - clock.monotonicMs()), member);
-    } catch (error) {
-      throw asRequestError(error, timeoutMs);
-    } finally {
-      this.#conversations.delete(conversation);
-      void conversation.close();
-    }
-  }
-
-  async #dial(member: Member, timeoutMs: number): Promise<Channel> {
-    const { host, clock } = this.#options;
-    const abort = new AbortController();
-    const timer = clock.after(timeoutMs, () => abort.abort(new Error('timed out')));
-    try {
-      return await host.dial(member.address, peerQueryProtocol, { peerId: member.peerId, signal: abort.signal });
-    } catch (error) {
+    const endpoint = { ...peerQueryProtocol, dialTimeoutMs: timeoutMs };
+    const stream = await connect(this.#options, endpoint, member).catch((cause: unknown) => {
       throw new RequestError(
-        { code: 'UNREACHABLE', addresses: [member.address], problem: problemOf(error) },
-        { cause: error },
+        { code: 'UNREACHABLE', addresses: [member.address], problem: problemOf(cause) },
+        { cause },
       );
-    } finally {
-      timer.cancel();
-    }
-  }
-
-  async #serve(channel: Channel): Promise<void> {
-    const { clock, log, directory } = this.#options;
-    if (directory.byPeerId(channel.remote.peerId) !== undefined) channel.frameBytesMax = limits.frameBytesMax;
-    const conversation = new Conversation(channel, clock);
-    if (this.#conversations.size >= servedMax) {
-      conversation.abort(new PeerError('REFUSED', 'too many concurrent peer queries'));
-      return;
-    }
-    this.#conversations.add(conversation);
+    });
+    this.#outbound.add(stream);
     try {
-      const answer = await this.#answer(await conversation.next(requestTimeoutMs), channel.remote.peerId);
-      channel.frameBytesMax = limits.frameBytesMax;
-      conversation.send(encodeArray(['ok', answer]));
-    } catch (error) {
-      log('debug', 'a peer query failed', { peerId: channel.remote.peerId, problem: problemOf(error) });
-      const failure: Failure =
-        error instanceof RequestError ? error.failure : { code: 'INTERNAL', problem: problemOf(error) };
-      conversation.send(encodeArray(['refused', encodeFailure(failure)]));
+      const sentAtMs = clock.monotonicMs();
+      const response = await stream.call(method, { clusterId, query }, Math.max(0, untilMs - sentAtMs));
+      return { response, tookMs: clock.monotonicMs() - sentAtMs };
+    } catch (cause) {
+      if (cause instanceof RequestError) throw cause;
+      if (cause instanceof PeerError) throw new RequestError({ code: 'TIMEOUT', timeoutMs }, { cause });
+      throw new RequestError({ code: 'INTERNAL', problem: problemOf(cause) }, { cause });
+    } finally {
+      this.#outbound.delete(stream);
+      void stream.close();
     }
-    // The asker closes when it has read the answer.
-    await conversation.next(requestTimeoutMs).catch(() => undefined);
-    this.#conversations.delete(conversation);
-    void conversation.close();
   }
-
-  async #answer(frame: Uint8Array, peerId: string): Promise<readonly Packed[]> {
-    const { clusterId, directory } = this.#options;
-    const from = directory.byPeerId(peerId);
-    const fields = open(frame, from === undefined ? questionBytesMax : limits.frameBytesMax);
-    if (fields.integer('version') !== version) {
-      throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: 'the members use incompatible protocol versions' });
-    }
-    const askedIn = fields.text('clusterId');
-    if (askedIn !== clusterId) {
-      throw new RequestError({ code: 'WRONG_CLUSTER', expected: askedIn, actual: clusterId });
-    }
-    if (from === undefined || directory.isRemoved(from.nodeId)) {
-      throw new RequestError({
-        code: 'NOT_AUTHORISED',
-        problem: `${peerId} is not a known member`,
-        hint: 'this query is restricted to cluster members',
-      });
-    }
-    const kind = fields.choice('kind', Object.keys(codecs) as PeerQuestionKind[]);
-    const question = fields.list('question');
-    fields.end();
-    return this.#answerKind(kind, question, from.nodeId);
-  }
-
-  async #answerKind<K extends PeerQuestionKind>(kind: K, fields: Fields, from: NodeId): Promise<readonly Packed[]> {
-    const codec: Codec<K> = codecs[kind];
-    const handler = this.#handlers[kind] as Handler<K> | undefined;
-    if (handler === undefined) {
-      throw new RequestError({ code: 'NOT_READY', problem: `this node is not ready for ${kind} queries` });
-    }
-    const question = codec.readQuestion(fields);
-    fields.end();
-    return codec.answer(await handler(question, from));
-  }
-}
-
-/** Asks on a channel that was opened for it. @throws {RequestError} what the far node answered @throws {PeerError} */
-export async function askOn<K extends PeerQuestionKind>(
-  conversation: Conversation,
-  clusterId: string,
-  question: { readonly kind: K } & PeerQuestions[K]['question'],
-  timeoutMs: number,
-): Promise<PeerQuestions[K]['answer']> {
-  const codec: Codec<K> = codecs[question.kind];
-  conversation.channel.frameBytesMax = limits.frameBytesMax;
-  conversation.send(encodeArray([version, clusterId, question.kind, codec.ask(question)]));
-  const fields = open(await conversation.next(timeoutMs), limits.frameBytesMax);
-  if (fields.choice('kind', ['ok', 'refused']) === 'refused') {
-    throw new RequestError(decodeFailure(fields.bytes('failure')));
-  }
-  return codec.readAnswer(fields.list('answer'));
 }
 
 /**
@@ -323,7 +177,7 @@ export function confirmByMembers(
       .members()
       .filter((member) => member.nodeId !== selfNodeId && member.peerId !== peerId)
       .map(async (member) => {
-        const found = await queries.ask(member.nodeId, { kind: 'confirm-member', nodeId, peerId }, confirmTimeoutMs);
+        const found = await queries.ask(member.nodeId, { kind: 'confirm-member', nodeId, peerId });
         const isRight = found !== null && found.member.nodeId === nodeId && found.member.peerId === peerId;
         if (!isRight || !directory.addProvisional(found.member, found.configurationIndex)) throw new Error('no');
         return true;
@@ -334,27 +188,4 @@ export function confirmByMembers(
     pending.set(key, answer);
     return answer;
   };
-}
-
-function readEntries(fields: Fields): LogEntry[] {
-  const entries: LogEntry[] = [];
-  while (fields.left > 0) {
-    const entry = fields.list('an entry');
-    entries.push({ index: entry.integer('index'), term: entry.integer('term'), payload: entry.bytes('payload') });
-    entry.end();
-  }
-  return entries;
-}
-
-function open(frame: Uint8Array, sizeBytesMax: number): Fields {
-  if (frame.length > sizeBytesMax) throw new PeerError('MALFORMED', `peer message is too large: ${frame.length} bytes`);
-  return new Fields(decodeArray(frame, 'the peer frame'), 'the peer frame');
-}
-
-function asRequestError(error: unknown, timeoutMs: number): RequestError {
-  if (error instanceof RequestError) return error;
-  if (error instanceof PeerError && error.code !== 'MALFORMED') {
-    return new RequestError({ code: 'TIMEOUT', timeoutMs }, { cause: error });
-  }
-  return new RequestError({ code: 'INTERNAL', problem: problemOf(error) }, { cause: error });
 }

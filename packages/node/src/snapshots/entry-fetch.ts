@@ -3,9 +3,8 @@ import { RequestError } from '@holdfast/protocol';
 import { gap } from '@holdfast/replica';
 import type { LogEntry } from '@holdfast/sessions';
 import type { Member } from '../membership/member-directory.ts';
-import type { PeerQueries, PeerQuestions } from '../rpc/peer-query.ts';
-
-const timeoutMs = 5_000;
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { RequestOf } from '../rpc/queries.ts';
 
 /**
  * Asks members one after the other.
@@ -14,12 +13,12 @@ const timeoutMs = 5_000;
 export async function fetchEntries(
   queries: Pick<PeerQueries, 'ask'>,
   members: readonly Member[],
-  question: PeerQuestions['log-entries']['question'],
+  question: RequestOf<'log-entries'>,
 ): Promise<readonly LogEntry[]> {
   const silent: string[] = [];
   for (const { nodeId, name } of members) {
     try {
-      return (await queries.ask(nodeId, { kind: 'log-entries', ...question }, timeoutMs)).entries;
+      return (await queries.ask(nodeId, { kind: 'log-entries', ...question })).entries;
     } catch (error) {
       const isGone = error instanceof RequestError && error.code === 'BACKUP_GAP';
       if (!isGone) silent.push(name);

@@ -5,6 +5,7 @@ import type { Host } from '@holdfast/transport';
 import { addressesIn } from '../membership/known-members.ts';
 import { whoIsAt } from '../membership/who-is-there.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { sleep } from '../rpc/timeout.ts';
 import { fetchSnapshot } from './snapshot-download.ts';
 
 /** How long to look for a member that has the state. */
@@ -44,7 +45,7 @@ export async function fetchLostState(
       if (error instanceof StorageError) throw error;
       if (others.length === 0 || signal.aborted || clock.monotonicMs() >= untilMs) throw error;
       others = await found([...others.slice(1), ...others.slice(0, 1)], ports, record);
-      await new Promise<void>((resolve) => void clock.after(FETCH_AGAIN_MS, resolve));
+      await sleep(clock, FETCH_AGAIN_MS);
     }
   }
 }

@@ -5,22 +5,19 @@ import type { NodeId, SnapshotMeta } from '@holdfast/raft';
 import { type Clock, type IncomingState, PeerError, type WantedState } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { Member } from '../membership/member-directory.ts';
-import { Conversation } from '../rpc/conversation.ts';
+import { connect } from '../rpc/client.ts';
+import type { RpcStream } from '../rpc/stream.ts';
+import { sleep } from '../rpc/timeout.ts';
 import {
-  decodeFooter,
-  decodeOffer,
   doneFrame,
-  encodeAsk,
-  encodeReceived,
   failureOf,
-  type SnapshotOffer,
+  snapshotFooter,
   snapshotFrames,
+  snapshotOffer,
   snapshotProtocol,
+  snapshotReceived,
 } from './snapshot-frames.ts';
 
-const DIAL_MS = 5_000;
-/** The member that serves first writes what it has applied to its engine. */
-const OFFER_MS = 60_000;
 /** No chunk for this long: the stream is given up, and taken up again. */
 const STALL_MS = 10_000;
 /** A broken stream is taken up again for so long, at these intervals. */
@@ -70,9 +67,7 @@ class SnapshotDownload {
   readonly #source: Member;
   readonly #indexMin: number;
   readonly #signal: AbortSignal;
-  readonly #giveUp = (): void =>
-    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot transfer was aborted'));
-  #conversation: Conversation | undefined;
+  #stream: RpcStream | undefined;
   #transferId = 0;
   #received = 0;
   #sizeBytes = 0;
@@ -83,7 +78,6 @@ class SnapshotDownload {
     this.#source = source;
     this.#indexMin = indexMin;
     this.#signal = signal;
-    signal.addEventListener('abort', this.#giveUp);
   }
 
   /** @throws {PeerError | RequestError | TransportError} when that member does not serve it */
@@ -114,7 +108,7 @@ class SnapshotDownload {
         this.#sizeBytes += chunk.length;
         this.#checksum = crc32(chunk, this.#checksum);
         yield chunk;
-        if (this.#received % CHUNKS_PER_ACKNOWLEDGEMENT === 0) this.#current().send(encodeReceived(this.#received));
+        if (this.#received % CHUNKS_PER_ACKNOWLEDGEMENT === 0) this.#current().send(snapshotReceived, this.#received);
       }
     } finally {
       this.end();
@@ -122,29 +116,27 @@ class SnapshotDownload {
   }
 
   end(): void {
-    this.#signal.removeEventListener('abort', this.#giveUp);
-    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot transfer has ended'));
-    this.#conversation = undefined;
+    this.#stream?.abort(new PeerError('CLOSED', 'the snapshot transfer has ended'));
+    this.#stream = undefined;
   }
 
-  #current(): Conversation {
-    if (this.#conversation === undefined) throw new PeerError('CLOSED', 'the snapshot transfer has ended');
-    return this.#conversation;
+  #current(): RpcStream {
+    if (this.#stream === undefined) throw new PeerError('CLOSED', 'the snapshot transfer has ended');
+    return this.#stream;
   }
 
   #finish(frame: Uint8Array): void {
-    const footer = decodeFooter(frame);
-    const { chunks, sizeBytes, checksum } = footer;
+    const stream = this.#current();
+    const { chunks, sizeBytes, checksum } = snapshotFooter.decode(frame, stream.isLegacy);
     if (chunks !== this.#received || sizeBytes !== this.#sizeBytes || checksum !== this.#checksum) {
       throw new PeerError(
         'MALFORMED',
         `the snapshot was damaged in transit: received ${this.#received} of ${chunks} chunks`,
       );
     }
-    const conversation = this.#current();
-    this.#conversation = undefined;
-    conversation.send(doneFrame);
-    void conversation.close();
+    this.#stream = undefined;
+    stream.sendBytes(doneFrame);
+    void stream.close();
   }
 
   /** Only the way is tried again; what the source itself refuses is final. */
@@ -154,8 +146,8 @@ class SnapshotDownload {
     for (let problem = broken; ; ) {
       const mayPass = problem.code === 'CLOSED' || problem.code === 'STALLED';
       if (!mayPass || this.#signal.aborted || clock.monotonicMs() >= untilMs) throw problem;
-      this.#conversation?.abort(problem);
-      await new Promise<void>((resolve) => void clock.after(RESUME_AGAIN_MS, resolve));
+      this.#stream?.abort(problem);
+      await sleep(clock, RESUME_AGAIN_MS);
       try {
         await this.#open();
         log('debug', 'resuming a snapshot transfer', { node: this.#source.nodeId, chunks: this.#received });
@@ -166,32 +158,18 @@ class SnapshotDownload {
     }
   }
 
-  async #open(): Promise<SnapshotOffer> {
-    const { clock, self } = this.#options;
-    const conversation = new Conversation(await this.#dial(), clock);
-    this.#conversation = conversation;
-    if (this.#signal.aborted) this.#giveUp();
-    const { clusterId, nodeId, epoch } = self;
-    const resumption = this.#transferId === 0 ? undefined : { transferId: this.#transferId, chunks: this.#received };
-    conversation.send(
-      encodeAsk({ clusterId, from: nodeId, to: this.#source.nodeId, epoch, indexMin: this.#indexMin, resumption }),
-    );
-    return decodeOffer(await conversation.next(OFFER_MS));
-  }
-
-  async #dial() {
-    const { host, clock } = this.#options;
-    const { address, peerId } = this.#source;
-    const abort = new AbortController();
-    const timer = clock.after(DIAL_MS, () => abort.abort(new PeerError('STALLED', 'connection attempt timed out')));
-    try {
-      return await host.dial(address, snapshotProtocol, {
-        peerId,
-        signal: AbortSignal.any([this.#signal, abort.signal]),
-      });
-    } finally {
-      timer.cancel();
-    }
+  async #open() {
+    const { host, clock, self } = this.#options;
+    this.#stream = await connect({ host, clock, signal: this.#signal }, snapshotProtocol, this.#source);
+    return this.#stream.call(snapshotOffer, {
+      clusterId: self.clusterId,
+      from: self.nodeId,
+      to: this.#source.nodeId,
+      epoch: self.epoch,
+      indexMin: this.#indexMin,
+      transferId: this.#transferId,
+      chunks: this.#received,
+    });
   }
 }
 

@@ -1,150 +1,114 @@
-/** Frames of a stream that carries a whole state: byte 0 says which, the rest is msgpack or, in chunks, the bytes themselves. */
-
-import { decodeArray, encodeArray, Fields } from '@holdfast/protocol';
-import type { LogIndex, NodeId, SnapshotMeta } from '@holdfast/raft';
+/** The frames of a snapshot transfer. Byte 0 is the kind; the rest is msgpack, or raw bytes in a chunk. */
+import { problemOf, RequestError } from '@holdfast/protocol';
+import type { ConfState, LogIndex, NodeId, SnapshotMeta } from '@holdfast/raft';
 import { PeerError } from '@holdfast/replica';
+import type { Method, Protocol } from '../rpc/protocol.ts';
+import {
+  choice,
+  integer,
+  type Message,
+  mapped,
+  members,
+  message,
+  type Part,
+  type Schema,
+  text,
+  versioned,
+} from '../rpc/schema.ts';
 
-export const snapshotProtocol = '/holdfast/snapshot/1';
-const version = 1;
-const headBytesMax = 65_536;
-const confIdsMax = 1_024;
+const CONF_IDS_MAX = 1_024;
 
-/** From the asker: ask, received..., done. From the server: offer, chunks, footer. From either: failed. */
+/** From the requester: ask, received..., done. From the server: offer, chunks, footer. From either: failed. */
 export const snapshotFrames = { ask: 1, offer: 2, chunk: 3, received: 4, footer: 5, done: 6, failed: 7 } as const;
+/** Precedes the bytes of a chunk, in the same frame. */
+export const chunkHead = new Uint8Array([snapshotFrames.chunk]);
+/** The requester has everything. */
+export const doneFrame = new Uint8Array([snapshotFrames.done]);
 
-/** A transfer of which some chunks came before its stream broke. */
-interface Resumption {
-  readonly transferId: number;
-  /** Chunks that have come, and need not be sent again. */
-  readonly chunks: number;
-}
-
-export interface SnapshotAsk {
+export interface SnapshotRequest {
   readonly clusterId: string;
   readonly from: NodeId;
   readonly to: NodeId;
   readonly epoch: number;
-  /** The state must contain every entry up to here. */
+  /** The snapshot must contain every entry up to here. */
   readonly indexMin: LogIndex;
-  /** Goes on with a transfer; undefined begins one. */
-  readonly resumption: Resumption | undefined;
-}
-
-export interface SnapshotOffer {
+  /** The transfer to resume; 0 starts one. */
   readonly transferId: number;
-  readonly meta: SnapshotMeta;
-}
-
-export interface SnapshotFooter {
+  /** How many of its chunks have arrived. */
   readonly chunks: number;
-  readonly sizeBytes: number;
-  /** CRC-32 over all chunks, one after the other. */
-  readonly checksum: number;
 }
 
-export function encodeAsk({ clusterId, from, to, epoch, indexMin, resumption }: SnapshotAsk): Uint8Array {
-  const resumed = resumption === undefined ? [0, 0] : [resumption.transferId, resumption.chunks];
-  return frame(snapshotFrames.ask, [version, clusterId, from, to, epoch, indexMin, ...resumed]);
-}
-
-/** @throws {PeerError | RequestError} for anything but an ask of this version */
-export function decodeAsk(bytes: Uint8Array): SnapshotAsk {
-  if (bytes.length > headBytesMax) throw unexpected(bytes);
-  const fields = open(bytes, snapshotFrames.ask);
-  if (fields.integer('version') !== version) throw new PeerError('REFUSED', 'unsupported snapshot stream version');
-  const head = {
-    clusterId: fields.text('clusterId'),
-    from: fields.integer('from'),
-    to: fields.integer('to'),
-    epoch: fields.integer('epoch'),
-    indexMin: fields.integer('indexMin'),
+/** Decoding a frame of another kind throws `failureOf` that frame. */
+function frame<T>(kind: keyof typeof snapshotFrames, schema: Schema<T>): Message<T> {
+  const body = message('the snapshot frame', 65_536, schema);
+  return {
+    encode: (value, isLegacy) => Buffer.concat([Uint8Array.of(snapshotFrames[kind]), body.encode(value, isLegacy)]),
+    decode(bytes, isLegacy) {
+      if (bytes[0] !== snapshotFrames[kind]) throw failureOf(bytes);
+      return body.decode(bytes.subarray(1), isLegacy);
+    },
   };
-  const resumption = { transferId: fields.integer('transferId'), chunks: fields.integer('chunks') };
-  fields.end();
-  return { ...head, resumption: resumption.transferId === 0 ? undefined : resumption };
 }
 
-export function encodeOffer({ transferId, meta: { index, term, conf } }: SnapshotOffer): Uint8Array {
-  const { voters, votersOutgoing, learners, learnersNext, autoLeave } = conf;
-  const lists = [voters, votersOutgoing, learners, learnersNext].flatMap((ids) => [ids.length, ...ids]);
-  return frame(snapshotFrames.offer, [transferId, index, term, autoLeave ? 1 : 0, ...lists]);
-}
+const nodeIds: Part<readonly NodeId[]> = {
+  write: (ids, to) => void to.push(ids.length, ...ids),
+  read(from, name) {
+    const length = from.integer(name);
+    if (length > CONF_IDS_MAX) throw from.wrong(name, `at most ${CONF_IDS_MAX} nodes`);
+    return Array.from({ length }, () => from.integer(name));
+  },
+};
+const conf = members<ConfState>({
+  autoLeave: mapped(integer, Number, (bit) => bit === 1),
+  voters: nodeIds,
+  votersOutgoing: nodeIds,
+  learners: nodeIds,
+  learnersNext: nodeIds,
+});
+const request = members<SnapshotRequest>({
+  clusterId: text,
+  from: integer,
+  to: integer,
+  epoch: integer,
+  indexMin: integer,
+  transferId: integer,
+  chunks: integer,
+});
 
-/** @throws {PeerError | RequestError} */
-export function decodeOffer(bytes: Uint8Array): SnapshotOffer {
-  if (bytes.length > headBytesMax) throw unexpected(bytes);
-  const fields = open(bytes, snapshotFrames.offer);
-  const transferId = fields.integer('transferId');
-  const index = fields.integer('index');
-  const term = fields.integer('term');
-  const autoLeave = fields.integer('autoLeave') === 1;
-  const ids = (): NodeId[] => {
-    const count = fields.integer('count');
-    if (count > confIdsMax) throw new PeerError('MALFORMED', `too many nodes in the snapshot configuration: ${count}`);
-    return Array.from({ length: count }, () => fields.integer('nodeId'));
-  };
-  const conf = { voters: ids(), votersOutgoing: ids(), learners: ids(), learnersNext: ids(), autoLeave };
-  fields.end();
-  return { transferId, meta: { index, term, conf } };
-}
+export const snapshotOffer: Method<SnapshotRequest, { readonly transferId: number; readonly meta: SnapshotMeta }> = {
+  request: frame('ask', versioned(null, 1, request)),
+  response: frame('offer', members({ transferId: integer, meta: members({ index: integer, term: integer, conf }) })),
+  // The server first writes what it has applied to its engine.
+  timeoutMs: 60_000,
+};
+/** The number of chunks that have arrived. */
+export const snapshotReceived = frame('received', integer);
+/** `checksum` is the CRC-32 of all chunks. */
+export const snapshotFooter = frame('footer', members({ chunks: integer, sizeBytes: integer, checksum: integer }));
+const failed = frame(
+  'failed',
+  members({ code: choice('MALFORMED', 'NOT_A_MEMBER', 'REFUSED', 'BUSY', 'STALLED', 'CLOSED'), problem: text }),
+);
 
-export function encodeReceived(chunks: number): Uint8Array {
-  return frame(snapshotFrames.received, [chunks]);
-}
+export const snapshotProtocol: Protocol<SnapshotRequest, 'members'> = {
+  id: '/holdfast/snapshot/2',
+  legacyId: '/holdfast/snapshot/1',
+  callers: 'members',
+  request: snapshotOffer.request,
+  dialTimeoutMs: 5_000,
+  requestTimeoutMs: 10_000,
+  streamsMax: 16,
+  refuse(error, isLegacy) {
+    const isOutsider = error instanceof RequestError && error.code === 'NOT_AUTHORISED';
+    const code = error instanceof PeerError ? error.code : isOutsider ? 'NOT_A_MEMBER' : 'REFUSED';
+    return failed.encode({ code, problem: problemOf(error) }, isLegacy);
+  },
+};
 
-export function decodeReceived(bytes: Uint8Array): number {
-  const fields = open(bytes, snapshotFrames.received);
-  const chunks = fields.integer('chunks');
-  fields.end();
-  return chunks;
-}
-
-export function encodeFooter({ chunks, sizeBytes, checksum }: SnapshotFooter): Uint8Array {
-  return frame(snapshotFrames.footer, [chunks, sizeBytes, checksum]);
-}
-
-export function decodeFooter(bytes: Uint8Array): SnapshotFooter {
-  const fields = open(bytes, snapshotFrames.footer);
-  const footer = {
-    chunks: fields.integer('chunks'),
-    sizeBytes: fields.integer('sizeBytes'),
-    checksum: fields.integer('checksum'),
-  };
-  fields.end();
-  return footer;
-}
-
-/** Before a chunk: its bytes follow in the same frame. */
-export const chunkHead = new Uint8Array([snapshotFrames.chunk]);
-/** The asker has everything. */
-export const doneFrame = new Uint8Array([snapshotFrames.done]);
-
-export function encodeFailed(code: PeerError['code'], problem: string): Uint8Array {
-  return frame(snapshotFrames.failed, [code, problem]);
-}
-
-/** What `failed` says, or that a frame of this kind does not belong here. */
+/** The error in a `failed` frame. Any other frame is unexpected. */
 export function failureOf(bytes: Uint8Array): PeerError {
-  if (bytes[0] !== snapshotFrames.failed) return unexpected(bytes);
-  const fields = open(bytes, snapshotFrames.failed);
-  const code = fields.choice('code', ['MALFORMED', 'NOT_A_MEMBER', 'REFUSED', 'BUSY', 'STALLED', 'CLOSED']);
-  return new PeerError(code, fields.text('problem'));
-}
-
-function unexpected(bytes: Uint8Array): PeerError {
-  return new PeerError('MALFORMED', `unexpected snapshot frame kind ${bytes[0]}`);
-}
-
-/** @throws {PeerError | RequestError} when it is of another kind, also what a failed frame says */
-function open(bytes: Uint8Array, kind: number): Fields {
-  if (bytes[0] !== kind) throw failureOf(bytes);
-  return new Fields(decodeArray(bytes.subarray(1), 'the snapshot frame'), 'the snapshot frame');
-}
-
-function frame(kind: number, fields: Parameters<typeof encodeArray>[0]): Uint8Array {
-  const body = encodeArray(fields);
-  const bytes = new Uint8Array(1 + body.length);
-  bytes[0] = kind;
-  bytes.set(body, 1);
-  return bytes;
+  if (bytes[0] !== snapshotFrames.failed)
+    return new PeerError('MALFORMED', `unexpected snapshot frame kind ${bytes[0]}`);
+  const { code, problem } = failed.decode(bytes, false);
+  return new PeerError(code, problem);
 }

@@ -1,9 +1,9 @@
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '@holdfast/raft';
 import { PeerError, type ServedState } from '@holdfast/replica';
-import type { Conversation } from '../rpc/conversation.ts';
+import type { RpcStream } from '../rpc/stream.ts';
 import type { BytePace } from './byte-pace.ts';
-import { chunkHead, decodeReceived, encodeFooter, failureOf, snapshotFrames } from './snapshot-frames.ts';
+import { chunkHead, snapshotFooter, snapshotFrames, snapshotReceived } from './snapshot-frames.ts';
 
 /** Bytes of chunks that may wait in the stream. */
 const QUEUED_BYTES_MAX = 1_048_576;
@@ -29,7 +29,7 @@ export class SnapshotUpload {
   #isRead = false;
   #isReleased = false;
   #streaming: Promise<void> = Promise.resolve();
-  #conversation: Conversation | undefined;
+  #stream: RpcStream | undefined;
 
   constructor(id: number, to: NodeId, state: ServedState) {
     this.id = id;
@@ -40,20 +40,20 @@ export class SnapshotUpload {
 
   /** No stream carries it: it may be asked for again, or never. */
   get isIdle(): boolean {
-    return this.#conversation === undefined;
+    return this.#stream === undefined;
   }
 
   /**
    * Sends what comes after the first `from` chunks. Resolves when the asker has all. A stream that ran before is over.
    * @throws {PeerError} REFUSED when `from` is no place to go on at, STALLED, CLOSED
    */
-  stream(conversation: Conversation, from: number, pace: BytePace): Promise<void> {
-    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot transfer moved to another stream'));
-    this.#conversation = conversation;
+  sendOn(stream: RpcStream, from: number, pace: BytePace): Promise<void> {
+    this.#stream?.abort(new PeerError('CLOSED', 'the snapshot transfer moved to another stream'));
+    this.#stream = stream;
     const streaming = this.#streaming
-      .then(() => this.#send(conversation, from, pace))
+      .then(() => this.#send(stream, from, pace))
       .finally(() => {
-        if (this.#conversation === conversation) this.#conversation = undefined;
+        if (this.#stream === stream) this.#stream = undefined;
       });
     this.#streaming = streaming.catch(() => {});
     return streaming;
@@ -63,34 +63,35 @@ export class SnapshotUpload {
   async release(): Promise<void> {
     if (this.#isReleased) return;
     this.#isReleased = true;
-    this.#conversation?.abort(new PeerError('CLOSED', 'the snapshot is no longer available'));
+    this.#stream?.abort(new PeerError('CLOSED', 'the snapshot is no longer available'));
     await this.#streaming;
     await this.#chunks.return?.();
     await this.state.release();
   }
 
-  async #send(conversation: Conversation, from: number, pace: BytePace): Promise<void> {
+  async #send(stream: RpcStream, from: number, pace: BytePace): Promise<void> {
     if (this.#isReleased || from < this.#received || from > this.#received + this.#window.length) {
       throw new PeerError('REFUSED', `cannot resume the snapshot transfer at chunk ${from}`);
     }
     this.#note(from);
+    const hear = (frame: Uint8Array) => this.#note(snapshotReceived.decode(frame, stream.isLegacy));
     for (let next = from; ; next += 1) {
-      for (let frame = conversation.take(); frame !== undefined; frame = conversation.take()) this.#hear(frame);
+      for (let frame = stream.take(); frame !== undefined; frame = stream.take()) hear(frame);
       while (this.#window.length >= WINDOW_CHUNKS && next === this.#received + this.#window.length) {
-        this.#hear(await conversation.next(STALL_MS));
+        hear(await stream.next(STALL_MS));
       }
       const chunk = this.#window[next - this.#received] ?? (await this.#read());
       if (chunk === undefined) break;
       await pace.spend(chunk.length);
-      conversation.send(chunkHead, chunk);
-      await conversation.drained(QUEUED_BYTES_MAX, STALL_MS);
+      stream.sendBytes(chunkHead, chunk);
+      await stream.drained(QUEUED_BYTES_MAX, STALL_MS);
     }
     const chunks = this.#received + this.#window.length;
-    conversation.send(encodeFooter({ chunks, sizeBytes: this.#sizeBytes, checksum: this.#checksum }));
+    stream.send(snapshotFooter, { chunks, sizeBytes: this.#sizeBytes, checksum: this.#checksum });
     for (;;) {
-      const frame = await conversation.next(STALL_MS);
+      const frame = await stream.next(STALL_MS);
       if (frame[0] === snapshotFrames.done) return;
-      this.#hear(frame);
+      hear(frame);
     }
   }
 
@@ -106,11 +107,6 @@ export class SnapshotUpload {
     this.#checksum = crc32(value, this.#checksum);
     this.#window.push(value);
     return value;
-  }
-
-  #hear(frame: Uint8Array): void {
-    if (frame[0] !== snapshotFrames.received) throw failureOf(frame);
-    this.#note(decodeReceived(frame));
   }
 
   #note(received: number): void {

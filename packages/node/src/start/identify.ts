@@ -11,7 +11,6 @@ import { whoIsAt } from '../membership/who-is-there.ts';
 import type { Platform } from '../platform.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from '../recovery/epoch.ts';
 import { refuseRivalRecovery } from '../recovery/rivals.ts';
-import { withTimeout } from '../rpc/timeout.ts';
 import { backendName } from './start-checks.ts';
 
 const JOIN_TIMEOUT_MS = 30_000;
@@ -55,21 +54,20 @@ export async function identify(
   const own = { name, nonce, listen, advertise, backend };
   const start = { ...own, bootCounter: 1, hasLog: false, hasToken: config.token !== undefined };
   const join = (addresses: readonly string[], timeoutMs: number) =>
-    withTimeout(clock, timeoutMs, config.signal, (signal) =>
-      requestJoin(host, {
-        addresses,
-        placesOf,
-        copyGuard,
-        name,
-        advertise: address,
-        nonce,
-        token: config.token,
-        nextToken: config.nextToken,
-        clock,
-        randomBytes,
-        signal,
-      }),
-    );
+    requestJoin(host, {
+      addresses,
+      placesOf,
+      copyGuard,
+      name,
+      advertise: address,
+      nonce,
+      token: config.token,
+      nextToken: config.nextToken,
+      clock,
+      randomBytes,
+      signal: config.signal,
+      timeoutMs,
+    });
   if (config.expect !== undefined) {
     const { expect } = config;
     return foundTogether(

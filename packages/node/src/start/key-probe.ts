@@ -1,42 +1,43 @@
 import type { NodeRecord } from '@holdfast/storage';
-import { type Host, TransportError } from '@holdfast/transport';
+import type { Host } from '@holdfast/transport';
 import type { Platform } from '../platform.ts';
-import { withTimeout } from '../rpc/timeout.ts';
+import { isUnsupported, withStream } from '../rpc/client.ts';
+import { isMatch, probeProtocol, serveProbe } from '../rpc/probe.ts';
 
-/** Delays a start only if the node's previous address drops packets. */
-const TIMEOUT_MS = 3_000;
+const protocol = probeProtocol('/holdfast/process/2');
 
 /**
- * Finds another process that holds this node's key. It dials under a throwaway key and requests a protocol that only
- * this process serves. A peer that authenticates with our key and rejects that protocol is another process, whichever
- * release it runs and however many addresses lead to this one.
+ * Finds another process that holds this node's key. It dials under a throwaway key and sends the random ID of this
+ * process. A peer that authenticates with our key and does not have that ID is another process, however many addresses
+ * lead to this one.
  */
 export class KeyProbe {
   readonly #platform: Platform;
-  readonly #protocol: string;
+  readonly #processId: string;
   readonly #peerId: string;
 
   constructor(platform: Platform, peerId: string) {
     this.#platform = platform;
-    this.#protocol = `/holdfast/process/${Buffer.from(platform.randomBytes(16)).toString('hex')}`;
+    this.#processId = Buffer.from(platform.randomBytes(16)).toString('hex');
     this.#peerId = peerId;
   }
 
   /** Must be called as soon as this process listens. */
   answerOn(host: Host): void {
-    host.handle(this.#protocol, (channel) => void channel.close());
+    serveProbe({ host, clock: this.#platform.clock }, protocol, this.#processId);
   }
 
   readonly hasSameKey = async (address: string): Promise<boolean> => {
     const { clock, createHost } = this.#platform;
     const prober = await createHost({});
     try {
-      await withTimeout(clock, TIMEOUT_MS, undefined, (signal) =>
-        prober.dial(address, this.#protocol, { peerId: this.#peerId, signal }),
-      );
-      return false;
+      const target = { address, peerId: this.#peerId };
+      return !(await withStream({ host: prober, clock }, protocol, target, (stream) =>
+        isMatch(stream, this.#processId),
+      ));
     } catch (error) {
-      return error instanceof TransportError && error.code === 'PROTOCOL_NOT_SUPPORTED';
+      // This process serves the protocol, and earlier releases do not.
+      return isUnsupported(error);
     } finally {
       await prober.close();
     }

@@ -18,8 +18,7 @@ import type { PlacesOf } from '../clients/places.ts';
 import type { NodeConfig } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
 import { addressesIn } from '../membership/known-members.ts';
-import { rejoinNonce } from '../membership/rejoin-nonce.ts';
-import { withTimeout } from '../rpc/timeout.ts';
+import { nonceWithFormerId } from '../rpc/legacy.ts';
 
 /** How long to wait for a leader: others may be starting too. */
 const JOIN_TIMEOUT_MS = 30_000;
@@ -93,22 +92,22 @@ export class SelfReplacement {
     if (addresses.length === 0) throw alone(loss);
     const begun = await this.#begin(known, loss);
     config.log('warn', 'this node has lost its data; requesting to rejoin the cluster', { problem: loss.problem });
-    const join = (signal: AbortSignal) =>
-      requestJoin(host, {
-        addresses,
-        placesOf,
-        copyGuard: this.#ports.copyGuard,
-        name: known.name,
-        advertise: address,
-        nonce: begun.nonce,
-        token: config.token,
-        nextToken: config.nextToken,
-        clusterId: known.clusterId,
-        clock,
-        randomBytes,
-        signal,
-      });
-    const reply = await withTimeout(clock, JOIN_TIMEOUT_MS, config.signal, join).catch((error: unknown) => {
+    const reply = await requestJoin(host, {
+      addresses,
+      placesOf,
+      copyGuard: this.#ports.copyGuard,
+      name: known.name,
+      advertise: address,
+      nonce: begun.nonce,
+      formerNodeId: known.nodeId,
+      token: config.token,
+      nextToken: config.nextToken,
+      clusterId: known.clusterId,
+      clock,
+      randomBytes,
+      signal: config.signal,
+      timeoutMs: JOIN_TIMEOUT_MS,
+    }).catch((error: unknown) => {
       if (error instanceof CopiedDirectoryError) throw error;
       throw error instanceof RequestError ? notGranted(loss, addresses, error.failure) : error;
     });
@@ -121,7 +120,7 @@ export class SelfReplacement {
 
   async #begin({ nodeId }: NodeRecord, loss: DataLoss): Promise<Replacement> {
     const { disk, directory, clock, randomBytes } = this.#ports;
-    const nonce = rejoinNonce(randomBytes(16), nodeId);
+    const nonce = nonceWithFormerId(randomBytes(16), nodeId);
     return beginReplacement(disk, directory, { ...loss, nonce, wallMs: clock.wallMs() });
   }
 

@@ -3,6 +3,7 @@ import type { NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { Member } from '../membership/member-directory.ts';
+import { dial, isUnsupported } from '../rpc/client.ts';
 import { peerQueryProtocol } from '../rpc/peer-query.ts';
 import type { SeenNode } from './cluster-view.ts';
 import type { ProcessFigures } from './own-figures.ts';
@@ -11,7 +12,6 @@ const HEALTHY_EVERY_MS = 30_000;
 const FAILING_EVERY_MS = 5_000;
 /** Members that are down at a start are usually connected by then. */
 const DOWN_FIRST_AFTER_MS = 2_000;
-const DIAL_TIMEOUT_MS = 2_000;
 /** A single failure may be a restart or a lost packet. */
 const FAILURES_MIN = 2;
 
@@ -78,20 +78,16 @@ export class AddressProbes {
     probe.dueAtMs = clock.monotonicMs() + (probe.failures === 0 ? HEALTHY_EVERY_MS : FAILING_EVERY_MS);
   }
 
-  async #occupant({ address, peerId }: Member): Promise<JudgedNode['occupant']> {
+  async #occupant(member: Member): Promise<JudgedNode['occupant']> {
     const { host, clock } = this.#ports;
-    const abort = new AbortController();
-    const timer = clock.after(DIAL_TIMEOUT_MS, () => abort.abort(new Error('timed out')));
     try {
-      const channel = await host.dial(address, peerQueryProtocol, { peerId, signal: abort.signal });
+      const { channel } = await dial({ host, clock }, peerQueryProtocol, member);
       channel.abort(new Error('the probe is complete'));
       return null;
     } catch (error) {
       // The key is kept in the data directory, so a node with an empty directory has a new one.
       if (Object(error).code === 'WRONG_PEER') return 'other-node';
-      return Object(error).code === 'PROTOCOL_NOT_SUPPORTED' ? 'starting' : null;
-    } finally {
-      timer.cancel();
+      return isUnsupported(error) ? 'starting' : null;
     }
   }
 }

@@ -28,8 +28,8 @@ export interface HeardFigures {
 }
 
 /**
- * Tells this node's figures to the others, and keeps the newest of each. It has a topic of its own: nodes of the first
- * release do not hear it, and go on understanding descriptors. Soft state; only what a member's own key signed counts.
+ * Tells this node's figures to the others, and keeps the newest of each. Soft state;
+ * only what a member's own key signed counts.
  */
 export class FiguresExchange {
   readonly #ports: FiguresExchangePorts;

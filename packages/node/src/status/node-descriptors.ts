@@ -1,22 +1,12 @@
 /** What the nodes tell each other about themselves over gossip, so that any of them can print the whole cluster. */
 
-import {
-  type BackupStatus,
-  type DiskRoom,
-  decodeArray,
-  encodeArray,
-  Fields,
-  limits,
-  packBackupStatus,
-  readBackupStatus,
-} from '@holdfast/protocol';
+import { type BackupStatus, backupStatus, type DiskRoom, parts } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
+import { choice, integer, members, message, nested, orNull, shortText, versioned } from '../rpc/schema.ts';
 
-const version = 1;
-const descriptorBytesMax = 4_096;
 /** Of what is wrong with backups; what is longer is cut. */
 const problemLengthMax = 500;
 const publishEveryMs = 1_000;
@@ -169,61 +159,46 @@ function isNewer(descriptor: NodeDescriptor, sequence: number, last: Heard): boo
   return boots > 0 || (boots === 0 && sequence > last.sequence);
 }
 
-export function encodeDescriptor(descriptor: NodeDescriptor, sequence: number): Uint8Array {
-  const { nodeId, name, address, peerId, role, appliedIndex, term, sessions, wallMs, bootCounter, disk } = descriptor;
-  return encodeArray([
-    version,
-    sequence,
-    nodeId,
-    name,
-    address,
-    peerId,
-    role,
-    descriptor.version,
-    appliedIndex,
-    term,
-    sessions,
-    Math.round(wallMs),
-    bootCounter,
-    disk,
-    packBackupStatus(shortened(descriptor.backup)),
-  ]);
+/** Gossip reaches every member, and 0.2.0 rejects trailing values: put new fields in `NodeFigures`. */
+const descriptorMessage = message(
+  'the node descriptor',
+  4_096,
+  versioned(
+    null,
+    1,
+    members({
+      sequence: integer,
+      descriptor: members<NodeDescriptor>({
+        nodeId: integer,
+        name: shortText,
+        address: shortText,
+        peerId: shortText,
+        role: parts.choiceOrNull(...roles),
+        version: shortText,
+        appliedIndex: integer,
+        term: integer,
+        sessions: integer,
+        wallMs: integer,
+        bootCounter: integer,
+        disk: choice('ok', 'low', 'full'),
+        backup: orNull(nested(backupStatus)),
+      }),
+    }),
+  ),
+);
+
+export function encodeDescriptor(own: NodeDescriptor, sequence: number): Uint8Array {
+  const descriptor = { ...own, wallMs: Math.round(own.wallMs), backup: shortened(own.backup) };
+  return descriptorMessage.encode({ sequence, descriptor }, false);
 }
 
-/** @throws {RequestError} VALIDATION for anything but a descriptor of this version */
-export function decodeDescriptor(message: Uint8Array): { descriptor: NodeDescriptor; sequence: number } {
-  const what = 'the node descriptor';
-  const bytes = message.length > descriptorBytesMax ? new Uint8Array(0) : message;
-  const fields = new Fields(decodeArray(bytes, what), what);
-  if (fields.integer('format') !== version) throw fields.wrong('format', `${version}`);
-  const sequence = fields.integer('sequence');
-  const descriptor: NodeDescriptor = {
-    nodeId: fields.integer('nodeId'),
-    name: short(fields, 'name'),
-    address: short(fields, 'address'),
-    peerId: short(fields, 'peerId'),
-    role: fields.choiceOrNull('role', roles),
-    version: short(fields, 'version'),
-    appliedIndex: fields.integer('appliedIndex'),
-    term: fields.integer('term'),
-    sessions: fields.integer('sessions'),
-    wallMs: fields.integer('wallMs'),
-    bootCounter: fields.integer('bootCounter'),
-    disk: fields.choice('disk', ['ok', 'low', 'full']),
-    backup: readBackupStatus(fields),
-  };
-  fields.end();
-  return { descriptor, sequence };
+/** @throws {RequestError} for anything but a descriptor of this version */
+export function decodeDescriptor(bytes: Uint8Array): { descriptor: NodeDescriptor; sequence: number } {
+  return descriptorMessage.decode(bytes, false);
 }
 
 function shortened(backup: BackupStatus | null): BackupStatus | null {
   if (backup === null) return null;
   const cut = (text: string | null) => text?.slice(0, problemLengthMax) ?? null;
   return { ...backup, problem: cut(backup.problem), warning: cut(backup.warning) };
-}
-
-function short(fields: Fields, name: string): string {
-  const text = fields.text(name);
-  if (Buffer.byteLength(text) > limits.nameBytesMax) throw fields.wrong(name, `at most ${limits.nameBytesMax} bytes`);
-  return text;
 }

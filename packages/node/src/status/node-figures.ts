@@ -27,7 +27,7 @@ export interface NodeFigures {
   readonly networkMs: number | null;
   readonly diskMs: number | null;
   readonly applyingMs: number | null;
-  /** Counters since the process started. Version 0.1.0 sends none of the following. */
+  /** Counters since the process started. */
   readonly readsTotal: number | null;
   readonly writesTotal: number | null;
   /** The Redis values are null without a Redis listener. */

@@ -5,7 +5,6 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { SeenNode } from './cluster-view.ts';
 
 const POLL_EVERY_MS = 5_000;
-const TIMEOUT_MS = 2_000;
 const STALE_AFTER_MS = 3 * POLL_EVERY_MS;
 
 export interface PeerFactsPorts {
@@ -53,10 +52,10 @@ export class PeerFacts {
     const { clock, queries } = this.#ports;
     polled.dueAtMs = clock.monotonicMs() + POLL_EVERY_MS;
     try {
-      const { json } = await queries.ask(nodeId, { kind: 'facts' }, TIMEOUT_MS);
+      const { json } = await queries.ask(nodeId, { kind: 'facts' });
       polled.last = { facts: parseFacts(json), atMs: clock.monotonicMs() };
     } catch {
-      // The peer is unreachable or runs version 0.1.0. The health checks report the missing data.
+      // The peer is unreachable. The health checks report the missing data.
     }
   }
 }

@@ -5,7 +5,6 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 const ASK_EVERY_MS = 10_000;
 /** Who has just come is asked soon. */
 const ASK_NEW_EVERY_MS = 1_000;
-const TIMEOUT_MS = 2_000;
 /** The shortest of a minute counts: the others have waited for somebody who had other things to do. */
 const SAMPLES = 6;
 
@@ -54,7 +53,7 @@ export class RoundTrips {
     const { queries, peers, onMeasured } = this.#ports;
     const measured = new Map<NodeId, readonly number[]>();
     const ask = async (nodeId: NodeId) => {
-      const tookMs = await queries.roundTripMs(nodeId, TIMEOUT_MS);
+      const tookMs = await queries.roundTripMs(nodeId);
       measured.set(nodeId, [...(this.#samples.get(nodeId) ?? []), tookMs].slice(-SAMPLES));
     };
     await Promise.allSettled(peers().map(ask));

@@ -1,6 +1,4 @@
-import type { Fields } from '../../bytes/fields.ts';
-import type { Packed } from '../../bytes/pack.ts';
-import { integerOrNull, members, nestedOrNull, type Part, textOrNull } from '../../bytes/parts.ts';
+import { integerOrNull, members, type Part, textOrNull } from '../../bytes/parts.ts';
 
 /** How it stands with the backups that a node takes by itself. */
 export interface BackupStatus {
@@ -28,17 +26,3 @@ export const backupStatus: Part<BackupStatus> = members({
   problem: textOrNull,
   warning: textOrNull,
 });
-
-const ownOrNull = nestedOrNull(backupStatus);
-
-/** As one value among others. */
-export function packBackupStatus(status: BackupStatus | null): Packed {
-  const parts: Packed[] = [];
-  ownOrNull.write(status, parts);
-  return parts[0] ?? null;
-}
-
-/** The next field of an array. @throws {RequestError} VALIDATION */
-export function readBackupStatus(fields: Fields): BackupStatus | null {
-  return ownOrNull.read(fields, 'backup');
-}

@@ -1,6 +1,7 @@
-/** A channel as a dialogue: wait for the next frame, wait until what was sent has left. For streams that are not hot. */
 import { type Clock, PeerError, type Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
+import type { Method } from './protocol.ts';
+import type { Message } from './schema.ts';
 
 /** Received bytes kept before the far end is held back. */
 const receivedBytesMax = 1_048_576;
@@ -11,26 +12,65 @@ interface Waiting {
   readonly timer: Timer;
 }
 
-/** Takes over all callbacks of its channel. One `next` and one `drained` may wait at a time. */
-export class Conversation {
+/**
+ * Messages on a channel, with timeouts and backpressure. It takes over the channel's callbacks. One read and one
+ * `drained` may wait at a time.
+ */
+export class RpcStream {
   readonly channel: Channel;
+  /** The stream was opened under the protocol ID of 0.2.0, so messages have no added fields. */
+  readonly isLegacy: boolean;
   readonly #clock: Clock;
+  readonly #signal: AbortSignal | undefined;
+  readonly #onAbort = (): void => this.abort(new PeerError('CLOSED', 'the request was aborted'));
   readonly #frames: Uint8Array[] = [];
   #receivedBytes = 0;
   #waiting: Waiting | undefined;
   #end: PeerError | undefined;
   #checkDrain: (() => void) | undefined;
 
-  constructor(channel: Channel, clock: Clock) {
+  constructor(channel: Channel, isLegacy: boolean, clock: Clock, signal?: AbortSignal) {
     this.channel = channel;
+    this.isLegacy = isLegacy;
+    this.#signal = signal;
     this.#clock = clock;
     channel.onFrame = (frame) => this.#received(frame);
     channel.onDrain = () => this.#checkDrain?.();
     channel.onClose = (error) => this.#finish(new PeerError('CLOSED', error?.message ?? 'closed by the peer'));
+    signal?.addEventListener('abort', this.#onAbort);
+    if (signal?.aborted === true) this.#onAbort();
   }
 
-  send(...parts: Uint8Array[]): void {
+  /** @throws {RequestError} the peer's refusal, or a malformed response @throws {PeerError} as `next` */
+  call<Q, R>(method: Method<Q, R>, request: Q, timeoutMs = method.timeoutMs): Promise<R> {
+    this.send(method.request, request);
+    return this.receive(method.response, timeoutMs);
+  }
+
+  send<T>(message: Message<T>, value: T): void {
+    this.sendBytes(message.encode(value, this.isLegacy));
+  }
+
+  sendBytes(...parts: Uint8Array[]): void {
     this.channel.send(...parts);
+  }
+
+  async receive<T>(message: Message<T>, timeoutMs: number): Promise<T> {
+    return message.decode(await this.next(timeoutMs), this.isLegacy);
+  }
+
+  /**
+   * Hands the channel over after a handshake. The caller must set its callbacks in the same turn.
+   * @throws {PeerError} if the channel has closed, or if the peer sent more before the handshake was complete
+   */
+  detach(): Channel {
+    if (this.#end !== undefined) throw this.#end;
+    if (this.#frames.length > 0) throw new PeerError('MALFORMED', 'unexpected frame during the handshake');
+    this.#finish(new PeerError('CLOSED', 'the channel was handed over'));
+    this.channel.onFrame = undefined;
+    this.channel.onDrain = undefined;
+    this.channel.onClose = undefined;
+    return this.channel;
   }
 
   /** A frame that has arrived already. */
@@ -101,11 +141,13 @@ export class Conversation {
 
   /** Sends what is queued, then closes. What waits is told CLOSED. */
   async close(): Promise<void> {
+    if (this.#end !== undefined) return;
     await this.channel.close();
     this.#finish(new PeerError('CLOSED', 'closed locally'));
   }
 
   abort(error: PeerError): void {
+    if (this.#end !== undefined) return;
     this.#finish(error);
     this.channel.abort(error);
   }
@@ -126,6 +168,7 @@ export class Conversation {
   #finish(error: PeerError): void {
     if (this.#end !== undefined) return;
     this.#end = error;
+    this.#signal?.removeEventListener('abort', this.#onAbort);
     const waiting = this.#waiting;
     this.#waiting = undefined;
     waiting?.timer.cancel();

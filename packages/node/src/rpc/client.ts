@@ -1,0 +1,63 @@
+import type { Clock } from '@holdfast/base';
+import type { Channel, Dialler } from '@holdfast/transport';
+import type { Endpoint } from './protocol.ts';
+import { RpcStream } from './stream.ts';
+import { withTimeout } from './timeout.ts';
+
+export interface ClientPorts {
+  readonly host: Pick<Dialler, 'dial'>;
+  readonly clock: Clock;
+  /** Aborts the dial, and later the stream. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface Target {
+  readonly address: string;
+  /** If given, any other peer is refused. */
+  readonly peerId?: string | undefined;
+}
+
+/** @throws {TransportError} */
+export function dial(
+  { host, clock, signal }: ClientPorts,
+  { id, legacyId, dialTimeoutMs, frameBytesMax }: Endpoint,
+  { address, peerId }: Target,
+): Promise<{ readonly channel: Channel; readonly isLegacy: boolean }> {
+  return withTimeout(clock, dialTimeoutMs, signal, async (signal) => {
+    const open = async (protocol: string) => {
+      const channel = await host.dial(address, protocol, peerId === undefined ? { signal } : { peerId, signal });
+      if (frameBytesMax !== undefined) channel.frameBytesMax = frameBytesMax;
+      return { channel, isLegacy: protocol !== id };
+    };
+    return open(id).catch((error: unknown) => {
+      if (legacyId === undefined || !isUnsupported(error)) throw error;
+      return open(legacyId);
+    });
+  });
+}
+
+/** The peer was reached and authenticated, but does not serve the protocol. */
+export function isUnsupported(error: unknown): boolean {
+  return Object(error).code === 'PROTOCOL_NOT_SUPPORTED';
+}
+
+/** Opens a stream, which the caller must close. @throws {TransportError} */
+export async function connect(ports: ClientPorts, endpoint: Endpoint, target: Target): Promise<RpcStream> {
+  const { channel, isLegacy } = await dial(ports, endpoint, target);
+  return new RpcStream(channel, isLegacy, ports.clock, ports.signal);
+}
+
+/** Opens a stream for the duration of `use`. @throws {TransportError} if nothing was sent */
+export async function withStream<T>(
+  ports: ClientPorts,
+  endpoint: Endpoint,
+  target: Target,
+  use: (stream: RpcStream) => Promise<T>,
+): Promise<T> {
+  const stream = await connect(ports, endpoint, target);
+  try {
+    return await use(stream);
+  } finally {
+    void stream.close();
+  }
+}

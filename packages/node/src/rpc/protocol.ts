@@ -1,0 +1,36 @@
+import type { Message } from './schema.ts';
+
+/** A request and its response. */
+export interface Method<Request, Response> {
+  readonly request: Message<Request>;
+  readonly response: Message<Response>;
+  /** For the response. */
+  readonly timeoutMs: number;
+}
+
+/** A kind of stream between nodes, as its dialer needs to know it. */
+export interface Endpoint {
+  /** The libp2p protocol ID. */
+  readonly id: string;
+  /** The ID under which 0.2.0 serves it. It is dialed if the peer refuses `id`, and is served as well. */
+  readonly legacyId?: string;
+  readonly dialTimeoutMs: number;
+  /** Raises the host's frame limit for the dialer, and for callers that are members. */
+  readonly frameBytesMax?: number;
+}
+
+export type Callers = 'anyone' | 'members';
+
+/** An endpoint whose streams begin with a request. */
+export interface Protocol<Request, C extends Callers = 'anyone'> extends Endpoint {
+  readonly callers: C;
+  readonly request: Message<Request>;
+  /** How long a server waits for that request. */
+  readonly requestTimeoutMs: number;
+  /** Concurrent inbound streams. Members and other callers are counted separately. */
+  readonly streamsMax: number;
+  /** Whether a caller beyond `streamsMax` receives OVERLOADED. Otherwise its stream is reset. */
+  readonly reportsOverload?: boolean;
+  /** The frame that reports an error to the caller. If it is undefined, the stream is reset. */
+  readonly refuse: (error: unknown, isLegacy: boolean) => Uint8Array | undefined;
+}

@@ -1,0 +1,94 @@
+/** The queries between members. To add one, define it here and call `PeerQueries.handle`. */
+import { parts } from '@holdfast/protocol';
+import type { LogIndex } from '@holdfast/raft';
+import type { Endpoints, OtherPort } from '@holdfast/redis';
+import { type JoinReply, joinReply, joinRequest, member } from '../membership/join-protocol.ts';
+import type { Member } from '../membership/member-directory.ts';
+import {
+  boolean,
+  bytes,
+  each,
+  integer,
+  list,
+  mapped,
+  members,
+  nested,
+  type Part,
+  type Schema,
+  text,
+} from './schema.ts';
+
+interface Query<Request, Response> {
+  readonly request: Schema<Request>;
+  readonly response: Schema<Response>;
+  /** Includes the dial. */
+  readonly timeoutMs: number;
+}
+
+function query<Q, R>(timeoutMs: number, request: Schema<Q>, response: Schema<R>): Query<Q, R> {
+  return { request, response, timeoutMs };
+}
+
+export type Published = readonly [channel: Uint8Array, message: Uint8Array, database: number | null];
+
+const empty = members<Record<never, never>>({});
+const address = mapped(
+  text,
+  (value: string | null) => value ?? '',
+  (wire) => wire || null,
+);
+const endpoints = members<Endpoints>({ redis: address, sentinel: address });
+const otherPort = mapped(
+  parts.trailing(members<OtherPort>({ address: text, isAdvertised: boolean })),
+  (port: OtherPort | null) => port ?? undefined,
+  (port) => port ?? null,
+);
+const published: Part<Published> = {
+  write: (value, to) => void to.push(...value),
+  read: (from) => [from.bytes('channel'), from.bytes('message'), from.integerOrNull('database')],
+};
+const confirmed = members({ configurationIndex: integer, member: nested(member) });
+const confirmation: Part<{ readonly configurationIndex: LogIndex; readonly member: Member } | null> = {
+  write(value, to) {
+    to.push(value !== null);
+    if (value !== null) confirmed.write(value, to);
+  },
+  read: (from, name) => (from.boolean('found') ? confirmed.read(from, name) : null),
+};
+
+export const queries = {
+  /** The shard hashes at exactly this applied index, which the peer waits for. */
+  'hashes-at': query(5_000, members({ index: integer }), members({ shardHashes: parts.texts })),
+  /** Whether the peer's replicated state contains this member. */
+  'confirm-member': query(2_000, members({ nodeId: integer, peerId: text }), confirmation),
+  /** The applied entries that follow an entry. */
+  'log-entries': query(
+    5_000,
+    members({ index: integer, term: integer, indexMax: integer }),
+    members({ entries: list(members({ index: integer, term: integer, payload: bytes })) }),
+  ),
+  /** Input for the health rules. */
+  facts: query(2_000, empty, members({ json: text })),
+  /** A join, forwarded to the leader. */
+  'allocate-member': query(12_000, joinRequest, (isLegacy) =>
+    mapped(
+      bytes,
+      (reply: JoinReply) => joinReply.encode(reply, isLegacy),
+      (frame) => joinReply.decode(frame, isLegacy),
+    ),
+  ),
+  /** The peer is about to be stopped. */
+  drain: query(4_000, members({ forMs: integer }), empty),
+  /** Where the peer accepts the Redis clients of a node that is leaving. */
+  'redis-port': query(1_000, empty, otherPort),
+  /** Exchanges Redis and Sentinel addresses. */
+  'redis-endpoints': query(1_000, endpoints, endpoints),
+  /** Messages for the peer's Redis subscribers. The only query that must not be retried. */
+  'publish-in-database': query(3_000, members({ messages: each(published) }), empty),
+  /** A request to the peer's `SharedState`. */
+  'redis-state': query(1_000, members({ body: bytes }), bytes),
+};
+
+export type QueryKind = keyof typeof queries;
+export type RequestOf<K extends QueryKind> = (typeof queries)[K] extends Query<infer Q, infer _> ? Q : never;
+export type ResponseOf<K extends QueryKind> = (typeof queries)[K] extends Query<infer _, infer R> ? R : never;

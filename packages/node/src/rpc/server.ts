@@ -1,0 +1,102 @@
+import type { Clock } from '@holdfast/base';
+import { RequestError } from '@holdfast/protocol';
+import { PeerError } from '@holdfast/replica';
+import type { Channel, Host, Remote } from '@holdfast/transport';
+import type { Member, MemberDirectory } from '../membership/member-directory.ts';
+import type { Callers, Protocol } from './protocol.ts';
+import { RpcStream } from './stream.ts';
+
+/** No request of a caller that is not a known member needs more. */
+const UNKNOWN_CALLER_FRAME_BYTES_MAX = 65_536;
+
+export interface ServerPorts<Request, C extends Callers> {
+  readonly host: Host;
+  readonly clock: Clock;
+  /** Without it, no caller is a member. */
+  readonly directory?: MemberDirectory;
+  /** Throws for a request to another cluster or node. Precedes the membership check, whose error would say less. */
+  readonly checkRecipient?: (request: Request) => void;
+  /** The stream is closed when this resolves, unless it was detached. An error is reported to the caller. */
+  readonly handle: (request: Request, stream: RpcStream, from: C extends 'members' ? Member : undefined) => unknown;
+  readonly onError?: (error: unknown, remote: Remote, request: Request | undefined) => void;
+}
+
+/** The current member that has this peer ID. */
+export function memberOf(directory: MemberDirectory | undefined, peerId: string): Member | undefined {
+  const member = directory?.byPeerId(peerId);
+  return member === undefined || directory?.isRemoved(member.nodeId) ? undefined : member;
+}
+
+/** @throws {RequestError} NOT_AUTHORISED */
+export function requireMember(directory: MemberDirectory | undefined, peerId: string): Member {
+  const member = memberOf(directory, peerId);
+  if (member !== undefined) return member;
+  const hint = 'this request is restricted to cluster members';
+  throw new RequestError({ code: 'NOT_AUTHORISED', problem: `${peerId} is not a known member`, hint });
+}
+
+/** Serves one protocol: enforces its limits and its callers, and reports errors. */
+export class RpcServer<Request, C extends Callers = 'anyone'> {
+  readonly #protocol: Protocol<Request, C>;
+  readonly #ports: ServerPorts<Request, C>;
+  /** Separate, so that a flood from other callers cannot lock members out. */
+  readonly #streams = { members: new Set<RpcStream>(), others: new Set<RpcStream>() };
+  #isClosed = false;
+
+  constructor(protocol: Protocol<Request, C>, ports: ServerPorts<Request, C>) {
+    this.#protocol = protocol;
+    this.#ports = ports;
+  }
+
+  start(): void {
+    const { id, legacyId } = this.#protocol;
+    this.#ports.host.handle(id, (channel) => void this.#serve(channel, false));
+    if (legacyId !== undefined) this.#ports.host.handle(legacyId, (channel) => void this.#serve(channel, true));
+  }
+
+  /** Resets all current and future streams. */
+  close(): void {
+    this.#isClosed = true;
+    for (const stream of [...this.#streams.members, ...this.#streams.others]) stream.abort(stopping());
+  }
+
+  async #serve(channel: Channel, isLegacy: boolean): Promise<void> {
+    const protocol = this.#protocol;
+    const { clock, directory, checkRecipient, handle, onError } = this.#ports;
+    const { remote } = channel;
+    const isMember = memberOf(directory, remote.peerId) !== undefined;
+    const streams = isMember ? this.#streams.members : this.#streams.others;
+    const isFull = streams.size >= protocol.streamsMax;
+    if (this.#isClosed) return channel.abort(stopping());
+    if (isFull && !protocol.reportsOverload) return channel.abort(overloaded(protocol.streamsMax));
+    const frameBytesMax = isMember ? protocol.frameBytesMax : UNKNOWN_CALLER_FRAME_BYTES_MAX;
+    if (frameBytesMax !== undefined) channel.frameBytesMax = frameBytesMax;
+    const stream = new RpcStream(channel, isLegacy, clock);
+    let request: Request | undefined;
+    try {
+      if (isFull) throw overloaded(protocol.streamsMax);
+      streams.add(stream);
+      request = await stream.receive(protocol.request, protocol.requestTimeoutMs);
+      checkRecipient?.(request);
+      const from = protocol.callers === 'members' ? requireMember(directory, remote.peerId) : undefined;
+      if (from !== undefined && protocol.frameBytesMax !== undefined) channel.frameBytesMax = protocol.frameBytesMax;
+      await handle(request, stream, from as Parameters<typeof handle>[2]);
+    } catch (error) {
+      onError?.(error, remote, request);
+      const frame = protocol.refuse(error, isLegacy);
+      if (frame === undefined) stream.abort(new PeerError('REFUSED', 'the request failed', { cause: error }));
+      else stream.sendBytes(frame);
+    }
+    await stream.close();
+    streams.delete(stream);
+  }
+}
+
+function stopping(): PeerError {
+  return new PeerError('CLOSED', 'the node is stopping');
+}
+
+function overloaded(streamsMax: number): RequestError {
+  const problem = `the limit of ${streamsMax} concurrent requests has been reached`;
+  return new RequestError({ code: 'OVERLOADED', problem });
+}
