@@ -1,29 +1,14 @@
 /** Signals, parents and pipes: what only real processes show. */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { command as program } from '../../../e2e/src/cluster-process.ts';
+import { Program } from '../../../e2e/src/program.ts';
+import { until } from '../../../e2e/src/waiting.ts';
 import { outputOf } from '../src/output-stream.ts';
-
-const program = fileURLToPath(new URL('../bin/holdfast.js', import.meta.url));
-
-async function untilPrinted(child: ChildProcess, text: string): Promise<void> {
-  let printed = '';
-  for await (const chunk of child.stdout ?? []) {
-    printed += chunk;
-    if (printed.includes(text)) return;
-  }
-  assert.fail(`it ended without "${text}": ${printed}`);
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 20));
-}
 
 function isAlive(pid: number): boolean {
   try {
@@ -31,14 +16,6 @@ function isAlive(pid: number): boolean {
   } catch {
     return false;
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
 describe('the command as a process', function () {
@@ -56,11 +33,11 @@ describe('the command as a process', function () {
     const standIn = join(directory, 'npx-cli.js');
     const source = `require('node:child_process').spawn('sh', ['-c', process.argv[2]], { stdio: 'inherit' })`;
     writeFileSync(standIn, source);
-    const npx = spawn(process.execPath, [standIn, call], { stdio: ['ignore', 'pipe', 'ignore'] });
-    await untilPrinted(npx, 'ready ');
+    const npx = new Program([process.execPath, standIn, call]);
+    await npx.printed(/^ready /m);
     const { pid } = JSON.parse(readFileSync(join(data, 'lock', 'holder'), 'utf8'));
-    npx.kill('SIGKILL');
-    await until(() => !isAlive(pid));
+    await npx.kill();
+    await until('the node exits', async () => !isAlive(pid));
   });
 
   it('holdfast dev: outlives a closed terminal; Ctrl-C, which arrives more than once, leaves no files', async () => {
@@ -68,16 +45,16 @@ describe('the command as a process', function () {
     const env = { ...process.env, TMPDIR: directory };
     const args = [program, 'dev', '--nodes', '1', '--port', `${port}`, '--redis-port', `${await freePort()}`];
     // In a group of its own, as on a terminal.
-    const dev = spawn(process.execPath, args, { env, detached: true, stdio: ['ignore', 'pipe', 'ignore'] });
+    const dev = new Program([process.execPath, ...args], { env, detached: true });
     const group = -(dev.pid ?? assert.fail());
-    await untilPrinted(dev, 'cluster ready');
+    await dev.printed(/cluster ready/);
     assert.ok(readdirSync(directory).some((name) => name.startsWith('holdfast-dev-')));
     // Without a terminal at stdin, as after nohup.
     process.kill(group, 'SIGHUP');
     await new Promise((resolve) => setTimeout(resolve, 200));
     process.kill(group, 'SIGINT');
     process.kill(dev.pid ?? 0, 'SIGINT');
-    assert.deepEqual(await once(dev, 'exit'), [130, null]);
+    assert.equal(await dev.ended(), 'exit 130');
     assert.deepEqual(
       readdirSync(directory).filter((name) => name.startsWith('holdfast-dev-')),
       [],

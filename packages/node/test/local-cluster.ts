@@ -3,15 +3,16 @@ import { fail } from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Client } from '@holdfast/client';
+import { Client } from '@holdfast/client';
 import { type RunningNode, startNode } from '../src/index.ts';
-import { ClusterClients } from './cluster-clients.ts';
+import { DelayLine } from './delay-line.ts';
 
 export class LocalCluster implements AsyncDisposable {
   readonly nodes: RunningNode[] = [];
   readonly #directory: string;
   readonly #stopped: string[] = [];
-  readonly #clients = new ClusterClients(() => this.addresses);
+  readonly #clients: Client[] = [];
+  readonly #delays: DelayLine[] = [];
 
   private constructor(directory: string) {
     this.#directory = directory;
@@ -33,13 +34,18 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   /** A client that is closed with the cluster. */
-  client(nodes?: readonly string[]): Client {
-    return this.#clients.client(nodes);
+  client(nodes: readonly string[] = this.addresses, leaderWrites = true): Client {
+    const client = new Client({ nodes, timeoutMs: 10_000, leaderWrites });
+    this.#clients.push(client);
+    return client;
   }
 
-  /** See `ClusterClients`. */
-  distantClient(delayMs: number): Promise<Client> {
-    return this.#clients.distantClient(delayMs);
+  /** A client whose every packet takes `delayMs` to the first node, and as long back. */
+  async distantClient(delayMs: number): Promise<Client> {
+    const line = await DelayLine.open(this.addresses[0] ?? '', delayMs);
+    this.#delays.push(line);
+    // A connection to the leader would bypass the line.
+    return this.client([line.address], false);
   }
 
   /** Stops all nodes but the first: it has no majority any more. */
@@ -67,7 +73,8 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#clients[Symbol.asyncDispose]();
+    await Promise.all(this.#clients.map((client) => client.close()));
+    for (const line of this.#delays) line.close();
     await Promise.all(this.nodes.map((node) => node.stop()));
     await rm(this.#directory, { recursive: true, force: true });
   }
