@@ -679,6 +679,9 @@ importers:
 
   packages/storage:
     dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
       '@holdfast/raft':
         specifier: workspace:*
         version: link:../raft

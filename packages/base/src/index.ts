@@ -1,5 +1,6 @@
 /** Utilities that several packages share. */
 export * from './address.ts';
+export * from './byte-buffer.ts';
 export type * from './clock.ts';
 export * from './elapsed-time.ts';
 export * from './evict-oldest.ts';

@@ -1,6 +1,9 @@
 /** Text to bytes and back without Node: the machine is pure. */
 
+import { viewOf } from '@holdfast/base';
 import { setText, textAt } from '@holdfast/protocol';
+
+export { viewOf };
 
 /** Longer text is copied by native calls, which cost more than a loop to start. */
 export const shortTextMax = 512;
@@ -104,8 +107,4 @@ export function compareBytes(left: Uint8Array, right: Uint8Array): number {
     if (difference !== 0) return difference;
   }
   return left.length - right.length;
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

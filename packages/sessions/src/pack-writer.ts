@@ -2,43 +2,33 @@
  * msgpack by hand, for what is kept as bytes: values go one after the other into one buffer that is used again and again,
  * so nothing is allocated for any of them. `decodeArray` reads them, and so does `PackReader`.
  */
-import { shortTextMax, viewOf } from './bytes.ts';
+import { ByteBuffer } from '@holdfast/base';
+import { shortTextMax } from './bytes.ts';
 import { invariant } from './invariant.ts';
 
 const encoder = new TextEncoder();
 
-export class PackWriter {
-  /** What is written stands before `length`. Replaced when it must grow. */
-  bytes: Uint8Array;
-  length = 0;
-  #view: DataView;
-
-  constructor(capacityBytes = 4_096) {
-    this.bytes = new Uint8Array(capacityBytes);
-    this.#view = viewOf(this.bytes);
-  }
-
+export class PackWriter extends ByteBuffer {
   /** An array of less than 65,536 values, which follow; in the form that `encodeArray` gives it. */
   array(count: number): void {
-    this.#reserve(3);
+    this.reserve(3);
     if (count < 16) {
       this.bytes[this.length++] = 0x90 | count;
       return;
     }
     invariant(count <= 0xffff, 'the length of an array fits into 16 bits');
     this.bytes[this.length] = 0xdc;
-    this.#view.setUint16(this.length + 1, count);
+    this.view.setUint16(this.length + 1, count);
     this.length += 3;
   }
 
   nothing(): void {
-    this.#reserve(1);
-    this.bytes[this.length++] = 0xc0;
+    this.uint8(0xc0);
   }
 
   /** In the form that `encodeArray` gives it, if it is not negative. */
   integer(value: number): void {
-    this.#reserve(9);
+    this.reserve(9);
     const { bytes, length } = this;
     if (value >= 0 && value < 0x80) {
       bytes[length] = value;
@@ -49,15 +39,15 @@ export class PackWriter {
       this.length = length + 2;
     } else if (value >= 0 && value <= 0xffff) {
       bytes[length] = 0xcd;
-      this.#view.setUint16(length + 1, value);
+      this.view.setUint16(length + 1, value);
       this.length = length + 3;
     } else if (value >= 0 && value <= 0xffff_ffff) {
       bytes[length] = 0xce;
-      this.#view.setUint32(length + 1, value);
+      this.view.setUint32(length + 1, value);
       this.length = length + 5;
     } else {
       bytes[length] = 0xcb;
-      this.#view.setFloat64(length + 1, value);
+      this.view.setFloat64(length + 1, value);
       this.length = length + 9;
     }
   }
@@ -70,7 +60,7 @@ export class PackWriter {
   /** Of less than 64 KiB, as ids, users and tags are. */
   text(value: string): void {
     const characters = value.length;
-    this.#reserve(3 + 3 * characters);
+    this.reserve(3 + 3 * characters);
     const { bytes } = this;
     const start = this.length + 3;
     let end = start;
@@ -84,33 +74,19 @@ export class PackWriter {
     }
     invariant(end - start <= 0xffff, 'the length of a string fits into 16 bits');
     bytes[start - 3] = 0xda;
-    this.#view.setUint16(start - 2, end - start);
+    this.view.setUint16(start - 2, end - start);
     this.length = end;
   }
 
   /** A copy of them. */
   binary(value: Uint8Array): void {
     this.#binaryHead(value.length);
-    this.encoded(value);
-  }
-
-  /** Values that are written already. */
-  encoded(values: Uint8Array): void {
-    this.#reserve(values.length);
-    this.bytes.set(values, this.length);
-    this.length += values.length;
-  }
-
-  /** Gives back memory that was not needed. */
-  trim(): void {
-    if (this.length * 8 > this.bytes.length * 7) return;
-    this.bytes = this.bytes.slice(0, this.length);
-    this.#view = viewOf(this.bytes);
+    this.append(value);
   }
 
   /** Says that so many bytes follow, in the form that `encodeArray` gives it. */
   #binaryHead(sizeBytes: number): void {
-    this.#reserve(5);
+    this.reserve(5);
     const { bytes, length } = this;
     if (sizeBytes <= 0xff) {
       bytes[length] = 0xc4;
@@ -118,20 +94,12 @@ export class PackWriter {
       this.length = length + 2;
     } else if (sizeBytes <= 0xffff) {
       bytes[length] = 0xc5;
-      this.#view.setUint16(length + 1, sizeBytes);
+      this.view.setUint16(length + 1, sizeBytes);
       this.length = length + 3;
     } else {
       bytes[length] = 0xc6;
-      this.#view.setUint32(length + 1, sizeBytes);
+      this.view.setUint32(length + 1, sizeBytes);
       this.length = length + 5;
     }
-  }
-
-  #reserve(moreBytes: number): void {
-    if (this.length + moreBytes <= this.bytes.length) return;
-    const larger = new Uint8Array(Math.max(2 * this.bytes.length, this.length + moreBytes));
-    larger.set(this.bytes.subarray(0, this.length));
-    this.bytes = larger;
-    this.#view = viewOf(larger);
   }
 }

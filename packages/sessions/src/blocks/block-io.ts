@@ -1,9 +1,9 @@
+import { ByteBuffer } from '@holdfast/base';
 import { RequestError } from '@holdfast/protocol';
 import type { Engine, EngineWrite } from '@holdfast/storage';
 import { firstWhere } from '../binary-search.ts';
 import { viewOf } from '../bytes.ts';
 import { blockKey } from '../engine/keys.ts';
-import { ByteBuffer } from '../memory/byte-buffer.ts';
 
 /** Local tuning: nodes may differ, and stored blocks stay readable when it changes. */
 export interface BlockOptions {

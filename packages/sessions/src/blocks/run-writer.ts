@@ -1,5 +1,5 @@
+import { ByteBuffer } from '@holdfast/base';
 import { invariant } from '../invariant.ts';
-import { ByteBuffer } from '../memory/byte-buffer.ts';
 import type { Pacer } from '../pacer.ts';
 import { Directory, DirectoryBuilder } from './directory.ts';
 import { Row } from './row.ts';

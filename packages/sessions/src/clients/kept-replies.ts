@@ -18,7 +18,7 @@ const droppedBodyBytesMin = 16;
 
 const reader = new PackReader();
 /** For one reply at a time. */
-const writer = new PackWriter();
+const writer = new PackWriter(4_096);
 
 /**
  * The replies that one client may still ask for, by sequence. They lie one after the other in one buffer, as msgpack
@@ -184,7 +184,7 @@ export class KeptReplies {
       const from = reader.at;
       reader.integer();
       at = behindReply();
-      to.encoded(this.#bytes.subarray(from, at));
+      to.append(this.#bytes, from, at);
     }
   }
 

@@ -7,7 +7,7 @@ import { KeptReplies } from './kept-replies.ts';
 
 const expiryBytes = 8;
 const reader = new PackReader();
-const writer = new PackWriter();
+const writer = new PackWriter(4_096);
 
 /**
  * Clients that have left memory. After its expiry, a row holds the client's three numbers and the buffer of its replies,
@@ -37,7 +37,7 @@ export class SpilledClients {
   put(clientId: Uint8Array, { bornMs, lastUsedMs, lowestUnanswered, replies }: Client, expiresAtMs: number): void {
     writer.length = expiryBytes;
     for (const value of [bornMs, lastUsedMs, lowestUnanswered]) writer.integer(value);
-    writer.encoded(replies.bytes);
+    writer.append(replies.bytes);
     viewOf(writer.bytes).setFloat64(0, expiresAtMs);
     this.#table.set(keyOf(clientId), writer.bytes.subarray(0, writer.length));
   }

@@ -1,9 +1,9 @@
+import { ByteBuffer } from '@holdfast/base';
 import { excerpt } from '@holdfast/protocol';
 import { Row } from '../blocks/row.ts';
 import { hiddenIdByte, textOf } from '../bytes.ts';
 import { type HashBytes, hashFields } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
-import { ByteBuffer } from '../memory/byte-buffer.ts';
 import { Pacer } from '../pacer.ts';
 import { headFlags } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';

@@ -4,8 +4,9 @@
  * the value, u16 bytes of the key, u8 marks, u8 zero, key, value. The moment is that of its birth; once it is retired, that
  * of its retirement, below zero; and 0 in a free slot.
  */
+
+import { copyBytes } from '@holdfast/base';
 import { invariant } from '../invariant.ts';
-import { copyBytes } from './byte-buffer.ts';
 import { Heap, type Place, type Slab } from './heap.ts';
 import { PlaceList } from './place-list.ts';
 import { PlaceTable } from './place-table.ts';

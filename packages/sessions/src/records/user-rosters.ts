@@ -2,11 +2,12 @@
  * The sessions of each user, for decisions during apply. A roster is edited in place, without decoding it. It is a u32
  * count of untracked sessions, a u16 count of IDs, and each ID as a u16 length and UTF-8.
  */
+
+import { copyBytes } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
 import { textOf, utf8, utf8OfId } from '../bytes.ts';
 import { hashIdAt } from '../hash.ts';
 import { invariant } from '../invariant.ts';
-import { copyBytes } from '../memory/byte-buffer.ts';
 import type { Place } from '../memory/heap.ts';
 import type { Key, Table } from '../tables/table.ts';
 

@@ -1,9 +1,10 @@
 /** Applies the cluster's checks to a backup on the client, for both `backup verify` and `restore`. */
+
+import type { ByteBuffer } from '@holdfast/base';
 import { excerpt, limits, machineVersionMax, problemOf, RequestError } from '@holdfast/protocol';
 import type { Row } from '../blocks/row.ts';
 import { isHiddenId, textOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
-import type { ByteBuffer } from '../memory/byte-buffer.ts';
 import { writeSessionItem } from '../snapshots/row-items.ts';
 import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
 import type { SessionRecord } from '../types.ts';

@@ -1,4 +1,6 @@
 /** Reads what is left of the last checkpoint in an engine, without writing to it. */
+
+import { ByteBuffer } from '@holdfast/base';
 import type { Engine } from '@holdfast/storage';
 import { readRoot } from '../blocks/manifest.ts';
 import type { Row } from '../blocks/row.ts';
@@ -8,7 +10,6 @@ import { hiddenIdByte, textOf, utf8Copy } from '../bytes.ts';
 import { clientRange, keyPrefixBytes } from '../engine/keys.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
-import { ByteBuffer } from '../memory/byte-buffer.ts';
 import { tombstoneBytes } from '../restore/tombstones.ts';
 import { writeRosterItem, writeSessionItem, writeTombstoneItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';

@@ -1,6 +1,5 @@
-import { Threshold } from '@holdfast/base';
+import { ByteBuffer, Threshold } from '@holdfast/base';
 import type { HashBytes } from '../hash.ts';
-import { ByteBuffer } from '../memory/byte-buffer.ts';
 import { chunkBytesMax, itemHeadBytes } from './snapshot-items.ts';
 
 const chunkBytes = new Threshold('sessions.snapshotChunkBytes', chunkBytesMax, [512, 4_096]);

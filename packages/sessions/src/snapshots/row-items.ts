@@ -1,9 +1,10 @@
 /** Converts between table rows and snapshot items without decoding them. */
+
+import { ByteBuffer, copyBytes } from '@holdfast/base';
 import { limits, RequestError, textAt } from '@holdfast/protocol';
 import { Row } from '../blocks/row.ts';
 import { hiddenIdByte } from '../bytes.ts';
 import { foldNumber, type HashBytes, hashIdAt, mix } from '../hash.ts';
-import { ByteBuffer, copyBytes } from '../memory/byte-buffer.ts';
 import { nameLengthsIn } from '../records/field-history.ts';
 import { headAt, headFlags, isApart, labelsAt, recordFormat } from '../records/record-codec.ts';
 import { recordHeadAt, writePreface } from '../records/stored-record.ts';

@@ -1,10 +1,10 @@
+import { copyBytes } from '@holdfast/base';
 import type { BlockIo } from '../blocks/block-io.ts';
 import { Compactor } from '../blocks/compactor.ts';
 import { noKey } from '../blocks/row.ts';
 import { RunSet } from '../blocks/run-set.ts';
 import { viewOf } from '../bytes.ts';
 import { hashIdAt } from '../hash.ts';
-import { copyBytes } from '../memory/byte-buffer.ts';
 import { Changes } from '../memory/changes.ts';
 import { type Entries, marks } from '../memory/entries.ts';
 import type { Place } from '../memory/heap.ts';

@@ -1,4 +1,7 @@
 import { crc32 } from 'node:zlib';
+import { ByteBuffer, viewOf } from '@holdfast/base';
+
+export { viewOf };
 
 /**
  * Reading and writing of laid-out bytes. All numbers on disk are little-endian; counters take eight bytes and are safe
@@ -6,10 +9,6 @@ import { crc32 } from 'node:zlib';
  */
 const TWO_32 = 2 ** 32;
 const SAFE_HIGH_MAX = 2 ** 21;
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
 
 /** A Buffer as what it is beneath: a `slice` of it is a copy. */
 export function plainView(bytes: Buffer): Uint8Array {
@@ -36,47 +35,30 @@ export function checksum(bytes: Uint8Array, seed = 0): number {
 
 /** Lays fields out one after the other. */
 export class ByteWriter {
-  #bytes = new Uint8Array(256);
-  #view = viewOf(this.#bytes);
-  #length = 0;
+  readonly #buffer = new ByteBuffer();
 
   counter(value: number): this {
-    const at = this.#take(8);
-    setCounter(this.#view, at, value);
+    const at = this.#buffer.extend(8);
+    setCounter(this.#buffer.view, at, value);
     return this;
   }
   uint32(value: number): this {
-    const at = this.#take(4);
-    this.#view.setUint32(at, value, true);
+    const at = this.#buffer.extend(4);
+    this.#buffer.view.setUint32(at, value, true);
     return this;
   }
   uint8(value: number): this {
-    const at = this.#take(1);
-    this.#view.setUint8(at, value);
+    this.#buffer.uint8(value);
     return this;
   }
   /** Length, then the bytes. */
   block(bytes: Uint8Array): this {
     this.uint32(bytes.length);
-    const at = this.#take(bytes.length);
-    this.#bytes.set(bytes, at);
+    this.#buffer.append(bytes);
     return this;
   }
   finish(): Uint8Array {
-    return this.#bytes.subarray(0, this.#length);
-  }
-
-  /** Makes room, which may replace what is written to: to be called first. */
-  #take(size: number): number {
-    const at = this.#length;
-    this.#length += size;
-    if (this.#length > this.#bytes.length) {
-      const grown = new Uint8Array(Math.max(this.#length, this.#bytes.length * 2));
-      grown.set(this.#bytes);
-      this.#bytes = grown;
-      this.#view = viewOf(grown);
-    }
-    return at;
+    return this.#buffer.contents;
   }
 }
 
