@@ -20,9 +20,10 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
     if (lines.length > LINES_SHOWN) lines.shift();
   });
   const isSame = again.traceHash === result.traceHash;
+  const { problem } = (isSame && again.violation) || violation;
   return [
     `seed ${seed}: VIOLATION of "${violation.invariant}" at ${(violation.atMs / 1_000).toFixed(4)} s`,
-    `  ${violation.problem.replaceAll('\n', '\n  ')}`,
+    `  ${problem.replaceAll('\n', '\n  ')}`,
     'machines:',
     ...violation.machines.map((line) => `  ${line}`),
     `workload: ${profile.workload}`,

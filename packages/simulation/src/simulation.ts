@@ -5,7 +5,7 @@ import type { Machine } from './cluster/machine.ts';
 import { Operator } from './cluster/operator.ts';
 import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
-import { processFaults } from './faults/process-faults.ts';
+import { bootstrapUnderFaults } from './faults/bootstrap-faults.ts';
 import type { Profile } from './faults/profile.ts';
 import { countHits, type ThresholdNumbers } from './faults/thresholds.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
@@ -19,10 +19,6 @@ import { World } from './world/world.ts';
 const GROWTH_MS_PER_NODE = 5_000;
 /** After all faults have ended: everything that is promised to come again has come by then. */
 const LIVENESS_MS = 60_000;
-/** The `bootstrap` fault: these faults, often, while the first nodes bootstrap and join. */
-const EARLY_FAULTS = ['crash-in-start', 'crash-at-effect', 'stream-reset', 'partition'] as const;
-const EARLY_FAULT_EVERY_MS = 400;
-const EARLY_FAULT_MS = 2_000;
 const READ_AGAIN_MS = 10;
 const WRITE_AGAIN_MS = 100;
 /** How long a session may be served after its time, when nodes were paused or frames held back. */
@@ -99,6 +95,9 @@ export class Simulation {
     // In a real process this would be the end of it.
     const onRejection = (error: unknown) => world.fail(asViolation(error));
     process.on('unhandledRejection', onRejection);
+    // Nodes create an error for every failed dial. A report takes its stack traces from a traced run.
+    const { stackTraceLimit } = Error;
+    if (!world.trace.isRead) Error.stackTraceLimit = 0;
     try {
       await this.#grow();
       this.#workload.start();
@@ -112,6 +111,7 @@ export class Simulation {
       const { invariant, message } = asViolation(error);
       return { invariant, problem: message, atMs: world.scheduler.nowMs, machines: this.cluster.describe() };
     } finally {
+      Error.stackTraceLimit = stackTraceLimit;
       this.cluster.stop();
       process.off('unhandledRejection', onRejection);
     }
@@ -119,8 +119,10 @@ export class Simulation {
 
   async #grow(): Promise<void> {
     const { faults, nodes } = this.world.profile;
-    if (faults.has('bootstrap')) await this.#bootstrapUnderFaults();
-    else this.#operator.bootstrap();
+    if (faults.has('bootstrap')) {
+      await bootstrapUnderFaults({ world: this.world, cluster: this.cluster, operator: this.#operator });
+      this.#heal();
+    } else this.#operator.bootstrap();
     const withinMs = faults.has('bootstrap') ? LIVENESS_MS : GROWTH_MS_PER_NODE * nodes;
     await this.world.until(() => this.#operator.isSettled && this.cluster.hasConverged, withinMs, 'the cluster grows');
     await this.world.until(
@@ -128,18 +130,6 @@ export class Simulation {
       withinMs,
       'the version is switched',
     );
-  }
-
-  async #bootstrapUnderFaults(): Promise<void> {
-    const { world, cluster } = this;
-    const target = { world, cluster, operator: this.#operator };
-    const nemesis = new Nemesis(target);
-    processFaults['crash-in-start'](target);
-    nemesis.start(EARLY_FAULTS, EARLY_FAULT_EVERY_MS);
-    this.#operator.bootstrap();
-    await world.scheduler.run(() => world.scheduler.nowMs >= EARLY_FAULT_MS);
-    nemesis.stop();
-    this.#heal();
   }
 
   /** Ends what faults have left behind, and starts every node. */

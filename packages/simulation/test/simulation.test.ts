@@ -59,6 +59,27 @@ describe('a simulated cluster under all faults', function () {
     );
   });
 
+  it('bootstraps and joins through crashes, lost responses and a wiped disk', async () => {
+    await checkUntil(
+      { workload: 'sessions', nodes: 3, seconds: 1, faults: ['bootstrap'] },
+      { bootstraps: 6, joins: 4, crashesBeforeJoining: 4, joinResets: 1, wipesInBootstrap: 1, replacements: 1 },
+    );
+  });
+
+  it('replaces lost disks, rebuilds engines and resumes snapshot transfers', async () => {
+    await checkUntil(
+      { workload: 'sessions', nodes: 3, seconds: 10, faults: ['wipe', 'engine-damage', 'stream-reset'] },
+      { lostLogs: 1, selfReplacements: 1, engineRepairs: 1, lostStates: 1, resumedSnapshots: 1 },
+    );
+  });
+
+  it('moves nodes, refuses their copies, and loses, duplicates and reorders Raft messages', async () => {
+    const faults = ['move', 'copy', 'restart', 'loss', 'duplication', 'reordering'] as const;
+    const ofNodes = { addressChanges: 1, copiesRefused: 1, copiesRefusedByPeers: 1, gracefulStops: 1 };
+    const ofMessages = { lostFrames: 1, duplicatedFrames: 1, reorderedFrames: 1 };
+    await checkUntil({ workload: 'sessions', nodes: 3, seconds: 5, faults }, { ...ofNodes, ...ofMessages });
+  });
+
   it('writes, reads and deletes blocks, and restarts after interrupted checkpoints', async () => {
     const options = { workload: 'population', nodes: 3, seconds: 10, faults: ['kill', 'crash-in-checkpoint'] } as const;
     await checkUntil(options, {

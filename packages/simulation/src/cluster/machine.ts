@@ -189,7 +189,6 @@ export class Machine extends Hardware {
     const { node, life } = this;
     if (node === undefined) return;
     this.isSuspect = true;
-    this.#wasTampered = true;
     this.#isEngineDamaged = true;
     life?.enter(() => node.stored.engine.reportDamage('a block has a wrong checksum'));
   }
@@ -244,6 +243,10 @@ export class Machine extends Hardware {
     ).trim();
   }
 
+  get #mayHaveLostData(): boolean {
+    return this.#wasTampered || this.#isEngineDamaged;
+  }
+
   #newLife(): Life {
     const world = this.#world;
     const crashAt = this.crashAtNextStart;
@@ -267,10 +270,11 @@ export class Machine extends Hardware {
     const { counts, trace } = this.#world;
     const { identity, replica, stored } = internals;
     const previous = this.member;
-    const node = new RunningNode(this.#world, internals, life, this.#wasTampered);
+    const node = new RunningNode(this.#world, internals, life, this.#mayHaveLostData);
     if (previous === undefined) counts[replica.machine.appliedIndex === 0 ? 'joins' : 'bootstraps'] += 1;
     else if (previous.nodeId !== identity.nodeId) {
       counts.selfReplacements += 1;
+      this.#wasTampered = false;
       this.#isRolledBack = false;
     } else if (previous.address !== identity.address) counts.addressChanges += 1;
     this.member = identity;
@@ -297,7 +301,12 @@ export class Machine extends Hardware {
   readonly #log: Logger = (level, message, fields) => {
     const { trace, counts } = this.#world;
     trace.line(this.who, () => `${message} ${JSON.stringify(fields ?? {})}`);
-    countLogged(counts, message);
+    const counter = countLogged(counts, message);
+    // A node that heals itself would hide the bug that lost its data.
+    if ((counter === 'lostStates' || counter === 'lostLogs') && !this.#mayHaveLostData) {
+      const problem = `${this.who}: ${message} ${JSON.stringify(fields ?? {})}`;
+      this.#world.fail(new Violation('a node stops only for its disk', problem));
+    }
     this.onLog?.(level, message, fields);
   };
 
@@ -307,7 +316,7 @@ export class Machine extends Hardware {
     world.trace.line(this.who, () => `stops: ${problemOf(error)}`);
     const violation = judgeExit(this.who, error, {
       hasDiskRefused: this.trouble.hasRefused,
-      wasTampered: this.#wasTampered,
+      wasTampered: this.#mayHaveLostData,
       isRemoved: member !== undefined && world.checker.isRemoved(member.nodeId),
       isJoining: member === undefined,
       hasPredecessor: this.#hasPredecessor,

@@ -1,6 +1,6 @@
 import type { Machine } from '../cluster/machine.ts';
 import type { LinkState } from '../host/link.ts';
-import type { Weather } from '../host/network.ts';
+import { trappedProtocols, type Weather } from '../host/network.ts';
 import { type Fault, installed, type Target } from './fault.ts';
 
 export const networkFaults = {
@@ -9,7 +9,13 @@ export const networkFaults = {
   reordering: ({ world }) => changeWeather(world, { reorderMsMax: 40 }),
   delay: ({ world }) => changeWeather(world, { delayMsMax: world.random.nemesis.pick([20, 100, 600]) }),
   unnoticed: ({ world }) => changeWeather(world, { noticed: world.random.nemesis.pick([0, 0.5]) }),
-  'stream-reset': ({ world }) => changeWeather(world, { streamResets: world.random.nemesis.pick([0.03, 0.1, 0.3]) }),
+
+  /** Streams break at random for a while, and so does the next bootstrap request, join and snapshot transfer. */
+  'stream-reset': ({ world }) => {
+    const { nemesis } = world.random;
+    for (const protocol of trappedProtocols) world.network.traps.set(protocol, nemesis.below(nemesis.pick([4, 4, 24])));
+    return changeWeather(world, { streamResets: nemesis.pick([0.03, 0.1, 0.3]) });
+  },
 
   /** Two halves that hear nothing of each other. */
   partition: (target) => {

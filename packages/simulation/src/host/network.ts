@@ -38,6 +38,10 @@ const fairWeather: Weather = {
   noticed: 1,
 };
 
+/** Rare and short, so that a fault of limited duration would seldom meet them. */
+export const trappedProtocols = ['join', 'found', 'snapshot'] as const;
+type TrappedProtocol = (typeof trappedProtocols)[number];
+
 interface Surroundings {
   readonly scheduler: Scheduler;
   readonly random: Random;
@@ -53,6 +57,8 @@ export class Network implements Fabric {
   windowBytes = 1_048_576;
   /** The IP address of each host name. */
   readonly dns = new Map<string, string>();
+  /** For each of these protocols, the number of frames after which one of its streams is reset, whenever that is. */
+  readonly traps = new Map<TrappedProtocol, number>();
   readonly #world: Surroundings;
   readonly #hosts = new Set<SimulatedHost>();
   readonly #links = new Map<string, Link>();
@@ -109,18 +115,27 @@ export class Network implements Fabric {
   channelPorts(protocol: string): ChannelPorts {
     const { random, trace, counts } = this.#world;
     const isRaftLane = protocol.includes('/raft-');
+    const trapped = trappedProtocols.find((name) => protocol.includes(`/${name}/`));
     return {
       nowMs: () => this.scheduler.nowMs,
       windowBytes: () => this.windowBytes,
       carry: (frame) => {
         trace.note(crc32(frame));
         const { streamResets } = this.weather;
-        if (isRaftLane || streamResets === 0 || !random.chance(streamResets)) return true;
+        const isHit = trapped !== undefined && this.#springsTrap(trapped);
+        if (!isHit && (isRaftLane || streamResets === 0 || !random.chance(streamResets))) return true;
         trace.line('network', () => `resets a stream of ${protocol}`);
-        counts.streamResets += 1;
+        counts[trapped === 'join' ? 'joinResets' : 'streamResets'] += 1;
         return false;
       },
     };
+  }
+
+  #springsTrap(protocol: TrappedProtocol): boolean {
+    const framesLeft = this.traps.get(protocol);
+    if (framesLeft === 0) return this.traps.delete(protocol);
+    if (framesLeft !== undefined) this.traps.set(protocol, framesLeft - 1);
+    return false;
   }
 
   /** Between two machines, by name. */
@@ -151,6 +166,7 @@ export class Network implements Fabric {
   /** Opens all links; what was stalled is delivered now. */
   heal(): void {
     this.weather = fairWeather;
+    this.traps.clear();
     for (const link of this.#links.values()) link.state = 'open';
   }
 }

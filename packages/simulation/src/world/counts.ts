@@ -15,12 +15,15 @@ export function newCounts() {
     /** Snapshots that a running node installed. */
     statesSent: 0,
     resumedSnapshots: 0,
-    /** Starts that asked their peers for the state. */
+    /** Starts that asked their peers for the state, and those that asked for a new node ID. */
     lostStates: 0,
+    lostLogs: 0,
     engineRepairs: 0,
     /** Nodes that began with the cluster, and those that were added to it. */
     bootstraps: 0,
     joins: 0,
+    /** Disks that were emptied after they had promised to bootstrap. */
+    wipesInBootstrap: 0,
     /** During a node's bootstrap or join, and during a later start. */
     crashesBeforeJoining: 0,
     crashesInStart: 0,
@@ -33,6 +36,8 @@ export function newCounts() {
     /** Starts of a copy that its own guard refused, and connections from one that a member refused. */
     copiesRefused: 0,
     copiesRefusedByPeers: 0,
+    /** Streams of the join protocol that broke, and other streams. */
+    joinResets: 0,
     streamResets: 0,
     /** Of Raft messages. */
     lostFrames: 0,
@@ -79,12 +84,15 @@ export type Counts = ReturnType<typeof newCounts>;
 const logged = new Map<string, keyof Counts>([
   ['resuming a snapshot transfer', 'resumedSnapshots'],
   ['this node has lost its state; requesting a snapshot from the other members', 'lostStates'],
+  ['this node has lost its data; requesting to rejoin the cluster', 'lostLogs'],
   ['the storage engine is damaged; restarting the node to rebuild it', 'engineRepairs'],
 ]);
 
-export function countLogged(counts: Counts, message: string): void {
+/** @returns the counter of that message, if it has one */
+export function countLogged(counts: Counts, message: string): keyof Counts | undefined {
   const name = logged.get(message);
   if (name !== undefined) counts[name] += 1;
+  return name;
 }
 
 export function addCounts(total: Counts, counts: Counts): void {

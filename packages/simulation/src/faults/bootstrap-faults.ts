@@ -1,0 +1,43 @@
+/** The `bootstrap` fault: trouble while the first nodes bootstrap and join. */
+import type { Machine } from '../cluster/machine.ts';
+import { DATA_DIRECTORY } from '../cluster/platform.ts';
+import type { Target } from './fault.ts';
+import { Nemesis } from './nemesis.ts';
+import { networkFaults } from './network-faults.ts';
+import { processFaults } from './process-faults.ts';
+
+const KINDS = ['crash-in-start', 'crash-at-effect', 'stream-reset', 'partition'] as const;
+const FAULT_EVERY_MS = 400;
+const DURATION_MS = 2_000;
+const POLL_EVERY_MS = 20;
+
+/** Leaves nodes down, and traps set: heal the cluster afterwards. */
+export async function bootstrapUnderFaults(target: Target): Promise<void> {
+  const { world, operator } = target;
+  const { scheduler, profile, random } = world;
+  const nemesis = new Nemesis(target);
+  processFaults['crash-in-start'](target);
+  networkFaults['stream-reset'](target)();
+  nemesis.start(KINDS, FAULT_EVERY_MS);
+  operator.bootstrap();
+  // With fewer, one lost disk may be a lost quorum, or make room for a second cluster: see `bootstrap/rules.ts`.
+  if (profile.expect === profile.nodes && profile.nodes >= 3 && random.nemesis.chance(0.5)) {
+    void wipeAfterPromise(target, random.nemesis.pick([...operator.wanted]));
+  }
+  await scheduler.run(() => scheduler.nowMs >= DURATION_MS);
+  nemesis.stop();
+}
+
+/** The others have either bootstrapped with it, and must replace it, or have to withdraw from their agreement. */
+async function wipeAfterPromise({ world, operator }: Target, machine: Machine): Promise<void> {
+  const { scheduler, random, counts } = world;
+  while (!machine.disk.paths().includes(`${DATA_DIRECTORY}/founding.json`)) {
+    if (scheduler.nowMs >= DURATION_MS) return;
+    await scheduler.sleep(POLL_EVERY_MS);
+  }
+  await scheduler.sleep(random.nemesis.between(0, 200));
+  if (machine.member !== undefined) return;
+  counts.wipesInBootstrap += 1;
+  operator.reinstall(machine, { keepsKey: random.nemesis.chance(0.5) });
+  operator.install(machine);
+}
