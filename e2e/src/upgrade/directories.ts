@@ -5,11 +5,10 @@ import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Client } from '@holdfast/client';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
-import { hasListeners, isPrevious, released, runReleased } from './release.ts';
+import { hasListeners, isPrevious, released, releasedClient, runReleased } from './release.ts';
 
 /** Enough for a flush to go through `engine/BATCH`, and for the log to be compacted. */
 const SESSIONS = 1_500;
@@ -94,7 +93,7 @@ async function killWhen(node: NodeProcess, isDue: () => boolean): Promise<void> 
 }
 
 async function write({ address }: NodeProcess, from: number): Promise<void> {
-  await using client = new Client({ nodes: [address], timeoutMs: 60_000 });
+  await using client = await releasedClient([address]);
   const writes = Array.from({ length: SESSIONS }, async (_, i) => {
     const id = `session:${from + i}`;
     await client.store(id, randomBytes(i % 2 ? 100 : 12_000), { ttlMs: 3_600_000, user: `u${i % 100}`, tags: ['t'] });
@@ -104,7 +103,7 @@ async function write({ address }: NodeProcess, from: number): Promise<void> {
 }
 
 async function contentsOf({ address }: NodeProcess): Promise<string[]> {
-  await using client = new Client({ nodes: [address], timeoutMs: 60_000 });
+  await using client = await releasedClient([address]);
   const sessions: string[] = [];
   for await (const { id, data, metadata } of client.loadAll({ tag: 't' })) {
     assert.ok(data instanceof Uint8Array);

@@ -8,7 +8,7 @@ import { Redis } from 'ioredis';
 import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../proofs/telling.ts';
-import { until } from '../waiting.ts';
+import { sleep, until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
 import { hasListeners, isPrevious, released, releasedClient, runReleased } from './release.ts';
 
@@ -109,7 +109,7 @@ async function refusesRunningCluster(): Promise<void> {
 }
 
 async function waitsForLastMember(): Promise<void> {
-  const status = async () => (await holdfast(['status', '--node', n1.address])).stdout;
+  const status = async () => (await holdfast(['status', '--node', n1.address])).stderr;
   await until('status names the member', async () => /upgrade is waiting for n3/.test(await status()), TIMEOUT_MS);
   assert.deepEqual(await contentsOf(n1.address), expected);
   if (isPrevious) return;
@@ -121,8 +121,12 @@ async function waitsForLastMember(): Promise<void> {
   const outdated = start(n3, released).catch(() => {});
   for (const node of [n1, n2])
     await until('the peer is refused', async () => /n3 .*runs version 0\.1\.0/.test(node.stderr), TIMEOUT_MS);
-  const write = await holdfast(['store', 'late', '1', '--node', n3.address, '--timeout', '3s']);
-  assert.notEqual(write.code, 0);
+  await using native = new Client({ nodes: [n1.address, n2.address], timeoutMs: TIMEOUT_MS });
+  await native.store('late', 1);
+  const { commitIndex } = await native.status();
+  await sleep(3_000);
+  const appliedIndex = (await native.status()).nodes.find(({ name }) => name === 'n3')?.appliedIndex ?? assert.fail();
+  assert.ok(appliedIndex < commitIndex, 'the refused member still receives entries');
   await n3.kill();
   await outdated;
   print('missing member: the log, errors and status name it, and it is refused when it returns with the release');

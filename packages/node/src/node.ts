@@ -2,12 +2,14 @@
 
 import { Meters } from '@holdfast/monitoring';
 import { CopyGuard, createLog, openStorage, type StorageBootPorts, type Stored } from '@holdfast/replica';
+import { previousVersion } from '@holdfast/sessions';
 import { type DataDirectory, type NodeRecord, settleRecovery } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './membership/known-members.ts';
+import { refuseOutdatedCluster } from './membership/outdated-cluster.ts';
 import type { Platform } from './platform.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { fetchLostState } from './snapshots/lost-state.ts';
@@ -160,6 +162,9 @@ async function start(
     await stored.log.close();
     await stored.engine.close();
   });
+  // Founders of the previous release begin below its version too.
+  if (stored.machine.version < previousVersion && !stored.isConverted && identified.founders === undefined)
+    await refuseOutdatedCluster({ host, clock }, record);
 
   const knownMembers = new KnownMembers(directory, record, (error) =>
     config.log('warn', 'failed to save the member list', { problem: String(error) }),
@@ -248,6 +253,7 @@ async function openStored(
   return openStorage(
     {
       ...ports,
+      beforeEngineRewrite: () => (record.hasLog ? refuseOutdatedCluster(peers, record) : Promise.resolve()),
       fetchState: (indexMin, take) => fetchLostState(peers, record, indexMin, take),
     },
     record,

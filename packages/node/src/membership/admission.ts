@@ -1,7 +1,7 @@
 import { RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
-import type { SessionMachine } from '@holdfast/sessions';
+import { previousVersion, type SessionMachine } from '@holdfast/sessions';
 import { KeyInUseError } from '../rpc/envelope.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { isLearner, isVoter } from '../status/cluster-view.ts';
@@ -40,6 +40,7 @@ export class Admission {
   /** Here on the leader, else at the leader. @throws {RequestError} NO_QUORUM without one */
   admit(request: JoinRequest): Promise<JoinReply> {
     const { raft, queries } = this.#ports;
+    this.#refuseOutdated(request);
     if (raft.isLeader) return this.#admitHere(request);
     // Here too: the leader may run an earlier release, or be cut off from that member.
     this.#refuseConflicts(request);
@@ -74,6 +75,18 @@ export class Admission {
       configurationIndex: directory.configurationIndex,
       members,
     };
+  }
+
+  /**
+   * A node that cannot run the cluster would stop at its first snapshot, and stay behind as a learner. Older releases state
+   * no version, and may join only at that of the previous release.
+   */
+  #refuseOutdated({ machineVersion }: JoinRequest): void {
+    const { version } = this.#ports.machine();
+    if (machineVersion === undefined ? version === previousVersion : machineVersion >= version) return;
+    const needed = machineVersion === undefined ? 'version 0.3.0 or later' : 'a newer release';
+    const problem = `this node cannot join a cluster at state machine version ${version}: start it with ${needed}`;
+    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
   }
 
   /** A damaged log must not undo a removal. An old image of a node that is a member under a newer id may rejoin. */

@@ -3,6 +3,7 @@
 import { type Failure, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock, CopyGuard } from '@holdfast/replica';
+import { builtInVersions } from '@holdfast/sessions';
 import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
 import { connect, isUnsupported } from '../rpc/client.ts';
@@ -18,6 +19,7 @@ import {
   joinProofParts,
   joinProtocol,
 } from './join-protocol.ts';
+import { refuseOutdatedSeed } from './outdated-cluster.ts';
 
 const pauseMs = 200;
 
@@ -33,8 +35,6 @@ export interface JoinOptions {
   readonly nonce: string;
   /** The ID that this node had before it lost its data. */
   readonly formerNodeId?: NodeId;
-  /** The newest state machine version that this node supports. */
-  readonly machineVersion?: number;
   /** The cluster's shared secret; both ends prove that they know it. */
   readonly token: Uint8Array | undefined;
   /** Also accepted, during a rotation. */
@@ -103,6 +103,8 @@ async function askOne(host: Host, address: string, options: Attempt, useNextSecr
   });
   try {
     if (stream.channel.remote.peerId === host.peerId) throw isSelf(address);
+    if (stream.isLegacy)
+      await refuseOutdatedSeed({ host, clock: options.clock }, { address, peerId: stream.channel.remote.peerId });
     return await converse(host, address, stream, options, useNextSecret);
   } catch (error) {
     if (useNextSecret || !(error instanceof OtherSecretError)) throw error;
@@ -116,7 +118,7 @@ async function converse(
   host: Host,
   address: string,
   stream: RpcStream,
-  { token, nextToken, name, advertise, nonce, formerNodeId, machineVersion, clusterId, randomBytes }: JoinOptions,
+  { token, nextToken, name, advertise, nonce, formerNodeId, clusterId, randomBytes }: JoinOptions,
   useNextSecret: boolean,
 ): Promise<JoinReply> {
   const own = randomBytes(challengeBytes);
@@ -148,7 +150,7 @@ async function converse(
     name,
     address: advertise,
     formerNodeId,
-    machineVersion,
+    machineVersion: builtInVersions.max,
   });
   if (reply.clusterId !== answer.clusterId) {
     throw new RequestError({ code: 'WRONG_CLUSTER', expected: answer.clusterId, actual: reply.clusterId });

@@ -56,6 +56,8 @@ export interface NodeDescriptorsOptions {
   readonly isLinkUp: (nodeId: NodeId) => boolean;
   /** A copy of a connected member signs with the same key, and must not redirect its address. */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
+  /** Called with each new descriptor of another member. */
+  readonly onDescriptor?: (descriptor: NodeDescriptor) => void;
 }
 
 interface Heard {
@@ -149,6 +151,7 @@ export class NodeDescriptors {
     const last = this.#heard.get(member.nodeId);
     if (last !== undefined && !isNewer(descriptor, sequence, last)) return;
     this.#heard.set(member.nodeId, { descriptor, sequence, atMs: clock.monotonicMs() });
+    this.#options.onDescriptor?.(descriptor);
     // A node that moved is found again.
     directory.observeAddress(member.nodeId, descriptor.address);
   }

@@ -1,0 +1,82 @@
+/** Keeps a node out of a running cluster below the previous release's state machine version. */
+import type { Clock } from '@holdfast/base';
+import { parseFacts } from '@holdfast/monitoring';
+import { invalid, isRequestError, RequestError } from '@holdfast/protocol';
+import { previousVersion } from '@holdfast/sessions';
+import type { KnownMember, NodeRecord } from '@holdfast/storage';
+import type { Host } from '@holdfast/transport';
+import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { forwardingProtocol } from '../requests/forwarding-protocol.ts';
+import { isUnsupported, type Target, withStream } from '../rpc/client.ts';
+import { peerQueryProtocol, queryMethods } from '../rpc/peer-query.ts';
+import type { Endpoint } from '../rpc/protocol.ts';
+import { joinProtocol } from './join-protocol.ts';
+
+interface Ports {
+  readonly host: Host;
+  readonly clock: Clock;
+}
+
+/** A member that is down or starting shows nothing. Neither does one of this release, which may be waiting for this node. */
+type Evidence = 'upgraded' | 'none' | RequestError;
+
+/**
+ * Asks the other members, for a node whose own data is below that version. After a full stop none of them objects.
+ * @throws {RequestError} VALIDATION
+ */
+export async function refuseOutdatedCluster(ports: Ports, record: NodeRecord): Promise<void> {
+  let refusal: RequestError | undefined;
+  const others = record.members.filter(({ peerId }) => peerId !== ports.host.peerId);
+  const answers = others.map(async (member) => {
+    const evidence = await evidenceFrom(ports, member, qualifiedClusterId(record)).catch(() => 'none');
+    if (evidence instanceof RequestError) refusal ??= evidence;
+    // The first member that shows an upgraded cluster ends the wait for those that are down.
+    if (evidence !== 'upgraded') throw evidence;
+  });
+  await Promise.any(answers).catch(() => {
+    if (refusal !== undefined) throw refusal;
+  });
+}
+
+/**
+ * For a joining node, which may not query members yet. Version 0.1.0 sends the same join messages as 0.2.0, but does not
+ * forward requests.
+ * @throws {RequestError} VALIDATION
+ */
+export async function refuseOutdatedSeed(ports: Ports, target: Target): Promise<void> {
+  if ((await serves(ports, forwardingProtocol, target)) === false)
+    throw outdated(`the node at ${target.address} runs version 0.1.0`);
+}
+
+function evidenceFrom(ports: Ports, member: KnownMember, clusterId: string): Promise<Evidence> {
+  const who = `member ${member.name} (${member.address})`;
+  return withStream(ports, peerQueryProtocol, member, async (stream) => {
+    try {
+      const { json } = await stream.call(queryMethods.facts, { clusterId, query: { kind: 'facts' } });
+      const { machineVersion = 0 } = parseFacts(json);
+      if (machineVersion >= previousVersion) return 'upgraded';
+      // A node accepts joins only once it has replayed its log.
+      if (!stream.isLegacy || (await serves(ports, joinProtocol, member)) !== true) return 'none';
+      return outdated(`${who} runs a cluster at state machine version ${machineVersion}`);
+    } catch (error) {
+      // Only version 0.1.0 lacks this query.
+      return isRequestError(error) && error.code === 'VALIDATION' ? outdated(`${who} runs version 0.1.0`) : 'none';
+    }
+  });
+}
+
+/** Undefined if the node was not reached. */
+function serves(ports: Ports, endpoint: Endpoint, target: Target): Promise<boolean | undefined> {
+  const patient = { ...endpoint, dialTimeoutMs: peerQueryProtocol.dialTimeoutMs };
+  return withStream(ports, patient, target, async () => true).catch((error: unknown) =>
+    isUnsupported(error) ? false : undefined,
+  );
+}
+
+function outdated(cause: string): RequestError {
+  return invalid(
+    `${cause}, which this release cannot run beside`,
+    'no data was changed. Either upgrade every member to 0.2.0 first, without --hold-upgrade, or stop all members and ' +
+      'then start them with this release',
+  );
+}
