@@ -10,6 +10,8 @@ export interface OutputStream {
   readonly isTTY: boolean;
   /** Nobody reads any more. Noticed after a write. */
   readonly isGone: boolean;
+  /** Written, but not yet taken by the reader. */
+  readonly backlogBytes?: number;
   write(chunk: string | Uint8Array): void;
   /** Resolves when all is written, or nobody reads: what never ends waits for it, instead of filling the memory. */
   caughtUp(): Promise<void>;

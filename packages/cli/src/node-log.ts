@@ -3,12 +3,14 @@ import { logLevels } from '@holdfast/base';
 import { printable } from './format.ts';
 import type { Io, LogLevel, NodeSettings } from './io.ts';
 
+/** Lines are dropped while this much waits for the reader: the log must not fill the node's memory. */
+const backlogBytesMax = 1_048_576;
+
 /** Prints what is at least as severe as `lowest`, and every action that was authorized by a token. */
-export function nodeLogger(io: Io, lowest: LogLevel, json: boolean): NodeSettings['log'] {
+export function nodeLogger(io: Pick<Io, 'stderr' | 'nowMs'>, lowest: LogLevel, json: boolean): NodeSettings['log'] {
   const from = logLevels.indexOf(lowest);
-  return (level, message, fields = {}) => {
-    const isAudited = fields.audit === 'action' && fields.token !== 'local';
-    if (logLevels.indexOf(level) < from && !isAudited) return;
+  let dropped = 0;
+  const print: NodeSettings['log'] = (level, message, fields = {}) => {
     const time = new Date(io.nowMs()).toISOString();
     if (json) {
       io.stderr.write(`${JSON.stringify({ ...fields, time, level, message })}\n`);
@@ -16,5 +18,15 @@ export function nodeLogger(io: Io, lowest: LogLevel, json: boolean): NodeSetting
     }
     const details = Object.entries(fields).map(([name, value]) => ` ${name}=${value}`);
     io.stderr.write(`${time} ${level.padEnd(5)} ${printable(message + details.join(''))}\n`);
+  };
+  const reportDropped = (): void => {
+    print('warn', 'log lines were dropped because the reader of stderr fell behind', { count: dropped });
+    dropped = 0;
+  };
+  return (level, message, fields = {}) => {
+    const isAudited = fields.audit === 'action' && fields.token !== 'local';
+    if (logLevels.indexOf(level) < from && !isAudited) return;
+    if (dropped === 0 && (io.stderr.backlogBytes ?? 0) < backlogBytesMax) print(level, message, fields);
+    else if (++dropped === 1) void io.stderr.caughtUp().then(reportDropped);
   };
 }

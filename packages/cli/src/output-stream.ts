@@ -21,6 +21,9 @@ export function outputOf(stream: NodeJS.WriteStream): ProcessOutput {
     get isGone() {
       return failure !== undefined;
     },
+    get backlogBytes() {
+      return stream.writableLength;
+    },
     write: (chunk) => {
       if (failure !== undefined) return;
       stream.write(stream.isTTY && typeof chunk === 'string' ? escapeUnicodeControls(chunk) : chunk);

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { exitCodes } from './exit-codes.ts';
 import type { InputStream, Io, NodeProcess } from './io.ts';
 import { outputOf } from './output-stream.ts';
@@ -10,6 +11,8 @@ import { openScreen } from './top/screen.ts';
 
 /** A stopped node has this long before it is killed. */
 const stopGraceMs = 60_000;
+/** How long a process that has to end waits for readers that have stalled. */
+const readerGraceMs = 2_000;
 
 export interface ProcessIo extends Io {
   /** Waits for readers. @returns the exit code: a result that could not be written is no success */
@@ -19,6 +22,7 @@ export interface ProcessIo extends Io {
 export function processIo(): ProcessIo {
   const signals = new StopSignals();
   const [stdout, stderr] = [outputOf(process.stdout), outputOf(process.stderr)];
+  let hasNode = false;
   return {
     stdout,
     stderr,
@@ -28,14 +32,19 @@ export function processIo(): ProcessIo {
     nowMs: Date.now,
     openScreen,
     connect: async (options) => (await import('./connect.ts')).connectClient(options),
-    startNode: async (settings) => (await import('./node-thread.ts')).startNodeThread(settings),
+    async startNode(settings) {
+      hasNode = true;
+      return (await import('./node-thread.ts')).startNodeThread(settings);
+    },
     spawnNode,
     onStop: (listener) => signals.listen(listener),
     end: async (exitCode) => {
-      const problem = await stdout.end();
+      // A node that has failed must exit too, so that its supervisor can restart it.
+      const givenUp = (hasNode ? Promise.resolve() : signals.asked).then(() => sleep(readerGraceMs, undefined));
+      const problem = await Promise.race([stdout.end(), givenUp]);
       const isLost = problem !== undefined && exitCode === exitCodes.ok && !signals.isAsked;
       if (isLost) stderr.write(`error: the result could not be written: ${problem}\n`);
-      await stderr.end();
+      await Promise.race([stderr.end(), givenUp]);
       return isLost ? exitCodes.unexpected : exitCode;
     },
   };

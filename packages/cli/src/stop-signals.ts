@@ -13,6 +13,11 @@ export class StopSignals {
   #listener: ((reason: StopReason) => void) | undefined;
   #askedAtMs: number | undefined;
   #isHungUp = false;
+  #onAsked = (): void => {};
+  /** Resolves at the first ask. */
+  readonly asked = new Promise<void>((resolve) => {
+    this.#onAsked = resolve;
+  });
 
   constructor() {
     // Asked now: one that was closed is none any more.
@@ -51,6 +56,7 @@ export class StopSignals {
     const isFirst = this.#askedAtMs === undefined;
     const sinceMs = performance.now() - (this.#askedAtMs ?? 0);
     if (isFirst) this.#askedAtMs = performance.now();
+    this.#onAsked();
     if (isFirst && this.#listener !== undefined) this.#listener(reason);
     // The end of a parent is no second wish.
     else if (isFirst || (sinceMs > oneAskMs && reason !== 'parent gone')) process.exit(exitCode);
