@@ -110,12 +110,16 @@ groups:
           command: timedatectl set-ntp true
 
       - alert: HoldfastMemoryLow
-        expr: holdfast_memory_anonymous_bytes / holdfast_memory_limit_bytes > 0.9
+        # A node with a memory budget manages its own usage, and reports when that is no longer enough.
+        expr: |
+          (holdfast_memory_anonymous_bytes / holdfast_memory_limit_bytes > 0.9 unless holdfast_memory_budget_bytes)
+            or holdfast_memory_used_bytes / holdfast_memory_budget_bytes
+              and ignoring (step) (holdfast_memory_step{step=~"disconnecting-clients|refusing-writes"} == 1)
         for: 5m
         labels: { severity: warning, finding: memory-low }
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. Add memory or lower --session-memory."
-          command: holdfast start --data DIR --session-memory 256M
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit. Delete sessions, or add memory and raise --max-memory."
+          command: holdfast doctor
 
       - alert: HoldfastCertificateInvalid
         expr: |
@@ -138,3 +142,86 @@ groups:
         annotations:
           summary: "The {{ $labels.listener }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Replace the files; no restart is needed."
           command: holdfast doctor
+
+      - alert: HoldfastTokenExpiring
+        # As for certificates, but at least an hour ahead. It keeps firing for a day after the expiry.
+        expr: |
+          (min by (cluster, namespace, job, token) (holdfast_token_expiry_timestamp_seconds) - time() > -86400) < clamp(
+            min by (cluster, namespace, job, token) (
+              holdfast_token_expiry_timestamp_seconds - holdfast_token_created_timestamp_seconds) / 5,
+            3600, 14 * 86400)
+        for: 1m
+        labels: { severity: warning, finding: token-expiring }
+        annotations:
+          summary: "Token {{ $labels.token }} expires soon or has expired. Give its clients a new token, then revoke it."
+          command: holdfast token list
+
+      - alert: HoldfastStoresRefused
+        expr: max by (cluster, namespace, job) (holdfast_stores_refused) == 1
+        for: 1m
+        labels: { severity: critical, finding: stores-refused }
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} refuses to store sessions for lack of disk space or memory."
+          command: holdfast doctor
+
+      - alert: HoldfastOverloaded
+        expr: |
+          sum by (cluster, namespace, job) (rate(holdfast_requests_total{outcome="OVERLOADED"}[2m]))
+            / sum by (cluster, namespace, job) (rate(holdfast_requests_total[2m])) > 0.01
+        for: 3m
+        labels: { severity: warning, finding: writes-refused }
+        annotations:
+          summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} refuses {{ $value | humanizePercentage }} of its requests as overloaded. Find the busiest clients."
+          command: holdfast clients
+
+      - alert: HoldfastCpuBusy
+        expr: |
+          rate(holdfast_event_loop_idle_seconds_total[2m]) < 0.1
+            or histogram_quantile(0.99, rate(holdfast_event_loop_delay_seconds_bucket[2m])) > 0.1
+        for: 3m
+        labels: { severity: warning, finding: cpu-busy }
+        annotations:
+          summary: "{{ $labels.instance }} is short of CPU. Find the cause, or give it more."
+          command: holdfast doctor
+
+      - alert: HoldfastSlowCommands
+        expr: rate(holdfast_slow_execution_seconds_total[2m]) > 0.15
+        for: 2m
+        labels: { severity: warning, finding: slow-commands }
+        annotations:
+          summary: "Slow Redis commands or scripts keep {{ $labels.instance }} busy for {{ $value | humanizePercentage }} of the time."
+          command: holdfast slowlog
+
+      - alert: HoldfastScriptsAborted
+        expr: increase(holdfast_scripts_aborted_total[5m]) > 0
+        labels: { severity: warning, finding: scripts-aborted }
+        annotations:
+          summary: "{{ $labels.instance }} aborts Lua scripts that exceed their limits."
+          command: holdfast slowlog
+
+      - alert: HoldfastConnectionsHigh
+        expr: holdfast_listener_connections / holdfast_listener_connections_limit >= 0.8
+        for: 2m
+        labels: { severity: warning, finding: connections-high }
+        annotations:
+          summary: "The {{ $labels.listener }} listener on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its connections. Look for a client that leaks them."
+          command: holdfast doctor
+
+      - alert: HoldfastClientsDisconnected
+        expr: increase(holdfast_memory_disconnected_clients_total[5m]) > 0
+        labels: { severity: warning, finding: clients-disconnected }
+        annotations:
+          summary: "{{ $labels.instance }} disconnects clients to free the memory of their buffers. Its log names them."
+          command: holdfast doctor
+
+      - alert: HoldfastQuotaHigh
+        # A scope that evicts is meant to stay full.
+        expr: |
+          max by (cluster, namespace, job, prefix, db, resource) (
+            holdfast_quota_used / holdfast_quota_limit unless ignoring (resource) holdfast_quota_evicting == 1) >= 0.9
+            or max by (cluster, namespace, job, prefix, db, resource) (holdfast_quota_used / holdfast_quota_limit) >= 1.09
+        for: 2m
+        labels: { severity: warning, finding: quota-high }
+        annotations:
+          summary: "Prefix \"{{ $labels.prefix }}\" in database {{ $labels.db }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}."
+          command: holdfast quota list

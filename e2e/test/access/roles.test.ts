@@ -26,16 +26,17 @@ const rightsOfRoles = {
 
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
-  monitor: 'status members overview stats check keys',
+  monitor: 'status members overview stats check keys slowlog list-quotas',
   read: 'get meta read-members list count watch',
   write:
     'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup',
 };
-const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/openapi.json'];
+const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/slowlog', '/v1/openapi.json'];
 const adminCommands = [
   'client kill id 999999',
   'config set timeout 0',
   'config resetstat',
+  'slowlog reset',
   'script flush',
   'script kill',
   'function flush',
@@ -43,6 +44,7 @@ const adminCommands = [
 
 function rightOf(request: Request): string {
   if (request.type === 'keys' && request.rotate) return 'admin';
+  if (request.type === 'slowlog' && request.reset) return 'admin';
   return Object.entries(operationRights).find(([, names]) => names.split(' ').includes(request.type))?.[0] ?? 'admin';
 }
 
@@ -59,12 +61,14 @@ function isValid(request: Request): boolean {
 /** One valid request of every operation. Those that are written out must not wait or disturb the node. */
 function sampleRequests(): readonly Request[] {
   const key = new Uint8Array(32);
+  const slowlog = { type: 'slowlog', limit: 1, token: null, reset: false } as const;
   const candidates: Request[] = [
     { type: 'watch', from: null, filter: { prefix: 'elsewhere' }, waitMs: 0 },
     { type: 'list', filter: { prefix: 'elsewhere' }, limit: 1, cursor: null },
     { type: 'count', filter: { prefix: 'elsewhere' } },
     { type: 'txn', guards: [{ type: 'exists', id: 'elsewhere' }], thenDo: [], elseDo: [] },
     { type: 'keys', rotate: false },
+    slowlog,
     { type: 'drain', nodeId: 1, forMs: 0 },
     { type: 'step-down', to: 1 },
     { type: 'remove-member', nodeId: 99 },
@@ -89,7 +93,11 @@ function sampleRequests(): readonly Request[] {
   ];
   const sampleOf = (type: Operation) =>
     candidates.find((each) => each.type === type && isValid(each)) ?? assert.fail(`add a sample of ${type}`);
-  return [...[...writes, ...queries].map(({ type }) => sampleOf(type)), { type: 'keys', rotate: true }];
+  return [
+    ...[...writes, ...queries].map(({ type }) => sampleOf(type)),
+    { type: 'keys', rotate: true },
+    { ...slowlog, reset: true },
+  ];
 }
 
 /** Every argument is `1`, which is a valid key, number and count of keys. */
@@ -179,7 +187,7 @@ describe('roles', function () {
     const holder = await cluster.createToken('scoped', { role: 'app', prefix: 'scoped:' });
     const allowed: string[] = [];
     for (const request of requests) if ((await refusalOf(holder, request)) === undefined) allowed.push(request.type);
-    assert.deepEqual(allowed.sort(), ['delete-by-user', 'keys', 'members', 'revoke-sessions', 'status']);
+    assert.deepEqual(allowed.sort(), ['delete-by-user', 'keys', 'members', 'revoke-sessions', 'slowlog', 'status']);
     const onKeys = commands.filter((name) => commandOf(Buffer.from(name))?.kind === 'keys');
     for (const name of [...onKeys, 'watch', 'select', 'publish', 'subscribe']) {
       assert.match(

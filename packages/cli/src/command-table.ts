@@ -176,6 +176,18 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/top.ts')).topCommand(io),
   },
   {
+    name: 'slowlog',
+    summary: 'print slow and large requests',
+    elsewhere: ['slow', 'slow-log', 'latency', 'bigkeys'],
+    load: async (io) => (await import('./commands/slowlog.ts')).slowlogCommand(io),
+  },
+  {
+    name: 'clients',
+    summary: 'print the busiest clients',
+    elsewhere: ['client', 'connections', 'traffic'],
+    load: async (io) => (await import('./commands/slowlog.ts')).clientsCommand(io),
+  },
+  {
     name: 'members',
     summary: 'list the members and their roles',
     elsewhere: ['nodes', 'peers', 'member'],

@@ -10,6 +10,7 @@ export * from './principal.ts';
 export type { AuditLog } from './requests/audit-log.ts';
 export { RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';
+export { belongsInSlowLog, firstIdOf } from './requests/slow-requests.ts';
 export type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
 export type { BufferHolder, MemoryBudget, MemoryGauge } from './resources/memory-budget.ts';
 export { Resources } from './resources/resources.ts';

@@ -101,6 +101,8 @@ async function doEverything(api: Any): Promise<void> {
   assert.equal((await api.deleteById({ ids: ['b', 'c'] })).data.deleted, 1);
   assert.equal((await api.deleteSessions({ user: 'bob' })).data.deleted, 0);
   await api.getStats();
+  await api.storeSession('large', 'x'.repeat(300_000));
+  assert.ok((await api.getSlowLog({ limit: 1 })).data.entries.length > 0);
   await api.cleanUp();
   await api.getOpenApi();
   assert.equal((await api.getCluster()).data.nodes.length, 1);

@@ -1,4 +1,6 @@
 /** Slow-changing facts that a node reports to the other members, as input to the health rules. */
+import type { ClientTraffic } from '@holdfast/protocol';
+import { isClientTraffic } from './traffic-report.ts';
 
 /** To add a fact: list it here, call `meters.facts.provide` where it is known, and read it in a rule under `health/`. */
 const factTypes = {
@@ -6,6 +8,16 @@ const factTypes = {
   anonymousMemoryBytes: 'number',
   memoryLimitBytes: 'number',
   sessionMemoryLimitBytes: 'number',
+  /** Absent without a memory budget. */
+  memoryBudgetBytes: 'number',
+  memoryUsedBytes: 'number',
+  memoryStep: 'string',
+
+  /** Of the listener that is closest to its limit. */
+  connectionsListener: 'string',
+  connectionsOpen: 'number',
+  connectionsMax: 'number',
+  descriptorsMax: 'number',
 
   /** Where Redis clients reach the node. */
   redisAddress: 'string',
@@ -37,6 +49,28 @@ const factTypes = {
   encryptedAtRest: 'boolean',
   diskReserveDisabled: 'boolean',
   cleanupDisabled: 'boolean',
+  electionTimeoutMs: 'number',
+
+  /** Shares of the last ten seconds: the main thread was not idle; it had a core; it executed slow commands. */
+  busyShare: 'number',
+  cpuShare: 'number',
+  slowExecutionShare: 'number',
+  /** Of the slow commands in that time, with its client. */
+  costliestCommand: 'string',
+  /** Client writes in that time. */
+  writesDone: 'number',
+  writesRefused: 'number',
+  writesTimedOut: 'number',
+  /** Of the fsync in progress. */
+  fsyncRunningMs: 'number',
+
+  /** Over the last minute. */
+  eventLoopDelayP99Ms: 'number',
+  abortedScripts: 'number',
+  lastAbortedScript: 'string',
+  disconnectedClients: 'number',
+  connectionsRejected: 'number',
+  traffic: 'traffic',
 } as const;
 
 interface Types {
@@ -44,6 +78,7 @@ interface Types {
   boolean: boolean;
   string: string;
   strings: readonly string[];
+  traffic: readonly ClientTraffic[];
 }
 
 type FactName = keyof typeof factTypes;
@@ -74,5 +109,6 @@ export function parseFacts(json: string): NodeFacts {
 
 function hasType(value: unknown, type: keyof Types): boolean {
   if (type === 'strings') return Array.isArray(value) && value.every((item) => typeof item === 'string');
+  if (type === 'traffic') return Array.isArray(value) && value.every(isClientTraffic);
   return typeof value === type;
 }

@@ -1,4 +1,5 @@
-import type { BackupStatus, DiskRoom } from '@holdfast/protocol';
+import type { BackupStatus, DiskRoom, QuotaInfo } from '@holdfast/protocol';
+import type { TokenLifetime } from './health/cluster.ts';
 
 /** How a node stands at one moment. Made for who asks. */
 export interface Gauges {
@@ -23,6 +24,10 @@ export interface ProcessGauges {
   readonly heapBytes: number;
   /** Used so far. */
   readonly processorMs: number;
+  /** The part of that in the kernel. */
+  readonly systemProcessorMs?: number;
+  /** The highest that `memoryBytes` has been. */
+  readonly peakMemoryBytes?: number;
 }
 
 export interface ReplicaGauges {
@@ -64,6 +69,10 @@ export interface MemberGauges extends ReplicaGauges {
   readonly backup: BackupStatus | null;
   /** How often one is to be taken; undefined: not known, or never. */
   readonly backupEveryMs: number | undefined;
+  readonly refusesStores: boolean;
+  /** Those that expire. */
+  readonly tokens: readonly TokenLifetime[];
+  readonly quotas: readonly QuotaInfo[];
   /** All other members; of two with one name, the newer. */
   readonly peers: readonly PeerGauges[];
 }

@@ -1,13 +1,16 @@
 /** Metrics and health rules. */
 export { boundsMs, Durations } from './durations.ts';
+export type { EventLoopMeter } from './event-loop-meter.ts';
 export { type NodeFacts, parseFacts } from './facts.ts';
 export type { Gauges, MemberGauges, PeerGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
-export { type JudgedCluster, type JudgedNode, judgedStatus } from './health/cluster.ts';
+export { type JudgedCluster, type JudgedNode, judgedStatus, type TokenLifetime } from './health/cluster.ts';
+export { isShortOfCpu } from './health/cpu.ts';
 export { type Health, judge } from './health/judgement.ts';
 export { quorumMargin } from './health/quorum.ts';
+export { LoadSampler } from './load-sampler.ts';
 export { Meters } from './meters.ts';
-export type { RedisMeter } from './redis-meter.ts';
-export type { RequestCount, RequestMeter } from './request-meter.ts';
+export type { CommandStats, RedisMeter } from './redis-meter.ts';
+export { isErrorCode, type RequestCount, type RequestMeter } from './request-meter.ts';
 export {
   ConnectionMeter,
   type ListenerCounts,
@@ -15,5 +18,8 @@ export {
   MemoryMeter,
   type MemoryStep,
 } from './resource-meters.ts';
+export { type SlowLog, type SlowRequest, slowEntriesMax, slowReasons } from './slow-log.ts';
 export type { Stopwatch } from './stopwatch.ts';
+export type { Mark } from './timeline.ts';
+export { mergeTraffic } from './traffic-report.ts';
 export type { WriteParts } from './write-parts.ts';

@@ -1,3 +1,18 @@
+/** One line of `INFO commandstats`. */
+export class CommandStats {
+  readonly name: string;
+  calls = 0;
+  /** From reading each command to having its reply. */
+  totalMs = 0;
+  /** Not counted as calls: refused for their number of arguments, or in the connection's state. */
+  rejected = 0;
+  failed = 0;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+}
+
 /** Connections and commands of the Redis listener since the process started. */
 export class RedisMeter {
   /** Open now. */
@@ -6,19 +21,29 @@ export class RedisMeter {
   /** Refused at the connection limit. */
   rejectedConnections = 0;
   errorReplies = 0;
-  readonly #commands = new Map<string, number>();
+  /** In the last second. */
+  commandsPerSecond = 0;
+  /** By the caches of `--redis-cache`, while this node was the leader. */
+  evictedKeys = 0;
+  receivedBytes = 0;
+  sentBytes = 0;
+  readonly #commands = new Map<string, CommandStats>();
 
   /** @param name from the command table, never from a client: it becomes a metric label */
-  countCommand(name: string): void {
-    this.#commands.set(name, (this.#commands.get(name) ?? 0) + 1);
+  statsOf(name: string): CommandStats {
+    let stats = this.#commands.get(name);
+    if (stats === undefined) {
+      stats = new CommandStats(name);
+      this.#commands.set(name, stats);
+    }
+    return stats;
   }
 
-  /** Calls by command name. */
-  get commands(): ReadonlyMap<string, number> {
+  get commands(): ReadonlyMap<string, CommandStats> {
     return this.#commands;
   }
 
   get commandsTotal(): number {
-    return [...this.#commands.values()].reduce((sum, calls) => sum + calls, 0);
+    return [...this.#commands.values()].reduce((sum, { calls }) => sum + calls, 0);
   }
 }

@@ -8,11 +8,19 @@ import {
   operationCodes,
 } from '@holdfast/protocol';
 import { Durations } from './durations.ts';
+import { SlowLog } from './slow-log.ts';
+import type { Timeline } from './timeline.ts';
+import type { Traffic } from './traffic.ts';
 
 /** A code is one byte on the wire. */
 const CODES = 256;
 /** Failures by which a cluster that works says no. */
 const answers: ReadonlySet<FailureCode> = new Set(['NOT_FOUND', 'CONFLICT', 'USER_LIMIT']);
+
+/** Whether a request that ended this way counts as an error. */
+export function isErrorCode(failureCode: FailureCode | undefined): boolean {
+  return failureCode !== undefined && !answers.has(failureCode);
+}
 
 /** Tokens with counters of their own. Further ones share the name `(other)`. */
 const TOKENS_MAX = 1_000;
@@ -33,12 +41,21 @@ export class RequestMeter {
   readonly writes = new Durations();
   /** By token name. NOT_FOUND, CONFLICT and USER_LIMIT count as `ok`. */
   readonly byToken = new Map<string, Record<'ok' | 'forbidden' | 'error', number>>();
+  readonly timeline: Timeline;
+  readonly traffic: Traffic;
+  readonly slowLog: SlowLog;
+  /** Keys that Redis commands on this node read and found, or did not find. */
+  keyspaceHits = 0;
+  keyspaceMisses = 0;
   /** By operation code: among which of them it counts. */
   readonly #durations: (Durations | undefined)[] = [];
   readonly #served = new Float64Array(CODES);
   readonly #failed = new Map<FailureCode, Float64Array>();
 
-  constructor() {
+  constructor(timeline: Timeline, traffic: Traffic) {
+    this.timeline = timeline;
+    this.traffic = traffic;
+    this.slowLog = new SlowLog(timeline);
     for (let code = 0; code < CODES; code += 1) this.#durations.push(undefined);
     for (const operation of clientOperations) {
       const code = operationCodes[operation];
@@ -62,6 +79,11 @@ export class RequestMeter {
     this.#durations[operationCode]?.add(tookMs);
   }
 
+  countLookup(isHit: boolean): void {
+    if (isHit) this.keyspaceHits += 1;
+    else this.keyspaceMisses += 1;
+  }
+
   countForToken(token: string, failureCode: FailureCode | undefined): void {
     let counts = this.byToken.get(token);
     if (counts === undefined) {
@@ -69,7 +91,7 @@ export class RequestMeter {
       counts = this.byToken.get(name) ?? { ok: 0, forbidden: 0, error: 0 };
       this.byToken.set(name, counts);
     }
-    if (failureCode === undefined || answers.has(failureCode)) counts.ok += 1;
+    if (!isErrorCode(failureCode)) counts.ok += 1;
     else if (failureCode === 'FORBIDDEN') counts.forbidden += 1;
     else counts.error += 1;
   }
@@ -77,6 +99,12 @@ export class RequestMeter {
   /** Reads and writes since the start, without those that the cluster could not do. */
   get done(): { readonly reads: number; readonly writes: number } {
     return { reads: this.#doneOf(this.reads), writes: this.#doneOf(this.writes) };
+  }
+
+  /** Writes that have failed with this code since the start. */
+  failedWrites(failureCode: FailureCode): number {
+    const counts = this.#failed.get(failureCode);
+    return counts?.reduce((sum, count, code) => (this.#durations[code] === this.writes ? sum + count : sum), 0) ?? 0;
   }
 
   #doneOf(kind: Durations): number {

@@ -1,28 +1,47 @@
 import { Durations } from './durations.ts';
+import type { EventLoopMeter } from './event-loop-meter.ts';
 
-/** Times what happens one after the other, such as the syncs of a file. */
+/**
+ * Times I/O operations that happen one after the other, such as the syncs of a file. The time for which a result waits
+ * for a busy thread is left out: it says nothing about the disk.
+ */
 export class Stopwatch {
   readonly durations = new Durations();
   readonly #nowMs: () => number;
+  readonly #eventLoop: EventLoopMeter;
   #startedAtMs: number | undefined;
+  #startIdleMs = 0;
+  #waitedMs = 0;
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, eventLoop: EventLoopMeter) {
     this.#nowMs = nowMs;
+    this.#eventLoop = eventLoop;
   }
 
   start(): void {
     this.#startedAtMs = this.#nowMs();
+    this.#startIdleMs = this.#eventLoop.idleMs();
   }
 
   /** Without a start before, nothing is timed. */
   stop(): void {
     if (this.#startedAtMs === undefined) return;
-    this.durations.add(this.#nowMs() - this.#startedAtMs);
+    this.durations.add(this.runningMs);
+    this.#waitedMs = this.waitedMs(this.#eventLoop.idleMs());
     this.#startedAtMs = undefined;
   }
 
   /** How long what goes on now has taken so far; 0: nothing does. What hangs never gets among the durations. */
   get runningMs(): number {
-    return this.#startedAtMs === undefined ? 0 : this.#nowMs() - this.#startedAtMs;
+    if (this.#startedAtMs === undefined) return 0;
+    const nowMs = this.#nowMs();
+    const tookMs = nowMs - this.#startedAtMs;
+    const busyMs = tookMs - (this.#eventLoop.idleMs() - this.#startIdleMs);
+    return tookMs - this.#eventLoop.stallMs(this.#startedAtMs, nowMs, busyMs);
+  }
+
+  /** How much of the event loop's idle time so far fell within an operation. */
+  waitedMs(idleMs: number): number {
+    return this.#waitedMs + (this.#startedAtMs === undefined ? 0 : idleMs - this.#startIdleMs);
   }
 }

@@ -16,6 +16,7 @@ export function node(name: string, more: Partial<JudgedNode> = {}): JudgedNode {
     startedAtMs: atMs - 9_000_000,
     waitsToVoteSinceMs: null,
     diskSlowSinceMs: null,
+    cpuShortSinceMs: null,
     fallsBehindSinceMs: null,
     drainedUntilMs: null,
     backup: null,
@@ -23,7 +24,13 @@ export function node(name: string, more: Partial<JudgedNode> = {}): JudgedNode {
     diskFreeBytes: 2 ** 34,
     roundTripMs: 1,
     occupant: null,
-    facts: { anonymousMemoryBytes: 2 ** 27, memoryLimitBytes: 2 ** 30 },
+    facts: {
+      anonymousMemoryBytes: 2 ** 27,
+      memoryLimitBytes: 2 ** 30,
+      busyShare: 0.1,
+      writesDone: 0,
+      connectionsMax: 1_000,
+    },
     ...more,
   };
 }
@@ -34,7 +41,7 @@ export const backup = { timeMs: atMs - 60_000, runningMs: null, problem: null, w
 /** Three nodes; `more` is how each differs from a healthy one. */
 export function clusterOf(more: readonly Partial<JudgedNode>[], leader: string | null = 'n1'): JudgedCluster {
   const names = ['n1', 'n2', 'n3', ...more.slice(3).map((_, i) => `n${i + 4}`)];
-  return { atMs, leader, sessionBytes: 0, nodes: names.map((name, i) => node(name, more[i])) };
+  return { atMs, leader, sessionBytes: 0, tokens: [], quotas: [], nodes: names.map((name, i) => node(name, more[i])) };
 }
 
 export function codesOf(...more: readonly Partial<JudgedNode>[]): string[] {

@@ -104,6 +104,8 @@ export interface NodeConfig {
   readonly uncommittedBytesMax?: number;
   /** Limit on committed entries queued for the state machine. Default 16 MiB. */
   readonly unappliedBytesMax?: number;
+  /** A request that takes this long is recorded in the slow log. Default 100. */
+  readonly slowlogThresholdMs?: number;
   readonly log: Logger;
   /** Aborts startup. */
   readonly signal?: AbortSignal | undefined;
@@ -119,6 +121,7 @@ export const defaults = {
   snapshotBytesPerSecond: 256 * 1_048_576,
   diskReserveBytes: 64 * 1_048_576,
   cleanupIntervalMs: 10_000,
+  slowlogThresholdMs: 100,
 } as const;
 
 const SHARDS_MAX = 4_096;
@@ -188,6 +191,9 @@ export function checkConfig(config: NodeConfig): void {
   for (const bytes of [uncommittedBytesMax, unappliedBytesMax]) {
     if (bytes === undefined || isWhole(bytes, WAITING_BYTES_MIN, Number.MAX_SAFE_INTEGER)) continue;
     refuse(`invalid limit for uncommitted or unapplied writes: ${bytes} bytes`, 'specify at least 4M');
+  }
+  if (config.slowlogThresholdMs !== undefined && !(config.slowlogThresholdMs >= 0)) {
+    refuse(`invalid --slowlog-threshold: ${config.slowlogThresholdMs} ms`, 'specify a duration such as 100ms');
   }
   if (name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) {
     refuse(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');

@@ -40,7 +40,7 @@ export async function startNodeOn(platform: Platform, given: NodeConfig): Promis
   const { clock } = platform;
   checkConfig(given);
   const config = withOwnFailures(given);
-  const gateways = new Gateways(platform, config, new Meters(() => clock.monotonicMs()));
+  const gateways = new Gateways(platform, config, new Meters(() => clock.monotonicMs(), platform.process.idleMs));
   try {
     const start = (signal: AbortSignal | undefined) => {
       // An in-process restart may join again, after a rotation.

@@ -38,6 +38,8 @@ export interface Platform extends Pick<Environment, 'clock' | 'random' | 'random
 
 interface ProcessProbes {
   readonly gauges: () => ProcessGauges;
+  /** How long the event loop has waited for events in total. Default: it is never busy. */
+  readonly idleMs?: () => number;
   /** Resident memory. */
   readonly memoryBytes: () => number;
   /** Resident memory without mapped files; undefined if the system does not report it. */

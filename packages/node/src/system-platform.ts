@@ -33,6 +33,7 @@ export const systemPlatform: Platform = {
   openRedisPort: (settings, backend, statistics) => RedisPort.open(settings, backend, statistics),
   process: {
     gauges: processGauges,
+    idleMs: () => performance.nodeTiming.idleTime,
     memoryBytes: residentMemoryBytes,
     anonymousMemoryBytes,
     machineMemoryBytes,

@@ -18,6 +18,7 @@ function node(nodeId: number, { role = 'follower', atMs = 0, behind = 0, figures
     isFresh: true,
     isUp: true,
     role,
+    facts: null,
     heard: { atMs, behind, figures: figures as NodeFigures },
   };
 }

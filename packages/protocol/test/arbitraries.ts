@@ -205,6 +205,7 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
     stale: fc.boolean(),
   }),
   fc.record({ type: fc.constant('drain' as const), nodeId: count, forMs: count }),
+  fc.record({ type: fc.constant('slowlog' as const), limit: count, token: fc.option(id), reset: fc.boolean() }),
   fc.record({
     type: fc.constant('touch-due' as const),
     id,

@@ -155,6 +155,7 @@ describe('bodies', () => {
       ],
     },
     drain: { node: 'n1' },
+    slowlog: { page: { entries: [], total: 3, missing: ['n2'] } },
     'restore-status': { state: 'done', restored: 1, skipped: 2, skippedDeleted: 1, revision: 4 },
     members: { items: [{ nodeId: 1, name: 'n1', peerId: 'p', address: 'a:1', role: 'voter' }] },
     check: {
@@ -245,6 +246,7 @@ describe('bodies', () => {
     assert.deepEqual([33, 97].map(operationOf), ['load-members', 'read-members']);
     assert.deepEqual([142, 143, 144].map(operationOf), ['execute', 'effects', 'reclaim']);
     assert.deepEqual([21, 90, 145, 146].map(operationOf), ['set-quota', 'list-quotas', 'quota-baseline', 'evict']);
+    assert.equal(operationOf(87), 'slowlog');
     assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);
     assert.deepEqual(
       [

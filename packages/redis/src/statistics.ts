@@ -1,4 +1,4 @@
-import type { RedisMeter } from '@holdfast/monitoring';
+import type { Gauges, Meters, RedisMeter } from '@holdfast/monitoring';
 
 export interface DatabaseTotals {
   readonly count: number;
@@ -8,9 +8,11 @@ export interface DatabaseTotals {
   readonly meanExpiresAt: number;
 }
 
-/** The sources of INFO. Neither needs a quorum. */
+/** The sources of INFO. None needs a quorum. */
 export interface Statistics {
   readonly meter: RedisMeter;
+  readonly meters: Meters;
+  readonly gauges: () => Gauges;
   /** Non-empty databases of the local replica, by number; undefined while its state is unavailable. */
   readonly keyspace: () => Promise<ReadonlyMap<number, DatabaseTotals> | undefined>;
 }

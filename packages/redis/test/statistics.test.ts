@@ -31,6 +31,43 @@ describe('statistics of the Redis port', () => {
     assert.equal(await metric('holdfast_redis_connections_accepted_total'), 50);
   });
 
+  it('INFO counts lookups, commands, bytes and channels, and CLIENT LIST shows buffers', async () => {
+    const [redis, subscriber] = [new Redis(server.port, server.host), new Redis(server.port, server.host)];
+    const info = async (...sections: string[]): Promise<Record<string, string>> =>
+      Object.fromEntries((await redis.info(...sections)).split('\r\n').map((line) => line.split(':')));
+    try {
+      await subscriber.subscribe('news', 'sport');
+      const before = await info();
+      await redis.set('hit', 'x'.repeat(10_000));
+      await redis.get('hit');
+      await redis.get('miss');
+      await redis.pipeline().get('hit').get('miss').exec();
+      await redis.mget('hit', 'miss', 'miss');
+      await assert.rejects(redis.incr('hit'));
+      await assert.rejects(redis.call('incr'));
+      await redis.del('hit');
+      const after = await info('all');
+      const growth = (name: string) => Number(after[name]) - Number(before[name]);
+      assert.deepEqual(['keyspace_hits', 'keyspace_misses', 'evicted_keys'].map(growth), [3, 4, 0]);
+      assert.ok(growth('total_net_input_bytes') > 10_000 && growth('total_net_output_bytes') > 30_000);
+      assert.deepEqual([after.pubsub_channels, after.pubsub_clients, before.cmdstat_info], ['2', '1', undefined]);
+      assert.match(
+        after.cmdstat_incr ?? '',
+        /^calls=1,usec=[1-9]\d*,usec_per_call=\d+\.00,rejected_calls=1,failed_calls=1$/,
+      );
+      assert.equal(after.used_memory_human, `${(Number(after.used_memory) / 2 ** 20).toFixed(2)}M`);
+      assert.ok(Number(after.used_memory) <= Number(after.used_memory_peak) && Number(after.used_cpu_sys) > 0);
+      assert.ok(Number(after.used_memory_peak) < Number(after.total_system_memory));
+      assert.match(
+        `${await redis.client('LIST')}`,
+        / idle=\d+ flags=P .* qbuf=\d+ omem=0 tot-mem=[1-9]\d* cmd=subscribe/,
+      );
+    } finally {
+      redis.disconnect();
+      subscriber.disconnect();
+    }
+  });
+
   it('INFO has the standard keyspace section by default', async () => {
     const redis = new Redis(server.port, server.host);
     try {

@@ -25,7 +25,7 @@ const LABEL_WIDTH = 9;
 export function doctorCommand(io: Io): Command {
   return clusterCommand(io, 'doctor')
     .description(
-      'Checks quorum, network, disks, memory, certificates, backups, clocks, versions, security and settings, and suggests fixes. ' +
+      'Checks quorum, network, disks, CPU, memory, writes, quotas, connections, certificates, tokens, backups, clocks, versions, security and settings, and suggests fixes. ' +
         'Works without a quorum and changes nothing. Exits with 0 if healthy, 10 on warnings, and 6 if requests fail.',
     )
     .option('--strict', 'also exit with 10 on notices and on checks that lack data')

@@ -4,7 +4,15 @@ import { logLevels } from '@holdfast/base';
 import { type Command, Option } from 'commander';
 import { type CacheSettings, cacheOption } from '../cache-option.ts';
 import type { LogLevel } from '../io.ts';
-import { addressList, durationOption, integerOption, listenAddress, pathOption, sizeOption } from '../parse.ts';
+import {
+  addressList,
+  durationOption,
+  integerOption,
+  listenAddress,
+  pathOption,
+  sizeOption,
+  usageError,
+} from '../parse.ts';
 
 export interface StartOptions {
   readonly data?: string;
@@ -43,6 +51,8 @@ export interface StartOptions {
   readonly backupDir?: string;
   readonly backupEvery?: number;
   readonly backupKeep?: number;
+  readonly electionTimeout?: number;
+  readonly slowlogThreshold?: number;
   readonly logLevel: LogLevel;
   readonly json?: true;
 }
@@ -188,6 +198,16 @@ export function withStartOptions(command: Command): Command {
         'number of scheduled full backups to keep, each with its incremental backups (default: all)',
         integerOption('--backup-keep', 1, 1_000_000),
       )
+      .option(
+        '--election-timeout <duration>',
+        'how long followers wait for a silent leader; raise it on slow hosts, equally on all nodes (default 500ms)',
+        electionTimeout,
+      )
+      .option(
+        '--slowlog-threshold <duration>',
+        'record requests that take this long in the slow log (default 100ms)',
+        durationOption('--slowlog-threshold', 0),
+      )
       .addOption(
         new Option('--log-level <level>', 'minimum level of messages logged to stderr')
           .choices(logLevels)
@@ -200,6 +220,13 @@ export function withStartOptions(command: Command): Command {
 /** Without a value: as without the option. */
 const dataPath = (value: string) => (value === '' ? value : pathOption('--data')(value));
 const interval = durationOption('--cleanup-interval', 0);
+
+/** Below the default, the time limits of scripts would exceed it. After four seconds, a silent peer is disconnected anyway. */
+function electionTimeout(value: string): number {
+  const timeoutMs = durationOption('--election-timeout', 1)(value);
+  if (timeoutMs >= 500 && timeoutMs <= 4_000) return timeoutMs;
+  throw usageError(`--election-timeout ${value} is out of range`, 'specify a duration from 500ms to 4s');
+}
 
 function addresses(value: string, before: readonly string[] | undefined): string[] {
   return [...(before ?? []), ...addressList('--join', value)];

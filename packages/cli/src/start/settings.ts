@@ -46,6 +46,9 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
     ...(snapshotRate === undefined ? {} : { snapshotBytesPerSecond: snapshotRate }),
     ...(diskReserve === undefined ? {} : { diskReserveBytes: diskReserve }),
     ...(cleanupInterval === undefined ? {} : { cleanupIntervalMs: cleanupInterval }),
+    // The election timeout is ten ticks.
+    ...(options.electionTimeout === undefined ? {} : { tickMs: options.electionTimeout / 10 }),
+    ...(options.slowlogThreshold === undefined ? {} : { slowlogThresholdMs: options.slowlogThreshold }),
     ...(options.backupEvery === undefined ? {} : { backupEveryMs: options.backupEvery }),
   };
 }

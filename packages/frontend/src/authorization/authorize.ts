@@ -42,6 +42,10 @@ export function authorize<R extends Request>(principal: Principal, definition: C
         return { ...request, filter };
       throw new RequestError(outsideScope(principal, request.type, 'keys'));
     }
+    case 'token':
+      if ('token' in request && (request.token ?? principal.name) === principal.name)
+        return { ...request, token: principal.name };
+      throw new RequestError(outsideScope(principal, request.type, 'keys'));
     case 'all':
       throw new RequestError(outsideScope(principal, request.type, 'keys'));
   }

@@ -123,7 +123,7 @@ export class RequestService {
   /** Submits a request of the native protocol. A write's bytes go into the log as they are. */
   submitEncoded(client: NativeClient, wire: WireRequest, target: ReplyTarget): void {
     const { number, operationCode, body, sequence, lowestUnanswered } = wire;
-    const submission = new Submission(this.#recorder, client.principal, operationCode, target);
+    const submission = new Submission(this.#recorder, client.principal, operationCode, target).native(body);
     const timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
     const definition = definitionOfCode(operationCode);
     try {
@@ -152,8 +152,13 @@ export class RequestService {
   }
 
   /** Fails a request that its connection has no capacity for, and counts it. */
-  reject(principal: Principal, { operationCode, number }: WireRequest, failure: Failure, target: ReplyTarget): void {
-    new Submission(this.#recorder, principal, operationCode, target).fail(number, failure);
+  reject(
+    principal: Principal,
+    { operationCode, number, body }: WireRequest,
+    failure: Failure,
+    target: ReplyTarget,
+  ): void {
+    new Submission(this.#recorder, principal, operationCode, target).native(body).fail(number, failure);
   }
 
   /** Makes one attempt. A `Requester` adds retries. */

@@ -1,9 +1,19 @@
 import type { Clock } from '@holdfast/base';
-import type { RequestMeter } from '@holdfast/monitoring';
-import { type Failure, type Operation, operationCodes, type ReplyTarget, type Request } from '@holdfast/protocol';
+import { isErrorCode, type Mark, type RequestMeter } from '@holdfast/monitoring';
+import {
+  decodeCommandBody,
+  decodeQuery,
+  definitionOfCode,
+  type Failure,
+  type Operation,
+  operationCodes,
+  type ReplyTarget,
+  type Request,
+} from '@holdfast/protocol';
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
 import type { AuditLog } from './audit-log.ts';
+import { belongsInSlowLog, dataBytes, firstIdOf } from './slow-requests.ts';
 
 export interface RecorderPorts {
   readonly clock: Clock;
@@ -24,6 +34,10 @@ export class Submission implements ReplyTarget {
   commands = 1;
   /** How many of them are reads that were pipelined with writes. */
   reads = 0;
+  /** Set for a request of the native protocol. The other listeners count their traffic and slow requests themselves. */
+  body: Uint8Array | undefined;
+  start: Mark | undefined;
+  sentBytes = 0;
   readonly #recorder: Recorder;
   readonly #target: ReplyTarget;
 
@@ -35,7 +49,15 @@ export class Submission implements ReplyTarget {
     this.#target = target;
   }
 
+  /** Marks it as a request of the native protocol. */
+  native(body: Uint8Array): this {
+    this.body = body;
+    this.start = this.#recorder.mark(this.startedAtMs);
+    return this;
+  }
+
   reply(number: number, operation: Operation, answer: object): void {
+    if (this.body !== undefined) this.sentBytes = dataBytes(operation, answer);
     this.#recorder.record(this);
     this.#target.reply(number, operation, redact(this.principal, operation, answer));
   }
@@ -62,6 +84,10 @@ export class Recorder {
     return this.#ports.clock.monotonicMs();
   }
 
+  mark(nowMs: number): Mark {
+    return this.#ports.meter.timeline.mark(nowMs);
+  }
+
   record(submission: Submission): void {
     const { principal, audited, failure } = submission;
     if (failure?.code === 'FORBIDDEN') this.#audit.refusal(principal.name, principal.address, failure.problem);
@@ -73,7 +99,9 @@ export class Recorder {
   readonly #measure = (): void => {
     const { meter } = this.#ports;
     const nowMs = this.nowMs();
-    for (const { principal, operationCode, startedAtMs, failure, commands, reads } of this.#completed) {
+    for (const submission of this.#completed) {
+      const { principal, operationCode, startedAtMs, failure, commands, reads } = submission;
+      this.#measureNative(submission, nowMs);
       for (let i = 0; i < commands; i += 1) {
         const code = i < reads ? operationCodes.get : operationCode;
         if (failure === undefined) meter.served(code, nowMs - startedAtMs);
@@ -83,4 +111,35 @@ export class Recorder {
     }
     this.#completed = [];
   };
+
+  #measureNative(submission: Submission, nowMs: number): void {
+    const { principal: caller, operationCode, body, start, sentBytes, failure } = submission;
+    if (body === undefined || start === undefined) return;
+    const { traffic, slowLog } = this.#ports.meter;
+    const counts = traffic.of(caller);
+    counts.requests += 1;
+    counts.receivedBytes += body.length;
+    counts.sentBytes += sentBytes;
+    if (isErrorCode(failure?.code)) counts.errors += 1;
+    const durationMs = nowMs - submission.startedAtMs;
+    const sizeBytes = body.length + sentBytes;
+    if (!slowLog.isSlowOrLarge(durationMs, sizeBytes)) return;
+    const definition = definitionOfCode(operationCode);
+    if (definition === undefined || !belongsInSlowLog(definition.type)) return;
+    if (!slowLog.admits(caller, durationMs, sizeBytes, nowMs)) return;
+    const isWrite = definition.kind === 'write';
+    const what = { operation: definition.type, id: idIn(operationCode, body, isWrite), outcome: failure?.code ?? 'ok' };
+    const atMs = this.#ports.clock.wallMs();
+    slowLog.add({ ...what, protocol: 'native', atMs, caller, durationMs, sizeBytes }, start, isWrite);
+  }
+}
+
+/** Decodes a request again, as few are logged and keeping all of them decoded would cost memory. */
+function idIn(operationCode: number, body: Uint8Array, isWrite: boolean): string | undefined {
+  try {
+    return firstIdOf((isWrite ? decodeCommandBody : decodeQuery)(operationCode, body) as Request);
+  } catch {
+    // It was refused as malformed.
+    return undefined;
+  }
 }

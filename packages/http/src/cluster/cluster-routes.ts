@@ -1,10 +1,12 @@
+import { routeOf } from '../api/route-of.ts';
 import type { HttpBackend } from '../backend.ts';
 import { json } from '../exchange/answer.ts';
 import type { Description, Route } from '../exchange/route.ts';
 import { ref } from '../openapi/schema.ts';
 import { OverviewFeed } from './overview-feed.ts';
+import { slowLogOperation } from './slow-log-route.ts';
 
-/** The whole cluster at one look: once, or every second. */
+/** The whole cluster at one look: once, or every second. And its slow log. */
 export function clusterRoutes(backend: HttpBackend): readonly Route[] {
   const feed = new OverviewFeed(backend);
   return [
@@ -37,6 +39,7 @@ export function clusterRoutes(backend: HttpBackend): readonly Route[] {
         };
       },
     },
+    routeOf(slowLogOperation, backend),
   ];
 }
 

@@ -1,5 +1,15 @@
 /** The overview as OpenAPI tells it: with every field that it has. */
-import type { Finding, Happening, HealthCheck, History, NodeOverview, Overview, Verdict } from '@holdfast/protocol';
+import type {
+  ClientTraffic,
+  Finding,
+  Happening,
+  HealthCheck,
+  History,
+  NodeOverview,
+  Overview,
+  TokenTraffic,
+  Verdict,
+} from '@holdfast/protocol';
 import { integer, is, listOf, number, object, orNull, type Schema, text } from '../openapi/schema.ts';
 
 const levels = ['good', 'warning', 'bad'] as const;
@@ -54,6 +64,9 @@ const node = object({
   redis: maybe(text, 'Address of the Redis listener'),
   redisClients: maybe(integer, 'Open Redis connections'),
   redisCommandsPerSecond: maybe(number, 'Redis command throughput'),
+  busyShare: maybe(number, 'How much of the last ten seconds its main thread was busy, from 0 to 1'),
+  eventLoopDelayP99Ms: maybe(number, 'p99 event loop delay'),
+  errorsPerSecond: maybe(number, 'Failed requests, averaged over the last minute'),
 } satisfies Record<keyof NodeOverview, Schema>);
 
 const history = object({
@@ -73,6 +86,21 @@ const happening = object({
   detail: maybe(text, 'A duration, an address or a term'),
 } satisfies Record<keyof Happening, Schema>);
 
+const tokenTraffic = {
+  token: is(text, 'Name of the token'),
+  requestsPerSecond: is(number, 'Requests and Redis commands'),
+  errorsPerSecond: is(number, 'Failed requests'),
+  receivedBytesPerSecond: is(number, 'Size of the requests'),
+  sentBytesPerSecond: is(number, 'Size of the data returned'),
+  executionMsPerSecond: is(number, 'Time spent executing Redis commands and scripts'),
+} satisfies Record<keyof TokenTraffic, Schema>;
+
+const clientTraffic = {
+  ...tokenTraffic,
+  host: is(text, 'Host of the client'),
+  address: is(text, 'Address of its busiest connection'),
+} satisfies Record<keyof ClientTraffic, Schema>;
+
 export const overview = object({
   atMs: is(number, 'Time of this report, in Unix milliseconds'),
   clusterId: is(text, 'Id of the cluster'),
@@ -91,4 +119,6 @@ export const overview = object({
     listOf(object({ name: is(text, 'Phase'), medianMs: is(number, 'Median latency') })),
     'Write latency by phase, slowest first',
   ),
+  tokens: is(listOf(object(tokenTraffic)), 'The busiest tokens, averaged over the last minute'),
+  clients: is(listOf(object(clientTraffic)), 'The busiest clients, by token and host'),
 } satisfies Record<keyof Overview, Schema>);

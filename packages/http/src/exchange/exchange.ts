@@ -3,14 +3,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { Requester, type RequestService } from '@holdfast/frontend';
-import { invalid } from '@holdfast/protocol';
+import type { RequestService } from '@holdfast/frontend';
+import { failureOf, invalid } from '@holdfast/protocol';
 import { admit, type Door, refuseForeignPages } from './admission.ts';
 import { type Answer, failed, json } from './answer.ts';
 import { type Bodies, dropRest } from './body.ts';
 import { ClientBuffers } from './client-buffers.ts';
 import { whenEnded } from './ending.ts';
 import { reconnectAnswer } from './event-source.ts';
+import { MeteredRequester } from './metered-requester.ts';
 import type { Method } from './route.ts';
 import type { Router } from './router.ts';
 
@@ -57,19 +58,34 @@ async function answerOf(
   }
   if (!('route' in found)) return found.length === 0 ? notThere(path) : notTaken(method, found);
   const { route, parts } = found;
-  return route.answer({
-    get requester() {
-      if (principal === undefined) throw new Error(`${route.path} does not authenticate its callers`);
-      return new Requester(requests, principal);
-    },
-    parts,
-    query: queryOf(url.slice(path.length + 1)),
-    headers: request.headers,
-    get signal() {
-      return signalOfEnd(response);
-    },
-    body: (sizeBytesMax) => bodies.read(request, sizeBytesMax),
-  });
+  const requester = principal && new MeteredRequester(requests, principal);
+  let receivedBytes = 0;
+  try {
+    const answer = await route.answer({
+      get requester() {
+        if (requester === undefined) throw new Error(`${route.path} does not authenticate its callers`);
+        return requester;
+      },
+      parts,
+      query: queryOf(url.slice(path.length + 1)),
+      headers: request.headers,
+      get signal() {
+        return signalOfEnd(response);
+      },
+      async body(sizeBytesMax) {
+        const body = await bodies.read(request, sizeBytesMax);
+        receivedBytes = body.length;
+        return body;
+      },
+    });
+    const { body } = answer;
+    const sentBytes = typeof body === 'string' || body instanceof Uint8Array ? body.length : 0;
+    requester?.finish(receivedBytes, sentBytes, undefined);
+    return answer;
+  } catch (error) {
+    requester?.finish(receivedBytes, 0, failureOf(error).code);
+    throw error;
+  }
 }
 
 /** @throws {RequestError} VALIDATION for what would be read as other text */

@@ -1,9 +1,40 @@
 /** Inputs of the health rules that alerts need too. */
-import { type Metric, sample } from './metric.ts';
+import { counter, type Metric, sample } from './metric.ts';
 
 export const healthMetrics: readonly Metric[] = [
   certificateTime('holdfast_certificate_not_before_timestamp_seconds', 'NotBefore', 'becomes valid'),
   certificateTime('holdfast_certificate_not_after_timestamp_seconds', 'NotAfter', 'expires'),
+  tokenTime('holdfast_token_created_timestamp_seconds', 'createdAtMs', 'was created'),
+  tokenTime('holdfast_token_expiry_timestamp_seconds', 'expiresAtMs', 'expires'),
+  {
+    name: 'holdfast_stores_refused',
+    type: 'gauge',
+    help: '1 while the cluster refuses writes that add data, for lack of disk space or memory.',
+    read: ({ gauges: { member } }) => sample(member?.refusesStores),
+  },
+  {
+    name: 'holdfast_event_loop_idle_seconds_total',
+    type: 'counter',
+    help: 'Time that the main thread spent waiting for events. Its rate falls to 0 as the node runs out of CPU.',
+    read: ({ meters }) => sample(meters.eventLoop.idleMs() / 1_000),
+  },
+  {
+    name: 'holdfast_slow_requests_total',
+    type: 'counter',
+    help: 'Requests that qualified for the slow log, by reason: execution, size or latency.',
+    read: ({ meters }) =>
+      Object.entries(meters.requests.slowLog.counts).flatMap(([reason, count]) => sample(count, { reason })),
+  },
+  counter(
+    'holdfast_slow_execution_seconds_total',
+    'Time spent executing Redis commands and scripts that took 10 ms or more.',
+    ({ requests }) => requests.slowLog.slowExecutionMs / 1_000,
+  ),
+  counter(
+    'holdfast_scripts_aborted_total',
+    'Lua scripts that this node aborted for exceeding a limit. Scripts that may write run on the leader.',
+    ({ requests }) => requests.slowLog.abortedScripts,
+  ),
   {
     name: 'holdfast_advertised_address_reachable',
     type: 'gauge',
@@ -32,5 +63,15 @@ function certificateTime(name: string, bound: 'NotBefore' | 'NotAfter', event: s
         const timeMs = meters.facts.current[`${listener}Certificate${bound}Ms`];
         return timeMs === undefined ? [] : sample(timeMs / 1_000, { listener });
       }),
+  };
+}
+
+function tokenTime(name: string, field: 'createdAtMs' | 'expiresAtMs', event: string): Metric {
+  return {
+    name,
+    type: 'gauge',
+    help: `Unix time at which the token ${event}. Only for tokens that have an expiry.`,
+    read: ({ gauges: { member } }) =>
+      member?.tokens.flatMap((token) => sample(token[field] / 1_000, { token: token.name })) ?? [],
   };
 }

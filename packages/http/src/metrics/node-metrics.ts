@@ -3,6 +3,7 @@ import { type BackupStatus, isStalled } from '@holdfast/protocol';
 import { healthMetrics } from './health-metrics.ts';
 import { counter, gauge, histogram, type Metric, sample } from './metric.ts';
 import { redisMetrics } from './redis-metrics.ts';
+import { resourceMetrics } from './resource-metrics.ts';
 
 const about: readonly Metric[] = [
   {
@@ -146,7 +147,7 @@ const sessions: readonly Metric[] = [
 const disk: readonly Metric[] = [
   histogram(
     'holdfast_log_sync_duration_seconds',
-    'Fsync latency of the write-ahead log.',
+    'Fsync latency of the write-ahead log, excluding time for which the node was too busy to notice the result.',
     ({ logSyncs }) => logSyncs.durations,
   ),
   {
@@ -209,7 +210,7 @@ const processes: readonly Metric[] = [
   histogram(
     'holdfast_event_loop_delay_seconds',
     'Event loop delay, which adds to the latency of every request.',
-    ({ eventLoopDelays }) => eventLoopDelays,
+    ({ eventLoop }) => eventLoop.delays,
   ),
   {
     name: 'holdfast_memory_limit_bytes',
@@ -257,6 +258,7 @@ export const nodeMetrics: readonly Metric[] = [
   ...disk,
   ...backups,
   ...healthMetrics,
+  ...resourceMetrics,
   ...processes,
 ];
 

@@ -21,7 +21,7 @@ export const redisMetrics: readonly Metric[] = [
     name: 'holdfast_redis_commands_total',
     type: 'counter',
     help: 'Redis commands accepted by this node, by command.',
-    read: ({ meters }) => [...meters.redis.commands].flatMap(([command, calls]) => sample(calls, { command })),
+    read: ({ meters }) => [...meters.redis.commands].flatMap(([command, { calls }]) => sample(calls, { command })),
   },
   counter(
     'holdfast_redis_errors_total',

@@ -1,6 +1,7 @@
 /** What answers look like. */
 import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
+import { slowLog } from '../cluster/slow-log-schema.ts';
 import { statusOf } from '../exchange/answer.ts';
 import { any, boolean, integer, is, listOf, number, object, orNull, ref, type Schema, text, time } from './schema.ts';
 
@@ -65,6 +66,7 @@ export const schemas = {
     'data?': any,
   }),
   Overview: overview,
+  SlowLog: slowLog,
   Failure: object({
     error: object({
       code: { type: 'string', enum: Object.keys(statusOf) },

@@ -57,6 +57,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['expiresBefore', 'Only sessions that expire before this time'],
   ['expiresAfter', 'Only sessions that expire after this time'],
   ['offset', 'Number of members to skip. Default 0'],
+  ['token', 'Name of a token'],
   ['limit', 'Maximum number of items per page. Default 50'],
   ['cursor', 'Pagination cursor: pass the returned value to get the next page. Null on the last page'],
   ['withData', "Includes each session's data. Does not count as an access"],

@@ -6,7 +6,7 @@ import { RequestError } from '@holdfast/protocol';
 import type { AxeResults } from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { describeInBrowser } from '../../../../e2e/src/browser.ts';
-import { nodeOf, overviewOf, silentNode } from './documents.ts';
+import { nodeOf, overviewOf, silentNode, slowEntryOf, trafficOf } from './documents.ts';
 import { ToldPort, type ToldSession } from './told-port.ts';
 
 const markup = '"><img src=x onerror="document.title=1"><script>document.title=1</script>&amp;';
@@ -49,9 +49,18 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
       happened: [{ atMs: 0, kind: markup, text: markup, detail: markup }],
       checks: [{ name: markup, level: 'notice', summary: markup, findings: [{ ...finding, level: 'notice' }] }],
       writeParts: [{ name: markup, medianMs: 1 }],
+      ...trafficOf(markup),
     });
+    port.slowLog = [slowEntryOf(markup)];
     port.sessions = [sessionOf(markup, markup)];
-    for (const address of ['', '#/sessions', `#/sessions/${encodeURIComponent(markup)}`, '#/backups', '#/events']) {
+    for (const address of [
+      '',
+      '#/sessions',
+      `#/sessions/${encodeURIComponent(markup)}`,
+      '#/slowlog',
+      '#/backups',
+      '#/events',
+    ]) {
       await open(address);
       await page.getByText(markup).first().waitFor();
       if (address.startsWith('#/sessions/')) await page.getByRole('button', { name: 'Show data' }).click();
@@ -145,6 +154,21 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await page.getByText('No node takes scheduled backups.').waitFor();
   });
 
+  it('leads from a token to its slow requests, and from a large key to a search by size', async () => {
+    port.overview = overviewOf(trafficOf('web'));
+    port.slowLog = [slowEntryOf('report')];
+    await open();
+    await page.getByRole('grid', { name: 'Traffic by token' }).getByRole('link', { name: 'web' }).click();
+    await page.getByText('busy node 90 ms').waitFor();
+    assert.equal(await page.getByLabel('Token').inputValue(), 'web');
+    const search = page.waitForRequest(/v1\/sessions/);
+    await page.getByRole('link', { name: 'report…' }).click();
+    assert.equal(new URL((await search).url()).search, `?prefix=report&sizeBytesMin=${155 * 1_024}`);
+    await page.getByLabel('Minimum size').fill('big');
+    await page.keyboard.press('Enter');
+    await page.getByText('"big" is not a size').waitFor();
+  });
+
   it('tells that the node starts, and then the cluster', async () => {
     port.overview = new RequestError({ code: 'NOT_READY', problem: 'this node reads its log' });
     await open();
@@ -157,9 +181,14 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
   it('has nothing that axe finds fault with, on any page and in both themes', async () => {
     const finding = { code: 'node-down', level: 'warning', text: 'n3 is down', command: 'holdfast status' } as const;
     const verdict = { level: 'warning', title: 'Works, but a node is down', findings: [finding] } as const;
-    port.overview = overviewOf({ verdict, nodes: [nodeOf('n1', { disk: 'low' }), silentNode('n3')] });
+    port.overview = overviewOf({
+      verdict,
+      nodes: [nodeOf('n1', { disk: 'low' }), silentNode('n3')],
+      ...trafficOf('web'),
+    });
+    port.slowLog = [slowEntryOf('s1')];
     port.sessions = [sessionOf('s1', 'ann')];
-    for (const address of ['', '#/sessions?user=ann', '#/sessions/s1', '#/backups', '#/events']) {
+    for (const address of ['', '#/sessions?user=ann', '#/sessions/s1', '#/slowlog', '#/backups', '#/events']) {
       await page.emulateMedia({ colorScheme: 'light' });
       await open(address);
       await page

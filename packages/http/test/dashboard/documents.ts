@@ -1,5 +1,5 @@
 /** A cluster to draw, as `/v1/cluster` tells it. */
-import type { NodeOverview, Overview } from '@holdfast/protocol';
+import type { NodeOverview, Overview, SlowEntry } from '@holdfast/protocol';
 
 const SAMPLES = 120;
 
@@ -82,4 +82,18 @@ export function overviewOf(changes: Partial<Overview> = {}): Overview {
     ],
     ...changes,
   };
+}
+
+export function trafficOf(name: string): Pick<Overview, 'tokens' | 'clients'> {
+  const rates = { requestsPerSecond: 900, errorsPerSecond: 30, receivedBytesPerSecond: 9e4, sentBytesPerSecond: 4e5 };
+  const token = { token: name, ...rates, executionMsPerSecond: 350 };
+  return { tokens: [token], clients: [{ ...token, host: name, address: name }] };
+}
+
+/** With this name wherever there is text. */
+export function slowEntryOf(name: string): SlowEntry {
+  const names = { node: name, operation: name, outcome: name, token: name, address: name, script: name };
+  const phases = { executionMs: 0, busyMs: 90, diskMs: 0, quorumMs: 30 };
+  const what = { reason: 'size', protocol: 'redis', key: `${name}…`, database: 0, sizeBytes: 634_880 } as const;
+  return { id: 1, atMs: Date.now(), durationMs: 120, phases, ...what, ...names };
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Overview } from '@holdfast/protocol';
+import type { Overview, SlowEntry } from '@holdfast/protocol';
 import { dashboard } from '../../src/dashboard/dashboard.ts';
 import { type Answer, failed, json } from '../../src/exchange/answer.ts';
 
@@ -19,6 +19,7 @@ export class ToldPort implements AsyncDisposable {
   /** An error is what the node answers then. */
   overview: Overview | Error;
   sessions: readonly ToldSession[] = [];
+  slowLog: readonly SlowEntry[] = [];
   readonly #server = createServer((request, response) => void this.#exchange(request, response));
 
   private constructor(overview: Overview | Error) {
@@ -55,6 +56,7 @@ export class ToldPort implements AsyncDisposable {
     if (path === '/') return dashboard.answer(undefined as never);
     if (this.overview instanceof Error) return failed(this.overview);
     if (path === '/v1/cluster') return json(this.overview);
+    if (path === '/v1/slowlog') return json({ entries: this.slowLog, total: this.slowLog.length, missing: ['n3'] });
     const chosen = this.sessions.filter(
       ({ id, metadata }) => id === query.get('id') || metadata.user === query.get('user') || query.size === 0,
     );

@@ -25,6 +25,11 @@ export const certificates: Check = {
   findings: ({ atMs, nodes }) => nodes.flatMap(servedBy).flatMap((served) => validity(served, atMs)),
 };
 
+/** How long before the end of its lifetime a credential causes a warning. */
+export function expiryWarningMs(lifetimeMs: number): number {
+  return Math.min(EXPIRING_MS_MAX, EXPIRING_SHARE * lifetimeMs);
+}
+
 function servedBy({ name, facts }: JudgedNode): Served[] {
   return (['http', 'redis'] as const).flatMap((listener) => {
     const notBeforeMs = facts?.[`${listener}CertificateNotBeforeMs`];
@@ -40,7 +45,7 @@ function validity({ label, notBeforeMs, notAfterMs }: Served, atMs: number): Fou
   if (atMs > notAfterMs) return invalid(`${label} expired ${duration(atMs - notAfterMs)} ago. ${advice}`);
   if (atMs < notBeforeMs)
     return invalid(`${label} is not valid for another ${duration(notBeforeMs - atMs)}. ${advice}`);
-  if (notAfterMs - atMs >= Math.min(EXPIRING_MS_MAX, EXPIRING_SHARE * (notAfterMs - notBeforeMs))) return [];
+  if (notAfterMs - atMs >= expiryWarningMs(notAfterMs - notBeforeMs)) return [];
   const text = `${label} expires in ${duration(notAfterMs - atMs)}. ${advice}`;
   return [warning('certificate-expiring', 'a TLS certificate expires soon', text)];
 }

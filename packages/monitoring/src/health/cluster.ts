@@ -1,5 +1,5 @@
 /** The input of the health rules. */
-import type { BackupStatus, ClusterStatus, NodeOverview } from '@holdfast/protocol';
+import type { BackupStatus, ClusterStatus, NodeOverview, QuotaInfo } from '@holdfast/protocol';
 import type { NodeFacts } from '../facts.ts';
 
 export interface JudgedCluster {
@@ -8,6 +8,18 @@ export interface JudgedCluster {
   readonly leader: string | null;
   readonly sessionBytes: number;
   readonly nodes: readonly JudgedNode[];
+  /** Why the reporting node would refuse to store a session now. */
+  readonly storeRefusal?: string | undefined;
+  /** Those that expire. Undefined: not known. */
+  readonly tokens?: readonly TokenLifetime[];
+  readonly quotas?: readonly QuotaInfo[];
+}
+
+/** By the wall clock of the reporting node. */
+export interface TokenLifetime {
+  readonly name: string;
+  readonly createdAtMs: number;
+  readonly expiresAtMs: number;
 }
 
 type Reported =
@@ -29,6 +41,7 @@ export interface JudgedNode extends Pick<NodeOverview, Reported> {
   /** Since when a learner has been caught up without being promoted. */
   readonly waitsToVoteSinceMs: number | null;
   readonly diskSlowSinceMs: number | null;
+  readonly cpuShortSinceMs: number | null;
   /** Since when its replication lag has been growing. */
   readonly fallsBehindSinceMs: number | null;
   readonly drainedUntilMs: number | null;
@@ -51,6 +64,7 @@ export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number): Ju
     startedAtMs: null,
     waitsToVoteSinceMs: null,
     diskSlowSinceMs: null,
+    cpuShortSinceMs: null,
     fallsBehindSinceMs: null,
     drainedUntilMs: null,
     backupEveryMs: null,

@@ -4,23 +4,34 @@ import { backups } from './backups.ts';
 import { certificates } from './certificates.ts';
 import type { Check, Found } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, quorumOf } from './cluster.ts';
+import { connections } from './connections.ts';
+import { cpu } from './cpu.ts';
 import { members } from './members.ts';
+import { memory } from './memory.ts';
 import { clocks, network } from './network.ts';
 import { quorum } from './quorum.ts';
-import { disk, fsync, memory } from './resources.ts';
+import { quotas } from './quotas.ts';
+import { disk, fsync } from './resources.ts';
 import { security } from './security.ts';
 import { settings } from './settings.ts';
+import { tokens } from './tokens.ts';
 import { versions } from './versions.ts';
 import { names } from './wording.ts';
+import { writes } from './writes.ts';
 
 /** Among findings of one level, the earlier check provides the headline. */
 const allChecks: readonly Check[] = [
   quorum,
   network,
   disk,
+  cpu,
   fsync,
   memory,
+  writes,
+  quotas,
+  connections,
   certificates,
+  tokens,
   members,
   backups,
   clocks,

@@ -1,13 +1,13 @@
-/** Disk space, fsync latency and memory. */
+/** Disk space and fsync latency. */
 import { formatBytes } from '@holdfast/base';
 import { bad, type Check, type Found, notice, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
-import { milliseconds, names } from './wording.ts';
+import { duration, milliseconds, names } from './wording.ts';
 
 const DISK_HEADROOM_BYTES_MIN = 2 ** 30;
 const DISK_SLOW_AFTER_MS = 120_000;
 const FSYNC_NOTICE_MS = 50;
-const MEMORY_SHARE_MAX = 0.9;
+const FSYNC_STALLED_MS = 2_000;
 
 export const disk: Check = {
   name: 'disk',
@@ -50,40 +50,15 @@ export const fsync: Check = {
     return `p99 latency up to ${milliseconds(Math.max(...latenciesMs))}`;
   },
   findings: ({ atMs, nodes }) =>
-    nodes.flatMap(({ name, fsyncP99Ms, diskSlowSinceMs }) => {
+    nodes.flatMap(({ name, fsyncP99Ms, diskSlowSinceMs, facts }) => {
+      const { fsyncRunningMs = 0 } = facts ?? {};
+      if (fsyncRunningMs >= FSYNC_STALLED_MS) {
+        const text = `An fsync on ${name} has not returned for ${duration(fsyncRunningMs)}. Check the disk.`;
+        return [warning('disk-stalled', 'a disk is not responding', text, 'iostat -x 5')];
+      }
       if (fsyncP99Ms === null || fsyncP99Ms < FSYNC_NOTICE_MS) return [];
       const text = `The p99 fsync latency on ${name} is ${milliseconds(fsyncP99Ms)}. Check for competing I/O, or use a faster disk.`;
       const isSustained = diskSlowSinceMs !== null && atMs - diskSlowSinceMs >= DISK_SLOW_AFTER_MS;
       return [isSustained ? warning('disk-slow', 'a disk is slow', text, 'iostat -x 5') : notice('fsync-high', text)];
     }),
 };
-
-export const memory: Check = {
-  name: 'memory',
-  covers: (node) => memoryShare(node) !== undefined,
-  summary: ({ nodes }) =>
-    `up to ${percent(Math.max(...nodes.flatMap((node) => memoryShare(node) ?? [])))} of the limit used`,
-  findings: ({ nodes }) =>
-    nodes.flatMap((node) => {
-      const { memoryLimitBytes, sessionMemoryLimitBytes = 0 } = node.facts ?? {};
-      if (memoryLimitBytes === undefined) return [];
-      const limit = `${formatBytes(memoryLimitBytes)} memory limit. Add memory or lower --session-memory.`;
-      const share = memoryShare(node) ?? 0;
-      if (share > MEMORY_SHARE_MAX) {
-        return [
-          warning('memory-low', 'a node is low on memory', `${node.name} uses ${percent(share)} of its ${limit}`),
-        ];
-      }
-      if (sessionMemoryLimitBytes <= MEMORY_SHARE_MAX * memoryLimitBytes) return [];
-      return [notice('memory-overcommitted', `The session cache on ${node.name} can exhaust its ${limit}`)];
-    }),
-};
-
-function memoryShare({ facts }: JudgedNode): number | undefined {
-  const { anonymousMemoryBytes: used, memoryLimitBytes: limit } = facts ?? {};
-  return used === undefined || limit === undefined ? undefined : used / limit;
-}
-
-function percent(share: number): string {
-  return `${Math.ceil(share * 100)}%`;
-}

@@ -23,6 +23,13 @@ function riskySettings({ nodes }: JudgedCluster): Found[] {
     const text = 'Lease reads can return stale data if a clock stalls. Disable them if machines may be suspended.';
     found.push(notice('lease-reads', text));
   }
+  const timeouts = [...new Set(nodes.flatMap(({ facts }) => facts?.electionTimeoutMs ?? []))];
+  if (timeouts.length > 1) {
+    const using = (timeoutMs: number) => names(nodes.filter(({ facts }) => facts?.electionTimeoutMs === timeoutMs));
+    const each = timeouts.map((timeoutMs) => `${timeoutMs} ms on ${using(timeoutMs)}`).join('; ');
+    const text = `The election timeout is ${each}, which causes needless elections. Use the same --election-timeout on all nodes.`;
+    found.push(warning('settings-differ', 'node settings are inconsistent', text));
+  }
   const unencrypted = where('encryptedAtRest', false);
   if (unencrypted && where('encryptedAtRest', true)) {
     const text = `Data is encrypted at rest except on ${unencrypted}. Replace each such node with an encrypted one.`;

@@ -28,3 +28,8 @@ export function duration(durationMs: number): string {
 export function milliseconds(valueMs: number): string {
   return `${valueMs < 10 ? valueMs.toFixed(1) : Math.round(valueMs)} ms`;
 }
+
+export function percent(share: number): string {
+  // Without the rounding, 0.07 would become 8%.
+  return `${Math.ceil(Math.round(share * 10_000) / 100)}%`;
+}

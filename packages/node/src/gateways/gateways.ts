@@ -12,7 +12,7 @@ import {
   type SharedState,
   type Statistics,
 } from '@holdfast/redis';
-import type { NodeConfig } from '../config.ts';
+import { defaults, type NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
 import type { Platform } from '../platform.ts';
 import type { EmbeddedNode, ServingNode } from '../running-node.ts';
@@ -44,6 +44,7 @@ export class Gateways {
     this.#shared = sharedRedisState(platform, this.#current);
     this.#config = config;
     this.meters = meters;
+    meters.requests.slowLog.latencyMs = config.slowlogThresholdMs ?? defaults.slowlogThresholdMs;
     const resources = createResources(platform, config, meters);
     this.#releaseCaches = limitRedisMemory(resources.memory, this.#shared);
     resources.memory.start();
@@ -92,6 +93,8 @@ export class Gateways {
     const subject = redisBackend(this.#platform, backend, this.#current, this.#shared);
     const port = await this.#platform.openRedisPort(redis, subject, {
       meter: this.meters.redis,
+      meters: this.meters,
+      gauges: () => ({ process: this.#platform.process.gauges(), member: this.#current.member?.observation.gauges() }),
       keyspace: this.#keyspace,
     });
     this.#redis = port;
@@ -204,6 +207,9 @@ export class Gateways {
     return new CacheKeeper(this.#config.redis?.caches ?? [], {
       requester: new Requester(this.requests, { ...localPrincipal('cache eviction'), role: 'app' }),
       nowMs: () => this.#current.member?.timeMs ?? this.#platform.clock.wallMs(),
+      onEvicted: (keys) => {
+        this.meters.redis.evictedKeys += keys;
+      },
       isLeader: () => this.#current.member?.status().leader === node.name,
       report: this.#config.log,
     });

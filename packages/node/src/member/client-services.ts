@@ -6,6 +6,7 @@ import { Forwarding } from '../requests/forwarding.ts';
 import { readThrough } from '../requests/readiness.ts';
 import { Reception } from '../requests/reception.ts';
 import { tokenSourceOf } from '../requests/token-source.ts';
+import { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
@@ -21,7 +22,13 @@ export class ClientServices {
     const { identity, host, door, authenticator } = parts;
     const { clock, soon, randomBytes } = parts.environment;
     const { view, check, administration } = cluster;
-    const reception = new Reception({ replica, view, check, administration, overview, notReady });
+    const slowLog = new ClusterSlowLog({
+      self: identity,
+      slowLog: parts.requests.meter.slowLog,
+      queries: network.queries,
+      nodes: () => view.nodes(),
+    });
+    const reception = new Reception({ replica, view, check, administration, overview, slowLog, notReady });
     const { directory } = network;
     this.#forwarding = new Forwarding({
       host,

@@ -17,6 +17,7 @@ import type { Replica } from '@holdfast/replica';
 import { legacyQueryFailure, legacyWriteFailure } from '../clients/size-limits.ts';
 import type { Administration } from '../membership/administration.ts';
 import type { ConsistencyCheck } from '../membership/consistency-check.ts';
+import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
 
 /** Of the cluster's own commands that an answer may take. */
@@ -28,6 +29,7 @@ export interface ReceptionPorts {
   readonly check: ConsistencyCheck;
   readonly administration: Administration;
   readonly overview: () => Overview;
+  readonly slowLog: ClusterSlowLog;
   /** Why this node serves nobody now; undefined when it does. */
   readonly notReady: () => Failure | undefined;
 }
@@ -76,9 +78,10 @@ export class Reception implements RequestSink {
   }
 
   async #answer(query: ClusterQuery): Promise<Answers[ClusterQuery['type']]> {
-    const { replica, view, check, administration, overview } = this.#ports;
+    const { replica, view, check, administration, overview, slowLog } = this.#ports;
     if (query.type === 'status') return view.status();
     if (query.type === 'overview') return { overview: overview() };
+    if (query.type === 'slowlog') return { page: await slowLog.read(query) };
     if (query.type === 'members') return view.members();
     if (query.type === 'drain') return administration.drain(query);
     const failure = replica.notReady;

@@ -69,6 +69,8 @@ export const queries = {
   ),
   /** Input for the health rules. */
   facts: query(2_000, empty, members({ json: text })),
+  /** The peer's own slow log. */
+  slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** A join, forwarded to the leader. */
   'allocate-member': query(12_000, joinRequest, (isLegacy) =>
     mapped(

@@ -1,4 +1,4 @@
-import type { JudgedNode } from '@holdfast/monitoring';
+import { isShortOfCpu, type JudgedNode, type NodeFacts } from '@holdfast/monitoring';
 import type { History } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
@@ -17,6 +17,7 @@ const SLOW_FSYNC_MS = 250;
 /** A member, with its metrics if they are current. */
 export interface Figured extends SeenNode {
   readonly heard: HeardFigures | undefined;
+  readonly facts: NodeFacts | null;
 }
 
 type Latency = 'readP99Ms' | 'writeP99Ms';
@@ -27,6 +28,7 @@ export class ClusterMemory {
   readonly #lag = new LagWatch();
   readonly #waitsToVote = new Since();
   readonly #diskSlow = new Since();
+  readonly #cpuShort = new Since();
   readonly #samples = new SampleRing<Record<'sessions' | Latency, number | null>>();
   readonly #reads = new RateHistory('reads');
   readonly #writes = new RateHistory('writes');
@@ -48,10 +50,13 @@ export class ClusterMemory {
     };
   }
 
-  sinceOf(nodeId: NodeId): Pick<JudgedNode, 'waitsToVoteSinceMs' | 'diskSlowSinceMs' | 'fallsBehindSinceMs'> {
+  sinceOf(
+    nodeId: NodeId,
+  ): Pick<JudgedNode, 'waitsToVoteSinceMs' | 'diskSlowSinceMs' | 'cpuShortSinceMs' | 'fallsBehindSinceMs'> {
     return {
       waitsToVoteSinceMs: this.#waitsToVote.of(nodeId),
       diskSlowSinceMs: this.#diskSlow.of(nodeId),
+      cpuShortSinceMs: this.#cpuShort.of(nodeId),
       fallsBehindSinceMs: this.#lag.growing.of(nodeId),
     };
   }
@@ -61,16 +66,18 @@ export class ClusterMemory {
     const [monotonicMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallMs()];
     const up = nodes.filter(({ isUp }) => isUp);
     const behind = new Map<NodeId, number>();
-    for (const { member, role, heard } of up) {
+    for (const { member, role, heard, facts } of up) {
       const entries = heard?.behind ?? null;
       if (entries !== null) behind.set(member.nodeId, entries);
       const hasCaughtUp = entries !== null && entries <= CAUGHT_UP_ENTRIES;
       this.#waitsToVote.note(member.nodeId, role === 'learner' && hasCaughtUp, wallMs);
       this.#diskSlow.note(member.nodeId, (heard?.figures.fsyncP99Ms ?? 0) >= SLOW_FSYNC_MS, wallMs);
+      this.#cpuShort.note(member.nodeId, isShortOfCpu(facts ?? {}), wallMs);
     }
     const isUp = (nodeId: NodeId) => up.some(({ member }) => member.nodeId === nodeId);
     this.#waitsToVote.keep(isUp);
     this.#diskSlow.keep(isUp);
+    this.#cpuShort.keep(isUp);
     this.#lag.look(behind, { monotonicMs, wallMs });
     const reports = new Map(up.flatMap(({ member, heard }) => (heard === undefined ? [] : [[member.nodeId, heard]])));
     for (const rate of [this.#reads, this.#writes, this.#redisCommands]) rate.record(reports, monotonicMs);

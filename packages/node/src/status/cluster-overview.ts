@@ -1,7 +1,8 @@
-import { type Health, type JudgedNode, judge, type NodeFacts } from '@holdfast/monitoring';
-import type { NodeOverview, Overview, Verdict } from '@holdfast/protocol';
+import type { Logger } from '@holdfast/base';
+import { type Health, type JudgedNode, judge, LoadSampler, mergeTraffic } from '@holdfast/monitoring';
+import { describe, type NodeOverview, type Overview, type Verdict } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import type { Timer } from '@holdfast/replica';
+import type { Replica, Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
@@ -14,6 +15,7 @@ import type { Happenings } from './happenings.ts';
 import type { NodeFigures } from './node-figures.ts';
 import { OwnFigures, type OwnFiguresPorts } from './own-figures.ts';
 import { PeerFacts, type PeerFactsPorts } from './peer-facts.ts';
+import { tokenLifetimes } from './token-lifetimes.ts';
 
 const LOOK_EVERY_MS = 1_000;
 /** Figures are told, and rates counted, at every second look. */
@@ -27,6 +29,8 @@ export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, A
     readonly name: string;
     readonly bootCounter: number;
   };
+  readonly replica: Pick<Replica, 'machine' | 'diskFreeBytes' | 'storeRefusal' | 'clusterClock'>;
+  readonly log: Logger;
   readonly gossip: Gossip | undefined;
   readonly directory: MemberDirectory;
   readonly raft: { readonly lead: NodeId; readonly term: number; readonly commitIndex: number };
@@ -48,6 +52,7 @@ export class ClusterOverview {
   readonly #memory: ClusterMemory;
   readonly #peerFacts: PeerFacts;
   readonly #addresses: AddressProbes;
+  readonly #load: LoadSampler;
   #looks = 0;
   #timer: Timer | undefined;
 
@@ -64,6 +69,8 @@ export class ClusterOverview {
     });
     this.#peerFacts = new PeerFacts(ports);
     this.#addresses = new AddressProbes(ports);
+    this.#load = new LoadSampler(ports.meters, ports.clock, ports.log);
+    ports.meters.facts.provide('load', () => this.#load.facts);
     this.#memory = new ClusterMemory(ports.clock);
     this.#watch = new ClusterWatch({ ...ports, nodes: () => view.nodes() });
   }
@@ -102,8 +109,12 @@ export class ClusterOverview {
 
   #health(nodes: readonly Figured[]): Health {
     const { clock, replica } = this.#ports;
+    const { storeRefusal } = replica;
     return judge({
       atMs: clock.wallMs(),
+      storeRefusal: storeRefusal && describe(storeRefusal),
+      tokens: tokenLifetimes(replica, clock),
+      quotas: replica.machine.quotas.list(),
       leader: this.#leader(nodes),
       sessionBytes: replica.machine.stats().totalSizeBytes,
       nodes: nodes.map((node) => this.#judged(node)),
@@ -129,6 +140,7 @@ export class ClusterOverview {
       history: this.#memory.history,
       happened: happenings.list,
       writeParts: writePartsOf(nodes.find(({ role }) => role === 'leader')?.heard),
+      ...mergeTraffic(nodes.flatMap(({ facts }) => facts?.traffic ?? [])),
     };
   }
 
@@ -143,12 +155,15 @@ export class ClusterOverview {
   }
 
   #nodes(): readonly Figured[] {
-    const { self, view, raft, clock } = this.#ports;
+    const { self, view, raft, clock, meters } = this.#ports;
     return view.nodes().map((node) => {
-      if (node.member.nodeId !== self.nodeId) return { ...node, heard: this.#exchange.of(node.member.nodeId) };
+      const { nodeId } = node.member;
+      if (nodeId !== self.nodeId) {
+        return { ...node, heard: this.#exchange.of(nodeId), facts: node.isUp ? this.#peerFacts.of(nodeId) : null };
+      }
       const { current: figures } = this.#figures;
       const behind = Math.max(0, raft.commitIndex - (figures.appliedIndex ?? 0));
-      return { ...node, heard: { figures, behind, atMs: clock.monotonicMs() } };
+      return { ...node, heard: { figures, behind, atMs: clock.monotonicMs() }, facts: meters.facts.current };
     });
   }
 
@@ -156,15 +171,9 @@ export class ClusterOverview {
     return heard?.figures ?? this.#exchange.lastOf(member.nodeId);
   }
 
-  #facts({ member: { nodeId }, isUp }: Figured): NodeFacts | null {
-    const { self, meters } = this.#ports;
-    if (nodeId === self.nodeId) return meters.facts.current;
-    return isUp ? this.#peerFacts.of(nodeId) : null;
-  }
-
   #nodeOverview(node: Figured): NodeOverview {
     const { self, raft, distance } = this.#ports;
-    const { member, role, isUp, descriptor, heard } = node;
+    const { member, role, isUp, descriptor, heard, facts } = node;
     const { lag, disk } = nodeStatus(node, raft.commitIndex);
     const isSelf = member.nodeId === self.nodeId;
     const { roundTripMs, clockOffsetMs } = isSelf ? here : distance(member.nodeId);
@@ -194,9 +203,12 @@ export class ClusterOverview {
       writeP99Ms: figures?.writeP99Ms ?? null,
       backupAtMs: descriptor?.backup?.timeMs ?? null,
       backupProblem: descriptor?.backup?.problem ?? null,
-      redis: this.#facts(node)?.redisAddress ?? null,
+      redis: facts?.redisAddress ?? null,
       redisClients: figures?.redisClients ?? null,
       redisCommandsPerSecond: figures?.redisCommandsPerSecond ?? null,
+      busyShare: facts?.busyShare ?? null,
+      eventLoopDelayP99Ms: rounded(facts?.eventLoopDelayP99Ms ?? null),
+      errorsPerSecond: rounded(facts?.traffic?.reduce((sum, client) => sum + client.errorsPerSecond, 0) ?? null),
     };
   }
 
@@ -209,7 +221,7 @@ export class ClusterOverview {
       ...this.#memory.sinceOf(nodeId),
       drainedUntilMs: last?.drainedUntilMs ?? null,
       occupant: this.#addresses.occupantOf(nodeId),
-      facts: this.#facts(node),
+      facts: node.facts,
       // Stale gossip is no evidence of a stalled backup.
       backup: backup === null || node.isFresh ? backup : { ...backup, runningMs: null },
       backupEveryMs: last?.backupEveryMs ?? null,
@@ -220,6 +232,7 @@ export class ClusterOverview {
     const { clock, replica, self } = this.#ports;
     this.#looks += 1;
     this.#watch.look();
+    this.#load.sample();
     if (this.#looks % LOOKS_PER_TELLING === 1) {
       this.#figures.count();
       this.#exchange.publish();

@@ -1,28 +1,27 @@
-import type { Durations } from '@holdfast/monitoring';
+import type { EventLoopMeter } from '@holdfast/monitoring';
 import type { Clock, Timer } from '@holdfast/replica';
-
-const LOOK_EVERY_MS = 100;
 
 /** Measures how much later than asked for a timer runs: so long whoever wants something of this node waits in any case. */
 export class EventLoopWatch {
   readonly #clock: Clock;
-  readonly #delays: Durations;
+  readonly #meter: EventLoopMeter;
   #timer: Timer | undefined;
 
-  constructor(clock: Clock, delays: Durations) {
+  constructor(clock: Clock, meter: EventLoopMeter) {
     this.#clock = clock;
-    this.#delays = delays;
+    this.#meter = meter;
   }
 
   start(): void {
-    const dueAtMs = this.#clock.monotonicMs() + LOOK_EVERY_MS;
-    this.#timer = this.#clock.after(LOOK_EVERY_MS, () => {
-      this.#delays.add(Math.max(0, this.#clock.monotonicMs() - dueAtMs));
+    this.#meter.expectProbe(this.#clock.monotonicMs());
+    this.#timer = this.#clock.after(this.#meter.probeEveryMs, () => {
+      this.#meter.probed(this.#clock.monotonicMs());
       this.start();
     });
   }
 
   close(): void {
     this.#timer?.cancel();
+    this.#meter.cancelProbe();
   }
 }

@@ -7,6 +7,7 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { EventLoopWatch } from './event-loop-watch.ts';
 import { RoundTrips } from './round-trips.ts';
+import { tokenLifetimes } from './token-lifetimes.ts';
 
 const TURN_EVERY_MS = 10_000;
 
@@ -14,7 +15,7 @@ export interface MemberMeterPorts {
   readonly self: { readonly nodeId: NodeId; readonly name: string; readonly clusterId: string };
   readonly clock: Clock;
   readonly meters: Meters;
-  readonly replica: Pick<Replica, 'gauges' | 'clusterClock'>;
+  readonly replica: Pick<Replica, 'gauges' | 'clusterClock' | 'machine' | 'storeRefusal'>;
   readonly view: ClusterView;
   readonly queries: PeerQueries;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
@@ -34,7 +35,7 @@ export class MemberMeter {
   constructor(ports: MemberMeterPorts) {
     this.#ports = ports;
     const { clock, meters, queries, isLinkUp } = ports;
-    this.#eventLoop = new EventLoopWatch(clock, meters.eventLoopDelays);
+    this.#eventLoop = new EventLoopWatch(clock, meters.eventLoop);
     this.#roundTrips = new RoundTrips({
       clock,
       queries,
@@ -76,6 +77,9 @@ export class MemberMeter {
       waitingReplyBytes,
       backup: backupStatus(),
       backupEveryMs,
+      refusesStores: replica.storeRefusal !== undefined,
+      tokens: tokenLifetimes(replica, this.#ports.clock),
+      quotas: replica.machine.quotas.list(),
       peers: [...this.#newestOfNames.values()].map((member) => this.#peer(member)),
     };
   }

@@ -1,3 +1,4 @@
+import type { Logger } from '@holdfast/base';
 import type { Probe } from '@holdfast/http';
 import type { MemberGauges } from '@holdfast/monitoring';
 import type { Failure, Overview } from '@holdfast/protocol';
@@ -16,6 +17,7 @@ import { MemberMeter } from './member-meter.ts';
 export interface ObservationPorts {
   readonly parts: Pick<MemberParts, 'identity' | 'environment' | 'host' | 'process' | 'backupStatus'>;
   readonly replica: Replica;
+  readonly log: Logger;
   readonly directory: MemberDirectory;
   readonly view: ClusterView;
   readonly happenings: Happenings;

@@ -1,4 +1,5 @@
 import type { NodeFacts } from '@holdfast/monitoring';
+import { electionTimeoutMs } from '@holdfast/replica';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 
@@ -16,6 +17,7 @@ export function processFacts({ clock, process }: Platform, config: NodeConfig): 
       anonymousMemoryBytes: process.anonymousMemoryBytes(),
       memoryLimitBytes: process.machineMemoryBytes(),
       sessionMemoryLimitBytes: config.sessionMemoryBytes,
+      electionTimeoutMs: electionTimeoutMs(config.tickMs),
       leaseReads: config.leaseReads === true,
       encryptedAtRest: config.encryptionKeyFile !== undefined,
       diskReserveDisabled: config.diskReserveBytes === 0,

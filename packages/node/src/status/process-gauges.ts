@@ -17,6 +17,8 @@ export function processGauges(): ProcessGauges {
     memoryBytesMax: machineMemoryBytes(),
     heapBytes: getHeapStatistics().used_heap_size,
     processorMs: (user + system) / 1_000,
+    systemProcessorMs: system / 1_000,
+    peakMemoryBytes: process.resourceUsage().maxRSS * 1_024,
   };
 }
 

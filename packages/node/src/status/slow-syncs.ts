@@ -22,7 +22,7 @@ export function reportingSlowSyncs(
       const reached = levels.find(({ fromMs }) => tookMs >= fromMs);
       if (reached === undefined || nowMs() < reached.quietUntilMs) return;
       reached.quietUntilMs = nowMs() + REPORT_INTERVAL_MS;
-      log(reached.level, 'slow fsync of the log; check for other load on this disk or CPU', { tookMs });
+      log(reached.level, 'slow fsync of the log; check for other load on this disk', { tookMs });
     },
   };
 }

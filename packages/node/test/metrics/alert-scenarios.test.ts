@@ -22,11 +22,14 @@ interface Series {
   readonly values: string;
 }
 
-function pods(namespace: string, count: number, changes: Record<string, number> = {}, minutes = 10): Series[] {
+/** By metric name, optionally with `{` and labels: a constant, or `start+step`. */
+type Changes = Readonly<Record<string, number | string>>;
+
+function pods(namespace: string, count: number, changes: Changes = {}, minutes = 10): Series[] {
   return Array.from({ length: count }, (_, pod) =>
     Object.entries({ ...healthy, ...changes }).map(([name, value]) => ({
-      series: `${name}{job="holdfast-nodes",namespace="${namespace}",instance="holdfast-${pod}"}`,
-      values: `${value}+0x${minutes} stale`,
+      series: `${name}${name.includes('{') ? ',' : '{'}job="holdfast-nodes",namespace="${namespace}",instance="holdfast-${pod}"}`,
+      values: `${value}${typeof value === 'number' ? '+0' : ''}x${minutes} stale`,
     })),
   ).flat();
 }
@@ -90,6 +93,49 @@ describe('alerts with service discovery', () => {
         pods('short', 3, { holdfast_memory_anonymous_bytes: 95 }),
       ],
       { short: 'MemoryLow' },
+    );
+  });
+
+  it('fire for a memory budget that no longer suffices, and not for one that is in use', () => {
+    const budget = {
+      holdfast_memory_anonymous_bytes: 95,
+      holdfast_memory_used_bytes: 95,
+      holdfast_memory_budget_bytes: 100,
+    };
+    const atStep = (name: string, step: string) =>
+      pods(name, 1, { ...budget, [`holdfast_memory_step{step="${step}"`]: 1 });
+    assertFiring([atStep('managed', 'shrinking-caches'), atStep('short', 'disconnecting-clients')], {
+      short: 'MemoryLow',
+    });
+  });
+
+  it('fire for load, limits and tokens', () => {
+    const token = (createdS: number, expiryS: number) => ({
+      holdfast_token_created_timestamp_seconds: createdS,
+      holdfast_token_expiry_timestamp_seconds: expiryS,
+    });
+    const quota = (used: number, evicting: number) => ({
+      'holdfast_quota_used{resource="sessions"': used,
+      'holdfast_quota_limit{resource="sessions"': 100,
+      holdfast_quota_evicting: evicting,
+    });
+    const firing: Record<string, readonly [string, Changes]> = {
+      token: ['TokenExpiring', token(0, 3_600)],
+      refusing: ['StoresRefused', { holdfast_stores_refused: 1 }],
+      overloaded: ['Overloaded', { 'holdfast_requests_total{outcome="OVERLOADED"': '0+60' }],
+      busy: ['CpuBusy', { holdfast_event_loop_idle_seconds_total: '0+3' }],
+      slow: ['SlowCommands', { holdfast_slow_execution_seconds_total: '0+20' }],
+      aborting: ['ScriptsAborted', { holdfast_scripts_aborted_total: '0+1' }],
+      leaking: ['ConnectionsHigh', { holdfast_listener_connections: 800, holdfast_listener_connections_limit: 1_000 }],
+      stalled: ['ClientsDisconnected', { holdfast_memory_disconnected_clients_total: '0+1' }],
+      full: ['QuotaHigh', quota(95, 0)],
+      flooded: ['QuotaHigh', quota(110, 1)],
+    };
+    const quiet = { ...token(0, DAY_S), ...quota(100, 1), holdfast_event_loop_idle_seconds_total: '0+30' };
+    const cases = Object.entries(firing);
+    assertFiring(
+      [pods('quiet', 3, quiet), ...cases.map(([name, [, changes]]) => pods(name, 3, changes))],
+      Object.fromEntries(cases.map(([name, [alert]]) => [name, alert])),
     );
   });
 

@@ -11,11 +11,16 @@ describe('how a member stands', () => {
       { nodeId: 2, name: 'n2', role: 'voter' },
       { nodeId: 4, name: 'n2', role: 'learner' },
     ];
+    const none = { list: () => [] };
     const meter = new MemberMeter({
       self: { nodeId: 1, name: 'n1', clusterId: 'c' },
       clock,
       meters: new Meters(() => 0),
-      replica: { gauges: () => ({}), clusterClock: { peerOffsetMs: () => undefined } },
+      replica: {
+        gauges: () => ({}),
+        machine: { tokens: none, quotas: none },
+        clusterClock: { peerOffsetMs: () => undefined },
+      },
       view: { members: () => ({ items }) },
       isLinkUp: (nodeId: number) => nodeId === 4,
       clients: {},

@@ -22,10 +22,11 @@ interface Protected<R> {
    * - `named`: those of `idsOf`, which must be in the scope;
    * - `filter`: those that match its `filter`, which is narrowed to the scope;
    * - `user`: those of its `user`, of which only the ones in the scope count;
+   * - `token`: it reports on the requests of its `token`, which is set to the caller's own;
    * - `all`: any, so it is refused;
    * - `none`.
    */
-  readonly keys: 'named' | 'filter' | 'user' | 'all' | 'none';
+  readonly keys: 'named' | 'filter' | 'user' | 'token' | 'all' | 'none';
 }
 
 /** What clients can write. It goes through the log, and every node applies it at the same place, wholly or not at all. */
@@ -75,7 +76,9 @@ export function write<R extends { readonly type: string }, A>(definition: Omit<W
   return { kind: 'write', ...definition };
 }
 
-type NamesItsKeys = { readonly keys: 'filter' | 'all' | 'none' } | { readonly keys: 'named'; readonly idsOf: object };
+type NamesItsKeys =
+  | { readonly keys: 'filter' | 'token' | 'all' | 'none' }
+  | { readonly keys: 'named'; readonly idsOf: object };
 
 export function query<R extends { readonly type: string }, A>(
   definition: Omit<Query<R, A>, 'kind'> & NamesItsKeys,

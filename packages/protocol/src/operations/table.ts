@@ -10,6 +10,7 @@ import { members } from './cluster/members.ts';
 import { promoteMember, removeMember, replaceMember, stepDown } from './cluster/membership.ts';
 import { overview } from './cluster/overview.ts';
 import { listQuotas, setQuota } from './cluster/quotas.ts';
+import { slowlog } from './cluster/slowlog.ts';
 import { stats } from './cluster/stats.ts';
 import { status } from './cluster/status.ts';
 import { createToken, listTokens, revokeToken } from './cluster/tokens.ts';
@@ -91,6 +92,7 @@ export const clusterQueries = [
   promoteMember,
   overview,
   drain,
+  slowlog,
 ] as const;
 
 export const queries = [...stateQueries, ...clusterQueries] as const;

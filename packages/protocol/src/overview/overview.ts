@@ -21,6 +21,27 @@ export interface Overview {
   readonly happened: readonly Happening[];
   /** The parts of a write in the last minute, on the leader, the longest first. Empty: not known. */
   readonly writeParts: readonly { readonly name: string; readonly medianMs: number }[];
+  /** The busiest tokens and clients of all nodes, most requests first. Absent before version 0.3.0. */
+  readonly tokens?: readonly TokenTraffic[];
+  readonly clients?: readonly ClientTraffic[];
+}
+
+/** Averages over the last minute, for all protocols. */
+export interface TokenTraffic {
+  readonly token: string;
+  readonly requestsPerSecond: number;
+  readonly errorsPerSecond: number;
+  readonly receivedBytesPerSecond: number;
+  readonly sentBytesPerSecond: number;
+  /** Time spent executing its Redis commands and scripts. 1,000 is one node's whole thread. */
+  readonly executionMsPerSecond: number;
+}
+
+/** The traffic of one token from one host. */
+export interface ClientTraffic extends TokenTraffic {
+  readonly host: string;
+  /** Of the connection that sent the most requests. */
+  readonly address: string;
 }
 
 /** The overall health of the cluster. */
@@ -92,6 +113,10 @@ export interface NodeOverview {
   readonly redis?: string | null;
   readonly redisClients?: number | null;
   readonly redisCommandsPerSecond?: number | null;
+  /** How much of the last ten seconds its main thread was busy, from 0 to 1. This and the rest are absent before 0.3.0. */
+  readonly busyShare?: number | null;
+  readonly eventLoopDelayP99Ms?: number | null;
+  readonly errorsPerSecond?: number | null;
 }
 
 /** Ten minutes, as samples at equal distances. Null: nothing was measured then. */

@@ -21,6 +21,7 @@ export interface CacheNode {
   readonly requester: Requester;
   /** The cluster's time. */
   readonly nowMs: () => number;
+  readonly onEvicted?: (keys: number) => void;
   readonly isLeader: () => boolean;
   readonly report: RedisBackend['report'];
 }
@@ -58,6 +59,7 @@ export class Evictor {
       keys += await this.#delete(items.filter(({ metadata }) => metadata.expiresAt === null));
     }
     this.#nextIdleScanMs = nowMs() + Math.max(idleIntervalShare * unusedMsMax, idlePauseFactor * (nowMs() - startedMs));
+    this.#node.onEvicted?.(keys);
     if (keys > 0) report('debug', 'evicted idle cache keys', { database: this.#settings.database, keys });
   }
 
@@ -78,6 +80,7 @@ export class Evictor {
       },
       (totalBytes) => (totalBytes > sizeBytesMax ? totalBytes - sizeBytesMax * targetShare : 0),
     );
+    this.#node.onEvicted?.(keys);
     if (keys > 0) report('info', 'cache size limit exceeded; evicted least recently used keys', { database, keys });
   }
 

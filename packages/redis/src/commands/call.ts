@@ -126,6 +126,11 @@ export class Call {
   }
 
   run(keyspace: Keyspace): Reply {
-    return this.command.run(keyspace, this);
+    const reply = this.command.run(keyspace, this);
+    // A script's lookups are those of the commands that it calls.
+    if (this.isRead && this.command.name !== 'eval_ro') {
+      for (const id of this.keys) this.requester.service.meter.countLookup(keyspace.has(id));
+    }
+    return reply;
   }
 }

@@ -3,6 +3,7 @@
 import { release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Principal } from '@holdfast/frontend';
+import type { Gauges } from '@holdfast/monitoring';
 import type { PortFacts } from '../connection/client-session.ts';
 import { redisVersion } from '../protocol/version.ts';
 import type { DatabaseTotals } from '../statistics.ts';
@@ -16,7 +17,7 @@ const keyspaceWaitMs = 100;
 
 type Fields = Readonly<Record<string, string | number>>;
 
-const sections: Readonly<Record<string, (port: PortFacts) => Fields>> = {
+const sections: Readonly<Record<string, (port: PortFacts, gauges: Gauges) => Fields>> = {
   Server: (port) => ({
     redis_version: redisVersion,
     redis_mode: 'standalone',
@@ -30,23 +31,108 @@ const sections: Readonly<Record<string, (port: PortFacts) => Fields>> = {
     uptime_in_seconds: secondsSince(port.startedMs),
     uptime_in_days: Math.floor(secondsSince(port.startedMs) / 86_400),
   }),
-  Clients: (port) => ({ connected_clients: port.sessions.size, blocked_clients: 0 }),
-  Memory: () => ({
-    used_memory: process.memoryUsage.rss(),
-    maxmemory: 0,
-    maxmemory_policy: 'noeviction',
+  Clients: clientFields,
+  Memory: memoryFields,
+  Persistence: (port) => ({
+    loading: port.isReady ? 0 : 1,
+    async_loading: 0,
+    rdb_bgsave_in_progress: 0,
+    aof_enabled: 1,
+    aof_rewrite_in_progress: 0,
   }),
-  Persistence: (port) => ({ loading: port.isReady ? 0 : 1, async_loading: 0, aof_enabled: 1 }),
-  Stats: ({ meter }) => ({
-    total_connections_received: meter.acceptedConnections,
-    total_commands_processed: meter.commandsTotal,
-    rejected_connections: meter.rejectedConnections,
-    total_error_replies: meter.errorReplies,
-  }),
+  Stats: statsFields,
   // Every node takes everything: there is no other role.
   Replication: () => ({ role: 'master', connected_slaves: 0, master_replid: '0'.repeat(40), master_repl_offset: 0 }),
+  CPU(_, { process: { processorMs, systemProcessorMs = 0 } }) {
+    const seconds = (ms: number): string => (ms / 1_000).toFixed(6);
+    return { used_cpu_sys: seconds(systemProcessorMs), used_cpu_user: seconds(processorMs - systemProcessorMs) };
+  },
+  Commandstats: commandFields,
   Cluster: () => ({ cluster_enabled: 0 }),
 };
+
+function clientFields({ sessions, meters }: PortFacts): Fields {
+  const all = [...sessions.values()];
+  const largest = (buffer: 'inputBytes' | 'outputBytes'): number =>
+    all.reduce((max, session) => Math.max(max, session[buffer]), 0);
+  const max = meters.connections.listeners.get('redis')?.max;
+  return {
+    connected_clients: all.length,
+    ...(max !== undefined && { maxclients: max }),
+    client_recent_max_input_buffer: largest('inputBytes'),
+    client_recent_max_output_buffer: largest('outputBytes'),
+    pubsub_clients: all.filter(({ subscriptions }) => subscriptions > 0).length,
+    watching_clients: all.filter(({ watched }) => watched.size > 0).length,
+    blocked_clients: 0,
+  };
+}
+
+function memoryFields({ meters }: PortFacts, { process }: Gauges): Fields {
+  const usedBytes = process.anonymousMemoryBytes ?? process.memoryBytes;
+  const sizes = {
+    used_memory: usedBytes,
+    used_memory_rss: process.memoryBytes,
+    used_memory_peak: Math.max(process.memoryBytes, process.peakMemoryBytes ?? 0),
+    total_system_memory: process.memoryBytesMax,
+    maxmemory: maxMemoryBytes(meters),
+  };
+  const both = Object.entries(sizes).flatMap(([name, sizeBytes]) => [
+    [name, sizeBytes],
+    [`${name}_human`, humanBytes(sizeBytes)],
+  ]);
+  return {
+    ...Object.fromEntries(both),
+    maxmemory_policy: 'noeviction',
+    mem_fragmentation_ratio: (process.memoryBytes / Math.max(1, usedBytes)).toFixed(2),
+    mem_clients_normal: meters.memory.clientBytes,
+  };
+}
+
+/** 0 without a budget, as in Redis. */
+export function maxMemoryBytes({ memory: { limitBytes } }: PortFacts['meters']): number {
+  return Number.isFinite(limitBytes) ? limitBytes : 0;
+}
+
+/** In the format of Redis: `1.50M`. */
+function humanBytes(sizeBytes: number): string {
+  if (sizeBytes < 1_024) return `${sizeBytes}B`;
+  const power = Math.min(5, Math.floor(Math.log2(sizeBytes) / 10));
+  return `${(sizeBytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`;
+}
+
+function statsFields({ meter, meters, sessions, channels }: PortFacts, { member }: Gauges): Fields {
+  const distinct = (kind: 'named' | 'patterns'): number =>
+    new Set([...sessions.values()].flatMap((session) => [...channels[kind].of(session)])).size;
+  const evictedByQuotas = member?.quotas.reduce((sum, { evictedTotal }) => sum + evictedTotal, 0) ?? 0;
+  return {
+    total_connections_received: meter.acceptedConnections,
+    total_commands_processed: meter.commandsTotal,
+    instantaneous_ops_per_sec: Math.round(meter.commandsPerSecond),
+    total_net_input_bytes: meter.receivedBytes,
+    total_net_output_bytes: meter.sentBytes,
+    rejected_connections: meter.rejectedConnections,
+    expired_keys: meters.expiredSessions,
+    evicted_keys: meter.evictedKeys + evictedByQuotas,
+    evicted_clients: meters.memory.disconnectedClients,
+    keyspace_hits: meters.requests.keyspaceHits,
+    keyspace_misses: meters.requests.keyspaceMisses,
+    pubsub_channels: distinct('named'),
+    pubsub_patterns: distinct('patterns'),
+    total_error_replies: meter.errorReplies,
+  };
+}
+
+function commandFields({ meter }: PortFacts): Fields {
+  const lines = [...meter.commands.values()].map(({ name, calls, totalMs, rejected, failed }) => {
+    const usec = Math.round(totalMs * 1_000);
+    const perCall = (usec / Math.max(1, calls)).toFixed(2);
+    return [
+      `cmdstat_${name}`,
+      `calls=${calls},usec=${usec},usec_per_call=${perCall},rejected_calls=${rejected},failed_calls=${failed}`,
+    ];
+  });
+  return Object.fromEntries(lines);
+}
 
 function secondsSince(startedMs: number): number {
   return Math.floor((Date.now() - startedMs) / 1_000);
@@ -57,8 +143,10 @@ export async function infoText(port: PortFacts, { scope }: Principal, names: rea
   const isAll = names.some((name) => name === 'all' || name === 'everything');
   const isDefault = names.length === 0 || names.includes('default');
   const parts: string[] = [];
+  const gauges = port.gauges();
   for (const [title, fieldsOf] of Object.entries(sections)) {
-    if (isAll || isDefault || names.includes(title.toLowerCase())) parts.push(section(title, fieldsOf(port)));
+    const isWanted = isAll || (isDefault && title !== 'Commandstats') || names.includes(title.toLowerCase());
+    if (isWanted) parts.push(section(title, fieldsOf(port, gauges)));
   }
   const isRequested = isAll || names.includes('keyspace');
   // The totals include the keys of other scopes.

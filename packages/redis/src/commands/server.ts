@@ -1,5 +1,6 @@
 /** Commands about the node. What an operator of Redis would set here is set by start options. */
 
+import { slowEntriesMax } from '@holdfast/monitoring';
 import type { ClientSession } from '../connection/client-session.ts';
 import { eventFlagsIn } from '../messages/key-events.ts';
 import { MapReply, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
@@ -7,7 +8,7 @@ import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { MatchBudget, matches } from './glob.ts';
 import { audit } from './permissions.ts';
-import { infoText } from './server-info.ts';
+import { infoText, maxMemoryBytes } from './server-info.ts';
 
 const settings: Readonly<Record<string, string>> = {
   appendonly: 'yes',
@@ -34,13 +35,19 @@ async function info({ port, requester }: ClientSession, args: readonly Buffer[])
   );
 }
 
-function config({ port: { keyEvents }, requester }: ClientSession, args: readonly Buffer[]): Reply {
+function config({ port: { keyEvents, meters }, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'resetstat') return ok;
+  const current: typeof settings = {
+    ...settings,
+    maxmemory: String(maxMemoryBytes(meters)),
+    'slowlog-log-slower-than': String(Math.round(meters.requests.slowLog.executionMs * 1_000)),
+    'slowlog-max-len': String(slowEntriesMax),
+  };
   if (subcommand === 'get' && args.length > 2) {
     const patterns = args.slice(2).map((pattern) => Buffer.from(String(pattern).toLowerCase()));
     const { spend } = new MatchBudget();
-    const found = Object.entries({ ...settings, [eventsSetting]: keyEvents.flags }).filter(([name]) => {
+    const found = Object.entries({ ...current, [eventsSetting]: keyEvents.flags }).filter(([name]) => {
       const bytes = Buffer.from(name);
       return patterns.some((pattern) => matches(pattern, bytes, spend));
     });
@@ -54,7 +61,7 @@ function config({ port: { keyEvents }, requester }: ClientSession, args: readonl
   for (let at = 2; at < args.length; at += 2) {
     const [name, value] = [String(args[at]).toLowerCase(), String(args[at + 1])];
     if (name === eventsSetting) flags = eventFlagsIn(value);
-    else if (!layout.test(name) && settings[name] !== value) {
+    else if (!layout.test(name) && settings[name] !== value && current[name] !== value) {
       throw new ReplyError(
         'ERR CONFIG SET failed - this setting cannot be changed at runtime; see holdfast start --help',
       );

@@ -24,6 +24,7 @@ import { keys } from './keys.ts';
 import { messages } from './messages.ts';
 import { scriptsOver } from './scripts.ts';
 import { server } from './server.ts';
+import { slowlog } from './slowlog.ts';
 import { strings } from './strings.ts';
 import { transactions } from './transactions.ts';
 import { replicasAt, wait } from './wait.ts';
@@ -44,7 +45,7 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Scripts: scriptsOver(commandOf),
   'Pub/sub': messages,
   Connection: [...connection, ...clients],
-  Server: [...server, wait, commandOver(commands)],
+  Server: [...server, slowlog, wait, commandOver(commands)],
 };
 for (const command of Object.values(commandGroups).flat()) commands.set(command.name, command);
 

@@ -12,8 +12,9 @@ import type { Outcome, Unit } from '../execution/unit.ts';
 import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
 import type { ClientSession } from './client-session.ts';
+import { CommandMeter } from './command-meter.ts';
 import { authorize, whyNot } from './refusal.ts';
-import type { ReplyQueue, Slot } from './reply-queue.ts';
+import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
 
 export interface CommandRouterPorts {
@@ -33,6 +34,7 @@ export class CommandRouter {
   readonly #replies: ReplyQueue;
   readonly #ports: CommandRouterPorts;
   readonly #pipeline: Pipeline;
+  readonly #meter: CommandMeter;
   /** The next command waits until all before have their replies. */
   #next: (() => void) | undefined;
   #isBinding = false;
@@ -43,6 +45,7 @@ export class CommandRouter {
     this.#replies = replies;
     this.#ports = ports;
     this.#pipeline = new Pipeline(ports.dispatcher);
+    this.#meter = new CommandMeter(session, ports.requests);
   }
 
   /** No further request may be taken for now. */
@@ -56,11 +59,13 @@ export class CommandRouter {
 
   /** Starts the pipeline's next run. */
   advance(): void {
+    this.#meter.endBatch();
     this.#pipeline.advance();
   }
 
   /** Starts the command that waited for the earlier replies, if they have been sent. */
   onFlushed(): void {
+    this.#meter.endBatch();
     const next = this.#next;
     if (next === undefined || this.#replies.length > 0) return;
     this.#next = undefined;
@@ -77,7 +82,9 @@ export class CommandRouter {
   take(args: readonly Buffer[]): void {
     const [name = Buffer.alloc(0)] = args;
     const command = commandOf(name);
+    this.#meter.received(command?.name, this.#reader.requestBytes);
     if (this.#reader.isCut) {
+      this.#meter.rejected();
       this.#refuse(new Abort(tooLong), this.#session.transaction);
       return;
     }
@@ -86,13 +93,14 @@ export class CommandRouter {
     const refusal = whyNot(command, args, this.#session);
     if (command === undefined || refusal !== undefined) {
       if (this.#session.transaction !== undefined) this.#session.transaction.isBroken = true;
+      this.#meter.rejected();
       this.#answer(new ReplyError(refusal ?? ''));
       // A web page that was made to post here, to a port that only this machine reaches.
       if (/^(post|host:)$/i.test(name.toString('latin1'))) this.#session.close();
       return;
     }
     this.#session.lastCommand = command.name;
-    this.#session.port.meter.countCommand(command.name);
+    this.#meter.accepted();
     const isQueued = command.kind !== 'connection' || command.inTransaction !== 'unqueued';
     const transaction = isQueued ? this.#session.transaction : undefined;
     try {
@@ -100,17 +108,10 @@ export class CommandRouter {
       if (command.kind === 'keys') this.#bind(this.#callOf(args, command), command.bind?.(args, this.#session));
       else if (transaction !== undefined) this.#queue(transaction, command, args);
       else if (command.kind === 'connection') this.#ask(command, args);
-      else
-        this.#alone(async () =>
-          command.run(
-            {
-              requester: this.#session.requester,
-              number: this.#session.database,
-              cursors: this.#session.port.shared.cursors,
-            },
-            args,
-          ),
-        );
+      else {
+        const { requester, database: number, port } = this.#session;
+        this.#alone(async () => command.run({ requester, number, cursors: port.shared.cursors }, args), []);
+      }
     } catch (error) {
       this.#refuse(error, transaction);
     }
@@ -165,10 +166,10 @@ export class CommandRouter {
       this.#session.transaction.add(call, requestBytes);
       this.#answer(queued);
     } else if (inParts !== undefined && call.hasTooManyKeys) {
-      this.#alone(() => inParts(call));
+      this.#alone(async () => inParts(call), [call]);
     } else {
-      const slot = this.#replies.open(this.#session.version, requestBytes);
-      this.#enter([call], undefined, slot.requestBytes, (reply) => this.#settle(slot, reply));
+      const calls = [call];
+      this.#enter(calls, undefined, requestBytes, this.#open(requestBytes, calls));
     }
   }
 
@@ -187,8 +188,8 @@ export class CommandRouter {
   #execute(transaction: Transaction): void {
     const { calls, watched, sizeBytes, refusal } = transaction;
     if (!transaction.hasDeferred && refusal === undefined) {
-      const slot = this.#replies.open(this.#session.version, sizeBytes);
-      this.#enter(calls, watched, sizeBytes, (result) => this.#settle(slot, transaction.replyOf(result)));
+      const settle = this.#open(sizeBytes, calls);
+      this.#enter(calls, watched, sizeBytes, (result) => settle(transaction.replyOf(result)));
       return;
     }
     this.#alone(async () => {
@@ -197,7 +198,7 @@ export class CommandRouter {
       if (Array.isArray(result)) return transaction.finish(result, this.#ports.requests.clock);
       this.#session.database = transaction.databaseBefore;
       return transaction.replyOf(result);
-    });
+    }, calls);
   }
 
   #queue(transaction: Transaction, command: Command, args: readonly Buffer[]): void {
@@ -228,36 +229,38 @@ export class CommandRouter {
   }
 
   /** Something that waits for all before, and for which all that follows waits. */
-  #alone(run: () => Promise<Reply>): void {
+  #alone(run: () => Promise<Reply>, calls?: Unit['calls']): void {
     this.#next = () => {
-      this.#await(async (slot) => {
-        const reply = await run();
-        // HELLO replies in the version that it selects.
-        slot.version = this.#session.version;
-        return reply;
-      });
+      this.#await(run, calls, true);
       this.#next = () => {};
     };
     if (this.#replies.length === 0) this.#ports.wake();
   }
 
   /** Its reply comes before the messages that it causes. */
-  #await(run: (slot: Slot) => Promise<Reply>): void {
-    const slot = this.#replies.open(this.#session.version, this.#reader.requestBytes);
-    run(slot).then(
-      (reply) => this.#settle(slot, reply),
-      (error) => this.#settle(slot, replyErrorOf(error, false)),
-    );
+  #await(run: () => Promise<Reply>, calls?: Unit['calls'], isAlone = false): void {
+    const settle = this.#open(this.#reader.requestBytes, calls, isAlone);
+    run().then(settle, (error) => settle(replyErrorOf(error, false)));
   }
 
-  #settle(slot: Slot, reply: Reply): void {
-    this.#replies.settle(slot, reply);
-    if (!(reply instanceof OutcomeUnknown)) return;
-    this.discard();
-    this.#session.close();
+  /**
+   * Reserves the position of the current command's reply, and returns the function that fills it.
+   * @param calls for the slow log, which leaves out commands without them
+   */
+  #open(sizeBytes: number, calls: Unit['calls'] | undefined, isAlone = false): (reply: Reply) => void {
+    const slot = this.#replies.open(this.#session.version, sizeBytes);
+    const { current, arrival } = this.#meter;
+    return (reply) => {
+      // HELLO replies in the version that it selects.
+      if (isAlone) slot.version = this.#session.version;
+      this.#replies.settle(slot, reply, this.#meter.completed(current, arrival, calls, sizeBytes, reply));
+      if (!(reply instanceof OutcomeUnknown)) return;
+      this.discard();
+      this.#session.close();
+    };
   }
 
   #answer(reply: Reply): void {
-    this.#replies.add(reply, this.#session.version);
+    this.#replies.add(reply, this.#session.version, this.#meter.replied(this.#meter.current, reply));
   }
 }

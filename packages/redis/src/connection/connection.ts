@@ -180,15 +180,20 @@ export class Connection implements ClientSession, BufferHolder {
     this.#replies.drain((reply, version) => {
       if (isError(reply)) this.port.meter.errorReplies += 1;
       writer.write(reply, version);
-      if (writer.length > unsentBytesMax) this.#socket.write(writer.take());
+      if (writer.length > unsentBytesMax) this.#write(writer);
     });
-    if (writer.length > 0) this.#socket.write(writer.take());
+    if (writer.length > 0) this.#write(writer);
     if (this.transaction === undefined) this.#commandOverheadBytes *= this.#replies.length / Math.max(1, pending);
     this.#router.onFlushed();
     this.#readOn();
     if (!this.#router.isIdle || !(this.#isEnding || (this.#socket.hasEnded && this.#mayRead()))) return;
     if (this.#socket.isClosed) this.#closed();
     else this.#socket.end();
+  }
+
+  #write(writer: ReplyWriter): void {
+    this.port.meter.sentBytes += writer.length;
+    this.#socket.write(writer.take());
   }
 
   #received(sizeBytes: number): void {

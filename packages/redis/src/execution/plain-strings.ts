@@ -39,8 +39,14 @@ export function setString(requester: Requester, store: SessionEffect, done: (rep
 export function getString(requester: Requester, id: string, done: (reply: Reply) => void): void {
   const query = { type: 'get', id, stale: false, skipsCollection: true } as const;
   requester.send(query, {
-    reply: (_, __, session) => done(replyOf((session as Session).data, passingCopy)),
-    fail: (_, failure) => done(replyToFailedGet(failure)),
+    reply(_, __, session) {
+      requester.service.meter.countLookup(true);
+      done(replyOf((session as Session).data, passingCopy));
+    },
+    fail(_, failure) {
+      if (failure.code === 'NOT_FOUND') requester.service.meter.countLookup(false);
+      done(replyToFailedGet(failure));
+    },
   });
 }
 
@@ -58,6 +64,7 @@ export function plainGets(units: readonly Unit[], view: StateView): Outcome[] | 
   let sizeBytes = 0;
   for (const { calls } of units) {
     const found = view.read(calls[0]?.key ?? '', true);
+    calls[0]?.requester.service.meter.countLookup(found !== null);
     const data = found?.data;
     outcomes.push({ reply: found === null ? null : data === undefined ? new ReplyError(wrongType) : replyOf(data) });
     sizeBytes += data?.length ?? 0;

@@ -10,6 +10,7 @@ import { Abort, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
 import { paced } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
+import { recordExecution } from './slow-units.ts';
 import { requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
@@ -72,18 +73,29 @@ export function executeRun<Result>(
 }
 
 function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, outcomes: Outcome[]): void {
-  const untilMs = clock.monotonicMs() + sliceMs;
+  let startMs = clock.monotonicMs();
+  const untilMs = startMs + sliceMs;
   let firstBytes: number | undefined;
   let repliesBytes = 0;
   for (const unit of units) {
-    const reply = executeUnit(unit, keyspace, clock);
+    let reply: Reply;
+    try {
+      reply = executeUnit(unit, keyspace, clock);
+    } catch (error) {
+      // Only the first unit fails for good: a later one is executed again.
+      const isFinal = error instanceof Abort && unit === units[0];
+      recordExecution(unit, clock.monotonicMs() - startMs, isFinal ? error : undefined);
+      throw error;
+    }
+    const endMs = clock.monotonicMs();
+    recordExecution(unit, endMs - startMs, reply);
+    startMs = endMs;
     const sizeBytes = replyBytes(reply);
     checkReplyBytes(sizeBytes, keyspace);
     outcomes.push({ reply, publications: keyspace.takePublications() });
     firstBytes ??= keyspace.sizeBytes;
     repliesBytes += sizeBytes;
-    if (sliceBytes.isExceededBy(keyspace.sizeBytes - firstBytes + repliesBytes) || clock.monotonicMs() >= untilMs)
-      return;
+    if (sliceBytes.isExceededBy(keyspace.sizeBytes - firstBytes + repliesBytes) || endMs >= untilMs) return;
   }
 }
 

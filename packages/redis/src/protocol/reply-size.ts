@@ -6,6 +6,7 @@ const elementBytesMin = 3;
 /** A lower bound for the encoded size. A reply can repeat a value, so it can far exceed the data that was read. */
 export function replyBytes(reply: Reply): number {
   if (typeof reply === 'string' || reply instanceof Uint8Array) return elementBytesMin + reply.length;
+  if (reply instanceof EncodedReply) return reply.bytes.length;
   if (Array.isArray(reply)) return reply.reduce((sum: number, item: Reply) => sum + replyBytes(item), 0);
   if (reply instanceof EncodedReply) return reply.bytes.length;
   if (reply instanceof Status) return replyBytes(reply.text);

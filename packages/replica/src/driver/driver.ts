@@ -27,7 +27,7 @@ import { HeartbeatPauses } from './heartbeat-pauses.ts';
 import { StallNotices } from './stall-notices.ts';
 
 /** One Raft tick, unless told otherwise; elections and heartbeats count in it. */
-const TICK_MS = 50;
+export const TICK_MS = 50;
 /** After so many ticks without an answer no lease is left, however long the process stood still. */
 const CATCH_UP_TICKS_MAX = 100;
 

@@ -1,11 +1,17 @@
 import type { RaftConfig } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { ReplicaParts } from '../replica-parts.ts';
+import { TICK_MS } from './driver.ts';
 import { raftLogView } from './raft-log-view.ts';
 
 /** With ticks of 50 ms an election timeout lies between 500 and 950 ms: event-loop pauses under load stay below it. */
 const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
+
+/** The shortest that a follower draws. */
+export function electionTimeoutMs(tickMs = TICK_MS): number {
+  return ELECTION_TICKS * tickMs;
+}
 
 /** The core as a replica runs it; what is not said here is the core's default. */
 export function raftConfig(

@@ -13,12 +13,14 @@ import { overviewPage } from './pages/overview.ts';
 import type { Page } from './pages/page.ts';
 import { sessionPage } from './pages/session.ts';
 import { sessionsPage } from './pages/sessions.ts';
+import { slowLogPage } from './pages/slow-log.ts';
 import { tabIcon } from './parts/tab-icon.ts';
 import { standOf, verdict } from './parts/verdict.ts';
 
 const links = [
   ['', 'Overview'],
   ['sessions', 'Sessions'],
+  ['slowlog', 'Slow log'],
   ['backups', 'Backups'],
   ['events', 'Events'],
 ] as const;
@@ -29,6 +31,7 @@ let page = pageOf(address);
 
 function pageOf({ name, id, query }: Address): Page {
   if (name === 'sessions') return id === undefined ? sessionsPage(query) : sessionPage(id);
+  if (name === 'slowlog') return slowLogPage(query);
   if (name === 'backups') return backupsPage;
   return name === 'events' ? eventsPage(query) : overviewPage;
 }

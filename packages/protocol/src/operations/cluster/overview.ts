@@ -2,20 +2,20 @@ import { answer, type Part, request } from '../../bytes/parts.ts';
 import type { Overview } from '../../overview/overview.ts';
 import { query } from '../definition.ts';
 
-/** JSON text, as `GET /v1/cluster` answers: that grows with every version, and is for people and their tools. */
-const document: Part<Overview> = {
-  write: (overview, to) => void to.push(JSON.stringify(overview)),
+/** JSON text, as the HTTP API answers: that grows with every version, and is for people and their tools. */
+export const jsonDocument = <Document>(): Part<Document> => ({
+  write: (document, to) => void to.push(JSON.stringify(document)),
   read(from, name) {
     const text = from.text(name);
     try {
       const value: unknown = JSON.parse(text);
-      if (typeof value === 'object' && value !== null) return value as Overview;
+      if (typeof value === 'object' && value !== null) return value as Document;
     } catch {
       // Refused below.
     }
     throw from.wrong(name, 'a JSON document');
   },
-};
+});
 
 /** The whole cluster at one look, as the asked node sees it. */
 export const overview = query({
@@ -24,7 +24,7 @@ export const overview = query({
   access: 'monitor',
   keys: 'all',
   request: request<{ readonly type: 'overview' }>('overview', {}),
-  answer: answer<{ readonly overview: Overview }>({ overview: document }),
+  answer: answer<{ readonly overview: Overview }>({ overview: jsonDocument<Overview>() }),
   isLinearizable: () => false,
   isAlwaysAnswered: true,
 });

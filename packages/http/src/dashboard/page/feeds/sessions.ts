@@ -1,5 +1,5 @@
 /** Sessions, as the HTTP API of the node tells them. */
-import { ask, refusalOf } from './ask.ts';
+import { ask, Refusal, refusalOf } from './ask.ts';
 
 /** Times are ISO-8601. */
 interface Metadata {
@@ -34,8 +34,18 @@ export interface SessionPage {
 
 export async function findSessions(conditions: URLSearchParams, cursor: string | null): Promise<SessionPage> {
   const query = new URLSearchParams(conditions);
+  const minSize = query.get('minSize');
+  query.delete('minSize');
+  if (minSize !== null) query.set('sizeBytesMin', `${bytesIn(minSize)}`);
   if (cursor !== null) query.set('cursor', cursor);
   return (await (await ask(`v1/sessions?${query}`)).json()) as SessionPage;
+}
+
+/** Takes sizes as the command line does, and as this page shows them. @throws {Refusal} */
+function bytesIn(size: string): number {
+  const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kmg]?)(?:i?b)?\s*$/i.exec(size) ?? [];
+  if (amount !== undefined) return Math.ceil(Number(amount) * 1_024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase()));
+  throw new Refusal({ code: 'VALIDATION', message: `"${size}" is not a size`, hint: 'write it as 2000, 500k or 1.5M' });
 }
 
 /**

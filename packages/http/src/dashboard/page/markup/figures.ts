@@ -18,6 +18,10 @@ export function rate(perSecond: number): string {
   return perSecond > 0 && perSecond < 9.95 ? perSecond.toFixed(1) : whole.format(perSecond);
 }
 
+export function percent(share: number): string {
+  return share > 0 && share < 0.005 ? '<1%' : `${whole.format(share * 100)}%`;
+}
+
 /** `1 node`, `2 nodes`. */
 export function many(value: number, what: string): string {
   return `${count(value)} ${what}${value === 1 ? '' : 's'}`;

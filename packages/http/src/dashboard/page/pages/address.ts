@@ -18,7 +18,7 @@ export function sessionAddress(id: string): string {
 }
 
 /** The pages that show what meets conditions. */
-export type ConditionedPage = 'sessions' | 'events';
+export type ConditionedPage = 'sessions' | 'events' | 'slowlog';
 
 export function conditionsAddress(page: ConditionedPage, conditions: Readonly<Record<string, string>>): string {
   return `#/${page}?${new URLSearchParams(conditions)}`;

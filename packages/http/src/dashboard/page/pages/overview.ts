@@ -7,10 +7,10 @@ import { unknown } from '../parts/exact.ts';
 import { happened } from '../parts/happened.ts';
 import { nodes } from '../parts/nodes.ts';
 import { panel } from '../parts/panel.ts';
-import { shards, shardsTitle } from '../parts/shards.ts';
+import { clientTraffic, tokenTraffic } from '../parts/traffic.ts';
 import type { Page } from './page.ts';
 
-/** Throughput, latency, nodes, health checks and recent events. */
+/** Throughput, latency, nodes, traffic by token, health checks and recent events. */
 export const overviewPage: Page = {
   title: 'Overview',
   draw: ({ overview, nowMs }) => {
@@ -21,18 +21,19 @@ export const overviewPage: Page = {
       piece(
         'div',
         { class: 'columns' },
+        panel('Traffic by token, last minute', tokenTraffic(overview.tokens ?? [])),
+        panel('Busiest clients, last minute', clientTraffic(overview.clients ?? [])),
+      ),
+      piece(
+        'div',
+        { class: 'columns' },
+        piece('div', {}, overview.checks !== undefined && panel('Health checks', checks(overview.checks))),
         piece(
           'div',
           {},
-          overview.checks !== undefined && panel('Health checks', checks(overview.checks)),
-          panel('Cluster events', happened(overview.happened, nowMs)),
-        ),
-        piece(
-          'div',
-          {},
-          overview.shards.length > 0 && panel(shardsTitle(overview.shards), shards(overview.shards)),
           panel('Median write latency by phase, last minute', writeParts(overview.writeParts)),
           redisListeners(overview.nodes),
+          panel('Cluster events', happened(overview.happened, nowMs)),
         ),
       ),
     ];

@@ -48,7 +48,7 @@ export function sessionsPage(conditions: URLSearchParams): Page {
     title: 'Sessions',
     draw: ({ nowMs }) => [
       piece('h1', { tabindex: -1 }, 'Sessions'),
-      searchForm('sessions', ['user', 'prefix', 'tag', 'shard'], conditions),
+      searchForm('sessions', ['user', 'prefix', 'tag', 'minSize', 'shard'], conditions),
       refusal !== undefined && refused(refusal),
       // A list needs a majority. One session does not, for who knows its id.
       refusal !== undefined &&

@@ -1,5 +1,5 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
-import { bytes, count, duration, exactTime, millis, rate } from '../markup/figures.ts';
+import { bytes, count, duration, exactTime, millis, percent, rate } from '../markup/figures.ts';
 import { type Child, piece } from '../markup/piece.ts';
 import { unknown } from './exact.ts';
 import { dashboardUrl } from './node-links.ts';
@@ -8,9 +8,19 @@ import { type Column, type Row, table } from './table.ts';
 const columns: readonly Column[] = [
   { name: 'Node' },
   { name: 'Role' },
-  ...['Lag', 'Round trip', 'fsync p99', 'Reads/s', 'Writes/s', 'Clients', 'Memory', 'Disk free', 'Clock offset'].map(
-    (name) => ({ name, isFigure: true }),
-  ),
+  ...[
+    'Lag',
+    'Round trip',
+    'fsync p99',
+    'Reads/s',
+    'Writes/s',
+    'Errors/s',
+    'Clients',
+    'CPU',
+    'Memory',
+    'Disk free',
+    'Clock offset',
+  ].map((name) => ({ name, isFigure: true })),
   { name: 'Version', isFigure: true },
 ];
 
@@ -52,7 +62,12 @@ function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
       figure(node.fsyncP99Ms, millis, exactMs),
       flow(node.readsPerSecond, node.readP99Ms),
       flow(node.writesPerSecond, node.writeP99Ms),
+      figure(node.errorsPerSecond ?? null, rate, (value) => `${value} per second over the last minute`),
       figure(node.clients, count, (value) => `${value} client connections`),
+      {
+        ...figure(node.busyShare ?? null, percent, () => 'How much of the last 10 s its main thread was busy'),
+        below: typeof node.eventLoopDelayP99Ms === 'number' ? `delay ${millis(node.eventLoopDelayP99Ms)}` : undefined,
+      },
       figure(node.memoryBytes, bytes, exactBytes),
       {
         ...figure(node.diskFreeBytes, bytes, exactBytes),

@@ -1,8 +1,15 @@
 import { type Child, piece } from '../markup/piece.ts';
 import { type ConditionedPage, conditionsAddress } from '../pages/address.ts';
 
-/** What may be asked for, in the words of the HTTP API. */
-const labels = { user: 'User', prefix: 'ID prefix', tag: 'Tag', shard: 'Shard' } as const;
+/** What may be asked for. */
+const labels = {
+  user: 'User',
+  prefix: 'ID prefix',
+  tag: 'Tag',
+  shard: 'Shard',
+  minSize: 'Minimum size',
+  token: 'Token',
+} as const;
 
 /** Leads to the same page under other conditions, so that each search has an address. */
 export function searchForm(
@@ -23,7 +30,13 @@ export function searchForm(
       'label',
       { 'data-of': name },
       labels[name],
-      piece('input', { name, value: conditions.get(name) ?? '', autocomplete: 'off', spellcheck: 'false' }),
+      piece('input', {
+        name,
+        value: conditions.get(name) ?? '',
+        placeholder: name === 'minSize' && '500k',
+        autocomplete: 'off',
+        spellcheck: 'false',
+      }),
     ),
   );
   // What was typed for other conditions goes with its form.

@@ -1,0 +1,23 @@
+/** What the slow log needs to know of native and HTTP requests. */
+import { type Answers, definitionOf, type Operation, type Request } from '@holdfast/protocol';
+
+/** Only requests on sessions are logged. A watch waits by design, and administration is in the audit log. */
+export function belongsInSlowLog(operation: string): boolean {
+  const definition = definitionOf(operation);
+  if (definition.kind === 'system write' || operation === 'watch') return false;
+  return definition.keys === 'named' || definition.keys === 'filter' || definition.keys === 'user';
+}
+
+/** The first ID that a request names, or the prefix that it scans. */
+export function firstIdOf(request: Request): string | undefined {
+  const definition = definitionOf(request.type);
+  const [id] = definition.kind === 'system write' ? [] : (definition.idsOf?.(request) ?? []);
+  return id ?? ('filter' in request ? request.filter.prefix : undefined);
+}
+
+/** The size of the session data in an answer. */
+export function dataBytes(operation: Operation, answer: object): number {
+  if (operation === 'get' || operation === 'take') return (answer as Answers['get']).data.length;
+  if (operation !== 'list') return 0;
+  return (answer as Answers['list']).items.reduce((sum, { data }) => sum + (data?.length ?? 0), 0);
+}

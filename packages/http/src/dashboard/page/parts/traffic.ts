@@ -1,0 +1,45 @@
+import type { ClientTraffic, TokenTraffic } from '@holdfast/protocol';
+import { bytes, percent, rate } from '../markup/figures.ts';
+import { type Child, piece } from '../markup/piece.ts';
+import { conditionsAddress } from '../pages/address.ts';
+import { type Row, table } from './table.ts';
+
+const figures = ['Requests/s', 'Errors/s', 'Received/s', 'Sent/s', 'CPU'].map((name) => ({ name, isFigure: true }));
+
+export function tokenTraffic(tokens: readonly TokenTraffic[]): Child {
+  if (tokens.length === 0) return piece('p', {}, 'No requests in the last minute.');
+  const rows = tokens.map((row) => ({ key: row.token, cells: [{ shown: tokenLink(row.token) }, ...cellsOf(row)] }));
+  return table('Traffic by token', [{ name: 'Token' }, ...figures], rows);
+}
+
+export function clientTraffic(clients: readonly ClientTraffic[]): Child {
+  if (clients.length === 0) return piece('p', {}, 'No requests in the last minute.');
+  const rows = clients.map((row) => ({
+    key: `${row.token} ${row.host}`,
+    cells: [
+      { shown: row.host, below: tokenLink(row.token), hint: `Busiest connection: ${row.address}` },
+      ...cellsOf(row),
+    ],
+  }));
+  return table('Busiest clients', [{ name: 'Host and token' }, ...figures], rows);
+}
+
+/** Leads to the token's entries in the slow log. */
+export function tokenLink(token: string): Child {
+  return piece('a', { href: conditionsAddress('slowlog', { token }) }, token);
+}
+
+function cellsOf(row: TokenTraffic): Row['cells'] {
+  const { requestsPerSecond, errorsPerSecond, receivedBytesPerSecond, sentBytesPerSecond, executionMsPerSecond } = row;
+  const isFailing = errorsPerSecond > requestsPerSecond / 100;
+  return [
+    { shown: rate(requestsPerSecond) },
+    { shown: isFailing ? piece('strong', { class: 'alarm' }, rate(errorsPerSecond)) : rate(errorsPerSecond) },
+    { shown: bytes(receivedBytesPerSecond) },
+    { shown: bytes(sentBytesPerSecond) },
+    {
+      shown: percent(executionMsPerSecond / 1_000),
+      hint: `${executionMsPerSecond} ms per second executing Redis commands and scripts`,
+    },
+  ];
+}

@@ -1,0 +1,82 @@
+/** The memory budget, connection limits and quotas. */
+import type { ListenerCounts, MemoryMeter, MemoryStep } from '@holdfast/monitoring';
+import type { QuotaInfo } from '@holdfast/protocol';
+import { counter, type Metric, sample } from './metric.ts';
+
+const memorySteps: readonly MemoryStep[] = ['ok', 'shrinking-caches', 'disconnecting-clients', 'refusing-writes'];
+
+export const resourceMetrics: readonly Metric[] = [
+  budget('holdfast_memory_budget_bytes', 'The memory budget (--max-memory).', ({ limitBytes }) => sample(limitBytes)),
+  budget('holdfast_memory_used_bytes', 'Memory that counts against the budget.', ({ usedBytes }) => sample(usedBytes)),
+  budget('holdfast_memory_client_bytes', 'Memory in the buffers of clients.', ({ clientBytes }) => sample(clientBytes)),
+  budget('holdfast_memory_step', '1 for what the node currently does to stay within its budget.', ({ step: current }) =>
+    memorySteps.flatMap((step) => sample(step === current, { step })),
+  ),
+  counter(
+    'holdfast_memory_cache_shrinks_total',
+    'Times the node shrank its caches to stay within its budget.',
+    ({ memory }) => memory.cacheShrinks,
+  ),
+  counter(
+    'holdfast_memory_disconnected_clients_total',
+    'Clients disconnected to free the memory of their buffers.',
+    ({ memory }) => memory.disconnectedClients,
+  ),
+  counter(
+    'holdfast_memory_write_refusals_total',
+    'Times the node began to refuse writes for lack of memory.',
+    ({ memory }) => memory.writeRefusals,
+  ),
+  listeners('holdfast_listener_connections', 'gauge', 'Open connections, by listener.', 'open'),
+  listeners('holdfast_listener_connections_limit', 'gauge', 'The most connections that the listener accepts.', 'max'),
+  listeners('holdfast_listener_connections_rejected_total', 'counter', 'Connections refused at the limit.', 'rejected'),
+  quotas('holdfast_quota_used', 'gauge', 'Sessions and bytes in a scope that has a quota.', (quota, labels) => [
+    ...sample(quota.sessions, { ...labels, resource: 'sessions' }),
+    ...sample(quota.sizeBytes, { ...labels, resource: 'bytes' }),
+  ]),
+  quotas('holdfast_quota_limit', 'gauge', 'The limits of a quota on sessions and bytes.', (quota, labels) => [
+    ...sample(quota.sessionsMax, { ...labels, resource: 'sessions' }),
+    ...sample(quota.sizeBytesMax, { ...labels, resource: 'bytes' }),
+  ]),
+  quotas('holdfast_quota_evicting', 'gauge', '1 if the scope evicts sessions at its quota.', (quota, labels) =>
+    sample(quota.evictAfterMs !== null, labels),
+  ),
+  quotas('holdfast_quota_evicted_total', 'counter', 'Sessions evicted from the scope, cluster-wide.', (quota, labels) =>
+    sample(quota.evictedTotal, labels),
+  ),
+];
+
+/** Absent on a node without a budget. */
+function budget(name: string, help: string, read: (memory: MemoryMeter) => ReturnType<Metric['read']>): Metric {
+  return {
+    name,
+    type: 'gauge',
+    help,
+    read: ({ meters }) => (Number.isFinite(meters.memory.limitBytes) ? read(meters.memory) : []),
+  };
+}
+
+function listeners(name: string, type: Metric['type'], help: string, field: keyof ListenerCounts): Metric {
+  return {
+    name,
+    type,
+    help,
+    read: ({ meters }) =>
+      [...meters.connections.listeners].flatMap(([listener, counts]) => sample(counts[field], { listener })),
+  };
+}
+
+function quotas(
+  name: string,
+  type: Metric['type'],
+  help: string,
+  read: (quota: QuotaInfo, labels: Pick<QuotaInfo, 'prefix' | 'db'>) => ReturnType<Metric['read']>,
+): Metric {
+  return {
+    name,
+    type,
+    help,
+    read: ({ gauges }) =>
+      gauges.member?.quotas.flatMap((quota) => read(quota, { prefix: quota.prefix, db: quota.db })) ?? [],
+  };
+}

@@ -1,0 +1,54 @@
+import { formatBytes } from '@holdfast/base';
+import { bad, type Check, type Found, notice, warning } from './check.ts';
+import type { JudgedNode } from './cluster.ts';
+import { percent } from './wording.ts';
+
+/** For a node that has no budget, and so nothing that keeps it below its limit. */
+const UNMANAGED_SHARE_MAX = 0.9;
+const ADVICE = 'Delete sessions, or raise --max-memory.';
+
+export const memory: Check = {
+  name: 'memory',
+  covers: (node) => memoryShare(node) !== undefined,
+  summary: ({ nodes }) =>
+    `up to ${percent(Math.max(...nodes.flatMap((node) => memoryShare(node) ?? [])))} of the limit used`,
+  findings: ({ nodes }) => nodes.flatMap((node) => (node.facts?.memoryStep === undefined ? unmanaged : budget)(node)),
+};
+
+function budget(node: JudgedNode): Found[] {
+  const { memoryStep, memoryBudgetBytes = 0, disconnectedClients = 0 } = node.facts ?? {};
+  const usage = `${node.name} uses ${percent(memoryShare(node) ?? 0)} of its ${formatBytes(memoryBudgetBytes)} memory budget`;
+  const found: Found[] = [];
+  if (memoryStep === 'refusing-writes') {
+    const text = `${usage}, so the cluster refuses writes that add data. Reads and deletes still work. ${ADVICE}`;
+    found.push(bad('no-memory', 'Out of memory: sessions cannot be stored', text));
+  } else if (memoryStep === 'disconnecting-clients') {
+    found.push(warning('memory-low', 'a node is low on memory', `${usage}, and will soon refuse writes. ${ADVICE}`));
+  } else if (memoryStep === 'shrinking-caches') {
+    found.push(notice('memory-tight', `${usage}, and has shrunk its caches. More reads go to the disk.`));
+  }
+  if (disconnectedClients > 0) {
+    const clients = disconnectedClients === 1 ? 'a client' : `${disconnectedClients} clients`;
+    const text = `${node.name} disconnected ${clients} in the last minute to free the memory of their buffers. Its log names them.`;
+    found.push(warning('clients-disconnected', 'clients were disconnected to free memory', text));
+  }
+  return found;
+}
+
+function unmanaged(node: JudgedNode): Found[] {
+  const { memoryLimitBytes, sessionMemoryLimitBytes = 0 } = node.facts ?? {};
+  if (memoryLimitBytes === undefined) return [];
+  const limit = `${formatBytes(memoryLimitBytes)} memory limit. Add memory or lower --session-memory.`;
+  const share = memoryShare(node) ?? 0;
+  if (share > UNMANAGED_SHARE_MAX) {
+    return [warning('memory-low', 'a node is low on memory', `${node.name} uses ${percent(share)} of its ${limit}`)];
+  }
+  if (sessionMemoryLimitBytes <= UNMANAGED_SHARE_MAX * memoryLimitBytes) return [];
+  return [notice('memory-overcommitted', `The session cache on ${node.name} can exhaust its ${limit}`)];
+}
+
+function memoryShare({ facts }: JudgedNode): number | undefined {
+  const used = facts?.memoryUsedBytes ?? facts?.anonymousMemoryBytes;
+  const limit = facts?.memoryBudgetBytes ?? facts?.memoryLimitBytes;
+  return used === undefined || limit === undefined ? undefined : used / limit;
+}

@@ -1,0 +1,151 @@
+import type { Clock, Logger } from '@holdfast/base';
+import type { FailureCode } from '@holdfast/protocol';
+import type { NodeFacts } from './facts.ts';
+import type { Meters } from './meters.ts';
+import type { ListenerCounts } from './resource-meters.ts';
+import { type SlowRecord, subjectOf } from './slow-log.ts';
+
+/** In samples, which are a second apart. */
+const SHORT_WINDOW = 10;
+const LONG_WINDOW = 60;
+const LOG_EVERY_MS = 10_000;
+/** Adding up the traffic takes time in proportion to the connections. */
+const TRAFFIC_EVERY_MS = 2_000;
+
+/** A lack of space or of a quorum has its own checks, which know when it is over. */
+const refusals: readonly FailureCode[] = ['OVERLOADED', 'INTERNAL'];
+const timeouts: readonly FailureCode[] = ['OUTCOME_UNKNOWN', 'TIMEOUT'];
+
+/** Running totals. */
+interface Sample {
+  readonly atMs: number;
+  readonly idleMs: number;
+  readonly cpuMs: number | undefined;
+  readonly slowExecutionMs: number;
+  readonly abortedScripts: number;
+  readonly disconnectedClients: number;
+  readonly connectionsRejected: number;
+  readonly writesDone: number;
+  readonly writesRefused: number;
+  readonly writesTimedOut: number;
+  readonly leaderChanges: number;
+  readonly redisCommands: number;
+}
+
+/** Derives the facts about a node's recent load from its meters, and logs aborted scripts. */
+export class LoadSampler {
+  facts: NodeFacts = {};
+  readonly #meters: Meters;
+  readonly #clock: Clock;
+  readonly #log: Logger;
+  /** Oldest first. */
+  readonly #samples: Sample[] = [];
+  #trafficDueAtMs = 0;
+  #logged: { readonly abortedScripts: number; readonly atMs: number };
+
+  constructor(meters: Meters, clock: Clock, log: Logger) {
+    this.#meters = meters;
+    this.#clock = clock;
+    this.#log = log;
+    this.#logged = { abortedScripts: meters.requests.slowLog.abortedScripts, atMs: Number.NEGATIVE_INFINITY };
+  }
+
+  /** To be called every second. */
+  sample(): void {
+    const { requests, eventLoop, logSyncs } = this.#meters;
+    const { slowLog, traffic } = requests;
+    const now = this.#totals();
+    if (this.#samples.push(now) > LONG_WINDOW + 1) this.#samples.shift();
+    const [minuteAgo = now] = this.#samples;
+    const before = this.#samples.at(-1 - SHORT_WINDOW) ?? minuteAgo;
+    // Timeouts during an outage say nothing about the cluster after it.
+    const underThisLeader = this.#samples.find(({ leaderChanges }) => leaderChanges === now.leaderChanges) ?? now;
+    const elapsedMs = now.atMs - before.atMs;
+    // A shorter window would make much of one command, or of the start.
+    const shareOf = (amountMs: number): number =>
+      Math.round((100 * Math.max(0, amountMs)) / Math.max(elapsedMs, SHORT_WINDOW * 1_000)) / 100;
+    const abortedScripts = now.abortedScripts - minuteAgo.abortedScripts;
+    const costliest = costliestOf(slowLog.entries('execution'), this.#clock.wallMs() - elapsedMs);
+    const isTrafficDue = now.atMs >= this.#trafficDueAtMs;
+    if (isTrafficDue) this.#trafficDueAtMs = now.atMs + TRAFFIC_EVERY_MS;
+    this.facts = {
+      busyShare: shareOf(elapsedMs - (now.idleMs - before.idleMs)),
+      cpuShare: now.cpuMs === undefined || before.cpuMs === undefined ? undefined : shareOf(now.cpuMs - before.cpuMs),
+      eventLoopDelayP99Ms: eventLoop.delays.quantile(0.99) ?? undefined,
+      slowExecutionShare: shareOf(now.slowExecutionMs - before.slowExecutionMs),
+      costliestCommand: costliest && subjectOf(costliest),
+      abortedScripts,
+      lastAbortedScript:
+        abortedScripts > 0 && slowLog.lastAbortedScript ? subjectOf(slowLog.lastAbortedScript) : undefined,
+      fsyncRunningMs: logSyncs.runningMs,
+      writesDone: now.writesDone - before.writesDone,
+      writesRefused: now.writesRefused - before.writesRefused,
+      writesTimedOut: now.writesTimedOut - Math.max(before.writesTimedOut, underThisLeader.writesTimedOut),
+      traffic: isTrafficDue ? traffic.clients : this.facts.traffic,
+      disconnectedClients: now.disconnectedClients - minuteAgo.disconnectedClients,
+      connectionsRejected: now.connectionsRejected - minuteAgo.connectionsRejected,
+      ...resourceFacts(this.#meters),
+    };
+    this.#logAborted(now);
+    const last = this.#samples.at(-2) ?? now;
+    this.#meters.redis.commandsPerSecond =
+      (1_000 * (now.redisCommands - last.redisCommands)) / (now.atMs - last.atMs || 1);
+  }
+
+  #totals(): Sample {
+    const { requests, eventLoop, memory, connections } = this.#meters;
+    const failed = (codes: readonly FailureCode[]) => codes.reduce((sum, code) => sum + requests.failedWrites(code), 0);
+    return {
+      atMs: this.#clock.monotonicMs(),
+      idleMs: eventLoop.idleMs(),
+      cpuMs: this.#clock.cpuMs?.(),
+      slowExecutionMs: requests.slowLog.slowExecutionMs,
+      abortedScripts: requests.slowLog.abortedScripts,
+      disconnectedClients: memory.disconnectedClients,
+      connectionsRejected: [...connections.listeners.values()].reduce((sum, { rejected }) => sum + rejected, 0),
+      writesDone: requests.done.writes,
+      writesRefused: failed(refusals),
+      writesTimedOut: failed(timeouts),
+      leaderChanges: this.#meters.leaderChanges,
+      redisCommands: this.#meters.redis.commandsTotal,
+    };
+  }
+
+  #logAborted({ atMs, abortedScripts }: Sample): void {
+    const last = this.#meters.requests.slowLog.lastAbortedScript;
+    const count = abortedScripts - this.#logged.abortedScripts;
+    if (last === undefined || count === 0 || atMs - this.#logged.atMs < LOG_EVERY_MS) return;
+    this.#logged = { abortedScripts, atMs };
+    const { script, token, address, durationMs } = last;
+    const fields = { script, token, address, tookMs: Math.round(durationMs), count };
+    this.#log('warn', 'aborted a script that exceeded a limit; see holdfast slowlog', fields);
+  }
+}
+
+function resourceFacts({ memory, connections: { listeners, descriptorsMax } }: Meters): NodeFacts {
+  const shareOf = ({ open, max }: ListenerCounts): number => open / Math.max(1, max);
+  const [fullest] = [...listeners].sort(([, a], [, b]) => shareOf(b) - shareOf(a));
+  const { limitBytes, usedBytes, step } = memory;
+  return {
+    ...(Number.isFinite(limitBytes) && { memoryBudgetBytes: limitBytes, memoryUsedBytes: usedBytes, memoryStep: step }),
+    ...(Number.isFinite(descriptorsMax) && { descriptorsMax }),
+    ...(fullest && {
+      connectionsListener: fullest[0],
+      connectionsOpen: fullest[1].open,
+      connectionsMax: fullest[1].max,
+    }),
+  };
+}
+
+/** The latest entry of the command, script and token that took the most time since `fromMs`. */
+function costliestOf(entries: readonly SlowRecord[], fromMs: number): SlowRecord | undefined {
+  const totalsMs = new Map<string, number>();
+  let costliest: { readonly entry: SlowRecord; readonly totalMs: number } | undefined;
+  for (const entry of entries.filter(({ atMs }) => atMs >= fromMs)) {
+    const key = `${entry.token} ${entry.script ?? entry.operation}`;
+    const totalMs = (totalsMs.get(key) ?? 0) + entry.durationMs;
+    totalsMs.set(key, totalMs);
+    if (totalMs > (costliest?.totalMs ?? 0)) costliest = { entry, totalMs };
+  }
+  return costliest?.entry;
+}

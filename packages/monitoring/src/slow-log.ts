@@ -1,0 +1,148 @@
+import type { SlowEntry, SlowPhases, SlowReason } from '@holdfast/protocol';
+import type { Mark, Timeline } from './timeline.ts';
+import type { Caller } from './traffic.ts';
+
+export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency'];
+
+/** For each reason, so that the many requests that a script delays do not displace the script. */
+export const slowEntriesMax = 128;
+/** For each token and reason. Executions need no such limit: each takes its share of the second. */
+const PER_SECOND_MAX = 5;
+const LARGE_BYTES = 256 * 1_024;
+const EXECUTION_MS = 10;
+const KEY_CHARACTERS_MAX = 16;
+
+/** What a listener knows of a request. */
+export interface SlowRequest extends Pick<SlowEntry, 'atMs' | 'protocol' | 'operation' | 'outcome' | 'sizeBytes'> {
+  readonly caller: Caller;
+  readonly durationMs: number;
+  /** The whole ID of its first key. Only its start is kept. */
+  readonly id: string | undefined;
+  readonly script?: string | undefined;
+}
+
+/** An entry, before it is given the name of its node. */
+export type SlowRecord = Omit<SlowEntry, 'node'>;
+
+/** The slow, large and delayed requests of one node. A request that is none of these costs two comparisons. */
+export class SlowLog {
+  /** A request that takes this long in total is logged. */
+  latencyMs = 100;
+  /** Since the start, including those that the rate limit left out. */
+  readonly counts: Record<SlowReason, number> = { execution: 0, size: 0, latency: 0 };
+  /** The durations of all slow executions since the start. */
+  slowExecutionMs = 0;
+  abortedScripts = 0;
+  lastAbortedScript: SlowRecord | undefined;
+  readonly #timeline: Timeline;
+  readonly #entries: Record<SlowReason, SlowRecord[]> = { execution: [], size: [], latency: [] };
+  readonly #admitted = { size: new Map<string, number>(), latency: new Map<string, number>() };
+  #admittedUntilMs = 0;
+  #lastId = 0;
+
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline;
+  }
+
+  /** A Redis command, script or transaction that executes for this long is logged. */
+  get executionMs(): number {
+    return Math.min(EXECUTION_MS, this.latencyMs);
+  }
+
+  isSlowOrLarge(durationMs: number, sizeBytes: number): boolean {
+    return durationMs >= this.latencyMs || sizeBytes >= LARGE_BYTES;
+  }
+
+  /** Counts a request that has ended, and returns whether to `add` it. */
+  admits({ name }: Caller, durationMs: number, sizeBytes: number, nowMs: number): boolean {
+    if (!this.isSlowOrLarge(durationMs, sizeBytes)) return false;
+    const reason = reasonOf(sizeBytes);
+    this.counts[reason] += 1;
+    if (nowMs >= this.#admittedUntilMs) {
+      this.#admittedUntilMs = nowMs + 1_000;
+      this.#admitted.size.clear();
+      this.#admitted.latency.clear();
+    }
+    const count = this.#admitted[reason].get(name) ?? 0;
+    if (count >= PER_SECOND_MAX) return false;
+    this.#admitted[reason].set(name, count + 1);
+    return true;
+  }
+
+  add(request: SlowRequest, start: Mark, isWrite: boolean): void {
+    this.#keep(request, reasonOf(request.sizeBytes), this.#timeline.phasesSince(start, request.durationMs, isWrite));
+  }
+
+  /** An execution that reached `executionMs`, or an aborted script. */
+  addExecution(request: SlowRequest): void {
+    const { durationMs, outcome } = request;
+    const record = this.#keep(request, 'execution', { executionMs: durationMs, busyMs: 0, diskMs: 0, quorumMs: 0 });
+    this.counts.execution += 1;
+    if (durationMs >= EXECUTION_MS) this.slowExecutionMs += durationMs;
+    if (outcome !== 'aborted') return;
+    this.abortedScripts += 1;
+    this.lastAbortedScript = record;
+  }
+
+  /** Oldest first. */
+  entries(reason: SlowReason): readonly SlowRecord[] {
+    return this.#entries[reason];
+  }
+
+  /** Counters stay. */
+  reset(): void {
+    for (const reason of slowReasons) this.#entries[reason] = [];
+  }
+
+  #keep(request: SlowRequest, reason: SlowReason, phases: SlowPhases): SlowRecord {
+    const { atMs, protocol, operation, outcome, sizeBytes, caller, durationMs, id, script = null } = request;
+    // Ordered by time across nodes and restarts. The last two digits are left for the node's number.
+    this.#lastId = Math.max(this.#lastId + 100, Math.floor(atMs) * 1_000);
+    const record: SlowRecord = {
+      id: this.#lastId,
+      atMs: Math.floor(atMs),
+      reason,
+      durationMs: rounded(durationMs),
+      phases: {
+        executionMs: rounded(phases.executionMs),
+        busyMs: rounded(phases.busyMs),
+        diskMs: rounded(phases.diskMs),
+        quorumMs: rounded(phases.quorumMs),
+      },
+      protocol,
+      operation,
+      outcome,
+      token: caller.name,
+      address: caller.address,
+      ...shortened(id),
+      script,
+      sizeBytes,
+    };
+    if (this.#entries[reason].push(record) > slowEntriesMax) this.#entries[reason].shift();
+    return record;
+  }
+}
+
+/** Names a command and its sender in a sentence. */
+export function subjectOf({ script, operation, key, token, address }: SlowRecord): string {
+  const what = script === null ? operation : `script ${script}`;
+  return `${what}${key === null ? '' : ` on ${key}`} (token ${token}, client ${address})`;
+}
+
+function reasonOf(sizeBytes: number): 'size' | 'latency' {
+  return sizeBytes >= LARGE_BYTES ? 'size' : 'latency';
+}
+
+/** A session ID is a credential, so at most half of it is kept. The marks of Redis databases and binary keys are not. */
+function shortened(id: string | undefined): Pick<SlowEntry, 'key' | 'database'> {
+  if (id === undefined) return { key: null, database: 0 };
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are the marks
+  const [marks = '', database = 0] = /^(?:\u0010(\d{1,2}):)?\u0011?/.exec(id) ?? [];
+  const characters = [...id.slice(marks.length, marks.length + 4 * KEY_CHARACTERS_MAX)];
+  const kept = characters.slice(0, Math.min(KEY_CHARACTERS_MAX, characters.length >> 1));
+  return { key: `${kept.join('')}…`, database: Number(database) };
+}
+
+function rounded(valueMs: number): number {
+  return Math.round(valueMs * 1_000) / 1_000;
+}

@@ -1,0 +1,45 @@
+import type { SlowPhases } from '@holdfast/protocol';
+import type { EventLoopMeter } from './event-loop-meter.ts';
+import type { Stopwatch } from './stopwatch.ts';
+
+/** The node's running totals at one moment. */
+export interface Mark {
+  readonly atMs: number;
+  readonly idleMs: number;
+  /** The part of the idle time during which an fsync was in progress. */
+  readonly diskMs: number;
+}
+
+/** Requests that start within this time share a mark, so that a request costs no allocation or system call. */
+const MARK_EVERY_MS = 1;
+
+/** Splits the duration of a request by what the node did meanwhile. */
+export class Timeline {
+  readonly #eventLoop: EventLoopMeter;
+  readonly #logSyncs: Stopwatch;
+  #mark: Mark = { atMs: Number.NEGATIVE_INFINITY, idleMs: 0, diskMs: 0 };
+
+  constructor(eventLoop: EventLoopMeter, logSyncs: Stopwatch) {
+    this.#eventLoop = eventLoop;
+    this.#logSyncs = logSyncs;
+  }
+
+  /** Taken when a request starts. */
+  mark(nowMs: number): Mark {
+    if (nowMs - this.#mark.atMs >= MARK_EVERY_MS) this.#mark = this.#markAt(nowMs);
+    return this.#mark;
+  }
+
+  /** Of a request that ends now. They add up to its duration. */
+  phasesSince(start: Mark, durationMs: number, isWrite: boolean): SlowPhases {
+    const end = this.#markAt(start.atMs + durationMs);
+    const idleMs = Math.min(durationMs, end.idleMs - start.idleMs);
+    const diskMs = isWrite ? Math.min(idleMs, end.diskMs - start.diskMs) : 0;
+    return { executionMs: 0, busyMs: durationMs - idleMs, diskMs, quorumMs: idleMs - diskMs };
+  }
+
+  #markAt(atMs: number): Mark {
+    const idleMs = this.#eventLoop.idleMs();
+    return { atMs, idleMs, diskMs: this.#logSyncs.waitedMs(idleMs) };
+  }
+}

@@ -1,0 +1,103 @@
+import type { ClientTraffic } from '@holdfast/protocol';
+import { mergeClients, OTHER } from './traffic-report.ts';
+
+/** Who sent a request: the name of its token, and its network address. */
+export interface Caller {
+  readonly name: string;
+  readonly address: string;
+}
+
+/** Listeners add to these directly. */
+class Counts {
+  requests = 0;
+  errors = 0;
+  receivedBytes = 0;
+  sentBytes = 0;
+  executionMs = 0;
+}
+
+/** Connections that are told apart in one interval. Further ones are counted by host, and past twice this by token. */
+const ADDRESSES_MAX = 2_048;
+/** With the current one, they cover the last minute. */
+const INTERVALS_KEPT = 5;
+
+interface Interval {
+  readonly fromMs: number;
+  /** Totals in place of the rates. */
+  readonly clients: readonly ClientTraffic[];
+}
+
+/** Requests, errors, bytes and execution time by token and client, over the last minute. */
+export class Traffic {
+  readonly #nowMs: () => number;
+  /** By token and address. */
+  #current = new Map<string, Map<string, Counts>>();
+  #size = 0;
+  #fromMs: number;
+  #earlier: Interval[] = [];
+  #lastCaller: Caller | undefined;
+  #lastCounts = new Counts();
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+    this.#fromMs = nowMs();
+  }
+
+  /** Valid until the end of this turn of the event loop. */
+  of(caller: Caller): Counts {
+    if (caller !== this.#lastCaller) {
+      this.#lastCaller = caller;
+      this.#lastCounts = this.#current.get(caller.name)?.get(caller.address) ?? this.#add(caller);
+    }
+    return this.#lastCounts;
+  }
+
+  /** To be called every ten seconds. */
+  turn(): void {
+    this.#earlier = [...this.#earlier, { fromMs: this.#fromMs, clients: this.#totals() }].slice(-INTERVALS_KEPT);
+    this.#fromMs = this.#nowMs();
+    this.#current = new Map();
+    this.#size = 0;
+    this.#lastCaller = undefined;
+  }
+
+  /** The busiest clients. The others of each token share one row. */
+  get clients(): readonly ClientTraffic[] {
+    const seconds = Math.max(1, (this.#nowMs() - (this.#earlier[0]?.fromMs ?? this.#fromMs)) / 1_000);
+    return mergeClients([...this.#earlier.flatMap(({ clients }) => clients), ...this.#totals()], seconds);
+  }
+
+  #add({ name, address }: Caller): Counts {
+    const byAddress = this.#current.get(name) ?? new Map<string, Counts>();
+    this.#current.set(name, byAddress);
+    const key = this.#size < ADDRESSES_MAX ? address : hostOf(address);
+    const known = byAddress.get(key) ?? (this.#size < 2 * ADDRESSES_MAX ? undefined : byAddress.get(OTHER));
+    if (known !== undefined) return known;
+    const counts = new Counts();
+    byAddress.set(this.#size < 2 * ADDRESSES_MAX ? key : OTHER, counts);
+    this.#size += 1;
+    return counts;
+  }
+
+  #totals(): readonly ClientTraffic[] {
+    return mergeClients(
+      [...this.#current].flatMap(([token, byAddress]) =>
+        [...byAddress].map(([address, counts]) => ({
+          token,
+          host: hostOf(address),
+          address,
+          requestsPerSecond: counts.requests,
+          errorsPerSecond: counts.errors,
+          receivedBytesPerSecond: counts.receivedBytes,
+          sentBytesPerSecond: counts.sentBytes,
+          executionMsPerSecond: counts.executionMs,
+        })),
+      ),
+    );
+  }
+}
+
+/** An embedded client's address has no port. */
+function hostOf(address: string): string {
+  return /^(\[.*\]|[^:]*):\d+$/.exec(address)?.[1] ?? address;
+}

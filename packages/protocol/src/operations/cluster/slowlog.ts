@@ -1,0 +1,26 @@
+import { answer, boolean, integer, request, textOrNull } from '../../bytes/parts.ts';
+import type { SlowLogPage } from '../../overview/slow-log.ts';
+import { query } from '../definition.ts';
+import { jsonDocument } from './overview.ts';
+
+export interface SlowLogQuery {
+  readonly type: 'slowlog';
+  /** The number of entries to return for each reason. */
+  readonly limit: number;
+  /** Only the entries of this token. */
+  readonly token: string | null;
+  /** Empties the slow log of every reachable node, after reading it. */
+  readonly reset: boolean;
+}
+
+/** The slow log of all reachable nodes. */
+export const slowlog = query({
+  type: 'slowlog',
+  code: 87,
+  access: ({ reset }: SlowLogQuery) => (reset ? 'admin' : 'monitor'),
+  keys: 'token',
+  request: request<SlowLogQuery>('slowlog', { limit: integer, token: textOrNull, reset: boolean }),
+  answer: answer<{ readonly page: SlowLogPage }>({ page: jsonDocument<SlowLogPage>() }),
+  isLinearizable: () => false,
+  isAlwaysAnswered: true,
+});

@@ -1,0 +1,50 @@
+/** Why a request is in the slow log: it took long to execute, it or its reply was large, or it was delayed. */
+export type SlowReason = 'execution' | 'size' | 'latency';
+
+/** The parts of a request's duration, as the recording node saw them. */
+export interface SlowPhases {
+  /** Executing this Redis command, script or transaction. */
+  readonly executionMs: number;
+  /** The node's thread was busy, mostly with other requests. */
+  readonly busyMs: number;
+  /** A write waited for this node's fsync. */
+  readonly diskMs: number;
+  /** The rest: waiting for the leader, a quorum or its turn. */
+  readonly quorumMs: number;
+}
+
+/** It never holds a whole key, a value or the text of a script. */
+export interface SlowEntry {
+  /** Increases with time, and is unique in the cluster. */
+  readonly id: number;
+  /** When the request ended, by the wall clock of `node`. */
+  readonly atMs: number;
+  /** The node that executed the request if the reason is `execution`, or else the one that received it. */
+  readonly node: string;
+  readonly reason: SlowReason;
+  readonly durationMs: number;
+  readonly phases: SlowPhases;
+  readonly protocol: 'native' | 'http' | 'redis';
+  readonly operation: string;
+  /** `ok`, an error code, or `aborted` for a script that was stopped. */
+  readonly outcome: string;
+  readonly token: string;
+  /** Of the client. */
+  readonly address: string;
+  /** The start of the first key, followed by an ellipsis. */
+  readonly key: string | null;
+  readonly database: number;
+  /** SHA-1 of the script, as EVALSHA takes it. */
+  readonly script: string | null;
+  /** Of the request and its reply together. */
+  readonly sizeBytes: number;
+}
+
+export interface SlowLogPage {
+  /** Newest first. */
+  readonly entries: readonly SlowEntry[];
+  /** How many entries match, including those beyond the limit. */
+  readonly total: number;
+  /** Members whose entries are missing, because they are down or too old to have a slow log. */
+  readonly missing: readonly string[];
+}

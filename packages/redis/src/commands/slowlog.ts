@@ -1,0 +1,66 @@
+/** SLOWLOG. It covers the whole cluster, because a script that writes runs on the leader, whichever node received it. */
+import type { SlowEntry, SlowLogPage } from '@holdfast/protocol';
+import type { ClientSession } from '../connection/client-session.ts';
+import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import type { ConnectionCommand } from './definition.ts';
+import { integerIn } from './numbers-in-text.ts';
+import { unknownSubcommand } from './server.ts';
+
+const defaultCount = 10;
+const help = [
+  'SLOWLOG <subcommand>. The log covers all nodes and protocols. Subcommands are:',
+  'GET [<count>]',
+  '    Return the newest <count> entries (default: 10, -1 means all).',
+  'LEN',
+  '    Return the number of entries.',
+  'RESET',
+  '    Empty the log.',
+];
+
+async function run({ requester }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  const read = async (limit: number, reset = false): Promise<SlowLogPage> =>
+    (await requester.execute<'slowlog'>({ type: 'slowlog', limit, token: null, reset })).page;
+  const subcommand = String(args[1]).toLowerCase();
+  if (!['get', 'len', 'reset', 'help'].includes(subcommand)) throw unknownSubcommand('slowlog', args);
+  if (args.length > (subcommand === 'get' ? 3 : 2)) {
+    throw new ReplyError(`ERR wrong number of arguments for 'slowlog|${subcommand}' command`);
+  }
+  if (subcommand === 'help') return help.map((line) => new Status(line));
+  if (subcommand === 'len') return (await read(0)).total;
+  if (subcommand === 'reset') return read(0, true).then(() => ok);
+  const count = args[2] === undefined ? defaultCount : Number(integerIn(args[2]));
+  if (!(count >= -1)) throw new ReplyError('ERR count should be greater than or equal to -1');
+  const limit = Math.min(count === -1 ? Number.POSITIVE_INFINITY : count, Number.MAX_SAFE_INTEGER);
+  return (await read(limit)).entries.slice(0, limit).map(replyOf);
+}
+
+/** The token takes the place of the client's name. What Redis has no field for follows the arguments. */
+function replyOf(entry: SlowEntry): Reply {
+  const { id, atMs, durationMs, operation, script, key, address, token, phases } = entry;
+  const details = {
+    reason: entry.reason,
+    outcome: entry.outcome,
+    node: entry.node,
+    protocol: entry.protocol,
+    db: entry.database,
+    bytes: entry.sizeBytes,
+    execution_ms: Math.round(phases.executionMs),
+    busy_ms: Math.round(phases.busyMs),
+    disk_ms: Math.round(phases.diskMs),
+    quorum_ms: Math.round(phases.quorumMs),
+  };
+  const note = Object.entries(details).map(([name, value]) => `${name}=${value}`);
+  const words = [operation, script, key?.replace(/…$/, '...') ?? null, `(${note.join(' ')})`];
+  const args = words.filter((word) => word !== null).map((word) => Buffer.from(word));
+  return [id, Math.floor(atMs / 1_000), Math.round(durationMs * 1_000), args, address, token];
+}
+
+export const slowlog: ConnectionCommand = {
+  kind: 'connection',
+  name: 'slowlog',
+  access: 'monitor',
+  subcommandAccess: new Map([['reset', 'admin']]),
+  arity: -2,
+  isAlone: true,
+  run,
+};

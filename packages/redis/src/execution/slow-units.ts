@@ -1,0 +1,51 @@
+/** Accounts for the time that units take to execute, on the node that executes them. */
+import type { SlowRequest } from '@holdfast/monitoring';
+import type { Call } from '../commands/call.ts';
+import { shaOf } from '../lua/engine.ts';
+import { EncodedReply, isError, type Reply, type ReplyError } from '../protocol/reply.ts';
+import { replyBytes } from '../protocol/reply-size.ts';
+import { Abort } from './interruptions.ts';
+import type { Unit } from './unit.ts';
+
+/** @param reply undefined if it will be executed again */
+export function recordExecution({ calls, watched }: Unit, durationMs: number, reply: Reply | undefined): void {
+  const first = calls[0];
+  if (first === undefined) return;
+  const { principal: caller, service } = first.requester;
+  const { traffic, slowLog } = service.meter;
+  traffic.of(caller).executionMs += durationMs;
+  if (reply === undefined) return;
+  const isAborted = reply instanceof Abort && calls.some(isScript);
+  if (durationMs < slowLog.executionMs && !isAborted) return;
+  const requestBytes = calls.reduce((sum, { args }) => args.reduce((all, { length }) => all + length, sum), 0);
+  slowLog.addExecution({
+    ...describeCalls(watched === undefined ? first.command.name : 'exec', calls),
+    outcome: isAborted ? 'aborted' : outcomeOf(reply),
+    atMs: service.clock.wallMs(),
+    caller,
+    durationMs,
+    sizeBytes: requestBytes + replyBytes(reply),
+  });
+}
+
+export function describeCalls(
+  name: string,
+  calls: readonly Call[],
+): Pick<SlowRequest, 'protocol' | 'operation' | 'id' | 'script'> {
+  const script = calls.find(isScript);
+  const id = (script ?? calls.find(({ keys }) => keys.length > 0))?.keys[0];
+  return { protocol: 'redis', operation: name.toUpperCase(), id, script: script && shaOf(script.bytes(1)) };
+}
+
+/** Scripts choose their own error messages, which may hold values, so only known prefixes are kept. */
+export function outcomeOf(reply: Reply): string {
+  if (!isError(reply)) return 'ok';
+  const text =
+    reply instanceof EncodedReply ? String.fromCharCode(...reply.bytes.subarray(1, 16)) : (reply as ReplyError).message;
+  return /^(LOADING|OOM|NOPERM|NOSCRIPT|WRONGTYPE|EXECABORT) /.exec(text)?.[1] ?? 'ERR';
+}
+
+/** EVALSHA has become EVAL by now, unless its script is unknown. */
+function isScript({ command: { name } }: Call): boolean {
+  return name === 'eval' || name === 'eval_ro';
+}
