@@ -119,6 +119,7 @@ export class MemoryHost implements Host {
     this.address = address;
     this.loopback = loopback;
     const gossip: Gossip = {
+      setPeers: () => {},
       publish: (topic, message) => this.#publish(topic, message),
       subscribe: (topic, onMessage) => this.topics.set(topic, onMessage),
     };

@@ -1,14 +1,18 @@
 import type { GossipSub } from '@chainsafe/libp2p-gossipsub';
 import { gossipsub } from '@chainsafe/libp2p-gossipsub';
-import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
+import type { PeerId, Stream, Topology } from '@libp2p/interface';
+import { peerIdFromString } from '@libp2p/peer-id';
 import type { Gossip } from './ports.ts';
-import { monotonicMs } from './timers.ts';
+import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 /** Longest message; nodes describe themselves in a few hundred bytes. */
 const messageBytesMax = 65_536;
+const repairEveryMs = 2_000;
+/** How long a refused stream may stay silent. */
+const refuseAfterMs = 10_000;
 
-/** The gossipsub service for `createLibp2p`: signed messages, no peer exchange. */
-export const gossipService = gossipsub({
+/** Signed messages, no peer exchange. */
+const createGossipsub = gossipsub({
   allowPublishToZeroTopicPeers: true,
   emitSelf: false,
   doPX: false,
@@ -21,45 +25,64 @@ export const gossipService = gossipsub({
   scoreParams: { IPColocationFactorWeight: 0 },
 });
 
-/** Idempotent methods that gossipsub's public type omits. The test of a broken connection fails if they change. */
+export type GossipComponents = Parameters<typeof createGossipsub>[0];
+type Registrar = GossipComponents['registrar'];
+
+/** Gossipsub's public type omits this idempotent method. */
 interface GossipsubInternals {
-  onPeerConnected(peer: PeerId, connection: Connection): void;
   sendSubscriptions(peer: string, topics: string[], subscribe: boolean): void;
 }
 
-/** Gossip over a running gossipsub service. */
+/** Gossipsub among the peers given to `setPeers`. It never learns of any other connection or stream. */
 export class GossipsubGossip implements Gossip {
-  readonly #service: GossipSub;
+  /** To be started by libp2p. */
+  readonly service: GossipSub;
+  readonly #components: GossipComponents;
   readonly #subscribers = new Map<string, (message: Uint8Array, from: string) => void>();
-  readonly #libp2p: Libp2p;
-  /** Connected peers that have subscribed to a topic. */
   readonly #peers = new Map<string, PeerId>();
-  readonly #repairEveryMs: number;
+  /** How gossipsub is told that a peer has come or gone. */
+  #topology: Topology | undefined;
   #repairedAtMs = monotonicMs();
 
-  constructor(service: GossipSub, libp2p: Libp2p, repairEveryMs = 2_000) {
-    this.#libp2p = libp2p;
-    this.#repairEveryMs = repairEveryMs;
-    service.addEventListener('subscription-change', ({ detail: { peerId } }) => this.#peers.set(`${peerId}`, peerId));
-    this.#service = service;
-    service.addEventListener('gossipsub:message', ({ detail: { msg } }) => {
+  constructor(components: GossipComponents) {
+    this.#components = components;
+    const registrar = this.#restricted(components.registrar);
+    this.service = createGossipsub(Object.create(components, { registrar: { value: registrar } }));
+    this.service.addEventListener('gossipsub:message', ({ detail: { msg } }) => {
       // Unsigned messages name no author; the service's signature policy drops them before they come here.
       if (msg.type === 'signed') this.#subscribers.get(msg.topic)?.(msg.data, msg.from.toString());
     });
   }
 
+  setPeers(peerIds: readonly string[]): void {
+    for (const [id, peer] of this.#peers) {
+      if (peerIds.includes(id)) continue;
+      this.#peers.delete(id);
+      // Gossipsub closes only its writing half, and would go on reading.
+      const streams = this.#components.connectionManager.getConnections(peer).flatMap(({ streams }) => streams);
+      for (const stream of streams) if (stream.protocol.startsWith('/meshsub/')) stream.abort(restricted());
+      void this.#topology?.onDisconnect?.(peer);
+    }
+    for (const id of peerIds) {
+      if (this.#peers.has(id)) continue;
+      const peer = peerIdFromString(id);
+      this.#peers.set(id, peer);
+      this.#connect(peer);
+    }
+  }
+
   publish(topic: string, message: Uint8Array): void {
     if (message.length > messageBytesMax)
       throw new RangeError(`a gossip message must not exceed ${messageBytesMax} bytes`);
-    if (monotonicMs() - this.#repairedAtMs >= this.#repairEveryMs) this.#repair();
-    this.#service.publish(topic, message).catch(() => {
+    if (monotonicMs() - this.#repairedAtMs >= repairEveryMs) this.#repair();
+    this.service.publish(topic, message).catch(() => {
       // Nobody is there, or the same bytes went out a moment ago: gossip promises nothing.
     });
   }
 
   subscribe(topic: string, onMessage: (message: Uint8Array, from: string) => void): void {
     this.#subscribers.set(topic, onMessage);
-    this.#service.subscribe(topic);
+    this.service.subscribe(topic);
   }
 
   /**
@@ -68,15 +91,53 @@ export class GossipsubGossip implements Gossip {
    */
   #repair(): void {
     this.#repairedAtMs = monotonicMs();
-    const internals = this.#service as unknown as GossipsubInternals;
+    const internals = this.service as unknown as GossipsubInternals;
     for (const [id, peer] of this.#peers) {
-      const connection = this.#libp2p.getConnections(peer).findLast(({ status }) => status === 'open');
-      if (connection === undefined) {
-        this.#peers.delete(id);
-        continue;
-      }
-      internals.onPeerConnected(peer, connection);
-      internals.sendSubscriptions(id, [...this.#subscribers.keys()], true);
+      if (this.#connect(peer)) internals.sendSubscriptions(id, [...this.#subscribers.keys()], true);
     }
   }
+
+  /** Opens the gossip stream unless it is open. @returns whether there is a connection */
+  #connect(peer: PeerId): boolean {
+    const connections = this.#components.connectionManager.getConnections(peer);
+    const connection = connections.findLast(({ status }) => status === 'open');
+    if (connection !== undefined) void this.#topology?.onConnect?.(peer, connection);
+    return connection !== undefined;
+  }
+
+  #restricted(registrar: Registrar): Pick<Registrar, 'handle' | 'unhandle' | 'register' | 'unregister'> {
+    const isAllowed = (peer: PeerId): boolean => this.#peers.has(peer.toString());
+    return {
+      handle: (protocol, handler, options) =>
+        registrar.handle(
+          protocol,
+          (stream, connection) => (isAllowed(connection.remotePeer) ? handler(stream, connection) : refuse(stream)),
+          options,
+        ),
+      register: (protocol, topology) => {
+        this.#topology = topology;
+        return registrar.register(protocol, {
+          ...topology,
+          onConnect: (peer, connection) => (isAllowed(peer) ? topology.onConnect?.(peer, connection) : undefined),
+        });
+      },
+      unhandle: (protocol) => registrar.unhandle(protocol),
+      unregister: (id) => registrar.unregister(id),
+    };
+  }
+}
+
+/**
+ * Resets the stream at its first bytes, which are not read. Gossipsub misses a reset that arrives together with the
+ * protocol negotiation, and the peer would then stay silent after it has become a member.
+ */
+function refuse(stream: Stream): void {
+  const reset = (): void => stream.abort(restricted());
+  const timer = setTimeout(reset, refuseAfterMs).unref();
+  stream.addEventListener('close', () => clearTimeout(timer));
+  stream.addEventListener('message', reset);
+}
+
+function restricted(): Error {
+  return new Error('gossip is restricted to members');
 }

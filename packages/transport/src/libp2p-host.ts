@@ -30,12 +30,8 @@ export async function createHost(options: HostOptions): Promise<Host> {
   addWithResolvers();
   const limits = { ...defaultHostLimits, ...options.limits };
   const node = await startNode(options.listen, options.privateKey, options.gossip === true, limits);
-  const gossip =
-    node.gossipsub === undefined
-      ? undefined
-      : new (await import('./gossip.ts')).GossipsubGossip(node.gossipsub, node.libp2p);
   const address = node.listening === undefined ? undefined : formatAddress(node.listening);
-  return new Libp2pHost(node, address, gossip, limits);
+  return new Libp2pHost(node, address, limits);
 }
 
 /** How long after its last connection the records libp2p keeps of a peer are dropped, if it has not come back. */
@@ -56,12 +52,7 @@ class Libp2pHost implements Host {
   readonly #protocols = new Set<string>();
   #closed: Promise<void> | undefined;
 
-  constructor(
-    { libp2p, door }: RunningNode,
-    address: string | undefined,
-    gossip: Gossip | undefined,
-    limits: HostLimits,
-  ) {
+  constructor({ libp2p, door, gossip }: RunningNode, address: string | undefined, limits: HostLimits) {
     this.#libp2p = libp2p;
     this.#door = door;
     this.#limits = limits;

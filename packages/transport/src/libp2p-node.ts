@@ -1,7 +1,6 @@
 /** The libp2p node under a host, with the settings a cluster needs. */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import type { GossipSub } from '@chainsafe/libp2p-gossipsub';
 import { generateKeyPair } from '@libp2p/crypto/keys';
 import type { Libp2p } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
@@ -11,12 +10,14 @@ import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 import { DirectDoor } from './direct-door.ts';
 import { problemOf, TransportError } from './errors.ts';
+import type { GossipComponents } from './gossip.ts';
 import { guardedTcp } from './guarded-tcp.ts';
 import { decodePrivateKey } from './identity.ts';
 import { withLazyWindows } from './lazy-windows.ts';
 import type { HostLimits } from './limits.ts';
 import { hostAndPort, toMultiaddr } from './multiaddr.ts';
 import { nativeTls } from './native-tls.ts';
+import type { Gossip } from './ports.ts';
 import { quietLogger } from './quiet-logger.ts';
 import { ownContext } from './secure-context.ts';
 
@@ -25,7 +26,7 @@ export interface RunningNode {
   readonly libp2p: Libp2p;
   /** The IP address and port it listens on. */
   readonly listening: Pick<Address, 'host' | 'port'> | undefined;
-  readonly gossipsub: GossipSub | undefined;
+  readonly gossip: Gossip | undefined;
   /** Where clients come in directly; undefined when it does not listen. */
   readonly door: DirectDoor | undefined;
 }
@@ -73,7 +74,7 @@ export async function startNode(
     logger: quietLogger,
   };
   if (listen === undefined) {
-    return { libp2p: await createLibp2p(base), listening: undefined, gossipsub: undefined, door: undefined };
+    return { libp2p: await createLibp2p(base), listening: undefined, gossip: undefined, door: undefined };
   }
 
   const where = await resolveListen(listen);
@@ -87,22 +88,28 @@ export async function startNode(
     connectionEncrypters: [nativeTls(context), noise()],
   };
   try {
-    const { libp2p, gossipsub } = withGossip
+    const { libp2p, gossip } = withGossip
       ? await startWithGossip(options)
-      : { libp2p: await createLibp2p(options), gossipsub: undefined };
+      : { libp2p: await createLibp2p(options), gossip: undefined };
     const [actual] = libp2p.getMultiaddrs();
     const port = actual === undefined ? where.port : hostAndPort(actual).port;
-    return { libp2p, listening: { host: where.host, port }, gossipsub, door };
+    return { libp2p, listening: { host: where.host, port }, gossip, door };
   } catch (error) {
     throw listenError(error, where);
   }
 }
 
 /** Gossip and what it needs are loaded only by hosts that use it: they are a third of all code here. */
-async function startWithGossip(options: Libp2pOptions): Promise<{ libp2p: Libp2p; gossipsub: GossipSub }> {
-  const [{ gossipService }, { identify }] = await Promise.all([import('./gossip.ts'), import('@libp2p/identify')]);
-  const libp2p = await createLibp2p({ ...options, services: { identify: identify(), gossipsub: gossipService } });
-  return { libp2p, gossipsub: libp2p.services.gossipsub };
+async function startWithGossip(options: Libp2pOptions): Promise<Pick<RunningNode, 'libp2p' | 'gossip'>> {
+  const [{ GossipsubGossip }, { identify }] = await Promise.all([import('./gossip.ts'), import('@libp2p/identify')]);
+  let gossip: Gossip | undefined;
+  const gossipsub = (components: GossipComponents) => {
+    const created = new GossipsubGossip(components);
+    gossip = created;
+    return created.service;
+  };
+  const libp2p = await createLibp2p({ ...options, services: { identify: identify(), gossipsub } });
+  return { libp2p, gossip };
 }
 
 /** A name to listen on must stand for an address of this machine. */

@@ -80,6 +80,8 @@ export interface Host extends Dialler {
 
 /** Signed messages to every subscribed peer, at most a few a second; delivered at most once, perhaps never. */
 export interface Gossip {
+  /** The only peers with which messages are exchanged; initially none. Streams of other peers are reset. */
+  setPeers(peerIds: readonly string[]): void;
   publish(topic: string, message: Uint8Array): void;
   subscribe(topic: string, onMessage: (message: Uint8Array, from: string) => void): void;
 }

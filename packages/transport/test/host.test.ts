@@ -235,6 +235,7 @@ describe('a host', () => {
     const hosts = await Promise.all([1, 2, 3].map(() => listening({ gossip: true })));
     const heard: string[] = [];
     for (const [at, host] of hosts.entries()) {
+      host.gossip?.setPeers(hosts.map(({ peerId }) => peerId));
       host.gossip?.subscribe('/holdfast/test', (message, from) => heard.push(`${at} ${message} ${from}`));
     }
     const [first, second, third] = hosts as [(typeof hosts)[0], (typeof hosts)[0], (typeof hosts)[0]];

@@ -88,6 +88,10 @@ export class PeerNetwork {
       replica.clusterClock.forgetPeer(nodeId);
       replica.onLinkDown(nodeId);
     };
+    const { gossip } = this.#context.parts.host;
+    const restrictGossip = () => gossip?.setPeers(this.directory.members().map(({ peerId }) => peerId));
+    this.directory.subscribe(restrictGossip);
+    restrictGossip();
     this.links.start();
     this.#snapshots.start();
     this.queries.start();

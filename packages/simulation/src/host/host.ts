@@ -47,6 +47,7 @@ export class SimulatedHost implements Host {
   readonly #sessions = new Map<Connection, Session>();
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #topics = new Map<string, (message: Uint8Array, from: string) => void>();
+  #gossipPeers: readonly string[] = [];
   #closed: Promise<void> | undefined;
 
   constructor(fabric: Fabric, endpoint: Endpoint, { peerId, ip, address }: HostIdentity) {
@@ -56,6 +57,9 @@ export class SimulatedHost implements Host {
     this.#fabric = fabric;
     this.#ip = ip;
     const gossip: Gossip = {
+      setPeers: (peerIds) => {
+        this.#gossipPeers = peerIds;
+      },
       publish: (topic, message) => this.#publish(topic, message),
       subscribe: (topic, onMessage) => void this.#topics.set(topic, onMessage),
     };
@@ -235,6 +239,7 @@ export class SimulatedHost implements Host {
     for (const session of this.#sessions.values()) {
       const { connection, peer } = session;
       if (!peer.#topics.has(topic) || session !== this.#sessionWith(peer.peerId)) continue;
+      if (!this.#gossipPeers.includes(peer.peerId) || !peer.#gossipPeers.includes(this.peerId)) continue;
       connection.send(() => peer.#topics.get(topic)?.(message, this.peerId));
     }
   }
