@@ -27,6 +27,8 @@ export class MachineView implements StateView {
   leader?: LeaderView;
   /** A session was reported absent that has expired by `nowMs`, but not yet by log time. */
   isAheadOfLog = false;
+  /** Of the values and pages that were read. */
+  readBytes = 0;
   /** See `ReadCounter.isFirstRead`. */
   hasFirstRead = false;
   readonly #machine: SessionMachine;
@@ -57,6 +59,7 @@ export class MachineView implements StateView {
       this.#accesses.count(record, this.nowMs);
     }
     const metadata = metadataOf(record);
+    if (withData) this.readBytes += record.data.length;
     if (record.collectionBytes === 0) return { metadata, data: withData ? passingCopy(record.data) : undefined };
     const collectionKind = collectionKindOf(record.data);
     if (!withData) return { metadata, data: undefined, collectionKind };
@@ -75,7 +78,9 @@ export class MachineView implements StateView {
 
   #readPage(id: string): Uint8Array | undefined {
     try {
-      return (this.#overlay ?? this.#machine).readPage(id);
+      const page = (this.#overlay ?? this.#machine).readPage(id);
+      this.readBytes += page?.length ?? 0;
+      return page;
     } catch (error) {
       throw new RequestError(asFailure(error));
     }

@@ -26,6 +26,7 @@ import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { memberPage } from './member-page.ts';
 import { asFailure, isEngineFailure } from './read-failures.ts';
+import type { ReadPacer } from './read-pacer.ts';
 import type { WaitingRead } from './read-rounds.ts';
 import type { ViewReads } from './view-reads.ts';
 import type { Watches } from './watches.ts';
@@ -41,6 +42,7 @@ export interface QueriesPorts {
   readonly commands: SystemCommands;
   readonly accesses: ReadCounter;
   readonly views: ViewReads;
+  readonly pacer: ReadPacer;
   readonly watches: Watches;
   readonly backups: Backups;
   /** Log time now, for `--stale` reads. */
@@ -185,7 +187,7 @@ export class Queries {
   }
 
   #answerSession(read: WaitingRead, query: SessionQuery, record: SessionRecord | undefined, nowMs: number): void {
-    const { machine, accesses } = this.#ports;
+    const { machine, accesses, pacer } = this.#ports;
     if (record === undefined || (record.expiresAt !== null && record.expiresAt <= machine().logTimeMs)) {
       notFound(read, query.id);
       return;
@@ -205,8 +207,15 @@ export class Queries {
       read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataOf(record, uncounted) });
       return;
     }
-    const metadata = metadataOf(record, read.isCounted ? accesses.pending(record) : accesses.count(record, nowMs));
     const isSkipped = record.collectionBytes > 0 && 'skipsCollection' in query && query.skipsCollection === true;
+    const sizeBytes = isSkipped ? 0 : record.data.length + record.collectionBytes;
+    if (pacer.mustWait(sizeBytes)) {
+      const isStale = 'stale' in query && query.stale;
+      pacer.postpone(read, sizeBytes, () => (isStale ? this.serveLocally(read) : this.serve(read, nowMs)));
+      return;
+    }
+    pacer.spend(sizeBytes);
+    const metadata = metadataOf(record, read.isCounted ? accesses.pending(record) : accesses.count(record, nowMs));
     const session: Session = {
       id,
       data: isSkipped ? EMPTY_MAP : requireNativeData(record, machine().readPage),

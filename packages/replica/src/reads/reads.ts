@@ -4,6 +4,7 @@ import type { ReplicatedState } from '../state/replicated-state.ts';
 import type { Upkeep } from '../upkeep/upkeep.ts';
 import type { Writes } from '../writes/writes.ts';
 import { Queries } from './queries.ts';
+import { ReadPacer } from './read-pacer.ts';
 import { ReadRounds } from './read-rounds.ts';
 import { ViewReads } from './view-reads.ts';
 import { Watches } from './watches.ts';
@@ -38,12 +39,14 @@ export class Reads {
     );
     this.watches = new Watches({ ...environment, machine });
     const notReady = () => state.notReady;
+    const pacer = new ReadPacer(clock, notReady);
     this.queries = new Queries({
       machine,
       sweeper,
       commands,
       accesses,
-      views: new ViewReads({ clock, machine, accesses, notReady }),
+      views: new ViewReads({ clock, machine, accesses, pacer, notReady }),
+      pacer,
       notReady,
       watches: this.watches,
       backups: state.backups,

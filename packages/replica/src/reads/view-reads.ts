@@ -4,15 +4,19 @@ import type { Clock } from '../time/clock.ts';
 import type { ReadCounter } from '../upkeep/read-counter.ts';
 import { MachineView } from './machine-view.ts';
 import { asFailure } from './read-failures.ts';
+import type { ReadPacer } from './read-pacer.ts';
 import type { WaitingRead } from './read-rounds.ts';
 
 /** Views run scripts. After this long they yield to the event loop, so that heartbeats are sent. */
 const SLICE_MS = 20;
+/** How much a view reads is known only afterwards. Among postponed reads, it ranks as this large. */
+const ASSUMED_BYTES = 65_536;
 
 interface ViewReadsPorts {
   readonly clock: Clock;
   readonly machine: () => SessionMachine;
   readonly accesses: ReadCounter;
+  readonly pacer: ReadPacer;
   readonly notReady: () => Failure | undefined;
 }
 
@@ -36,7 +40,11 @@ export class ViewReads {
   }
 
   serve(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits = {}): void {
-    const { clock, machine, accesses, notReady } = this.#ports;
+    const { clock, machine, accesses, pacer, notReady } = this.#ports;
+    if (pacer.mustWait(ASSUMED_BYTES)) {
+      pacer.postpone(read, ASSUMED_BYTES, () => this.serve(read, query, nowMs, waits));
+      return;
+    }
     if (this.#spentMs >= SLICE_MS) {
       this.#postponed.push(() => this.serve(read, query, nowMs, waits));
       return;
@@ -54,6 +62,7 @@ export class ViewReads {
     } catch (error) {
       failure = asFailure(error);
     }
+    pacer.spend(view.readBytes);
     this.#spentMs += clock.monotonicMs() - startedMs;
     if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
     if (failure !== undefined) read.target.fail(read.number, failure);
