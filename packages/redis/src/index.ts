@@ -4,7 +4,7 @@ export type { OtherPort, RedisBackend } from './backend.ts';
 export { CacheKeeper } from './caches/cache-keeper.ts';
 export { SharedState } from './cluster/shared-state.ts';
 export { redisExecutor } from './execution/leader.ts';
-export { limitRedisMemory, valueBytesWithin } from './memory-limits.ts';
+export { limitRedisMemory } from './memory-limits.ts';
 export { RedisPort } from './redis-port.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';
 export type { Endpoints } from './sentinel/topology.ts';

@@ -12,6 +12,7 @@ import {
   utf8Bytes,
 } from '@holdfast/protocol';
 import { executableOf } from '../commands/table.ts';
+import { valueBytesWithin } from '../memory-limits.ts';
 import { writtenKeys } from '../protocol/limits.ts';
 import { decodeInput, encodeOutput } from './codec.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
@@ -30,7 +31,8 @@ const overheadBytes = 48;
 /** Stands in for member changes, to which the limits of one value do not apply. */
 const nil = Uint8Array.of(0xc0);
 
-export function redisExecutor(service: RequestService, environment: ExecutionEnvironment): Executor {
+export function redisExecutor(service: RequestService, given: ExecutionEnvironment): Executor {
+  const environment = { ...given, valueBytesMax: valueBytesWithin(service.resources.memory) };
   const run: Executor = (input, view) => {
     const units = decodeInput(input, service, executableOf);
     const context = { view, clock: service.clock, environment };
@@ -82,7 +84,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
         if (refusal !== undefined) throw new RequestError(refusal);
       }
       if (context.view.leader?.isFull === true && grows(operation)) {
-        throw new Abort('OOM too few nodes have free disk space: only reads and deletions are served');
+        throw new Abort('OOM the cluster is out of disk space or memory: only reads and deletions are served');
       }
       sizeBytes += overheadBytes + bytesOf(operation);
     }
