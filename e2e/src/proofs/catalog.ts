@@ -35,6 +35,12 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 6,
     program: 'e2e/src/differential/main.ts',
   },
+  'memory-limits': {
+    does: 'Runs misbehaving clients, singly and together, against nodes limited to 256 and 512 MiB. Options: --seconds, --limits, --nodes, --only, --verbose.',
+    passesIf: 'no node dies, no acknowledged write is lost, all ordinary reads succeed, and 400,000 sessions fit',
+    minutes: 30,
+    program: 'e2e/src/memory-limits/main.ts',
+  },
   'short-lived-clients': {
     does: 'Sends SIZE simulated callers with request IDs through a restart and a snapshot, then thousands through real followers.',
     passesIf: 'no new client is refused, and no retry is applied twice',

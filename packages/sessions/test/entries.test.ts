@@ -115,6 +115,25 @@ describe('entries in memory', () => {
     for (let i = 3_900; i < 4_000; i += 1) assert.notEqual(shown.find(`id ${i}`), 0);
   });
 
+  it('never reuse retired memory, and hold none of it after its last entry', () => {
+    const shown = new Shown(Number.POSITIVE_INFINITY);
+    const { entries } = shown;
+    const putAll = () => Array.from({ length: 20_000 }, (_, i) => shown.put(`id ${i}`, `${i}`.padEnd(900)));
+    const buffers = () => new Set([...shown.model.keys()].map((key) => entries.slabOf(shown.find(key)).bytes.buffer));
+    putAll();
+    const [retired, heldBytes] = [buffers(), entries.heap.heldBytes];
+    entries.heap.retire();
+    assert.equal(entries.heap.retiredBytes, entries.heap.usedBytes);
+    for (let round = 0; round < 2; round += 1) {
+      putAll();
+      entries.tidy();
+    }
+    shown.check();
+    assert.equal(entries.heap.retiredBytes, 0);
+    assert.ok(entries.heap.heldBytes < 1.1 * heldBytes);
+    assert.ok([...buffers()].every((buffer) => !retired.has(buffer)));
+  });
+
   it('stay near their budget when every one of them was used recently', () => {
     const memoryBytes = 32_000_000;
     const shown = new Shown(memoryBytes);

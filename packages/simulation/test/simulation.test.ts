@@ -42,6 +42,14 @@ describe('a simulated cluster under all faults', function () {
     await checkUntil({ faults: ['disk-full'], workload: 'sessions', nodes: 1, seconds: 20 }, { noSpace: 1 });
   });
 
+  it('reaches every step of the memory budget, and recovers', async () => {
+    const thresholds = ['frontend.clientBytesMin', 'frontend.memoryCheckBytes'];
+    await checkUntil(
+      { faults: ['memory-pressure'], thresholds, workload: 'strings', nodes: 3, seconds: 20 },
+      { cacheShrinks: 1, clientsDisconnectedForMemory: 1, noSpace: 1 },
+    );
+  });
+
   it('crashes nodes, sends states, changes members and loses answers in its runs', async () => {
     await checkUntil(
       { seconds: 10 },

@@ -20,7 +20,7 @@ describe('thresholds in a simulated cluster', () => {
         workload: workloads[seed % workloads.length],
         nodes: 3,
         seconds: 5,
-        faults: seed % 3 === 0 ? ['lost-quorum'] : [],
+        faults: seed % 3 === 0 ? ['lost-quorum'] : seed % 3 === 1 ? ['memory-pressure'] : [],
       };
       const { thresholdHits } = await checkSeed(seed, options);
       unreached = unreached.filter((name) => thresholdHits[name] === 0);

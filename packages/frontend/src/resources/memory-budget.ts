@@ -2,7 +2,7 @@
  * Keeps a node below its memory limit. Memory use is measured, not added up, so it includes indexes, garbage and
  * whatever else the process holds. Only the buffers of clients are counted, to find those that hold most.
  */
-import type { Cache, Clock, Logger, MemoryPressure, Timer } from '@holdfast/base';
+import { type Cache, type Clock, type Logger, type MemoryPressure, Threshold, type Timer } from '@holdfast/base';
 import type { ListenerName, MemoryMeter } from '@holdfast/monitoring';
 import { CacheSizes } from './cache-sizes.ts';
 
@@ -14,8 +14,11 @@ const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
 /** Clients may always hold this share together, so that reads go on when data has taken the rest. */
 const CLIENT_SHARE_MIN = 1 / 16;
+/** The same in bytes, if that is less. */
+const clientBytesMin = new Threshold('frontend.clientBytesMin', 256 * 1_048_576, [1, 2_048]);
 /** Sockets can fill memory within one turn of the event loop, so a check also follows each such share of traffic. */
 const CHECK_SHARE = 1 / 128;
+const checkBytes = new Threshold('frontend.memoryCheckBytes', 32 * 1_048_576, [1, 8_192]);
 const CHECK_MS = 250;
 /** The session cache returns its memory only after a checkpoint. */
 const SHRINK_INTERVAL_MS = 2_000;
@@ -53,7 +56,8 @@ export class MemoryBudget implements MemoryPressure {
   readonly #ports: MemoryBudgetPorts;
   readonly #caches = new CacheSizes();
   readonly #clients = new Set<BufferHolder>();
-  #bytesUntilCheck: number;
+  readonly #checkBytes: number;
+  #uncheckedBytes = 0;
   #isChecking = false;
   #timer: Timer | undefined;
   #resizedAtMs = Number.NEGATIVE_INFINITY;
@@ -63,7 +67,7 @@ export class MemoryBudget implements MemoryPressure {
   constructor(ports: MemoryBudgetPorts) {
     this.#ports = ports;
     this.limitBytes = ports.limit?.sizeBytes ?? Number.POSITIVE_INFINITY;
-    this.#bytesUntilCheck = CHECK_SHARE * this.limitBytes;
+    this.#checkBytes = CHECK_SHARE * this.limitBytes;
     ports.meter.limitBytes = this.limitBytes;
   }
 
@@ -86,8 +90,9 @@ export class MemoryBudget implements MemoryPressure {
 
   /** Call after a client's buffers have grown. Any client may be destroyed during the call, also that one. */
   allocated(sizeBytes: number): void {
-    this.#bytesUntilCheck -= sizeBytes;
-    if (this.#bytesUntilCheck < 0) this.#check();
+    if (this.#ports.limit === undefined) return;
+    this.#uncheckedBytes += sizeBytes;
+    if (this.#uncheckedBytes >= this.#checkBytes || checkBytes.isReachedBy(this.#uncheckedBytes)) this.#check();
   }
 
   start(): void {
@@ -105,7 +110,7 @@ export class MemoryBudget implements MemoryPressure {
     if (limit === undefined || this.#isChecking) return;
     this.#isChecking = true;
     try {
-      this.#bytesUntilCheck = CHECK_SHARE * this.limitBytes;
+      this.#uncheckedBytes = 0;
       const nowMs = clock.monotonicMs();
       meter.usedBytes = limit.gauge.usedBytes();
       meter.clientBytes = 0;
@@ -153,8 +158,10 @@ export class MemoryBudget implements MemoryPressure {
   #disconnectClients(nowMs: number): void {
     const { meter, log } = this.#ports;
     const excessBytes = ((this.#expectedShare - DISCONNECT_AT) * this.limitBytes) / 2;
-    const allowedBytes = Math.max(CLIENT_SHARE_MIN * this.limitBytes, meter.clientBytes - excessBytes);
-    if (meter.clientBytes <= allowedBytes) return;
+    const shareBytes = CLIENT_SHARE_MIN * this.limitBytes;
+    if (excessBytes <= 0 || (meter.clientBytes <= shareBytes && !clientBytesMin.isExceededBy(meter.clientBytes)))
+      return;
+    const allowedBytes = Math.max(Math.min(shareBytes, clientBytesMin.value), meter.clientBytes - excessBytes);
     const largestFirst = [...this.#clients]
       .map((client) => ({ client, bufferBytes: client.bufferBytes }))
       .sort((a, b) => b.bufferBytes - a.bufferBytes);

@@ -4,6 +4,7 @@ import type { World } from '../world/world.ts';
 import { MachineClock } from './machine-clock.ts';
 
 const PORT = 7_400;
+export const NORMAL_MEMORY_SHARE = 1 / 32;
 
 /** What outlasts the processes of a machine. */
 export class Hardware {
@@ -14,6 +15,8 @@ export class Hardware {
   readonly clock: MachineClock;
   /** Newest version of the state machine that its program can run. */
   version: number;
+  /** What its memory gauge reads, as a share of its memory. */
+  memoryShare = NORMAL_MEMORY_SHARE;
   readonly #dns: Map<string, string>;
 
   constructor(world: World, name: string) {

@@ -47,6 +47,8 @@ export function configOf({ profile }: World, hardware: Hardware): Omit<NodeConfi
     snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
     tickMs: profile.tickMs,
     leaseReads: profile.leaseReads,
+    // The budget's timer would slow down every other seed.
+    ...(profile.faults.has('memory-pressure') && { memoryBytesMax: 'auto' as const }),
     ...(profile.redis && { redis: { listen: '127.0.0.1:6379' } }),
   };
 }
@@ -100,6 +102,7 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
       memoryBytes: () => memoryBytes,
       anonymousMemoryBytes: () => memoryBytes,
       machineMemoryBytes: () => memoryBytesMax,
+      memoryGauge: (limitBytes) => ({ usedBytes: () => hardware.memoryShare * limitBytes, collectGarbage: () => {} }),
     },
     instruments: {
       ...hooks,

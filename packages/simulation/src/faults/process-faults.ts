@@ -1,3 +1,4 @@
+import { NORMAL_MEMORY_SHARE } from '../cluster/hardware.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { type Fault, type Target, victim } from './fault.ts';
 
@@ -8,6 +9,17 @@ const START_EFFECTS_MAX = 150;
 const HOUR_MS = 3_600_000;
 
 export const processFaults = {
+  'memory-pressure': (target) => {
+    const { nemesis } = target.world.random;
+    const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
+    // One for each step of the memory budget.
+    const share = nemesis.pick([0.77, 0.82, 0.9]);
+    for (const machine of machines) machine.memoryShare = share;
+    return () => {
+      for (const machine of machines) machine.memoryShare = NORMAL_MEMORY_SHARE;
+    };
+  },
+
   crash: (target) => down(target, (machine) => machine.crash()),
   kill: (target) => down(target, (machine) => machine.kill()),
 

@@ -41,6 +41,7 @@ export const faultKinds = [
   'restart',
   'move',
   'engine-damage',
+  'memory-pressure',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 

@@ -47,8 +47,10 @@ export function newCounts() {
     redisAcknowledged: 0,
     reads: 0,
     unknown: 0,
-    /** Writes refused for lack of disk space. */
+    /** Writes refused for lack of disk space or memory. */
     noSpace: 0,
+    cacheShrinks: 0,
+    clientsDisconnectedForMemory: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
     /** From a survivor with every committed entry, and from one without. */
@@ -86,6 +88,8 @@ const logged = new Map<string, keyof Counts>([
   ['this node has lost its state; requesting a snapshot from the other members', 'lostStates'],
   ['this node has lost its data; requesting to rejoin the cluster', 'lostLogs'],
   ['the storage engine is damaged; restarting the node to rebuild it', 'engineRepairs'],
+  ['memory is low: shrank the caches', 'cacheShrinks'],
+  ['memory is low: disconnected the client with the largest buffers', 'clientsDisconnectedForMemory'],
 ]);
 
 /** @returns the counter of that message, if it has one */

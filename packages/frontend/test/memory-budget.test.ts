@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { MemoryMeter } from '@holdfast/monitoring';
+import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { MemoryBudget } from '../src/resources/memory-budget.ts';
+
+const LIMIT = 16_000;
+
+describe('the memory budget', () => {
+  let clock: ManualClock;
+  let meter: MemoryMeter;
+  let budget: MemoryBudget;
+  let memory: { liveBytes: number; garbageBytes: number };
+  let logged: string[];
+  let destroyed: string[];
+
+  beforeEach(() => {
+    clock = new ManualClock();
+    meter = new MemoryMeter();
+    memory = { liveBytes: 0, garbageBytes: 0 };
+    logged = [];
+    destroyed = [];
+    const gauge = {
+      usedBytes: () => memory.liveBytes + memory.garbageBytes,
+      collectGarbage: () => {
+        memory.garbageBytes = 0;
+      },
+    };
+    budget = new MemoryBudget({
+      clock,
+      meter,
+      log: (level, message) => level !== 'debug' && logged.push(message),
+      limit: { sizeBytes: LIMIT, gauge },
+    });
+    budget.start();
+  });
+  afterEach(() => {
+    budget.stop();
+    assert.equal(clock.pending, 0);
+  });
+
+  function connect(address: string, bufferBytes: number): void {
+    budget.addClient({ listener: 'redis', address, bufferBytes, destroy: () => destroyed.push(address) });
+  }
+
+  async function use(share: number, durationMs = 500): Promise<void> {
+    memory.liveBytes = share * LIMIT;
+    await clock.pass(durationMs);
+  }
+
+  it('halves the caches down to a sixteenth, and doubles them while they fit', async () => {
+    const sizes: number[] = [];
+    budget.addCache({ sizeBytes: 0, resize: (sizeBytes) => sizes.push(sizeBytes) }, 3_200);
+    await use(0.76, 60_000);
+    assert.deepEqual([meter.step, meter.cacheShrinks], ['shrinking-caches', 4]);
+    await use(0.55, 60_000);
+    assert.deepEqual(sizes, [3_200, 1_600, 800, 400, 200, 400, 800, 1_600]);
+    await use(0.4, 60_000);
+    assert.deepEqual([meter.step, sizes.at(-1)], ['ok', 3_200]);
+  });
+
+  it('leaves clients alone while there is room for their buffers', async () => {
+    connect('large', 4_000);
+    await use(0.45);
+    assert.deepEqual([meter.step, meter.clientBytes, destroyed], ['ok', 4_000, []]);
+  });
+
+  it('shrinks caches, then disconnects only the largest clients, without waiting for its timer', () => {
+    for (const bufferBytes of [10, 1_500, 2_000, 500]) connect(String(bufferBytes), bufferBytes);
+    memory.liveBytes = 0.84 * LIMIT;
+    budget.allocated(LIMIT / 128);
+    assert.deepEqual(destroyed, ['2000', '1500']);
+    assert.deepEqual([meter.step, meter.disconnectedClients, budget.isExhausted], ['disconnecting-clients', 2, false]);
+    assert.deepEqual(logged, [
+      'memory is low: shrank the caches',
+      'memory is low: disconnected the client with the largest buffers',
+    ]);
+  });
+
+  it('refuses writes from 85% until 80%, and keeps clients with small buffers', async () => {
+    connect('reader', 900);
+    await use(0.84);
+    assert.equal(budget.isExhausted, false);
+    await use(0.99);
+    await use(0.81);
+    assert.deepEqual([budget.isExhausted, meter.step, meter.writeRefusals], [true, 'refusing-writes', 1]);
+    await use(0.79);
+    assert.deepEqual([budget.isExhausted, destroyed], [false, []]);
+    assert.equal(logged.at(-1), 'memory is available again: accepting writes');
+  });
+
+  it('takes no step because of garbage', async () => {
+    memory.garbageBytes = 0.5 * LIMIT;
+    await use(0.4);
+    assert.deepEqual([meter.step, logged], ['ok', []]);
+  });
+});
