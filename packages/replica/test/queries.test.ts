@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type Answers, isLinearizable, RequestError, type Session, type StateQuery } from '@holdfast/protocol';
 import type { SessionMachine, SessionRecord } from '@holdfast/sessions';
 import { Queries } from '../src/reads/queries.ts';
+import { ReadPacer } from '../src/reads/read-pacer.ts';
 import type { ViewReads } from '../src/reads/view-reads.ts';
 import type { Watches } from '../src/reads/watches.ts';
 import type { Backups } from '../src/state/backups.ts';
@@ -9,7 +10,7 @@ import type { ReadCounter } from '../src/upkeep/read-counter.ts';
 import type { CountedSession } from '../src/upkeep/read-counts.ts';
 import type { Sweeper } from '../src/upkeep/sweeper.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
-import { settled } from './manual-clock.ts';
+import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 import { RecordingTarget } from './recording-target.ts';
 
@@ -109,6 +110,7 @@ describe('queries', () => {
       backups: backups as unknown as Backups,
       nowMs: () => clockMs,
       notReady: () => undefined,
+      pacer: new ReadPacer(new ManualClock(), () => undefined),
       engineStats: async () => ({ backend: 'memory' }),
       keys: () => assert.fail(),
     });
