@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { Client } from '@holdfast/client';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
-import { holdfast } from '../cluster-process.ts';
-import { ForkedModule } from '../program.ts';
+import { holdfast, type NodeProcess } from '../cluster-process.ts';
+import { ForkedModule, runProgram } from '../program.ts';
 import { mebibytes, print, seconds } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { GoodClient } from './good-client.ts';
@@ -14,18 +14,20 @@ import type { LoadRequest } from './loads-main.ts';
 
 const SESSIONS_MIN = 400_000;
 const SESSIONS_MAX = 20_000_000;
+const singleNodeScenarios = ['capacity', 'no-descriptors'];
 const { values } = parseArgs({
   options: {
     seconds: { type: 'string', default: '300' },
     limits: { type: 'string', default: '256,512' },
     nodes: { type: 'string', default: '3' },
-    only: { type: 'string', default: [...Object.keys(loads), 'all', 'capacity'].join() },
+    only: { type: 'string', default: [...Object.keys(loads), 'all', ...singleNodeScenarios].join() },
     verbose: { type: 'boolean', default: false },
   },
 });
 const scenarios = values.only.split(',');
-const unknown = scenarios.find((name) => !(name in loads) && name !== 'all' && name !== 'capacity');
-if (unknown !== undefined) throw new Error(`--only takes all, capacity, ${Object.keys(loads).join(', ')}`);
+const unknown = scenarios.find((name) => !(name in loads) && name !== 'all' && !singleNodeScenarios.includes(name));
+if (unknown !== undefined)
+  throw new Error(`--only takes ${['all', ...singleNodeScenarios, ...Object.keys(loads)].join(', ')}`);
 
 const trace = values.verbose ? print : () => {};
 let hasFailed = false;
@@ -137,8 +139,40 @@ async function runCapacity(limitBytes: number): Promise<void> {
   for (const { stderr } of nodes.cluster.nodes) trace(stderr);
 }
 
+/** Takes all free descriptors from a node that writes enough for new log segments and checkpoints, and returns them. */
+async function runWithoutDescriptors(limitBytes: number): Promise<void> {
+  await using nodes = await LimitedCluster.start(1, limitBytes, ['--log-keep-size', '1M', '--session-memory', '1M']);
+  running = nodes;
+  const [{ pid, address }] = nodes.cluster.nodes as [NodeProcess];
+  const limitTo = (count: number) => runProgram(['prlimit', `--pid=${pid}`, `--nofile=${count}:`]);
+  await using client = new Client({ nodes: [address], timeoutMs: 2_000 });
+  const ids: string[] = [];
+  const write = async (count: number): Promise<void> => {
+    for (const untilMs = performance.now() + 15_000; ids.length < count && performance.now() < untilMs; ) {
+      const id = `descriptors:${ids.length}`;
+      await client.store(id, randomBytes(500_000)).then(
+        () => ids.push(id),
+        () => sleep(100),
+      );
+    }
+  };
+  await write(60);
+  const problems = (await limitTo(3)).code === 0 ? [] : ['prlimit failed'];
+  await write(160);
+  const without = ids.length - 60;
+  await limitTo(1_024);
+  const wanted = ids.length + 40;
+  await write(wanted);
+  if (ids.length < wanted) problems.push('writes did not resume');
+  const missing = await missingSessions(address, ids).catch((error) => [String(error)]);
+  if (missing.length > 0) problems.push(`${missing.length} acknowledged writes are missing, first ${missing[0]}`);
+  await report(nodes, limitBytes, `no-descriptors: ${without} writes without a free descriptor`, problems);
+  for (const { stderr } of nodes.cluster.nodes) trace(stderr);
+}
+
 const limitsBytes = values.limits.split(',').map((limit) => Number(limit) * 1_048_576);
-const loadNames = scenarios.filter((name) => name !== 'capacity');
+const loadNames = scenarios.filter((name) => !singleNodeScenarios.includes(name));
 if (loadNames.length > 0) for (const limitBytes of limitsBytes) await runLoads(limitBytes, loadNames);
 if (scenarios.includes('capacity')) await runCapacity(Math.min(...limitsBytes));
+if (scenarios.includes('no-descriptors')) await runWithoutDescriptors(Math.max(...limitsBytes));
 process.exitCode = hasFailed ? 1 : 0;

@@ -231,8 +231,14 @@ export function errnoOf(error: unknown): string {
   return 'message' in error ? String(error.message) : String(error);
 }
 
-/** Whether an error says that the disk or a quota is full. */
+/** Whether an error says that the process or the system has no free file descriptor. */
+export function isOutOfDescriptors(error: unknown): boolean {
+  const errno = errnoOf(error);
+  return errno === 'EMFILE' || errno === 'ENFILE';
+}
+
+/** Whether an error says that the disk, a quota or the descriptor table is full. The same call may succeed later. */
 export function isNoSpace(error: unknown): boolean {
   const errno = errnoOf(error);
-  return errno === 'ENOSPC' || errno === 'EDQUOT' || errno === 'EFBIG';
+  return errno === 'ENOSPC' || errno === 'EDQUOT' || errno === 'EFBIG' || isOutOfDescriptors(error);
 }

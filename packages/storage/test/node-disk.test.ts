@@ -59,6 +59,18 @@ describe('the real disk', () => {
       });
     }
 
+    it('syncs a directory as soon as a file descriptor is free', async () => {
+      const codes = ['EMFILE', 'ENFILE'];
+      let syncs = 0;
+      const openDirectory = async () => {
+        const code = codes.shift();
+        if (code !== undefined) throw refused(code);
+        return { sync: async () => void syncs++, close: async () => {} };
+      };
+      await new NodeDisk({ openDirectory }).syncDirectory('/data');
+      assert.equal(syncs, 1);
+    });
+
     it('a virus scanner on Windows has a new file open for a moment: it is renamed after that', async () => {
       let attempts = 0;
       const rename = async () => {

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { open as openHandle, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errnoOf } from '../errors.ts';
+import { errnoOf, isOutOfDescriptors } from '../errors.ts';
 import type { Disk, DiskFile, DiskSpace, OpenOptions } from './disk.ts';
 import { FreeSpace } from './free-space.ts';
 import { makeDirectories } from './make-directories.ts';
@@ -19,6 +19,21 @@ const NO_DIRECTORY_SYNC = ['EPERM', 'EISDIR', 'EACCES', 'EINVAL'];
 /** On Windows others, such as a virus scanner, may have a new file open for a moment: until then it cannot be renamed. */
 const HELD_BY_OTHERS = ['EPERM', 'EACCES', 'EBUSY'];
 const RENAME_PAUSES_MS = [10, 20, 50, 100, 200, 500, 1_000];
+const DESCRIPTOR_PAUSE_MS = 50;
+/** After this long, a file that cannot be opened is treated as on a full disk. */
+const DESCRIPTOR_WAIT_MS = 60_000;
+
+/** Repeats a call while no descriptor is free, which an embedding application or another program can cause. */
+async function withDescriptor<T>(call: () => Promise<T>, waitMs = DESCRIPTOR_WAIT_MS): Promise<T> {
+  for (let waitedMs = 0; ; waitedMs += DESCRIPTOR_PAUSE_MS) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!isOutOfDescriptors(error) || waitedMs >= waitMs) throw error;
+      await new Promise((resolve) => setTimeout(resolve, DESCRIPTOR_PAUSE_MS));
+    }
+  }
+}
 
 /** What differs between systems; tests bring another one. */
 export interface DiskSystem {
@@ -45,15 +60,16 @@ export class NodeDisk implements Disk {
 
   async open(path: string, options: OpenOptions): Promise<DiskFile> {
     const flags = flagsOf(options);
-    const fd = await new Promise<number>((resolve, reject) => {
-      fs.open(path, flags, 0o600, (error, opened) => (error === null ? resolve(opened) : reject(error)));
-    });
-    return new NodeFile(fd);
+    const open = () =>
+      new Promise<number>((resolve, reject) => {
+        fs.open(path, flags, 0o600, (error, opened) => (error === null ? resolve(opened) : reject(error)));
+      });
+    return new NodeFile(await withDescriptor(open));
   }
 
   async list(directory: string): Promise<string[]> {
     try {
-      return await readdir(directory);
+      return await withDescriptor(() => readdir(directory));
     } catch (error) {
       if (errnoOf(error) === 'ENOENT') return [];
       throw error;
@@ -81,7 +97,7 @@ export class NodeDisk implements Disk {
   }
 
   async remove(path: string): Promise<void> {
-    await rm(path, { recursive: true, force: true });
+    await withDescriptor(() => rm(path, { recursive: true, force: true }));
   }
 
   async space(directory: string): Promise<DiskSpace> {
@@ -91,7 +107,8 @@ export class NodeDisk implements Disk {
   async syncDirectory(directory: string): Promise<void> {
     const { platform, openDirectory } = this.#system;
     try {
-      const handle = await openDirectory(directory);
+      // Without a limit, because the log cannot go on after a failed sync.
+      const handle = await withDescriptor(() => openDirectory(directory), Number.POSITIVE_INFINITY);
       try {
         await handle.sync();
       } finally {

@@ -46,6 +46,7 @@ const noRoom = [
   [/no space left on device/i, 'ENOSPC'],
   [/quota exceeded/i, 'EDQUOT'],
   [/file too large/i, 'EFBIG'],
+  [/too many open files/i, 'EMFILE'],
 ] as const;
 
 /** Which error a full disk, or quota, made of what was tried; undefined when it is another error. */
