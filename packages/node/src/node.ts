@@ -139,7 +139,8 @@ async function start(
   await copyGuard.check(previousAddresses(known));
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
-  const limits = { pendingConnectionsMax: gateways.requests.resources.connections.handshakesMax };
+  const { handshakesMax, linksMax } = gateways.requests.resources.connections;
+  const limits = { pendingConnectionsMax: handshakesMax, connectionsMax: linksMax };
   const host = await platform.createHost({ listen, privateKey, gossip: true, limits });
   opened.push(() => host.close());
   probe.answerOn(host);

@@ -9,6 +9,7 @@ import type { ConnectionMeter, ListenerCounts, ListenerName } from '@holdfast/mo
 const TABLE_SHARE = 1 / 5;
 /** For unfinished handshakes on the port of members and native clients. */
 const HANDSHAKE_SHARE = 1 / 16;
+const LINK_SHARE = 0.6;
 /** For the runtime, the log, snapshots, backups and peers. */
 const FIXED_DESCRIPTORS = 96;
 /** Of each listener: it has this many ordinary slots whatever the others use, and this many reserved ones. */
@@ -40,6 +41,8 @@ export interface ConnectionSlot {
 export class ConnectionLimits {
   /** Connections to the port of members and native clients that have not finished their handshake. */
   readonly handshakesMax: number;
+  /** Established connections to that port, including those that never become a client. More than its listener's limit. */
+  readonly linksMax: number;
   readonly #ports: ConnectionLimitsPorts;
   /** Descriptors that the listeners share. */
   readonly #sharedMax: number;
@@ -50,6 +53,7 @@ export class ConnectionLimits {
     meter.descriptorsMax = descriptorsMax;
     const affordable = Math.min(HANDSHAKE_SHARE * descriptorsMax, memoryLimitBytes / 1_048_576);
     this.handshakesMax = Math.min(2_048, Math.max(GUARANTEED_SLOTS, Math.floor(affordable)));
+    this.linksMax = Math.min(4_096, Math.floor(LINK_SHARE * descriptorsMax));
     const keptBack = FIXED_DESCRIPTORS + this.handshakesMax + LISTENERS * (GUARANTEED_SLOTS + RESERVED_SLOTS);
     this.#sharedMax = Math.floor((1 - TABLE_SHARE) * descriptorsMax) - keptBack;
   }
