@@ -161,7 +161,7 @@ export function hintFor(failure: Failure): string {
     case 'WRONG_CLUSTER':
       return 'check the address; to move a node to another cluster, start it with an empty data directory and --join';
     case 'NO_SPACE':
-      return 'free disk space on the affected nodes (DISK in holdfast status), or delete sessions';
+      return 'free disk space or add memory on the affected nodes (see holdfast doctor), or delete sessions';
     case 'UPGRADE_REQUIRED':
       return 'upgrade this installation of holdfast';
     case 'NOT_SUPPORTED':
