@@ -642,6 +642,9 @@ importers:
       '@holdfast/base':
         specifier: workspace:*
         version: link:../base
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
       '@holdfast/frontend':
         specifier: workspace:*
         version: link:../frontend

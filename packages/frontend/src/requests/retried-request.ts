@@ -1,4 +1,4 @@
-import type { Timer } from '@holdfast/base';
+import { Threshold, type Timer } from '@holdfast/base';
 import { formatRequestId } from '@holdfast/client/internal';
 import {
   backoffMs,
@@ -27,6 +27,7 @@ import type { RequestService } from './request-service.ts';
 /** What clients can send, and what only a listener in this process can. */
 export type ListenerRequest = Request | ViewQuery | ExecuteCommand | EffectsCommand;
 
+const hedgeAfterMs = new Threshold('frontend.hedgeAfterMs', failoverAfterMs, [1, 500]);
 const noEffects: Partial<EffectsAnswer> = {};
 /** How long a write that the leader defers is submitted anew. Redis clients wait no longer. */
 const DEFERRALS_MS = 5_000;
@@ -138,8 +139,8 @@ export class RetriedRequest implements ReplyTarget {
       lowestUnanswered: identity.lowestUnanswered(sequence),
     };
     const isQuickExecution = request.type === 'execute' && request.input.length <= quickWriteBytesMax;
-    if (isQuickExecution && leftMs > failoverAfterMs && service.state.isForwarding?.() === false) {
-      this.#hedgeTimer = service.clock.after(failoverAfterMs, () => void this.#hedge());
+    if (isQuickExecution && leftMs > hedgeAfterMs.value && service.state.isForwarding?.() === false) {
+      this.#hedgeTimer = service.clock.after(hedgeAfterMs.value, () => void this.#hedge());
     }
     this.#isSubmitting = true;
     if (request.type === 'execute' || request.type === 'effects') {
@@ -153,7 +154,9 @@ export class RetriedRequest implements ReplyTarget {
     const timer = this.#hedgeTimer;
     await state.failOver?.();
     const nowMs = clock.monotonicMs();
-    if (timer === this.#hedgeTimer && state.isForwarding?.() === true && nowMs < this.#deadlineMs) this.#attempt(nowMs);
+    if (timer !== this.#hedgeTimer || state.isForwarding?.() !== true || nowMs >= this.#deadlineMs) return;
+    hedgeAfterMs.hits += 1;
+    this.#attempt(nowMs);
   }
 
   /** Whether the outcome of this attempt decides what happens next. False if it comes late, or another is still open. */

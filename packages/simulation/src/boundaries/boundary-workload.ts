@@ -1,5 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Answers, type ClientCommand, checkCommand, decodeValue, machineVersionMax } from '@holdfast/protocol';
+import {
+  type Answers,
+  type ClientCommand,
+  checkCommand,
+  decodeValue,
+  isRetryable,
+  machineVersionMax,
+} from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { BoundaryInputs } from '../inputs/boundary-inputs.ts';
 import { Violation } from '../invariants/violation.ts';
@@ -7,7 +14,6 @@ import { Connection } from '../redis/connection.ts';
 import type { RedisTarget } from '../redis/redis-workload.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import { Client } from '../workload/client.ts';
-import { isRefused } from '../workload/request.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -125,14 +131,9 @@ export class BoundaryWorkload implements Scenario {
     }
     if (submitted === 'info') return submitted;
     const failure = submitted === 'fail' ? client.lastFailure : submitted.failure;
-    const isOverBudget = failure.code === 'TOO_LARGE' && command.type === 'txn';
-    // A wrong clock can invalidate a client's identity.
-    const mayBeMisdated = this.#world.profile.faults.has('clock-jump') || this.#world.isTimeInDoubt;
-    if (
-      submitted === 'fail' &&
-      (isRefused(failure) || isOverBudget || mayBeMisdated || this.#refusesInput(JSON.stringify(failure)))
-    )
-      return submitted;
+    const isOverBudget = failure?.code === 'TOO_LARGE' && command.type === 'txn';
+    const isUnavailable = failure !== undefined && (isRetryable(failure) || failure.code === 'NO_SPACE');
+    if (submitted === 'fail' && (isUnavailable || isOverBudget || this.#refusesInput())) return submitted;
     throw new Violation('valid writes succeed', `${command.type} ${excerptOf([key.name])}: ${JSON.stringify(failure)}`);
   }
 
@@ -140,14 +141,13 @@ export class BoundaryWorkload implements Scenario {
     const outcome = await redis.send(command);
     if (typeof outcome === 'string') return outcome;
     if (!(outcome.reply instanceof Error)) return 'ok';
-    if (this.#refusesInput(outcome.reply.message)) return 'fail';
+    if (this.#refusesInput()) return 'fail';
     throw new Violation('valid writes succeed', `${excerptOf(command)}: ${outcome.reply.message}`);
   }
 
-  /** A replica that has just started may still run version 1. A whole node is not ready then. */
-  #refusesInput(problem: string): boolean {
+  #refusesInput(): boolean {
     if (this.#mayBeOutdated) this.#world.counts.refusedBeforeUpgrade += 1;
-    return this.#mayBeOutdated || /state machine version 1\b/.test(problem);
+    return this.#mayBeOutdated;
   }
 
   async #read({ native, redis }: Owner, key: Key): Promise<void> {
@@ -157,8 +157,7 @@ export class BoundaryWorkload implements Scenario {
       return;
     }
     const outcome = await redis.send(readCommandOf(key));
-    if (typeof outcome === 'string' || (outcome.reply instanceof Error && this.#refusesInput(outcome.reply.message)))
-      return;
+    if (typeof outcome === 'string' || (outcome.reply instanceof Error && this.#refusesInput())) return;
     compare(key, itemsOfReply(key, outcome.reply));
   }
 }

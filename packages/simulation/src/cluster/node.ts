@@ -3,6 +3,7 @@ import { NONE } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { Seen } from '../invariants/checker.ts';
 import { watchCopies } from '../invariants/copies.ts';
+import { watchAnswers } from '../invariants/one-answer.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
@@ -39,6 +40,7 @@ export class RunningNode {
     const isReachable = (id: number): boolean => id === nodeId || this.isLinkUp(id);
     const fail = (violation: Violation): void => void (life.isAlive && world.fail(violation));
     watchRemovals(this.replica, isReachable, fail);
+    watchAnswers(this.replica, fail);
     const countRefusal = (): void => {
       world.counts.copiesRefusedByPeers += 1;
     };

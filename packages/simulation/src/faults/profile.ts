@@ -56,6 +56,7 @@ export const workloadKinds = [
   'counters',
   'strings',
   'collections',
+  'tokens',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
@@ -134,8 +135,11 @@ export interface ProfileOptions {
 }
 
 /** Most runs are short, which tries more fault combinations per minute. Some scenarios need a long one. */
-const SECONDS = [10, 10, 10, 10, 10, 10, 10, 20, 20, 60];
-/** These clients cost several times as much per virtual second. */
+const SECONDS: Partial<Record<WorkloadKind, readonly number[]>> = {
+  sessions: [10, 10, 10, 10, 10, 10, 10, 20, 20, 60],
+  tokens: [5, 20],
+};
+/** The other clients cost several times as much per virtual second. */
 const BUSY_SECONDS = [5, 5, 5, 10];
 /** More voters than this no cluster has: each costs every commit another answer. */
 export const NODES_MAX = 7;
@@ -150,6 +154,7 @@ const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
   restores: [0],
   strings: [1, 2],
   collections: [1],
+  tokens: [0, 1],
 };
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
@@ -163,7 +168,7 @@ const REDIS_WORKLOADS: readonly WorkloadKind[] = [
 ];
 const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
   ...(['sessions', 'sessions', 'sessions', 'sessions', 'crowd', 'population', 'restores'] as const),
-  ...(['callers', 'boundaries', 'boundaries', 'counters'] as const),
+  ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens'] as const),
 ];
 
 /** Draws the profile of a seed; `options` fix what they name. */
@@ -192,11 +197,10 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     nodes,
     expect: random.stream('bootstrap').pick([0, 0, nodes, nodes, majority]) || undefined,
     machines: Math.min(8, nodes + 2),
-    faultMs:
-      (options.seconds ?? random.stream('seconds').pick(workload === 'sessions' ? SECONDS : BUSY_SECONDS)) * 1_000,
+    faultMs: (options.seconds ?? random.stream('seconds').pick(SECONDS[workload] ?? BUSY_SECONDS)) * 1_000,
     faults,
     workload,
-    redis: workload === 'callers' || REDIS_WORKLOADS.includes(workload),
+    redis: workload === 'callers' || workload === 'tokens' || REDIS_WORKLOADS.includes(workload),
     faultEveryMs: random.pick([3_000, 8_000, 20_000]),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,

@@ -116,11 +116,13 @@ export class Network implements Fabric {
     const { random, trace, counts } = this.#world;
     const isRaftLane = protocol.includes('/raft-');
     const trapped = trappedProtocols.find((name) => protocol.includes(`/${name}/`));
+    const isForwarding = protocol.includes('/forward');
     return {
       nowMs: () => this.scheduler.nowMs,
       windowBytes: () => this.windowBytes,
       carry: (frame) => {
         trace.note(crc32(frame));
+        if (isForwarding) counts.forwardedFrames += 1;
         const { streamResets } = this.weather;
         const isHit = trapped !== undefined && this.#springsTrap(trapped);
         if (!isHit && (isRaftLane || streamResets === 0 || !random.chance(streamResets))) return true;

@@ -8,6 +8,7 @@ import type { PlantedBug } from './planted-bug.ts';
 import { readBugs } from './reads.ts';
 import { redisBugs } from './redis.ts';
 import { replicationBugs } from './replication.ts';
+import { requestBugs } from './requests.ts';
 import { restoreBugs } from './restores.ts';
 import { sessionBugs } from './sessions.ts';
 import { storageBugs } from './storage.ts';
@@ -24,6 +25,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...blockBugs,
   ...restoreBugs,
   ...redisBugs,
+  ...requestBugs,
   ...collectionBugs,
   ...edgeBugs,
 ];

@@ -1,16 +1,18 @@
-import { type Answers, incrementCommand } from '@holdfast/protocol';
+import { type Answers, incrementCommand, mayBeApplied } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import { Client } from '../workload/client.ts';
 import { type Counted, ExactCounter } from '../workload/exact-counter.ts';
+import { outcomeOf } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { Connection } from './connection.ts';
 import type { RedisTarget } from './redis-workload.ts';
-import { simulatedTarget } from './simulated-target.ts';
+import { simulatedTarget, withRequester } from './simulated-target.ts';
 
 const redisClients = 6;
+/** And as many HTTP callers. */
 const nativeClients = 2;
 const requestsPerBurst = 3;
 /** Above the lowered and the default size at which the leader pauses for heartbeats. */
@@ -21,7 +23,7 @@ const slowScript = `local first = redis.call('incr', KEYS[1])
 for i = 1, 20000 do end
 return {first, redis.call('incr', KEYS[1])}`;
 
-/** Redis and native clients increment shared counters, while another client keeps rewriting a large string. */
+/** Redis, HTTP and native clients increment shared counters, while another client keeps rewriting a large string. */
 export class CounterWorkload implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
@@ -49,6 +51,7 @@ export class CounterWorkload implements Scenario {
     for (let i = 0; i < nativeClients; i += 1) {
       const native = new Client(this.#world, this.#machines, 100 + i);
       running.push(this.#repeat(requestsPerBurst, () => this.#hash.increment(1, () => this.#incrementField(native))));
+      running.push(this.#repeat(1, () => this.#hash.increment(1, () => this.#incrementOverHttp())));
     }
     await Promise.all(running);
   }
@@ -90,6 +93,15 @@ export class CounterWorkload implements Scenario {
       if (typeof first === 'number' && second === first + 1) return second;
       throw new Violation('exact counters', `two INCRs in a transaction returned ${outcome.reply}`);
     });
+  }
+
+  async #incrementOverHttp(): Promise<Counted> {
+    const command = incrementCommand(this.#hash.id, 'count', { create: true });
+    const machine = this.#random.pick(this.#machines);
+    this.#world.counts.operations += 1;
+    const outcome = await outcomeOf(withRequester(machine, (requester) => requester.execute<'increment'>(command)));
+    if (outcome.ok) return outcome.answer.value;
+    return mayBeApplied(outcome.failure) ? 'info' : 'fail';
   }
 
   async #incrementField(client: Client): Promise<Counted> {

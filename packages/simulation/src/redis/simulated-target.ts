@@ -1,5 +1,7 @@
-import { localPrincipal, Requester } from '@holdfast/frontend';
+import { Requester, rootPrincipal } from '@holdfast/frontend';
+import { RequestError } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
+import { ROOT_SECRET } from '../cluster/platform.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { RedisTarget } from './redis-workload.ts';
@@ -15,20 +17,28 @@ export function simulatedTarget({ scheduler }: World, machines: readonly Machine
     sleep: (durationMs) => scheduler.sleep(durationMs),
     pause: () =>
       scheduler.sleep((random.chance(0.3) ? 0 : periodMs - (scheduler.nowMs % periodMs)) + random.between(0, spreadMs)),
-    connect: () => connectRedis(random.pick(machines)),
+    connect() {
+      const client = connectRedis(random.pick(machines));
+      // A local client needs no password.
+      if (random.chance(0.3)) void client.send('AUTH', ROOT_SECRET.toString());
+      return client;
+    },
     withNative: (use) => withRequester(random.pick(machines), use),
   };
 }
 
-/** Uses a node's request service, as its HTTP listener does. Rejects if the node is down or dies. */
+/**
+ * Uses a node's request service, as its HTTP listener does.
+ * Rejects with UNREACHABLE if the node is down, and with OUTCOME_UNKNOWN if it dies.
+ */
 export function withRequester<T>(machine: Machine, use: (requester: Requester) => Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const requests = machine.node?.requests;
-    if (requests === undefined) throw new Error('the node is down');
-    const forget = machine.onDeath(() => reject(new Error('the node died')));
+    if (requests === undefined) throw new RequestError({ code: 'UNREACHABLE', addresses: [], problem: 'it is down' });
+    const forget = machine.onDeath(() => reject(new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: '' })));
     machine.life?.enter(
       () =>
-        void use(new Requester(requests, localPrincipal('native')))
+        void use(new Requester(requests, rootPrincipal('http')))
           .then(resolve, reject)
           .finally(forget),
     );

@@ -3,7 +3,8 @@ import {
   type Answers,
   decodeValue,
   encodeValue,
-  isRequestError,
+  type Failure,
+  isPermanent,
   storeCommand,
   type TxnAnswer,
   type TxnWrite,
@@ -16,7 +17,7 @@ import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
 import { ExactCounter } from './exact-counter.ts';
-import { chooseMachine, type Failed, isRefused, isUnknown } from './request.ts';
+import { chooseMachine, outcomeOf } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 
 const CONCURRENT_CALLERS = 4;
@@ -94,8 +95,9 @@ export class Callers implements Scenario {
     const client = new Client(this.#world, this.#machines, 200);
     const id = `visitor/${this.#visits++}`;
     const data = encodeValue(this.#inputs.bytes(Math.min(this.#world.profile.inputBytesMax, TAKE_BYTES_MAX)));
-    if (typeof (await client.submit(storeCommand(id, data, {}))) === 'string') return;
-    const taken = await client.submit({ type: 'take', id });
+    const stored = await client.submit(storeCommand(id, data, {}));
+    const taken = typeof stored === 'string' ? stored : await client.submit({ type: 'take', id });
+    client.close();
     if (typeof taken === 'string') return;
     if (taken.ok && Buffer.compare((taken.answer as Answers['take']).data, data) === 0) return;
     throw new Violation('commands once', `the only take of ${id} returns ${taken.ok ? 'other data' : 'nothing'}`);
@@ -125,12 +127,12 @@ export class Callers implements Scenario {
   }
 
   /** Resolves to the last failure, if no attempt succeeded. */
-  async #increment(caller: Caller, operations: number, first?: Machine): Promise<Failed | undefined> {
+  async #increment(caller: Caller, operations: number, first?: Machine): Promise<Failure | undefined> {
     const { counter } = caller;
     caller.sequence += 1;
     const write: TxnWrite = { type: 'increment', id: counter.id, field: 'count', create: true };
     const request = { requestId: `${caller.prefix}:${caller.sequence}`, thenDo: Array(operations).fill(write) };
-    let failure: Failed | undefined;
+    let failure: Failure | undefined;
     await counter.increment(operations, async () => {
       const answer = await this.#send(request, first);
       if ('code' in answer) {
@@ -156,14 +158,15 @@ export class Callers implements Scenario {
     );
   }
 
-  async #send({ requestId, thenDo }: CallerRequest, first?: Machine): Promise<TxnAnswer | Failed> {
+  async #send({ requestId, thenDo }: CallerRequest, first?: Machine): Promise<TxnAnswer | Failure> {
     this.#world.counts.operations += 1;
     for (let attempt = 1; ; attempt += 1) {
       const machine = (attempt === 1 ? first : undefined) ?? chooseMachine(this.#machines, this.#random);
-      const answer = await withRequester(machine, (requester) =>
-        requester.txn({ thenDo }, { requestId, timeoutMs: TIMEOUT_MS }),
-      ).catch((error): Failed => (isRequestError(error) ? error.failure : { code: 'CRASHED' }));
-      if (!('code' in answer) || attempt === ATTEMPTS_MAX || !(isUnknown(answer) || isRefused(answer))) return answer;
+      const outcome = await outcomeOf(
+        withRequester(machine, (requester) => requester.txn({ thenDo }, { requestId, timeoutMs: TIMEOUT_MS })),
+      );
+      if (outcome.ok) return outcome.answer;
+      if (attempt === ATTEMPTS_MAX || isPermanent(outcome.failure)) return outcome.failure;
     }
   }
 }

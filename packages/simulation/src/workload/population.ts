@@ -1,11 +1,11 @@
 import {
   type Answers,
   bornTooLateMs,
-  type Command,
-  collectionEffect,
+  type ClientCommand,
+  collectionPageBytes,
   decodeValue,
-  encodeMemberChanges,
   encodeValue,
+  type Failure,
   machineVersionMax,
   type StateQuery,
   storeCommand,
@@ -15,14 +15,13 @@ import { Violation } from '../invariants/violation.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { Client } from './client.ts';
-import type { Failed } from './request.ts';
 
 const PREFIX = 'population/';
 const SESSIONS = 48;
 const USERS = ['ann', 'bob', 'eve'];
 const RETRY_MS = 200;
 
-export type Sessions = Map<string, { readonly user: string; readonly value: unknown }>;
+export type Sessions = Map<string, { readonly user: string | null; readonly value: unknown }>;
 
 /** The outcome of a write cannot be determined, so the model no longer applies. */
 class OutcomeLost extends Error {}
@@ -40,7 +39,6 @@ export class Population {
   readonly #random: Random;
   #values = 0;
   #isStopped = false;
-  #isIdentityAccepted = false;
   #isModelValid = true;
 
   constructor(world: World, client: Client) {
@@ -70,7 +68,7 @@ export class Population {
     await scheduler.sleep(random.between(0, pauseMsMax));
     const dice = random.next();
     if (dice < 0.15) await this.verify(random.chance(0.5) ? random.pick(USERS) : undefined);
-    else if (dice < 0.25 && profile.firstVersion === machineVersionMax) await this.#storeList();
+    else if (dice < 0.25 && profile.firstVersion === machineVersionMax) await this.#loadList();
     else await this.#change();
   }
 
@@ -96,19 +94,15 @@ export class Population {
   }
 
   /** Resolves to false after a failure that `isExpected` accepts, which must mean that nothing was written. */
-  async write(command: Command, isExpected = (_failure: Failed): boolean => false): Promise<boolean> {
+  async write(command: ClientCommand, isExpected = (_failure: Failure): boolean => false): Promise<boolean> {
     const outcome = await this.#client.submitUntilAnswered(command, () => this.#waitToRetry(), isExpected);
-    if (outcome.ok || outcome.failure.code === 'RESULT_DROPPED') {
-      this.#isIdentityAccepted = true;
-      return true;
-    }
+    if (outcome.ok || outcome.failure.code === 'RESULT_DROPPED') return true;
     const { failure } = outcome;
     // A jump of log time expires client identities and unfinished restores.
     if (this.#world.isTimeInDoubt) throw new OutcomeLost();
     if (isExpected(failure)) return false;
-    // A replica that has just started with a wrong wall clock gives a birth time that the cluster never accepts.
-    const mayBeMisdated = !this.#isIdentityAccepted && this.#world.profile.faults.has('clock-jump');
-    if (mayBeMisdated && isBirthRefused(failure)) throw new OutcomeLost();
+    // A node with a wrong wall clock gives a birth time that the cluster refuses, and a repeat cannot take another.
+    if (this.#world.profile.faults.has('clock-jump') && isBirthRefused(failure)) throw new OutcomeLost();
     throw new Violation('valid writes succeed', `${command.type}: ${JSON.stringify(failure)}`);
   }
 
@@ -123,7 +117,7 @@ export class Population {
   async query<Q extends StateQuery>(query: Q): Promise<Answers[Q['type']]> {
     for (;;) {
       const answer = await this.#client.ask(query);
-      if (answer !== undefined) return answer as Answers[Q['type']];
+      if (answer !== undefined) return answer;
       await this.#waitToRetry();
     }
   }
@@ -153,25 +147,19 @@ export class Population {
     for (const id of deleted) this.deleted.add(id);
   }
 
-  /** Gives checkpoints and restores a collection of several pages, also in runs without Redis clients. */
-  async #storeList(): Promise<void> {
-    const [id, user] = [this.#pickId(), this.#random.pick(USERS)];
-    const value = Array.from({ length: 8 }, () => this.#newValue());
-    const changes = encodeMemberChanges(
-      value.map((item, rank) => ({ type: 'insert', rank, value: encodeValue(item) })),
-    );
-    const effect = collectionEffect(storeCommand(id, changes, { user }), 'list', null, this.#world.profile.pageBytes);
-    const command: Command = {
-      type: 'effects',
-      revision: null,
-      operations: [effect],
-      causes: [],
-      output: new Uint8Array(0),
-    };
-    if (await this.write(command, this.#isOverBudget)) this.sessions.set(id, { user, value });
+  /** Gives checkpoints and restores a paged collection, sometimes of several pages, also in runs without Redis clients. */
+  async #loadList(): Promise<void> {
+    const id = this.#pickId();
+    if (this.sessions.has(id)) return;
+    const itemBytes = this.#random.chance(0.2) ? collectionPageBytes.standard / 7 : 0;
+    const value = Array.from({ length: 8 }, () => this.#newValue().padEnd(itemBytes, '.'));
+    const members = value.map((item) => ({ name: new Uint8Array(0), value: encodeValue(item), score: 0 }));
+    const settings = { ifRevision: null, kind: 'list', base: null, ttlMs: null, tags: [] } as const;
+    const isLoaded = await this.write({ type: 'load-members', id, ...settings, members }, this.#isOverBudget);
+    if (isLoaded) this.sessions.set(id, { user: null, value });
   }
 
-  readonly #isOverBudget = (failure: Failed): boolean =>
+  readonly #isOverBudget = (failure: Failure): boolean =>
     failure.code === 'TOO_LARGE' && 'sessions.commandWorkBytes' in this.#world.profile.thresholds;
 
   #pickId(): string {
@@ -184,6 +172,6 @@ export class Population {
   }
 }
 
-function isBirthRefused(failure: Failed): boolean {
-  return failure.code === 'CLIENT_EXPIRED' || (failure.code === 'VALIDATION' && bornTooLateMs(failure) !== undefined);
+function isBirthRefused(failure: Failure): boolean {
+  return failure.code === 'CLIENT_EXPIRED' || bornTooLateMs(failure) !== undefined;
 }

@@ -1,16 +1,15 @@
-import { type Answers, type BackupPlace, machineVersionMax } from '@holdfast/protocol';
+import { type Answers, type BackupPlace, type Failure, machineVersionMax } from '@holdfast/protocol';
 import { readLogRange, restoreChunks, tombstoneRetention } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
+import { Client } from './client.ts';
 import type { Population, Sessions } from './population.ts';
-import { ask, type Failed } from './request.ts';
 
 const CHUNK_BYTES = 1_024;
 const PAUSE_MS_MAX = 600;
-const TIMEOUT_MS = 2_000;
 const BACKUP_CHAINS = 3;
 /** Log time runs at most this much faster than virtual time, on a leader whose clock drifts. */
 const LOG_TIME_RATE_MAX = 2.5;
@@ -48,7 +47,9 @@ export class Restores {
     await population.step(PAUSE_MS_MAX);
     const running = this.#machines.filter(({ node }) => node !== undefined);
     if (running.length === 0) return;
-    const backup = await this.#backUp(this.#random.pick(running));
+    const client = new Client(this.#world, [this.#random.pick(running)], 3_001);
+    const backup = await this.#backUp(client);
+    client.close();
     if (backup === undefined) return;
     population.deleted.clear();
     await population.step(PAUSE_MS_MAX);
@@ -75,10 +76,10 @@ export class Restores {
     const wasEmpty = population.sessions.size === 0;
     const recoveriesBefore = recoveries();
     // A client that ended with a lossy recovery may have left a restore open, which blocks others for a minute.
-    const isBlocked = (failure: Failed) =>
+    const isBlocked = (failure: Failure) =>
       (counts.lossyRecoveries > 0 || this.#hasAbandoned) && says(failure, 'another restore is under way');
     // A quorum recovery skips past the revision that an unfinished restore has reserved, which drops the restore.
-    const isDropped = (failure: Failed) =>
+    const isDropped = (failure: Failure) =>
       (recoveries() > recoveriesBefore || isAbandonedSoon) && says(failure, 'this restore is not open');
     if (!(await population.write({ type: 'restore-begin', restoreId, mode, deletedAfter }, isBlocked))) return;
     this.#hasAbandoned =
@@ -115,22 +116,22 @@ export class Restores {
   }
 
   /** Undefined if a fault interrupts it. */
-  async #backUp(machine: Machine): Promise<Backup | undefined> {
+  async #backUp(client: Client): Promise<Backup | undefined> {
     const takenAtMs = this.#world.scheduler.nowMs;
-    const link = await this.#readLink(machine, null);
+    const link = await this.#readLink(client, null);
     if (link === undefined) return undefined;
     const { revision, index, term, machineVersion } = link.begun;
     for (let chain = this.#random.below(BACKUP_CHAINS + 1); chain > 0; chain -= 1)
       await this.#population.write({ type: 'backup-hold', chainId: `chain-${chain}`, index });
-    await this.#checkIncrement(machine, { index, term, machineVersion });
+    await this.#checkIncrement(client, { index, term, machineVersion });
     const chunks: Uint8Array[] = [];
     for await (const { chunk } of restoreChunks(streamOf(link.chunks), checksum, CHUNK_BYTES)) chunks.push(chunk);
     return { takenAtMs, revision, chunks, sessions: new Map(this.#population.sessions) };
   }
 
   /** An incremental backup holds every entry since the previous backup. */
-  async #checkIncrement(machine: Machine, since: BackupPlace): Promise<void> {
-    const link = await this.#readLink(machine, since);
+  async #checkIncrement(client: Client, since: BackupPlace): Promise<void> {
+    const link = await this.#readLink(client, since);
     if (link === undefined) return;
     let { index } = since;
     for await (const entry of readLogRange(streamOf(link.chunks), since.index, checksum)) index = entry.index;
@@ -139,25 +140,24 @@ export class Restores {
   }
 
   /** Sometimes leaves the backup open, like a client that dies. */
-  async #readLink(machine: Machine, since: BackupPlace | null): Promise<Link | undefined> {
-    const outcome = await ask(machine, { query: { type: 'backup-begin', since } }, TIMEOUT_MS);
-    if (!outcome.ok) return undefined;
-    const begun = outcome.answer as Answers['backup-begin'];
+  async #readLink(client: Client, since: BackupPlace | null): Promise<Link | undefined> {
+    const begun = await client.ask({ type: 'backup-begin', since });
+    if (begun === undefined) return undefined;
     const { backupId } = begun;
     const chunks: Uint8Array[] = [];
     for (;;) {
-      const read = await ask(machine, { query: { type: 'backup-read', backupId, number: chunks.length } }, TIMEOUT_MS);
-      if (!read.ok) return undefined;
-      const { chunk } = read.answer as Answers['backup-read'];
+      const read = await client.ask({ type: 'backup-read', backupId, number: chunks.length });
+      if (read === undefined) return undefined;
+      const { chunk } = read;
       if (chunk === null) break;
       chunks.push(Uint8Array.from(chunk));
     }
-    if (this.#random.chance(0.8)) await ask(machine, { query: { type: 'backup-end', backupId } }, TIMEOUT_MS);
+    if (this.#random.chance(0.8)) await client.ask({ type: 'backup-end', backupId });
     return { begun, chunks };
   }
 }
 
-function says(failure: Failed, problem: string): boolean {
+function says(failure: Failure, problem: string): boolean {
   return 'problem' in failure && failure.problem.startsWith(problem);
 }
 

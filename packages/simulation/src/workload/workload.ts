@@ -1,5 +1,4 @@
 import type { ObservedTransaction, Operation } from '@holdfast/linearizability';
-import type { Answers } from '@holdfast/protocol';
 import { BoundaryWorkload } from '../boundaries/boundary-workload.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { checkForOrphanPages } from '../invariants/orphan-pages.ts';
@@ -21,6 +20,7 @@ import { Population } from './population.ts';
 import { regenerate } from './regenerations.ts';
 import { Restores } from './restores.ts';
 import type { Scenario } from './scenario.ts';
+import { TokenWorkload } from './tokens.ts';
 import { UserDeletions } from './user-deletions.ts';
 import { UserLimits } from './user-limits.ts';
 
@@ -28,13 +28,10 @@ const NANOSECONDS_PER_MS = 1_000_000;
 const POPULATION_PAUSE_MS_MAX = 600;
 /** New clients in a row that a healthy, idle cluster may refuse as overloaded. */
 const OVERLOADS_MAX = 10;
-/** Before each operation, a client is replaced by a new one with this probability. */
-const DEPARTURE_CHANCE = 0.1;
 
 /** All clients of a run, and what they have seen. */
 export class Workload {
   readonly #scenario: Scenario | undefined;
-  readonly #machines: readonly Machine[];
   readonly #operations: Operation[] = [];
   readonly #world: World;
   readonly #clients: Client[];
@@ -54,10 +51,9 @@ export class Workload {
     const { clients, keys, firstVersion, thresholds } = world.profile;
     this.#world = world;
     this.#clients = Array.from({ length: clients }, (_, i) => new Client(world, machines, i + 1));
-    this.#machines = machines;
     this.#scenario = scenarioOf(world, machines);
     this.#massExpiry = new MassExpiry(world);
-    this.#expiryWatchers = new ExpiryWatchers(world, machines);
+    this.#expiryWatchers = new ExpiryWatchers(world);
     this.#population = new Population(world, new Client(world, machines, 3_000));
     this.#restores = new Restores(world, machines, this.#population);
     this.#keys = new Keys(world.random.clients, keys);
@@ -124,12 +120,14 @@ export class Workload {
     const written = await client.run({ operation: { op: 'store', key, value: this.#keys.value() }, via: 'store' });
     if (written !== undefined) this.#operations.push(written);
     if (written?.status !== 'ok') {
-      this.#overloads = client.lastFailure.code === 'OVERLOADED' ? this.#overloads + 1 : 0;
+      client.close();
+      this.#overloads = client.lastFailure?.code === 'OVERLOADED' ? this.#overloads + 1 : 0;
       if (this.#overloads < OVERLOADS_MAX) return false;
       throw new Violation('a new client can write', `the idle cluster answers ${JSON.stringify(client.lastFailure)}`);
     }
     this.#overloads = 0;
     const read = await client.run(readOf(key));
+    client.close();
     if (read !== undefined) this.#operations.push(read);
     return read !== undefined;
   }
@@ -149,15 +147,13 @@ export class Workload {
     if (machine.node !== undefined) await checkForOrphanPages(this.#world, client, machine.node);
   }
 
-  async #live(first: Client): Promise<void> {
-    let client = first;
+  async #live(client: Client): Promise<void> {
     const { scheduler, random, profile } = this.#world;
     const { clients } = random;
     while (!this.#isOver) {
       await scheduler.sleep(clients.between(0, profile.pauseMsMax));
       await scheduler.sleep(this.#restMs());
       if (this.#isOver) return;
-      if (clients.chance(DEPARTURE_CHANCE)) client = new Client(this.#world, this.#machines, client.number);
       const dice = clients.next();
       if (dice < 0.03) await this.#askWide(client);
       else if (dice < 0.1) await this.#ledger.transfer(client);
@@ -200,7 +196,7 @@ export class Workload {
     const answer = await client.ask({ type, filter: {}, limit: 1_000, cursor: null, withData: true });
     if (answer === undefined) return;
     const returnNs = this.#nowNs();
-    const { items, cursor } = answer as Answers['list'];
+    const { items, cursor } = answer;
     // What does not fit a page is no answer for those behind it.
     if (cursor !== null) return;
     const found = new Map(items.map((item) => [item.id, item]));
@@ -235,6 +231,8 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
       return new BoundaryWorkload(world, machines, random);
     case 'callers':
       return new Callers(world, machines, random);
+    case 'tokens':
+      return new TokenWorkload(world, machines, random);
     default:
       return undefined;
   }

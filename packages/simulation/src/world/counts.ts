@@ -3,9 +3,18 @@ export function newCounts() {
   return {
     /** Requests of all clients. Retries do not count. */
     operations: 0,
-    /** Client identities. */
+    /** Client processes and HTTP callers. */
     clients: 0,
+    /** Connections of native clients after their first. */
+    clientReconnections: 0,
     repeatedRequests: 0,
+    /** How often a node began to use a peer for HTTP and Redis requests, and the requests and replies between them. */
+    failovers: 0,
+    forwardedFrames: 0,
+    tokensCreated: 0,
+    tokenRefusals: 0,
+    /** Uses of a token, long after its revocation, that a node could neither refuse nor serve. */
+    tokensUnverified: 0,
     boundaryWrites: 0,
     refusedBeforeUpgrade: 0,
     /** Computations that took virtual time. */
@@ -84,6 +93,7 @@ export type Counts = ReturnType<typeof newCounts>;
 
 /** Events that only the node's log shows. */
 const logged = new Map<string, keyof Counts>([
+  ['the local replica is unavailable; trying a peer for HTTP and Redis requests', 'failovers'],
   ['resuming a snapshot transfer', 'resumedSnapshots'],
   ['this node has lost its state; requesting a snapshot from the other members', 'lostStates'],
   ['this node has lost its data; requesting to rejoin the cluster', 'lostLogs'],

@@ -1,0 +1,142 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+const dispatcher = 'packages/client/src/dispatcher.ts';
+const retriedRequest = 'packages/frontend/src/requests/retried-request.ts';
+const failover = 'packages/node/src/requests/failover.ts';
+const authenticator = 'packages/frontend/src/authenticator.ts';
+const hedgesAtOnce = ['frontend.hedgeAfterMs'];
+const wrongHistory = ['linearizability', 'transactions once', 'exact counters', 'strict serializability'];
+const endedToken = ['ended tokens are refused'];
+
+/** Bugs in client retries, forwarding, hedging and token revocation. */
+export const requestBugs: readonly PlantedBug[] = [
+  {
+    name: 'lost connection counts as a refusal',
+    source: 'a write that was sent may be applied, whatever happens to its connection',
+    breaks: 'the client reports the last connection error for a write that was applied',
+    patches: [{ file: dispatcher, find: '      request.inDoubt ||= changesState(request);\n', replace: '' }],
+    options: { workload: 'crowd', faults: ['crash-many', 'stream-reset'] },
+    foundBy: wrongHistory,
+  },
+  {
+    name: 'resent write gets a new number',
+    source: 'Raft thesis §6.3: a retry carries the serial number of the first attempt',
+    breaks: 'a write whose reply was lost with its connection is applied twice',
+    patches: [
+      {
+        file: dispatcher,
+        find: '    this.#leader.lost(connection);\n    // What was under way',
+        replace: `    for (const request of requests) {
+      if (request.settled || request.isRepeat) continue;
+      dropIdentity(request);
+      request.inDoubt = false;
+    }
+    this.#leader.lost(connection);
+    // What was under way`,
+      },
+    ],
+    options: { workload: 'crowd', faults: ['stream-reset'] },
+    foundBy: wrongHistory,
+  },
+  {
+    name: 'later refusal hides an unknown outcome',
+    source: 'the error of the last attempt says nothing about earlier ones',
+    breaks: 'a node tells a Redis client that nothing was written, although an earlier attempt is in the log',
+    patches: [{ file: retriedRequest, find: 'this.inDoubt ||= ticket', replace: 'this.inDoubt = ticket' }],
+    options: { workload: 'strings', nodes: 3, faults: ['isolation', 'partition', 'one-way', 'slow-disk'] },
+    foundBy: wrongHistory,
+  },
+  {
+    name: 'hedge is a new write',
+    source: 'Dean and Barroso, The Tail at Scale: only idempotent requests may be hedged',
+    breaks: 'a slow INCR is applied through the local replica and through a peer',
+    patches: [
+      {
+        file: retriedRequest,
+        find: '    hedgeAfterMs.hits += 1;',
+        replace: '    this.#ticket = undefined;',
+      },
+    ],
+    options: { workload: 'counters', nodes: 3, faults: ['delay'], thresholds: hedgesAtOnce },
+    foundBy: wrongHistory,
+  },
+  {
+    name: 'forwarded write changes its client ID',
+    source: 'Raft thesis §6.3: a proxy passes on the identity of the client',
+    breaks: 'a write that timed out locally is applied again through a peer',
+    patches: [
+      {
+        file: failover,
+        find: '    remote.submitWrite(identity,',
+        replace: '    remote.submitWrite({ ...identity, clientId: identity.clientId.toReversed() },',
+      },
+    ],
+    options: { workload: 'counters', nodes: 3, faults: ['hung-disk', 'one-way'], thresholds: [] },
+    foundBy: wrongHistory,
+  },
+  {
+    name: 'forwarded read is served from the local copy',
+    source: 'Raft thesis §6.4: a node that has lost its leader may be arbitrarily stale',
+    breaks: 'a node that has failed over answers GET from its own replica',
+    patches: [
+      {
+        file: failover,
+        find: 'remote.submitQuery(query, timeoutMs',
+        replace: "(query.type === 'get' ? local : remote).submitQuery({ ...query, stale: true }, timeoutMs",
+      },
+    ],
+    options: { workload: 'strings', nodes: 3, faults: ['hung-disk', 'one-way'], thresholds: [] },
+    foundBy: wrongHistory,
+  },
+  {
+    name: 'Redis connection outlives its token',
+    source: 'Redis closes the connections of a user that is deleted',
+    breaks: 'a token is checked only by AUTH',
+    patches: [
+      {
+        file: 'packages/redis/src/connection/login.ts',
+        find: 'this.#authenticator.watch(grant, this.#onRevoked)',
+        replace: 'undefined',
+      },
+    ],
+    options: { workload: 'tokens', faults: [] },
+    foundBy: endedToken,
+  },
+  {
+    name: 'new token revives the connections of its namesake',
+    source: 'a name does not identify a credential',
+    breaks: 'a revoked token keeps its connections if its name is used again at once',
+    patches: [
+      {
+        file: authenticator,
+        find: '!isSame(this.#unexpired(principal.name), verifier)',
+        replace: 'this.#unexpired(principal.name) === undefined',
+      },
+    ],
+    options: { workload: 'tokens', faults: [] },
+    foundBy: endedToken,
+  },
+  {
+    name: 'isolated node trusts its tokens forever',
+    source: 'a cached authorization needs a lease',
+    breaks: 'a node without a quorum serves the open connections of a revoked token',
+    patches: [{ file: 'packages/frontend/src/token-view.ts', find: '      this.#hasFailed = true;\n', replace: '' }],
+    options: { workload: 'tokens', nodes: 3, faults: ['isolation'] },
+    foundBy: endedToken,
+  },
+  {
+    name: 'follower refuses a new token',
+    source: 'read-your-writes: a token works on every node once its creation is acknowledged',
+    breaks: 'a node that has not applied a new token calls it invalid',
+    patches: [
+      {
+        file: authenticator,
+        find: '    // This node may not have applied',
+        replace: `    if (grant === undefined) return refuse('the token is invalid');
+    // This node may not have applied`,
+      },
+    ],
+    options: { workload: 'tokens', nodes: 3, faults: ['delay', 'clog'] },
+    foundBy: ['valid tokens are accepted'],
+  },
+];

@@ -1,0 +1,100 @@
+import { Client as NativeClient } from '@holdfast/client';
+import { type Environment, environmentOption } from '@holdfast/client/internal';
+import { type Answers, type Failure, isRequestError, type Request } from '@holdfast/protocol';
+import { type Host, TransportError } from '@holdfast/transport';
+import type { Machine } from '../cluster/machine.ts';
+import { ROOT_SECRET } from '../cluster/platform.ts';
+import { Violation } from '../invariants/violation.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+
+const endOfTurn = Promise.resolve();
+
+export type Outcome<Answer = object> =
+  | { readonly ok: true; readonly answer: Answer }
+  | { readonly ok: false; readonly failure: Failure; readonly cause?: Failure };
+
+/** Usually one that runs. */
+export function chooseMachine(machines: readonly Machine[], random: Random): Machine {
+  const running = machines.filter(({ node }) => node !== undefined);
+  return random.pick(running.length > 0 && random.chance(0.95) ? running : machines);
+}
+
+/** Rejects only if the call fails with something other than a `RequestError`. */
+export function outcomeOf<Answer>(call: Promise<Answer>): Promise<Outcome<Answer>> {
+  return call.then(
+    (answer) => ({ ok: true, answer }),
+    (error: unknown) => {
+      if (!isRequestError(error)) throw error;
+      return { ok: false, failure: error.failure, ...(isRequestError(error.cause) && { cause: error.cause.failure }) };
+    },
+  );
+}
+
+/** A process that runs the product's native client, in virtual time and on the simulated network. */
+export class ClientProcess {
+  /** Where it connected last. */
+  address = '';
+  readonly #world: World;
+  readonly #host: Host;
+  readonly #client: NativeClient;
+  #openCalls = 0;
+
+  /** @param machines where it may connect. With only one, a firewall keeps it from the other members. */
+  constructor(world: World, machines: readonly Machine[], token: Uint8Array | string = ROOT_SECRET) {
+    const { scheduler, counts } = world;
+    const random = world.random.clients;
+    const first = chooseMachine(machines, random);
+    const nodes = [first, ...machines.filter((other) => other !== first)].map(({ hostAddress }) => hostAddress);
+    const isPinned = machines.length === 1;
+    const host = world.clientHost();
+    const dial: Host['dial'] = async (address, protocol, options) => {
+      if (isPinned && address !== first.hostAddress) {
+        throw new TransportError({ code: 'UNREACHABLE', address, problem: 'connection refused' });
+      }
+      const channel = await host.dial(address, protocol, options);
+      if (this.address !== '') counts.clientReconnections += 1;
+      this.address = address;
+      return channel;
+    };
+    const environment: Environment = {
+      clock: { monotonicMs: () => scheduler.nowMs, after: (delayMs, run) => scheduler.after(delayMs, run) },
+      steadyMs: () => scheduler.nowMs,
+      random: random.next,
+      randomBytes: random.bytes,
+      soon: (run) => void endOfTurn.then(run),
+    };
+    const leaderWrites = !isPinned && random.chance(0.3);
+    const options = { nodes, token, leaderWrites, host: { dial } as Host, [environmentOption]: environment };
+    this.#world = world;
+    this.#host = host;
+    this.#client = new NativeClient(options);
+    counts.clients += 1;
+  }
+
+  get isIdle(): boolean {
+    return this.#openCalls === 0;
+  }
+
+  /** @throws {Violation} if the call outlasts its timeout */
+  async call<R extends Request>(
+    request: R,
+    timeoutMs: number,
+    requestId?: string,
+  ): Promise<Outcome<Answers[R['type']]>> {
+    const { scheduler, profile } = this.#world;
+    const deadlineMs = scheduler.nowMs + timeoutMs;
+    this.#openCalls += 1;
+    const outcome = await outcomeOf(this.#client.execute(request, { timeoutMs, ...(requestId && { requestId }) }));
+    this.#openCalls -= 1;
+    // A stall delays every process, because they share one virtual CPU.
+    if (profile.stallMsMax === 0 && scheduler.nowMs > deadlineMs + 1) {
+      throw new Violation('calls end in time', `${request.type} ends ${scheduler.nowMs - deadlineMs} ms late`);
+    }
+    return outcome as Outcome<Answers[R['type']]>;
+  }
+
+  close(): void {
+    void this.#client.close().then(() => this.#host.close());
+  }
+}

@@ -1,0 +1,230 @@
+import {
+  type Failure,
+  formatToken,
+  incrementCommand,
+  isTokenExpired,
+  type TokenInfo,
+  tokenSecretBytes,
+  verifierOf,
+} from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
+import type { RunningNode } from '../cluster/node.ts';
+import { Violation } from '../invariants/violation.ts';
+import type { RespClient } from '../redis/resp-client.ts';
+import { connectRedis } from '../redis/simulated-socket.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import { Client } from './client.ts';
+import { ClientProcess, chooseMachine } from './native-client.ts';
+import type { Scenario } from './scenario.ts';
+
+/** The documented times within which a node refuses an ended token: once it knows, and in any case. */
+const KNOWN_MS = 1_000;
+const LAGGING_MS = 10_250;
+/** A drifting clock runs at least half as fast as virtual time. */
+const DRIFT_MAX = 2;
+const ADMINISTRATORS = 2;
+const USE_MS_MAX = 2_500;
+const PAUSE_MS_MAX = 900;
+const TIMEOUT_MS = 1_500;
+const RETRY_MS = 200;
+
+interface Token {
+  readonly text: string;
+  readonly info: TokenInfo;
+  /** `ending`: it expires, or its revocation may have begun. */
+  state: 'valid' | 'ending';
+  /** When its revocation was acknowledged. */
+  revokedAtMs: number;
+}
+
+/** `served`: the node accepted the token, whatever it answered. */
+type Response = 'served' | 'refused' | 'unavailable';
+type Use = (id: string, isWrite: boolean) => Promise<Response>;
+
+/**
+ * Administrators create scoped tokens, and revoke them or let them expire. Each token is used on native and Redis
+ * connections, also afterwards, and also on a node that is cut off from its peers.
+ */
+export class TokenWorkload implements Scenario {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #random: Random;
+  readonly #holders: Promise<void>[] = [];
+  readonly #revoked: Token[] = [];
+  #names = 0;
+  #isCutOff = false;
+  #isOver = false;
+
+  constructor(world: World, machines: readonly Machine[], random: Random) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#random = random;
+  }
+
+  async run(): Promise<void> {
+    const administer = async (_: unknown, i: number): Promise<void> => {
+      const admin = new Client(this.#world, this.#machines, 300 + i);
+      while (!this.#isOver) {
+        const name = `token-${this.#names++}`;
+        // A name can be used again, with another secret.
+        while ((await this.#issue(admin, name)) && !this.#isOver && this.#random.chance(0.5));
+      }
+    };
+    await Promise.all(Array.from({ length: ADMINISTRATORS }, administer));
+    await Promise.all(this.#holders);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  /** Every node has applied the revocations, so none accepts a new connection. */
+  async readAll(): Promise<void> {
+    for (const token of this.#revoked.slice(-2)) {
+      for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
+        if ((await this.#overRedis(token, machine)(`${token.info.prefix}key`, false)) !== 'served') continue;
+        throw new Violation('ended tokens are refused', `${machine.who} still accepts ${token.info.name}`);
+      }
+    }
+  }
+
+  /** Resolves to whether the token was revoked. */
+  async #issue(admin: Client, name: string): Promise<boolean> {
+    const { scheduler, counts } = this.#world;
+    const random = this.#random;
+    const text = formatToken(name, random.bytes(tokenSecretBytes));
+    const validMs = random.chance(0.25) ? 500 + random.below(USE_MS_MAX) : null;
+    const rights = { name, role: 'app', prefix: `${name}/`, db: null, validMs } as const;
+    const created = await admin.submit({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(text)) });
+    if (typeof created === 'string' || !created.ok) return scheduler.sleep(RETRY_MS).then(() => false);
+    counts.tokensCreated += 1;
+    const state = validMs === null ? 'valid' : 'ending';
+    const token: Token = { text, info: created.answer as TokenInfo, state, revokedAtMs: Number.POSITIVE_INFINITY };
+    const machine = chooseMachine(this.#machines, random);
+    const native = new ClientProcess(this.#world, [machine], text);
+    const holders = [
+      this.#hold(token, machine, this.#overNative(native)).finally(() => native.close()),
+      this.#hold(token, machine, this.#overRedis(token, machine)),
+    ];
+    this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
+    await scheduler.sleep(random.between(0, USE_MS_MAX));
+    if (validMs !== null) return false;
+    if (this.#world.profile.faults.has('isolation') && random.chance(0.5)) this.#cutOff(machine);
+    token.state = 'ending';
+    while (!this.#isOver) {
+      if (typeof (await admin.submit({ type: 'revoke-token', name })) === 'string') await scheduler.sleep(RETRY_MS);
+      else {
+        token.revokedAtMs = scheduler.nowMs;
+        this.#revoked.push(token);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** For longer than the node trusts its token table. Its clients still reach it. */
+  #cutOff({ name }: Machine): void {
+    if (this.#isCutOff || this.#isOver) return;
+    const { network, scheduler, trace } = this.#world;
+    const setLinks = (state: 'stalled' | 'open'): void => {
+      trace.line('tokens', () => `the links of ${name} are ${state}`);
+      this.#isCutOff = state !== 'open';
+      for (const peer of this.#machines.filter((other) => other.name !== name)) {
+        network.setLink(name, peer.name, state);
+        network.setLink(peer.name, name, state);
+      }
+    };
+    setLinks('stalled');
+    scheduler.after(LAGGING_MS + this.#random.between(0, 4_000), () => setLinks('open'));
+  }
+
+  /** Uses a token until its end has been enforced for a while. */
+  async #hold(token: Token, machine: Machine, use: Use): Promise<void> {
+    const { scheduler, counts } = this.#world;
+    const { name, prefix } = token.info;
+    let known: { readonly node: RunningNode; readonly sinceMs: number } | undefined;
+    for (
+      let refusals = 0;
+      refusals < 2 && !this.#isOver;
+      await scheduler.sleep(this.#random.between(0, PAUSE_MS_MAX))
+    ) {
+      const { node } = machine;
+      if (known?.node !== node) known = undefined;
+      if (node !== undefined && hasEnded(token, node)) known ??= { node, sinceMs: scheduler.nowMs };
+      const sentAtMs = scheduler.nowMs;
+      const isInScope = this.#random.chance(0.85);
+      const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', this.#random.chance(0.3));
+      counts.operations += 1;
+      if (response === 'refused') {
+        if (token.state === 'valid') throw new Violation('valid tokens are accepted', `${machine.who} refuses ${name}`);
+        counts.tokenRefusals += 1;
+        refusals += 1;
+      } else if (response === 'served') {
+        this.#checkServed(token, machine, sentAtMs, machine.node === node ? known?.sinceMs : undefined);
+      } else if (sentAtMs > token.revokedAtMs + LAGGING_MS) counts.tokensUnverified += 1;
+    }
+  }
+
+  /** @param knownSinceMs since when the node has known that the token has ended */
+  #checkServed(token: Token, machine: Machine, sentAtMs: number, knownSinceMs = Number.POSITIVE_INFINITY): void {
+    const { faults, stallMsMax } = this.#world.profile;
+    const scale = faults.has('clock-drift') ? DRIFT_MAX : 1;
+    // A process that was paused closes nothing until it has run again.
+    const after = (sinceMs: number, boundMs: number): number =>
+      Math.max(sinceMs, machine.life?.resumedAtMs ?? sentAtMs) + scale * boundMs + 4 * stallMsMax;
+    if (sentAtMs <= Math.min(after(knownSinceMs, KNOWN_MS), after(token.revokedAtMs, LAGGING_MS))) return;
+    const lateMs = Math.round(sentAtMs - Math.min(knownSinceMs, token.revokedAtMs));
+    throw new Violation(
+      'ended tokens are refused',
+      `${machine.who} accepts ${token.info.name} ${lateMs} ms after its end`,
+    );
+  }
+
+  /** A stale read needs no quorum, so only the token check can stop it. */
+  #overNative(client: ClientProcess): Use {
+    return async (id, isWrite) => {
+      const request = isWrite
+        ? incrementCommand(id, 'count', { create: true })
+        : ({ type: 'get', id, stale: true } as const);
+      const outcome = await client.call(request, TIMEOUT_MS);
+      const code: Failure['code'] | undefined = outcome.ok ? undefined : outcome.failure.code;
+      if (code === undefined || code === 'NOT_FOUND') return servedWithinScope(id);
+      if (code === 'FORBIDDEN') return 'served';
+      return code === 'NOT_AUTHORISED' ? 'refused' : 'unavailable';
+    };
+  }
+
+  /** PING needs no quorum either. */
+  #overRedis({ text }: Token, machine: Machine): Use {
+    let client: RespClient | undefined;
+    return async (id, isWrite) => {
+      if (client?.isClosed !== false) {
+        client = connectRedis(machine);
+        const reply = await client.send('AUTH', text);
+        if (reply === 'OK') return 'served';
+        await client.send('QUIT');
+        client = undefined;
+        return reply instanceof Error && reply.message.startsWith('WRONGPASS') ? 'refused' : 'unavailable';
+      }
+      const reply = await (isWrite ? client.send('HINCRBY', id, 'count', '1') : client.send('PING'));
+      if (typeof reply === 'number') return servedWithinScope(id);
+      return reply === 'PONG' || (reply instanceof Error && reply.message.startsWith('NOPERM'))
+        ? 'served'
+        : 'unavailable';
+    };
+  }
+}
+
+function servedWithinScope(id: string): Response {
+  if (id === 'tokens/forbidden') throw new Violation('scopes hold', `a scoped token has used ${id}`);
+  return 'served';
+}
+
+/** By the node's own table and clock. */
+function hasEnded({ info, revokedAtMs }: Token, { replica }: RunningNode): boolean {
+  if (isTokenExpired(info, replica.clusterClock.nowMs())) return true;
+  const { machine } = replica;
+  const isApplied = machine.logTimeMs > info.createdAt && machine.tokens.get(info.name)?.createdAt !== info.createdAt;
+  return isApplied && Number.isFinite(revokedAtMs);
+}

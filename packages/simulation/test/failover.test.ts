@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { incrementCommand } from '@holdfast/protocol';
+import type { Machine } from '../src/cluster/machine.ts';
+import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { connectRedis } from '../src/redis/simulated-socket.ts';
+import { ClientProcess } from '../src/workload/native-client.ts';
+import { checkUntil } from './run-seeds.ts';
+
+describe('failover in virtual time', function () {
+  this.timeout(30_000);
+  let cluster: VirtualCluster;
+  let leader: Machine;
+  let follower: Machine;
+
+  beforeEach(async () => {
+    cluster = await VirtualCluster.start();
+    leader = cluster.leader?.machine ?? assert.fail();
+    follower = cluster.running.find(({ machine }) => machine !== leader)?.machine ?? assert.fail();
+  });
+
+  /** The result, and the virtual time that it took. */
+  async function timed<T>(promise: Promise<T>): Promise<[T, number]> {
+    const { scheduler } = cluster.world;
+    const startMs = scheduler.nowMs;
+    return [await cluster.complete(promise), scheduler.nowMs - startMs];
+  }
+
+  it('hedges a Redis INCR after two seconds if its node cannot reach the leader, and then forwards at once', async () => {
+    const redis = connectRedis(follower);
+    assert.equal(await cluster.complete(redis.send('INCR', 'n')), 1);
+    cluster.world.network.setLink(leader.name, follower.name, 'lossy');
+    const [hedged, hedgedMs] = await timed(redis.send('INCR', 'n'));
+    const [forwarded, forwardedMs] = await timed(redis.send('INCR', 'n'));
+    assert.deepEqual([hedged, forwarded], [2, 3]);
+    assert.ok(hedgedMs >= 2_000 && hedgedMs < 2_100 && forwardedMs < 100, `${hedgedMs} and ${forwardedMs} ms`);
+
+    cluster.world.network.heal();
+    await cluster.run(3_000);
+    const { forwardedFrames } = cluster.world.counts;
+    assert.equal(await cluster.complete(redis.send('INCR', 'n')), 4);
+    assert.equal(cluster.world.counts.forwardedFrames, forwardedFrames);
+  });
+
+  it('applies a native and a Redis write once when the leader freezes, within three seconds', async () => {
+    const increment = incrementCommand('native', 'count', { create: true });
+    const client = new ClientProcess(cluster.world, [leader, leader]);
+    const redis = connectRedis(follower);
+    await cluster.complete(client.call(increment, 5_000));
+    assert.equal(client.address, leader.hostAddress);
+    leader.life?.pause();
+    const [[native, counted], tookMs] = await timed(
+      Promise.all([client.call(increment, 5_000), redis.send('INCR', 'n')]),
+    );
+    assert.deepEqual([native.ok && native.answer.value, counted], [2, 1]);
+    assert.ok(tookMs < 3_000, `${tookMs} ms`);
+
+    leader.life?.resume();
+    await cluster.run(3_000);
+    const next = await cluster.complete(client.call(increment, 5_000));
+    assert.deepEqual([next.ok && next.answer.value, await cluster.complete(redis.send('INCR', 'n'))], [3, 2]);
+  });
+});
+
+describe('simulated clients', function () {
+  this.timeout(120_000);
+
+  it('reconnect, repeat writes, and have their HTTP and Redis requests forwarded', async () => {
+    const faults = ['pause', 'one-way', 'stream-reset'] as const;
+    const wanted = { clientReconnections: 10, repeatedRequests: 1, failovers: 1, forwardedFrames: 10 };
+    await checkUntil({ workload: 'counters', nodes: 3, faults }, wanted);
+  });
+
+  it('lose the use of a revoked token, also on a node that is cut off from its peers', async () => {
+    const options = { workload: 'tokens', nodes: 3, seconds: 20, faults: ['isolation'] } as const;
+    await checkUntil(options, { tokenRefusals: 10, tokensUnverified: 1 });
+  });
+});
