@@ -15,7 +15,13 @@ import { isPrevious, released } from './release.ts';
 const TIMEOUT_MS = 60_000;
 
 assert.ok(isPrevious, 'only version 0.2.0 can be upgraded node by node: use the stress test full-stop');
-await bootstrapsBesideRelease();
+const allParts = ['bootstrap', 'rollback', 'switch', 'poison'];
+const parts = process.argv[3]?.split(',') ?? allParts;
+assert.ok(
+  parts.every((part) => allParts.includes(part)),
+  `the parts are ${allParts.join(', ')}`,
+);
+if (parts.includes('bootstrap')) await bootstrapsBesideRelease();
 await using cluster = await ClusterProcess.start(0);
 const redisAddresses = new Map<NodeProcess, string>();
 for (const name of ['n1', 'n2', 'n3']) {
@@ -32,15 +38,19 @@ const redis = new RedisWriter([...redisAddresses.values()]);
 native.start();
 try {
   await progress();
-  await roll('upgrade with hold', ['--hold-upgrade']);
-  await until('status shows the hold', isHeld, TIMEOUT_MS);
-  assert.match((await holdfast(['doctor', '--json', '--node', cluster.addresses.join(',')])).stdout, /upgrade-held/);
-  await roll('rollback', [], released);
-  await roll('second upgrade, held by one node', [], undefined, ['--hold-upgrade']);
-  await until('status shows the hold', isHeld, TIMEOUT_MS);
-  await releaseHold();
-  await refusesRollback();
-  await survivesPoison();
+  if (parts.includes('rollback')) {
+    await roll('upgrade with hold', ['--hold-upgrade']);
+    await until('status shows the hold', isHeld, TIMEOUT_MS);
+    assert.match((await holdfast(['doctor', '--json', '--node', cluster.addresses.join(',')])).stdout, /upgrade-held/);
+    await roll('rollback', [], released);
+  }
+  if (parts.includes('switch') || parts.includes('poison')) {
+    await roll('upgrade held by one node', [], undefined, ['--hold-upgrade']);
+    await until('status shows the hold', isHeld, TIMEOUT_MS);
+    await releaseHold();
+    await refusesRollback();
+  }
+  if (parts.includes('poison')) await survivesPoison();
 } finally {
   await Promise.all([native.stop(), redis.stop()]);
 }
@@ -114,7 +124,7 @@ async function releaseHold(): Promise<void> {
   const holder = cluster.nodes[0] ?? assert.fail();
   await holder.stop();
   await start(holder, []);
-  await until('every node logs the switch', async () => cluster.nodes.every(isLogged), TIMEOUT_MS);
+  for (const node of cluster.nodes) await until(`${node.name} logs the switch`, async () => isLogged(node), TIMEOUT_MS);
   assert.equal(await isHeld(), false);
   await progress();
   await check();

@@ -29,7 +29,7 @@ export class VersionSwitch {
   readonly #ports: VersionSwitchPorts;
   #timer: Timer | undefined;
   #isStopped = false;
-  /** Undefined until this node is known to be up to date: a switch that it only replays is not reported. */
+  /** Undefined until this node is up to date or registers a version: a switch that it only replays is not reported. */
   #seenVersion: number | undefined;
   #reportedWait = '';
 
@@ -81,6 +81,8 @@ export class VersionSwitch {
     try {
       const update = this.#update();
       if (update !== undefined) {
+        // Before, because a node that is catching up may apply its update and the switch in one step.
+        this.#noteVersion();
         await commands.run(update, { timeoutMs });
         this.#noteVersion();
       }
