@@ -77,10 +77,17 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     load: async () => (await import('./copies.ts')).proveCopies,
   },
   'old-directories': {
-    does: 'Converts and downgrades the directories of the release built in DIR on every backend, and restores its backups.',
+    does: 'Opens single directories of the release built in DIR on every backend, and restores its backups.',
     passesIf: 'every session survives, although nodes are killed during a flush and during the conversion',
     minutes: 2,
     program: 'e2e/src/upgrade/directories.ts',
+    requires: 'DIR',
+  },
+  'full-stop': {
+    does: 'Upgrades three nodes of the release built in DIR with a full stop, then uses its backups and clients.',
+    passesIf: 'every session survives, the missing member is named, and nodes that cannot run together are refused',
+    minutes: 2,
+    program: 'e2e/src/upgrade/full-stop.ts',
     requires: 'DIR',
   },
   'damaged-backups': {
@@ -99,7 +106,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     requires: 'DIR',
   },
   upgrade: {
-    does: 'Upgrades from the release built in DIR with a hold, rolls back, switches and sends poisonous inputs, under load.',
+    does: 'Upgrades from 0.2.0, built in DIR, with a hold, rolls back, switches and sends poisonous inputs, under load.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
     minutes: 2,
     program: 'e2e/src/upgrade/main.ts',
@@ -307,13 +314,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     requires: 'DIR',
   },
   access: {
-    does: 'Tests tokens behind nginx, with Express and Django, revocation and rotation; with CLONE, the previous release.',
+    does: 'Tests tokens behind nginx, with Express and Django, revocation and rotation; with CLONE, the commands of a release.',
     passesIf: 'no access without a token; revocation takes under 1 s; rotation fails no request; no secret is stored',
     minutes: 2,
     program: 'e2e/src/access/main.ts',
   },
   'large-data': {
-    does: 'Replicates, backs up, recovers and imports the largest keys and values; with CLONE, beside the previous release.',
+    does: 'Replicates, backs up, recovers and imports the largest keys and values; with CLONE, for a client of 0.1.0.',
     passesIf: 'every value is read back whole; large writes cause no election',
     minutes: 2,
     program: 'e2e/src/large-data/main.ts',
