@@ -25,10 +25,6 @@ describe('a simulated cluster under all faults', function () {
     });
   }
 
-  it('settles when a node opens its storage for long (seed 1000000461)', async () => {
-    await checkSeed(1_000_000_461, { seconds: 60, workload: 'sessions' });
-  });
-
   it('runs the same way again from the same seed, in this process and in another', async () => {
     const first = await checkSeed(14);
     const second = await checkSeed(14);

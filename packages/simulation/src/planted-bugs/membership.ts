@@ -144,5 +144,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one data directory per node ID'],
+    options: { nodes: 3, faults: ['wipe'] },
   },
 ];
