@@ -22,6 +22,7 @@ npm run simulate -- --seeds A..B [--processes P]          run a range in P proce
   --redis        use only workloads with Redis clients
   --workload W   use only one workload: ${workloadKinds.join(' ')}
   --faults LIST  comma-separated faults to inject, or "none": ${faultKinds.join(' ')}
+  --fault-every MS   mean time between two faults of one kind, at most (default: derived from the seed)
   --thresholds LIST  comma-separated thresholds to minimize, "all" or "none" (default: the seed lowers some)
   --input-bytes N    size of the largest boundary input (default: derived from the seed)
 Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
@@ -57,16 +58,19 @@ export function readOptions(args: readonly string[]): Replay | Search {
       redis: { type: 'boolean' },
       workload: { type: 'string' },
       faults: { type: 'string' },
+      'fault-every': { type: 'string' },
       thresholds: { type: 'string' },
       'input-bytes': { type: 'string' },
     },
   });
   const inputBytes = values['input-bytes'];
+  const faultEvery = values['fault-every'];
   const profile: ProfileOptions = {
     nodes: values.nodes === undefined ? undefined : wholeNumber(values.nodes, 'nodes', 1, NODES_MAX),
     seconds: values.seconds === undefined ? undefined : wholeNumber(values.seconds, 'seconds', 1),
     workload: workloadOf(values.workload),
     faults: faultsOf(values.faults),
+    faultEveryMs: faultEvery === undefined ? undefined : wholeNumber(faultEvery, 'fault-every', 100),
     thresholds: thresholdsOf(values.thresholds),
     inputBytes: inputBytes === undefined ? undefined : wholeNumber(inputBytes, 'input-bytes', 16, INPUT_BYTES_MAX),
     ...(values.redis === true && { redis: true }),

@@ -35,13 +35,15 @@ export async function explain(result: RunResult, options: ProfileOptions): Promi
   ].join('\n');
 }
 
-function replayOptions({ nodes, seconds, faults, redis, workload, thresholds, inputBytes }: ProfileOptions): string {
+function replayOptions(options: ProfileOptions): string {
+  const { nodes, seconds, faults, faultEveryMs, redis, workload, thresholds, inputBytes } = options;
   const parts: string[] = [];
   if (nodes !== undefined) parts.push(`--nodes ${nodes}`);
   if (redis === true) parts.push('--redis');
   if (workload !== undefined) parts.push(`--workload ${workload}`);
   if (seconds !== undefined) parts.push(`--seconds ${seconds}`);
   if (faults !== undefined) parts.push(`--faults ${faults.join(',') || 'none'}`);
+  if (faultEveryMs !== undefined) parts.push(`--fault-every ${faultEveryMs}`);
   if (thresholds !== undefined) parts.push(`--thresholds ${thresholds.join(',') || 'none'}`);
   if (inputBytes !== undefined) parts.push(`--input-bytes ${inputBytes}`);
   return parts.map((part) => ` ${part}`).join('');

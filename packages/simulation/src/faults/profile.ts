@@ -132,6 +132,8 @@ export interface ProfileOptions {
   readonly inputBytes?: number | undefined;
   /** Exactly these faults. */
   readonly faults?: readonly FaultKind[] | undefined;
+  /** Lowers the mean time between two faults of one kind to this. */
+  readonly faultEveryMs?: number | undefined;
 }
 
 /** Most runs are short, which tries more fault combinations per minute. Some scenarios need a long one. */
@@ -231,7 +233,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     inputBytesMax:
       options.inputBytes ?? (edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000])),
   };
-  if (workload !== 'crowd') return profile;
+  const faultEveryMs = Math.min(profile.faultEveryMs, options.faultEveryMs ?? Number.POSITIVE_INFINITY);
+  if (workload !== 'crowd') return { ...profile, faultEveryMs };
   // More keys than clients keep the history of each key easy to check.
   return {
     ...profile,
@@ -239,7 +242,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     keys: profile.clients,
     pauseMsMax: 2 * profile.clients,
     waveMs: Number.POSITIVE_INFINITY,
-    faultEveryMs: 20_000,
+    faultEveryMs: options.faultEveryMs ?? 20_000,
     valueBytesMax: 200,
   };
 }

@@ -161,7 +161,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       { file: membership, find: '!raft.hasPendingConfChange && ', replace: '' },
       { file: membership, find: '        check?.();', replace: '        if (submittedAtMs < 0) check?.();' },
     ],
-    options: { nodes: 4 },
     foundBy: ['removals keep a reachable quorum'],
+    options: { nodes: 4, seconds: 10, faults: ['removals'] },
   },
 ];

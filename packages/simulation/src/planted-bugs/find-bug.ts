@@ -8,6 +8,8 @@ import type { PlantedBug } from './planted-bug.ts';
 
 /** A seed takes a second or two; one that takes this long will not end by itself. */
 const SEED_TIMEOUT_MS = 180_000;
+/** For a bug that names its faults: the shortest interval that a seed draws by itself. */
+const FAULT_EVERY_MS = 3_000;
 /** A search lasts seconds, which is too short to repay eager optimization. */
 const NODE_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--no-turbo-inlining'];
 
@@ -35,7 +37,12 @@ interface Finding {
 export async function findBug(bug: PlantedBug, seedsMax: number): Promise<Hunt> {
   const startedAtMs = performance.now();
   const { name, patches, setting = [], foundBy } = bug;
-  const options: ProfileOptions = { workload: 'sessions', ...bug.options };
+  const isAimed = bug.options?.faults !== undefined && bug.options.workload !== 'crowd';
+  const options: ProfileOptions = {
+    workload: 'sessions',
+    ...(isAimed && { faultEveryMs: FAULT_EVERY_MS }),
+    ...bug.options,
+  };
   const unproven: Finding[] = [];
   let found: Finding | undefined;
   for (let from = 1; found === undefined && from <= seedsMax; ) {

@@ -57,6 +57,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one open configuration change'],
+    options: { nodes: 5, seconds: 5, faults: ['membership', 'slow-disk', 'delay'] },
   },
   {
     name: 'change before the first commit of the term',
@@ -70,6 +71,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one open configuration change'],
+    options: { nodes: 5, seconds: 10, faults: ['membership', 'transfer', 'kill', 'slow-disk', 'delay'] },
   },
   {
     name: 'joint consensus asks the new majority only',
@@ -83,6 +85,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority'],
+    options: { nodes: 3, seconds: 10, faults: ['wipe', 'slow-disk', 'delay'] },
   },
   {
     name: 'configuration of a snapshot not taken over',
@@ -131,6 +134,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority', 'leader completeness'],
+    options: { seconds: 10, faults: ['membership', 'removals', 'slow-disk', 'delay'] },
   },
   {
     name: 'wiped node keeps its id',

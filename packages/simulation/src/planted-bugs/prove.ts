@@ -1,4 +1,5 @@
 /** `npm run prove -- planted-bugs`: every planted bug is found by the simulation, and the sources as they are keep all seeds. */
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command-line.ts';
 import { loadSimulator } from '../patching/load-simulator.ts';
@@ -7,11 +8,12 @@ import { findBug, type Hunt } from './find-bug.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { plantedBugs } from './planted-bugs.ts';
 
-const USAGE = `npm run prove -- planted-bugs [--seeds 2000] [--only NAMES] [--processes 2] [--clean 20]
+const USAGE = `npm run prove -- planted-bugs [--seeds 2000] [--only NAMES] [--processes 2] [--clean 20] [--results FILE]
   --seeds N      maximum number of seeds per bug
   --only NAMES   only bugs whose names contain one of these comma-separated strings
   --processes P  number of bugs to search for in parallel
   --clean N      number of seeds that must first pass without a planted bug
+  --results FILE append each result to this file, and skip the bugs that it lists as found
 Exit 0: every bug was found; 1: some were not, or a seed fails without a bug; 2: usage.`;
 
 async function main(): Promise<number> {
@@ -20,6 +22,7 @@ async function main(): Promise<number> {
       seeds: { type: 'string', default: '2000' },
       only: { type: 'string', default: '' },
       processes: { type: 'string', default: '2' },
+      results: { type: 'string' },
       clean: { type: 'string', default: '20' },
     },
   });
@@ -39,7 +42,15 @@ async function main(): Promise<number> {
   }
   console.log(`seeds 1..${clean} hold without any bug; so does every seed that is named as a finding\n`);
   console.log('| bug | source | faults | found by | at seed | seconds |\n| --- | --- | --- | --- | ---: | ---: |');
-  const hunts = await inParallel(bugs, processes, (bug) => findBug(bug, seeds), print);
+  const foundBefore = foundIn(values.results);
+  const search = async (bug: PlantedBug): Promise<Hunt> => {
+    const before = foundBefore.get(bug.name);
+    if (before !== undefined) return { ...before, bug };
+    const hunt = await findBug(bug, seeds);
+    if (values.results !== undefined) appendFileSync(values.results, `${JSON.stringify({ ...hunt, bug: bug.name })}\n`);
+    return hunt;
+  };
+  const hunts = await inParallel(bugs, processes, search, print);
   const missed = hunts.filter(({ found }) => found === undefined);
   console.log(`\n${hunts.length - missed.length} of ${hunts.length} bugs found within ${seeds} seeds each`);
   console.log('* includes a harmless extra change, without which the faulty code is rarely reached');
@@ -50,6 +61,13 @@ async function main(): Promise<number> {
   }
   console.log(missed.length === 0 ? 'holds' : 'DOES NOT HOLD');
   return missed.length === 0 ? 0 : 1;
+}
+
+/** By the name of the bug. */
+function foundIn(file: string | undefined): Map<string, Omit<Hunt, 'bug'>> {
+  const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+  const results = lines.filter(Boolean).map((line): Omit<Hunt, 'bug'> & { bug: string } => JSON.parse(line));
+  return new Map(results.filter(({ found }) => found !== undefined).map((result) => [result.bug, result]));
 }
 
 function print({ bug, found, seconds }: Hunt): void {

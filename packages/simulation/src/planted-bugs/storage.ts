@@ -14,6 +14,7 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['durable stays durable', 'a node stops only for its disk'],
+    options: { nodes: 3, seconds: 10, faults: ['crash', 'crash-many'] },
   },
   {
     name: 'fsync failure taken as success',
@@ -27,6 +28,7 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['durable stays durable', 'a node stops only for its disk'],
+    options: { nodes: 3, seconds: 10, faults: ['fsync-error', 'crash'] },
   },
   {
     name: 'new log file without a sync of its directory',
@@ -40,6 +42,7 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['durable stays durable', 'a node stops only for its disk'],
+    options: { nodes: 3, seconds: 10, faults: ['crash', 'crash-many'] },
   },
   {
     name: 'bad checksum accepted',
@@ -58,6 +61,7 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['equal replies', 'equal states', 'log matching', 'a node stops only for its disk'],
+    options: { nodes: 3, seconds: 20, faults: ['bit-flip', 'crash'] },
   },
   {
     name: 'log trimmed before the state is durable',
@@ -71,6 +75,7 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['durable stays durable', 'liveness', 'a node stops only for its disk'],
+    options: { workload: 'population', nodes: 1, seconds: 20, faults: ['kill'] },
   },
   {
     name: 'snapshot file not synced before the log begins behind it',
