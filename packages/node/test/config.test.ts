@@ -47,6 +47,7 @@ describe('the configuration of a node', () => {
     [{ shards: Number.NaN }, /invalid --shards: NaN/, /integer/],
     [{ logKeepBytes: 1_000 }, /invalid --log-keep-size: 1000 bytes/, /at least 1M/],
     [{ sessionMemoryBytes: 1_000 }, /invalid --session-memory: 1000 bytes/, /at least 1M/],
+    [{ memoryBytesMax: 512 }, /invalid --max-memory: 512 bytes/, /at least 192M/],
     [{ cleanupIntervalMs: -1 }, /invalid --cleanup-interval: -1/, /10s/],
     // A timer cannot wait that long: it would fire at once, for ever.
     [{ cleanupIntervalMs: 2 ** 31 }, /invalid --cleanup-interval: 2147483648/, /at most 24d/],
