@@ -3,6 +3,7 @@ import { mock } from 'node:test';
 import type { Clock } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import type { CollectionKind, Failure, StateView } from '@holdfast/protocol';
+import { testService } from '../../frontend/test/test-service.ts';
 import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-places.ts';
@@ -26,7 +27,8 @@ const clock: Clock = {
     return { cancel() {} };
   },
 };
-const service = { clock, state: {} };
+const { meter, resources } = testService();
+const service = { clock, state: {}, meter, resources };
 const principal = { name: '', role: 'root', address: '' };
 
 function requesterWith(send?: Requester['send']): Requester {

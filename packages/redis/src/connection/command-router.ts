@@ -58,8 +58,9 @@ export class CommandRouter {
   }
 
   /** Starts the pipeline's next run. */
-  advance(): void {
+  advance(isClientGone: boolean): void {
     this.#meter.endBatch();
+    if (isClientGone) this.#pipeline.skipReads();
     this.#pipeline.advance();
   }
 

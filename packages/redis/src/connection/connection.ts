@@ -217,7 +217,7 @@ export class Connection implements ClientSession, BufferHolder {
       this.close();
     }
     this.#socket.regulate(this.#mayRead());
-    if (!this.#socket.isCongested) this.#router.advance();
+    if (!this.#socket.isCongested) this.#router.advance(this.#socket.isClosed);
   }
 
   #take(args: readonly Buffer[]): void {

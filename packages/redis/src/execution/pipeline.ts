@@ -8,6 +8,13 @@ const discarded: Outcome = {
   reply: new ReplyError('LOADING not executed: the outcome of an earlier command is unknown'),
 };
 
+const skipped: Outcome = { reply: null };
+
+/** Excludes scripts and PUBLISH, which can count as reads and still send messages. */
+function onlyReadsKeys({ calls }: Unit): boolean {
+  return calls.every(({ isRead, keys, command }) => isRead && keys.length > 0 && command.movableKeys === undefined);
+}
+
 interface QueuedUnit extends Unit {
   readonly requester: Requester;
   readonly sizeBytes: number;
@@ -50,6 +57,16 @@ export class Pipeline {
     }
     this.#running = units.length;
     this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done });
+  }
+
+  /** For a client that has gone: its writes still take effect, but nobody would see the results of its reads. */
+  skipReads(): void {
+    const waiting = this.#queue.splice(this.#running);
+    for (const unit of waiting) if (!onlyReadsKeys(unit)) this.#queue.push(unit);
+    for (const { settle } of waiting.filter(onlyReadsKeys)) {
+      this.#dispatcher.openUnits -= 1;
+      settle(skipped);
+    }
   }
 
   /** Refuses the units that are not in flight. */
