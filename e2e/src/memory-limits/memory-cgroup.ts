@@ -7,6 +7,7 @@ export class MemoryCgroup {
 
   private constructor(path: string) {
     this.#path = path;
+    process.once('exit', () => this.remove());
   }
 
   /** Undefined without the permission or the memory controller. */
@@ -37,8 +38,9 @@ export class MemoryCgroup {
     return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(this.#path, 'cgroup.procs')];
   }
 
-  /** Its processes must have exited. */
+  /** Does nothing while it has processes. */
   remove(): void {
+    if (!existsSync(this.#path) || readFileSync(join(this.#path, 'cgroup.procs'), 'utf8') !== '') return;
     rmdirSync(this.#path);
   }
 }
