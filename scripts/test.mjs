@@ -23,8 +23,8 @@ const others = [`packages/!(simulation|cli|${pure}|${sensitive})`];
 const embedded = ['e2e/test/@(outage|readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [
-  'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|recovery|replacement).test.ts',
-  'packages/replica/test/@(replica-*|rollback|rolling-upgrade|storage-boot|transfer).test.ts',
+  'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|measured|recovery|replacement).test.ts',
+  'packages/replica/test/@(replica-*|restore-requests|rollback|rolling-upgrade|storage-boot|transfer).test.ts',
   'packages/storage/test/@(batch-resumption|directory-lock|disk-database|engine|engine-sealed|log-crash|replacement).test.ts',
   'packages/sessions/test/@(determinism|engines|known-ids).test.ts',
   'packages/raft/test/save-load.test.ts',

@@ -73,7 +73,8 @@ export class Member {
       happenings: this.#cluster.happenings,
       clients: this.#clients.native,
     });
-    instruments?.onMember?.({ ...parts, ...context, isLinkUp: network.isLinkUp });
+    const views = { observation: this.observation, status: () => this.status(), isLinkUp: network.isLinkUp };
+    instruments?.onMember?.({ ...parts, ...context, ...views });
   }
 
   /** Resolves with what went wrong when the node can no longer go on; never otherwise. */

@@ -1,7 +1,8 @@
 /** Everything through which a node touches the world. `system-platform.ts` is the real one; the simulator has its own. */
 
 import type { MemoryGauge, RequestService } from '@holdfast/frontend';
-import type { ProcessGauges } from '@holdfast/monitoring';
+import type { MemberGauges, ProcessGauges } from '@holdfast/monitoring';
+import type { ClusterStatus, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { RedisPort } from '@holdfast/redis';
 import type { Environment, Replica, ReplicaSettings, StorageBootPorts, Stored } from '@holdfast/replica';
@@ -67,6 +68,9 @@ export interface MemberInternals {
   readonly requests: RequestService;
   readonly replica: Replica;
   readonly stored: Stored;
+  readonly environment: Environment;
+  readonly observation: { overview(): Overview; gauges(): MemberGauges };
+  readonly status: () => ClusterStatus;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
   /** Whether startup has completed. */
   readonly isServing: () => boolean;

@@ -7,7 +7,7 @@ import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { AddressProbes } from '../src/status/address-probes.ts';
 import { canConnect } from '../src/status/can-connect.ts';
 import { processGauges } from '../src/status/process-gauges.ts';
-import { MemoryNetwork } from './memory-network.ts';
+import { TestNetwork } from './test-network.ts';
 
 describe('probes of advertised addresses', () => {
   it('report an IPv6 address of an IPv4 listener after two failures, until it is corrected', async () => {
@@ -21,7 +21,7 @@ describe('probes of advertised addresses', () => {
       return connecting;
     };
     const process = { http: () => null, memoryBytes: () => 0, backupEveryMs: undefined, canConnect: connect };
-    const probes = new AddressProbes({ clock, meters, process, host: new MemoryNetwork().createHost('p1') });
+    const probes = new AddressProbes({ clock, meters, process, host: new TestNetwork(clock).host('p1') });
     const page = new MetricsPage({ meters, gauges: () => ({ process: processGauges(), member: undefined }) });
     const probe = async (address: string) => {
       const member = { nodeId: 1, name: 'n1', peerId: 'p1', address };

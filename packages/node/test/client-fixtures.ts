@@ -6,11 +6,13 @@ import {
   decodeWelcome,
   encodeCommandBody,
   encodeHello,
+  encodeProof,
   encodeQuery,
   encodeRequestFrame,
   type Failure,
   frameKind,
   type Hello,
+  handshakeProof,
   operationCodes,
   type Query,
   type ReplyTarget,
@@ -26,6 +28,8 @@ import {
 import type { Channel } from '@holdfast/transport';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes, joined } from '../../replica/test/messages.ts';
+import { ROOT_SECRET } from '../../simulation/src/cluster/platform.ts';
+import type { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';
 
 interface Submitted {
   readonly query?: Query;
@@ -77,6 +81,19 @@ export class TestClient {
     channel.onClose = () => {
       this.isClosed = true;
     };
+  }
+
+  /** To a node of a simulated cluster, with the root secret. */
+  static async connect(cluster: VirtualCluster, address: string): Promise<TestClient> {
+    const host = cluster.world.clientHost();
+    const client = new TestClient(await cluster.complete(host.dial(address, '/holdfast/client/1', {})));
+    await client.hello();
+    await cluster.until(() => client.welcome !== undefined);
+    const { clusterId, nonce: nodeNonce } = client.welcome as Welcome;
+    const peers = { clientPeerId: host.peerId, nodePeerId: client.channel.remote.peerId };
+    const handshake = { clusterId, ...peers, clientNonce: bytes(32), nodeNonce };
+    client.channel.send(encodeProof(handshakeProof(ROOT_SECRET, 'client', handshake)));
+    return client;
   }
 
   async hello(fields: Partial<Hello> = {}): Promise<void> {

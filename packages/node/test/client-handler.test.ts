@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Meters } from '@holdfast/monitoring';
-import { decodeAnswer, encodeProof, handshakeProof, operationCodes } from '@holdfast/protocol';
+import { decodeAnswer, encodeProof, handshakeProof, limits, operationCodes } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
@@ -9,25 +9,26 @@ import { testService } from '../../frontend/test/test-service.ts';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
+import type { SimulatedChannel } from '../../simulation/src/host/channel.ts';
 import { ClientDoor } from '../src/clients/client-door.ts';
 import { ClientHandler } from '../src/clients/client-handler.ts';
 import { code, get, status, store, TestClient, TestSink } from './client-fixtures.ts';
-import { MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
+import { TestNetwork } from './test-network.ts';
 
 const emptyStatus = { clusterId: 'cluster', leader: null, term: 1, commitIndex: 1, nodes: [] };
 const token = new TextEncoder().encode('a secret');
 
 describe('client handler', () => {
   let clock: ManualClock;
-  let network: MemoryNetwork;
+  let network: TestNetwork;
   let sink: TestSink;
   let handler: ClientHandler;
   let clients: number;
   let meters: Meters;
   beforeEach(() => {
     clock = new ManualClock();
-    network = new MemoryNetwork();
+    network = new TestNetwork(new ManualClock());
     sink = new TestSink();
     clients = 0;
     meters = new Meters(() => clock.monotonicMs());
@@ -38,7 +39,7 @@ describe('client handler', () => {
   });
 
   function serve(options: { token?: Uint8Array; loopback?: boolean; soon?: (run: () => void) => void } = {}): void {
-    const host = network.createHost('node', '127.0.0.1:7400', { loopback: options.loopback ?? true });
+    const host = network.host('node', '127.0.0.1:7400', { loopback: options.loopback ?? true });
     handler = new ClientHandler({
       host,
       door: new ClientDoor(host),
@@ -56,7 +57,7 @@ describe('client handler', () => {
 
   async function dial(): Promise<TestClient> {
     clients += 1;
-    const host = network.createHost(`client-${clients}`);
+    const host = network.host(`client-${clients}`);
     return new TestClient(await host.dial('127.0.0.1:7400', '/holdfast/client/1', {}));
   }
 
@@ -179,6 +180,9 @@ describe('client handler', () => {
     it(`answers a request with ${what} at once, and the others as usual`, async () => {
       serve();
       const client = await connect();
+      // As after an extended handshake.
+      for (const end of [client.channel, (client.channel as SimulatedChannel).far])
+        end.frameBytesMax = limits.frameBytesMax;
       await client.send(request, { ...get(2), number: 2 });
       assert.equal(code(client.replies[0]), expected);
       assert.equal(client.isClosed, false);
@@ -391,12 +395,12 @@ describe('client handler', () => {
 
   it('a node that is starting says so to clients, which then ask again, and serves them once it can', async () => {
     serve();
-    const door = new ClientDoor(network.createHost('late', '127.0.0.1:7401'));
-    const early = new TestClient(await network.createHost('early').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
+    const door = new ClientDoor(network.host('late', '127.0.0.1:7401'));
+    const early = new TestClient(await network.host('early').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
     await early.hello();
     assert.equal(early.refused?.code, 'NOT_READY');
     door.open((channel) => handler.accept(channel));
-    const later = new TestClient(await network.createHost('later').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
+    const later = new TestClient(await network.host('later').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
     await later.hello();
     assert.equal(later.welcome?.name, 'n1');
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import type { Agreement } from '@holdfast/storage';
+import type { Host } from '@holdfast/transport';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { findPlace } from '../src/bootstrap/find-place.ts';
 import { openFoundingDoor } from '../src/bootstrap/founding-door.ts';
@@ -9,12 +10,12 @@ import type { Candidate } from '../src/bootstrap/rules.ts';
 import type { JoinReply } from '../src/membership/join-protocol.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';
-import { type MemoryHost, MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
+import { TestNetwork } from './test-network.ts';
 
 describe('a node that looks for its place', () => {
   let clock: ManualClock;
-  let network: MemoryNetwork;
+  let network: TestNetwork;
   /** What names stand for; others for themselves. */
   let places: Record<string, string[]>;
   const joinReply: JoinReply = {
@@ -28,13 +29,13 @@ describe('a node that looks for its place', () => {
 
   beforeEach(() => {
     clock = new ManualClock();
-    network = new MemoryNetwork();
+    network = new TestNetwork(clock);
     places = {};
   });
 
   /** A node that starts now. */
   class Starter {
-    readonly host: MemoryHost;
+    readonly host: Host;
     readonly told: string[] = [];
     readonly promised: (Agreement | null)[] = [];
     readonly asked: (readonly string[])[] = [];
@@ -43,7 +44,7 @@ describe('a node that looks for its place', () => {
 
     constructor(name: string, names: readonly string[], token = 'secret', more: Partial<Candidate> = {}) {
       const address = `${name}:1`;
-      this.host = network.createHost(`key-${name}`, address, { loopback: false });
+      this.host = network.host(`key-${name}`, address, { loopback: false });
       const own = { peerId: this.host.peerId, nonce: `nonce-${name}`, name, address, machineVersion: 1 };
       const self: Candidate = { ...own, agreement: null, ...more };
       let standing = self;
@@ -139,7 +140,7 @@ describe('a node that looks for its place', () => {
   });
 
   it('joins a member, also of a version that knows nothing of founding, and waits for its majority', async () => {
-    const old = network.createHost('key-old', 'old:1', { loopback: false });
+    const old = network.host('key-old', 'old:1', { loopback: false });
     new PeerQueries({ host: old, clock, clusterId: 'old', directory: new MemberDirectory(), log: silentLog }).start();
     const a = new Starter('a', ['a:1', 'b:1', 'old:1']);
     await clock.pass(10_000);

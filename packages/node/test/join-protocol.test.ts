@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { proof, RequestError } from '@holdfast/protocol';
+import { machineVersionMax, proof, RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
@@ -8,7 +8,7 @@ import type { PlacesOf } from '../src/clients/places.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { type JoinReply, type JoinRequest, joinAdmission, joinHandshake } from '../src/membership/join-protocol.ts';
 import { JoinServer } from '../src/membership/join-server.ts';
-import { MemoryNetwork } from './memory-network.ts';
+import { TestNetwork } from './test-network.ts';
 
 const token = new TextEncoder().encode('a secret');
 const wrongToken = new TextEncoder().encode('another secret');
@@ -26,7 +26,7 @@ const reply: JoinReply = {
 
 class World {
   readonly clock = new ManualClock();
-  readonly network = new MemoryNetwork();
+  readonly network = new TestNetwork(this.clock);
   readonly requests: JoinRequest[] = [];
   readonly log: string[] = [];
   random = 0;
@@ -40,7 +40,7 @@ class World {
     options: { token?: Uint8Array; loopback?: boolean; allocate?: (request: JoinRequest) => Promise<JoinReply> } = {},
   ) {
     const server = new JoinServer({
-      host: this.network.createHost('founder', '127.0.0.1:7401', { loopback: options.loopback ?? true }),
+      host: this.network.host('founder', '127.0.0.1:7401', { loopback: options.loopback ?? true }),
       clock: this.clock,
       clusterId: 'cluster',
       audit: { action: () => {} },
@@ -65,7 +65,7 @@ class World {
       placesOf?: PlacesOf;
     } = {},
   ) {
-    const joined = requestJoin(this.network.createHost('joiner', '127.0.0.1:7402'), {
+    const joined = requestJoin(this.network.host('joiner', '127.0.0.1:7402'), {
       addresses: options.addresses ?? ['127.0.0.1:7401'],
       name: 'n2',
       advertise: '127.0.0.1:7402',
@@ -92,7 +92,15 @@ describe('joining', () => {
   it('brings what the joiner must know, for the peer id that its connection proved', async () => {
     world.member();
     assert.deepEqual(await world.join(), reply);
-    assert.deepEqual(world.requests, [{ peerId: 'joiner', nonce: 'directory', name: 'n2', address: '127.0.0.1:7402' }]);
+    assert.deepEqual(world.requests, [
+      {
+        peerId: 'joiner',
+        nonce: 'directory',
+        name: 'n2',
+        address: '127.0.0.1:7402',
+        machineVersion: machineVersionMax,
+      },
+    ]);
   });
 
   it('works with the same token on both sides', async () => {
@@ -122,18 +130,18 @@ describe('joining', () => {
 
   it('gives no proof to a node that only repeats what it hears', async () => {
     const heard: Uint8Array[] = [];
-    world.network.createHost('thief', '127.0.0.1:7401').handle('/holdfast/join/1', (channel) => {
+    world.network.host('thief', '127.0.0.1:7401').handle('/holdfast/join/2', (channel) => {
       channel.onFrame = (frame) => {
         heard.push(frame);
-        const { challenge } = joinHandshake.request.decode(frame, true);
+        const { challenge } = joinHandshake.request.decode(frame, false);
         const guess = proof(token, 'holdfast join', 'joiner', 'joiner', 'thief', 'cluster', challenge, challenge);
         channel.send(
-          joinHandshake.response.encode({ clusterId: 'cluster', challenge, tokenRequired: true, proof: guess }, true),
+          joinHandshake.response.encode({ clusterId: 'cluster', challenge, tokenRequired: true, proof: guess }, false),
         );
       };
     });
     await assert.rejects(world.join({ token }), { code: 'NOT_AUTHORISED' });
-    const hellos = heard.map((frame) => joinHandshake.request.decode(frame, true).useNextSecret);
+    const hellos = heard.map((frame) => joinHandshake.request.decode(frame, false).useNextSecret);
     assert.deepEqual(hellos, [false, true], 'only a hello for each of the two secrets a member can have');
   });
 

@@ -1,58 +1,79 @@
 /** Members that come back under other addresses, in virtual time. */
 import assert from 'node:assert/strict';
-import { MemberCluster } from './member-cluster.ts';
+import { Life } from '../../simulation/src/cluster/life.ts';
+import { configOf, platformOf } from '../../simulation/src/cluster/platform.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { startNodeOn } from '../src/node.ts';
+import { silentLog } from './silent-log.ts';
 
-type Start = readonly [name: string, address: string, ...join: string[]];
+/** A host stands for `10.0.0.HOST:7400`. Node N was first at host N. */
+type Start = readonly [node: number, host: number, ...join: (number | 'all')[]];
+
+const addressOf = (host: number | 'all') => (host === 'all' ? 'all:7400' : `10.0.0.${host}:7400`);
 
 describe('members that moved', () => {
-  let cluster: MemberCluster;
-  afterEach(() => cluster.stop());
+  let cluster: ScriptedCluster;
+
+  function start(...[number, host, ...join]: Start) {
+    const node = cluster.node(number);
+    const running = () => cluster.live.map(({ machine }) => machine.address);
+    node.adapt = (platform) => ({ ...platform, placesOf: async (name) => (name === 'all:7400' ? running() : [name]) });
+    node.machine.move(`10.0.0.${host}`);
+    node.start(...join.map(addressOf));
+    return node;
+  }
 
   /** Stops all, and starts them so, one after the other. */
   async function moveTo(...starts: readonly Start[]): Promise<void> {
-    await cluster.kill(...cluster.running.map(({ name }) => name));
-    for (const [name, address, ...join] of starts) {
-      await cluster.start(name, address, { join });
-      await cluster.clock.pass(700);
+    for (const machine of cluster.machines) machine.kill();
+    for (const one of starts) {
+      start(...one);
+      await cluster.run(700);
     }
-    await cluster.serve(...starts.map(([name]) => name));
+    await cluster.serve(...starts.map(([number]) => cluster.node(number)));
   }
 
   it('three nodes find each other again, however many moved, in any order of starts', async () => {
-    cluster = await MemberCluster.start(3);
+    cluster = await new ScriptedCluster().grow(3);
     // All new; two are told of the one that starts last, by its address and by a name that stands for all.
-    await moveTo(['n2', 'b:1', 'a:1'], ['n3', 'c:1', 'all:7400'], ['n1', 'a:1']);
+    await moveTo([2, 12, 11], [3, 13, 'all'], [1, 11]);
     // One address is still right: nobody is told anything.
-    await moveTo(['n2', 'b:2'], ['n3', 'c:2'], ['n1', 'a:1']);
+    await moveTo([2, 22], [3, 23], [1, 11]);
     // Each has the address of another.
-    await moveTo(['n1', 'b:2'], ['n2', 'c:2'], ['n3', 'a:1']);
+    await moveTo([1, 22], [2, 23], [3, 11]);
     // Back where they were long ago: that is remembered.
-    await moveTo(['n3', 'n3:7400'], ['n2', 'n2:7400'], ['n1', 'n1:7400']);
+    await moveTo([3, 3], [2, 2], [1, 1]);
   });
 
   it('five nodes that all moved find each other along a chain of --join, and the last one late', async () => {
-    cluster = await MemberCluster.start(5);
-    await moveTo(['n2', 'b:1', 'a:1'], ['n4', 'd:1', 'c:1'], ['n3', 'c:1', 'b:1'], ['n1', 'a:1']);
-    await cluster.clock.pass(10_000);
-    await cluster.start('n5', 'e:1', { join: ['d:1'] });
-    await cluster.serve('n5');
+    cluster = await new ScriptedCluster().grow(5);
+    await moveTo([2, 12, 11], [4, 14, 13], [3, 13, 12], [1, 11]);
+    await cluster.run(10_000);
+    await cluster.serve(start(5, 15, 14));
   });
 
   it('a node at the address of one that is down, and nodes of another cluster there, keep nobody from the others', async () => {
-    cluster = await MemberCluster.start(3);
-    await cluster.kill('n2', 'n3');
-    // n3 comes back where n2 was, and n2 elsewhere.
-    await cluster.start('n3', 'n2:7400');
-    await cluster.serve('n3');
-    await cluster.start('n2', 'b:1');
-    await cluster.serve('n2');
-    await cluster.kill('n1', 'n2', 'n3');
-    const other = new MemberCluster('facade', cluster.network, cluster.clock);
-    await other.start('x1', 'n1:7400');
-    await other.start('x2', 'n2:7400', { join: ['n1:7400'] });
-    await moveTo(['n2', 'b:2', 'a:2'], ['n3', 'c:2', 'n2:7400', 'b:2'], ['n1', 'a:2']);
-    assert.match(cluster.machine('n3').log.join(), /node at n2:7400: it belongs to cluster facade, not c0ffee/);
-    await other.serve('x1', 'x2');
-    await other.stop();
+    cluster = await new ScriptedCluster().grow(3);
+    for (const machine of cluster.machines.slice(1)) machine.kill();
+    await cluster.serve(start(3, 2));
+    await cluster.serve(start(2, 12));
+    for (const machine of cluster.machines) machine.kill();
+    // A `--join` that leads to another cluster at the start is refused, so that one comes later.
+    start(3, 23, 2, 22);
+    await cluster.run(700);
+    // Outside the checker, which allows only one cluster.
+    const { world } = cluster;
+    let otherId = '';
+    for (const host of [1, 2]) {
+      const { machine } = cluster.node(3 + host);
+      machine.move(`10.0.0.${host}`);
+      const platform = platformOf(world, machine, new Life(world.scheduler), { report: silentLog });
+      const config = { ...configOf(world, machine), join: host === 1 ? [] : [addressOf(1)], log: silentLog };
+      otherId = (await cluster.complete(startNodeOn(platform, config))).clusterId;
+    }
+    await cluster.run(3_000);
+    await cluster.serve(start(2, 22, 21), start(1, 21), cluster.node(3));
+    const refusal = `node at ${addressOf(2)}: it belongs to cluster ${otherId}, not ${world.identities.clusterId}`;
+    assert.ok(cluster.node(3).log.join().includes(refusal), cluster.node(3).log.join('\n'));
   });
 });

@@ -2,20 +2,16 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
+import { MemberDirectory } from '../src/membership/member-directory.ts';
 import {
   decodeDescriptor,
   encodeDescriptor,
   type NodeDescriptor,
   NodeDescriptors,
 } from '../src/status/node-descriptors.ts';
-import { type MemoryHost, MemoryNetwork } from './memory-network.ts';
+import { member } from './peer-links-world.ts';
 
-const topic = '/holdfast/cluster/nodes';
-
-function member(nodeId: number): Member {
-  return { nodeId, peerId: `peer-${nodeId}`, address: `127.0.0.1:${7400 + nodeId}`, name: `n${nodeId}` };
-}
+const TOPIC = '/holdfast/cluster/nodes';
 
 function descriptor(nodeId: number, fields: Partial<NodeDescriptor> = {}): NodeDescriptor {
   return {
@@ -35,23 +31,28 @@ function descriptor(nodeId: number, fields: Partial<NodeDescriptor> = {}): NodeD
 
 describe('node descriptors', () => {
   let clock: ManualClock;
-  let network: MemoryNetwork;
   let directory: MemberDirectory;
   let linksUp: Set<number>;
   let own: NodeDescriptor;
   let node: NodeDescriptors;
-  let other: MemoryHost;
+  let heard: number[];
+  let receive: (message: Uint8Array, from: string) => void;
   beforeEach(() => {
     clock = new ManualClock();
-    network = new MemoryNetwork();
     directory = new MemberDirectory();
     directory.replace([member(1), member(2), member(3)], [], 1);
     linksUp = new Set();
     own = descriptor(1, { role: 'leader' });
-    other = network.createHost('peer-2');
+    heard = [];
     node = new NodeDescriptors({
       isOtherProcess: (nodeId, bootCounter) => linksUp.has(nodeId) && bootCounter !== 1,
-      gossip: network.createHost('peer-1').gossip,
+      gossip: {
+        setPeers: () => {},
+        publish: (topic) => void (topic === TOPIC && heard.push(clock.monotonicMs())),
+        subscribe: (topic, onMessage) => {
+          if (topic === TOPIC) receive = onMessage;
+        },
+      },
       clusterId: 'cluster',
       clock,
       directory,
@@ -63,15 +64,10 @@ describe('node descriptors', () => {
     node.close();
   });
 
-  async function say(from: MemoryHost, said: NodeDescriptor, sequence: number): Promise<void> {
-    from.gossip?.publish(topic, encodeDescriptor(said, sequence));
-    await clock.pass(0);
-  }
+  const say = (from: string, said: NodeDescriptor, sequence: number) => receive(encodeDescriptor(said, sequence), from);
   const of = (nodeId: number) => node.list().find((view) => view.member.nodeId === nodeId);
 
   it('are published once a second, and soon but not more than four times a second on changes', async () => {
-    const heard: number[] = [];
-    other.gossip?.subscribe(topic, () => heard.push(clock.monotonicMs()));
     node.start();
     await clock.pass(2_500);
     assert.deepEqual(heard, [0, 1_000, 2_000]);
@@ -84,7 +80,7 @@ describe('node descriptors', () => {
 
   it('show every member, this node among them', async () => {
     node.start();
-    await say(other, descriptor(2), 1);
+    say('peer-2', descriptor(2), 1);
     assert.deepEqual(
       node.list().map((view) => [view.member.nodeId, view.isUp, view.descriptor?.role]),
       [
@@ -97,7 +93,7 @@ describe('node descriptors', () => {
 
   it('count a node as up while its link is up or it was heard within three seconds', async () => {
     node.start();
-    await say(other, descriptor(2), 1);
+    say('peer-2', descriptor(2), 1);
     await clock.pass(3_100);
     assert.equal(of(2)?.isUp, false);
     linksUp.add(2);
@@ -106,34 +102,34 @@ describe('node descriptors', () => {
 
   it('count a node as down when its link breaks, until it is heard again', async () => {
     node.start();
-    await say(other, descriptor(2), 1);
+    say('peer-2', descriptor(2), 1);
     node.linkDown(2);
     assert.equal(of(2)?.isUp, false);
-    await say(other, descriptor(2), 2);
+    say('peer-2', descriptor(2), 2);
     assert.equal(of(2)?.isUp, true);
   });
 
   it('keep the newest of a node, across its restarts', async () => {
     node.start();
-    await say(other, descriptor(2, { appliedIndex: 50 }), 9);
-    await say(other, descriptor(2, { appliedIndex: 40 }), 8);
+    say('peer-2', descriptor(2, { appliedIndex: 50 }), 9);
+    say('peer-2', descriptor(2, { appliedIndex: 40 }), 8);
     assert.equal(of(2)?.descriptor?.appliedIndex, 50);
-    await say(other, descriptor(2, { appliedIndex: 60, bootCounter: 2 }), 1);
+    say('peer-2', descriptor(2, { appliedIndex: 60, bootCounter: 2 }), 1);
     assert.equal(of(2)?.descriptor?.appliedIndex, 60);
   });
 
   it('are ignored from a copy of a connected member', async () => {
     node.start();
     linksUp.add(2);
-    await say(other, descriptor(2, { address: '10.0.0.2:7400', bootCounter: 2 }), 1);
+    say('peer-2', descriptor(2, { address: '10.0.0.2:7400', bootCounter: 2 }), 1);
     assert.deepEqual([of(2)?.descriptor, directory.get(2)], [undefined, member(2)]);
   });
 
   it('count only when signed by the member they describe', async () => {
     node.start();
-    await say(other, descriptor(3), 1);
-    await say(other, { ...descriptor(2), nodeId: 3 }, 2);
-    await say(network.createHost('stranger'), { ...descriptor(2), peerId: 'stranger' }, 3);
+    say('peer-2', descriptor(3), 1);
+    say('peer-2', { ...descriptor(2), nodeId: 3 }, 2);
+    say('stranger', { ...descriptor(2), peerId: 'stranger' }, 3);
     assert.deepEqual(
       node.list().map((view) => view.descriptor?.nodeId),
       [1, undefined, undefined],
@@ -142,7 +138,7 @@ describe('node descriptors', () => {
 
   it('are forgotten with the member, and tell where it moved', async () => {
     node.start();
-    await say(other, descriptor(2, { address: '10.0.0.2:7400' }), 1);
+    say('peer-2', descriptor(2, { address: '10.0.0.2:7400' }), 1);
     assert.equal(directory.get(2)?.address, '10.0.0.2:7400');
     directory.replace([member(1), member(3)], [2], 2);
     directory.replace([member(1), member(2), member(3)], [], 3);

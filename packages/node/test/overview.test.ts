@@ -2,36 +2,26 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { localPrincipal } from '@holdfast/frontend';
 import type { Overview } from '@holdfast/protocol';
-import { MemberCluster } from './member-cluster.ts';
-import { MemoryNetwork } from './memory-network.ts';
+import { Life } from '../../simulation/src/cluster/life.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 
 describe('the overview of a cluster', () => {
-  let cluster: MemberCluster;
+  let cluster: ScriptedCluster;
 
   beforeEach(async () => {
-    cluster = new MemberCluster('c0ffee', new MemoryNetwork());
-    for (const name of ['n1', 'n2', 'n3']) {
-      await cluster.start(name, `${name}:7400`, name === 'n1' ? {} : { join: ['n1:7400'] });
-      await cluster.serve(name);
-    }
-    await cluster.clock.pass(5_000);
+    cluster = await new ScriptedCluster().grow(3);
+    await cluster.run(5_000);
   });
 
-  afterEach(() => cluster.stop());
-
-  function seenBy(name: string): Overview {
-    const overview = cluster.machine(name).member?.observation.overview();
-    assert.ok(overview);
-    return overview;
-  }
+  const seenBy = (name: string): Overview => cluster.node(Number(name.slice(1))).internals.observation.overview();
 
   it('is the same whichever node is asked', () => {
-    for (const name of ['n1', 'n2', 'n3']) {
+    for (const name of ['m1', 'm2', 'm3']) {
       const { toldBy, leader, verdict, nodes, history } = seenBy(name);
-      assert.deepEqual([toldBy, leader, verdict.level], [name, 'n1', 'good']);
+      assert.deepEqual([toldBy, leader, verdict.level], [name, 'm1', 'good']);
       assert.deepEqual(
         nodes.map((node) => [node.name, node.role, node.state, node.memoryBytes]),
-        ['n1', 'n2', 'n3'].map((each) => [each, each === 'n1' ? 'leader' : 'follower', 'up', 1_000]),
+        ['m1', 'm2', 'm3'].map((each) => [each, each === 'm1' ? 'leader' : 'follower', 'up', 100 * 1_048_576]),
       );
       assert.equal(history.sessions.length, 120);
       assert.equal(history.sessions.at(-1), 0);
@@ -39,75 +29,78 @@ describe('the overview of a cluster', () => {
   });
 
   it('tells the death of the leader once, in the log and in the overview', async () => {
-    await cluster.kill('n1');
-    await cluster.clock.pass(10_000);
-    const { log } = cluster.machine('n2');
+    cluster.node(1).machine.kill();
+    await cluster.run(10_000);
+    const { log } = cluster.node(2);
     assert.equal(
-      log.filter((line) => /^n[23] became leader after n1 became unreachable/.test(line)).length,
+      log.filter((line) => /^m[23] became leader after m1 became unreachable/.test(line)).length,
       1,
       log.join('\n'),
     );
-    assert.equal(log.filter((line) => line === 'n1 is unreachable').length, 1, log.join('\n'));
-    const { verdict, happened, nodes } = seenBy('n2');
+    assert.equal(log.filter((line) => line === 'm1 is unreachable').length, 1, log.join('\n'));
+    const { verdict, happened, nodes } = seenBy('m2');
     assert.equal(verdict.title, 'Available, but one more failure loses the quorum');
     assert.deepEqual(new Set(happened.slice(0, 2).map(({ kind }) => kind)), new Set(['leader', 'member']));
     assert.equal(nodes[0]?.state, 'down');
-    await cluster.start('n1', 'n1:7400');
-    await cluster.serve('n1');
-    await cluster.clock.pass(3_000);
-    assert.match(log.at(-1) ?? '', /^n1 is reachable again after 1\d s$/);
-    assert.equal(seenBy('n3').verdict.level, 'good');
+    await cluster.join(cluster.node(1));
+    await cluster.run(3_000);
+    assert.match(log.at(-1) ?? '', /^m1 is reachable again after 1\d s$/);
+    assert.equal(seenBy('m3').verdict.level, 'good');
   });
 
   it('counts what this process asks for clients of another protocol, as it counts requests of clients', async () => {
-    const { requests, meters } = cluster.machine('n2');
+    const {
+      requests,
+      environment: { meters },
+    } = cluster.node(2).internals;
     const codes: string[] = [];
     const reply = { reply: () => {}, fail: (_: number, failure: { code: string }) => codes.push(failure.code) };
     requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 1_000, reply, 0);
-    await cluster.clock.pass(1_000);
+    await cluster.run(1_000);
     assert.deepEqual([codes, meters.requests.reads.count], [['NOT_FOUND'], 1]);
   });
 
   it('has no request among its rates that failed for want of a majority', async () => {
-    await cluster.kill('n1', 'n3');
-    const { requests, meters } = cluster.machine('n2');
+    for (const number of [1, 3]) cluster.node(number).machine.kill();
+    const {
+      requests,
+      environment: { meters },
+    } = cluster.node(2).internals;
     const reply = { reply: () => {}, fail: () => {} };
     for (let i = 0; i < 50; i += 1) {
       requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 100, reply, i);
-      await cluster.clock.pass(100);
+      await cluster.run(100);
     }
     assert.ok(meters.requests.reads.count > 30);
-    assert.equal(seenBy('n2').nodes[1]?.readsPerSecond, 0);
+    assert.equal(seenBy('m2').nodes[1]?.readsPerSecond, 0);
   });
 
   it('shows unknown values instead of a growing lag when the gossip of a healthy follower stops', async () => {
-    await cluster.kill('n3');
-    const created = mock.method(cluster.network, 'createHost');
-    await cluster.start('n3', 'n3:7400');
-    await cluster.serve('n3');
-    await cluster.clock.pass(3_000);
-    const gossip = created.mock.calls[0]?.result?.gossip;
+    const gossip = cluster.world.network.listenerAt(cluster.node(3).machine.address)?.gossip;
     assert.ok(gossip);
     const shown = () => {
-      const status = cluster.machine('n1').member?.status().nodes[2];
-      const node = seenBy('n1').nodes[2];
+      const status = cluster.node(1).internals.status().nodes[2];
+      const node = seenBy('m1').nodes[2];
       return [status?.state, status?.lag, status?.sessions, status?.disk, node?.behind, node?.writesPerSecond];
     };
     const silenced = mock.method(gossip, 'publish', () => {});
-    await cluster.clock.pass(7_000);
+    await cluster.run(7_000);
     assert.deepEqual(shown(), ['up', null, null, null, null, null]);
     silenced.mock.restore();
-    await cluster.clock.pass(3_000);
+    await cluster.run(3_000);
     assert.deepEqual(shown(), ['up', 0, 0, 'ok', 0, 0]);
   });
 
   it('points to recover, and not to start, when the missing voters run with empty disks', async () => {
-    await cluster.kill('n1', 'n2');
-    await cluster.clock.pass(5_000);
-    assert.match(seenBy('n3').verdict.findings[0]?.text ?? '', /Bring back n1 .* and n2 .* with the original data/);
-    for (const name of ['n1', 'n2']) cluster.network.createHost(`new key of ${name}`, `${name}:7400`);
-    await cluster.clock.pass(7_000);
-    const { findings } = seenBy('n3').verdict;
+    for (const number of [1, 2]) cluster.node(number).machine.kill();
+    await cluster.run(5_000);
+    assert.match(seenBy('m3').verdict.findings[0]?.text ?? '', /Bring back m1 .* and m2 .* with the original data/);
+    const { network, scheduler } = cluster.world;
+    for (const { name, ip, address } of cluster.machines.slice(0, 2)) {
+      network.createHost({ name, life: new Life(scheduler) }, { peerId: `new key of ${name}`, ip, address });
+    }
+    await cluster.run(7_000);
+    const { findings } = seenBy('m3').verdict;
     assert.match(findings[0]?.text ?? '', /empty data directories cannot restore the quorum/);
     assert.deepEqual(
       findings.map(({ command }) => command),
@@ -116,21 +109,23 @@ describe('the overview of a cluster', () => {
   });
 
   it('applies the rules to the facts of other members, and forgets them at a restart', async () => {
-    const codes = () => seenBy('n1').verdict.findings.map(({ code }) => code);
-    cluster.machine('n3').meters.facts.provide('test', () => ({ anonymousMemoryBytes: 95, memoryLimitBytes: 100 }));
-    await cluster.clock.pass(6_000);
+    const codes = () => seenBy('m1').verdict.findings.map(({ code }) => code);
+    cluster
+      .node(3)
+      .internals.environment.meters.facts.provide('test', () => ({ anonymousMemoryBytes: 95, memoryLimitBytes: 100 }));
+    await cluster.run(6_000);
     assert.deepEqual(codes(), ['memory-low']);
-    await cluster.kill('n3');
-    await cluster.start('n3', 'n3:7400');
-    await cluster.clock.pass(2_000);
+    cluster.node(3).machine.kill();
+    await cluster.boot(cluster.node(3));
+    await cluster.run(2_000);
     assert.deepEqual(codes(), []);
   });
 
   it('is told without a majority too, and by a node that starts', async () => {
-    await cluster.kill('n1', 'n2', 'n3');
-    await cluster.start('n3', 'n3:7400');
-    await cluster.clock.pass(5_000);
-    const { leader, verdict, nodes } = seenBy('n3');
+    for (const number of [1, 2, 3]) cluster.node(number).machine.kill();
+    await cluster.boot(cluster.node(3));
+    await cluster.run(5_000);
+    const { leader, verdict, nodes } = seenBy('m3');
     assert.deepEqual([leader, verdict.level, verdict.findings[0]?.code], [null, 'bad', 'no-majority']);
     assert.equal(nodes.length, 3);
   });

@@ -3,8 +3,8 @@ import type { Message } from '@holdfast/raft';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
 import { PeerLinks, type PeerLinksOptions } from '../src/raft-transport/peer-links.ts';
-import { MemoryNetwork } from './memory-network.ts';
 import { silentLog } from './silent-log.ts';
+import { TestNetwork } from './test-network.ts';
 
 export function member(nodeId: number): Member {
   return { nodeId, peerId: `peer-${nodeId}`, address: `127.0.0.1:${7400 + nodeId}`, name: `n${nodeId}` };
@@ -12,7 +12,7 @@ export function member(nodeId: number): Member {
 
 export class World {
   readonly clock = new ManualClock();
-  readonly network = new MemoryNetwork();
+  readonly network = new TestNetwork(this.clock);
   readonly nodes = new Map<number, TestNode>();
 
   start(
@@ -45,7 +45,7 @@ export class TestNode {
     const { peerId, address } = member(nodeId);
     this.directory.replace(members.map(member), [], 1);
     this.links = new PeerLinks({
-      host: world.network.createHost(peerId, address),
+      host: world.network.host(peerId, address),
       clock: world.clock,
       random: () => 0.5,
       self: { clusterId: 'cluster', nodeId, bootCounter, life: bootCounter, term: 1, lastIndex: 1, epoch: 0 },

@@ -106,7 +106,7 @@ describe('peer links', () => {
 
   it('pauses longer and longer between dials, at most half a second', async () => {
     const dials: number[] = [];
-    const host = world.network.createHost('peer-1', '127.0.0.1:7401');
+    const host = world.network.host('peer-1', '127.0.0.1:7401');
     const dial = host.dial.bind(host);
     host.dial = (address, protocol, options) => {
       dials.push(world.clock.monotonicMs());
@@ -229,7 +229,7 @@ describe('peer links', () => {
 
     async function answerTo(peerId: string, said: object): Promise<unknown> {
       world.start(1, [1, 2]).directory.replace([member(1), member(2)], [5], 2);
-      const stranger = world.network.createHost(peerId);
+      const stranger = world.network.host(peerId);
       const channel = await stranger.dial('127.0.0.1:7401', control, {});
       const answers: Uint8Array[] = [];
       channel.onFrame = (frame) => answers.push(frame);
@@ -332,7 +332,7 @@ describe('peer links', () => {
 
     it('a channel that says nothing within three seconds', async () => {
       world.start(1, [1, 2]);
-      const channel = await world.network.createHost('silent').dial('127.0.0.1:7401', control, {});
+      const channel = await world.network.host('silent').dial('127.0.0.1:7401', control, {});
       let closed = false;
       channel.onClose = () => {
         closed = true;
@@ -349,7 +349,7 @@ describe('peer links', () => {
     ] as const) {
       it(`messages ${what}, and ends the channel`, async () => {
         const one = world.start(1, [1, 2, 3]);
-        const host = world.network.createHost('peer-2');
+        const host = world.network.host('peer-2');
         const channel = await host.dial('127.0.0.1:7401', append, {});
         let closed = false;
         channel.onClose = () => {

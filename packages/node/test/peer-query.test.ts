@@ -1,26 +1,23 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
+import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { confirmByMembers, PeerQueries, peerQueryProtocol } from '../src/rpc/peer-query.ts';
-import { type MemoryChannel, MemoryNetwork } from './memory-network.ts';
+import { member } from './peer-links-world.ts';
 import { silentLog } from './silent-log.ts';
-
-function member(nodeId: number): Member {
-  return { nodeId, peerId: `peer-${nodeId}`, address: `127.0.0.1:${7400 + nodeId}`, name: `n${nodeId}` };
-}
+import { TestNetwork } from './test-network.ts';
 
 describe('peer query', () => {
   let clock: ManualClock;
-  let network: MemoryNetwork;
+  let network: TestNetwork;
   beforeEach(() => {
     clock = new ManualClock();
-    network = new MemoryNetwork();
+    network = new TestNetwork(clock);
   });
 
   function node(nodeId: number, members: readonly number[], configurationIndex = 1, clusterId = 'cluster') {
     const directory = new MemberDirectory();
     directory.replace(members.map(member), [], configurationIndex);
-    const host = network.createHost(`peer-${nodeId}`, member(nodeId).address);
+    const host = network.host(`peer-${nodeId}`, member(nodeId).address);
     const queries = new PeerQueries({ host, clock, clusterId, directory, log: silentLog });
     queries.start();
     return { directory, queries };
@@ -90,13 +87,14 @@ describe('peer query', () => {
   it('serves members while other callers occupy all their streams', async () => {
     const one = node(1, [1, 2]);
     node(2, [1, 2]);
-    const stranger = network.createHost('stranger');
-    const channels: MemoryChannel[] = [];
+    const stranger = network.host('stranger');
+    let closed = 0;
     for (let i = 0; i < peerQueryProtocol.streamsMax + 3; i += 1) {
-      channels.push((await stranger.dial(member(2).address, peerQueryProtocol.id, {})) as MemoryChannel);
+      const channel = await stranger.dial(member(2).address, peerQueryProtocol.id, {});
+      channel.onClose = () => (closed += 1);
     }
     const found = await one.queries.ask(2, { kind: 'confirm-member', nodeId: 1, peerId: 'peer-1' });
-    assert.deepEqual([found?.member, channels.filter(({ isClosed }) => isClosed).length], [member(1), 3]);
+    assert.deepEqual([found?.member, closed], [member(1), 3]);
   });
 
   it('believes one member with a newer configuration about a stranger', async () => {

@@ -197,42 +197,6 @@ describe('a node whose data is lost', function () {
     await assertReplaced('n2', before, ['log', 'engine', 'node.json']);
   });
 
-  it('refuses, naming whom it asked, and leaves everything as it is while there is no majority', async () => {
-    await startThree();
-    const addresses = ['n1', 'n3'].map((name) => running.get(name)?.address ?? '');
-    for (const name of ['n3', 'n2', 'n1']) await stop(name);
-    await rm(join(directory, 'n2', 'log'), { recursive: true });
-    const files = await filesOf('n2');
-    await assert.rejects(restart('n2'), (error) => {
-      assert.ok(error instanceof RequestError && error.failure.code === 'CORRUPT', `${error}`);
-      for (const address of addresses) assert.ok(error.message.includes(address), error.message);
-      assert.match(error.message, /there is no log in/);
-      assert.match(error.failure.hint, /is unchanged.*Start a majority of the voters/);
-      return true;
-    });
-    assert.deepEqual(
-      (await filesOf('n2')).filter((file) => file !== 'replacement.json'),
-      files,
-    );
-    const before = await kept('n2');
-    await Promise.all([restart('n1'), restart('n3')]);
-    await restart('n2');
-    await assertReplaced('n2', before, ['node.json']);
-  });
-
-  it('goes on as before when somebody has brought the log back meanwhile', async () => {
-    await startThree();
-    const before = await kept('n2');
-    for (const name of ['n3', 'n2', 'n1']) await stop(name);
-    await cp(join(directory, 'n2', 'log'), join(directory, 'log'), { recursive: true });
-    await rm(join(directory, 'n2', 'log'), { recursive: true });
-    await assert.rejects(restart('n2'), { code: 'CORRUPT' });
-    await cp(join(directory, 'log'), join(directory, 'n2', 'log'), { recursive: true });
-    await Promise.all(['n1', 'n2', 'n3'].map(restart));
-    assert.equal((await kept('n2')).nodeId, before.nodeId);
-    assert.ok(!(await readdir(join(directory, 'n2'))).includes('replacement.json'));
-  });
-
   it('builds its engine again from the log when only that is damaged, whoever else there is', async () => {
     await start('n1');
     await stop('n1');

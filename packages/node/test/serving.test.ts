@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { untilServing } from '../src/start/serving.ts';
 import { TestClient } from './client-fixtures.ts';
-import { MemberCluster } from './member-cluster.ts';
 
 describe('a node that starts', () => {
   let clock: ManualClock;
@@ -107,15 +107,14 @@ describe('a node that starts', () => {
   });
 
   it('whose clock is an hour fast tells no client so: writes of one that was born then are taken', async () => {
-    const cluster = await MemberCluster.start(3);
-    await cluster.kill('n1', 'n2', 'n3');
-    await cluster.start('n3', 'n3:7400', { wallOffsetMs: 3_600_000 });
-    const host = cluster.network.createHost('client');
-    const client = new TestClient(await host.dial('n3:7400', '/holdfast/client/1', {}));
-    await client.hello();
-    const { logTimeMs = Number.NaN } = client.welcome ?? {};
-    assert.ok(logTimeMs <= cluster.clock.wallMs(), `${logTimeMs - cluster.clock.wallMs()} ms in the future`);
-    await cluster.stop();
+    const cluster = await new ScriptedCluster().grow(3);
+    for (const number of [1, 2, 3]) cluster.node(number).machine.kill();
+    const fast = cluster.node(3);
+    fast.machine.clock.jump(3_600_000);
+    await cluster.boot(fast);
+    const client = await TestClient.connect(cluster, 'm3:7400');
+    const aheadMs = (client.welcome?.logTimeMs ?? Number.NaN) - cluster.node(1).machine.clock.wallMs;
+    assert.ok(aheadMs <= 0, `${aheadMs} ms in the future`);
   });
 
   it('misses no majority while it commits, and only waits for its vote', async () => {

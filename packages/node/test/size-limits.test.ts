@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { decodeAnswer, encodeValue, legacyLimits, patchCommand, type Request, storeCommand } from '@holdfast/protocol';
 import { metadata } from '../../protocol/test/metadata.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { encodeAnswerWithin } from '../src/clients/size-limits.ts';
-import { MemberCluster } from './member-cluster.ts';
 
 const bytes = (length: number) => encodeValue(new Uint8Array(length));
 
 describe('size limits', () => {
   it('are those of earlier releases until the switch to version 3', async () => {
-    const cluster = new MemberCluster();
+    const cluster = new ScriptedCluster({ logKeepBytes: 64 * 1_048_576 });
+    const node = cluster.node(1);
     const long = 'k'.repeat(513);
     const full = storeCommand('k'.repeat(512), bytes(1_048_576), {});
     const within = [full, storeCommand('map', encodeValue({ a: 'x'.repeat(600_000) }), {})];
@@ -26,19 +26,20 @@ describe('size limits', () => {
       [2, 'TOO_LARGE'],
       [3, 'ok'],
     ] as const) {
-      await cluster.start('n1', 'n1:7400', { versionMax });
-      await cluster.serve('n1');
-      await cluster.clock.pass(3_000);
-      const requester = new Requester(cluster.machine('n1').requests, rootPrincipal('127.0.0.1:1'));
+      node.machine.version = versionMax;
+      await cluster.join(node);
+      await cluster.run(3_000);
       const outcomes: string[] = [];
-      for (const [i, request] of [...within, ...beyond].entries()) {
-        requester.execute(request).then(
-          () => outcomes.push('ok'),
-          ({ code }) => outcomes.push(code),
+      for (const request of [...within, ...beyond]) {
+        const reply = cluster.complete(cluster.requester(node.machine).execute(request));
+        outcomes.push(
+          await reply.then(
+            () => 'ok',
+            ({ code }) => code,
+          ),
         );
-        await cluster.until(() => outcomes.length > i, 'a reply');
       }
-      await cluster.kill('n1');
+      node.machine.kill();
       assert.deepEqual(outcomes, [...within.map(() => 'ok'), ...beyond.map(() => expected)]);
     }
   });

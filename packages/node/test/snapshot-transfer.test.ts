@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import type { IncomingState, ServedState } from '@holdfast/replica';
+import type { Host } from '@holdfast/transport';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
@@ -10,22 +11,19 @@ import { fetchLostState } from '../src/snapshots/lost-state.ts';
 import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
 import { snapshotFooter, snapshotFrames, snapshotOffer } from '../src/snapshots/snapshot-frames.ts';
 import { SnapshotServer } from '../src/snapshots/snapshot-server.ts';
-import { MemoryNetwork } from './memory-network.ts';
+import { member } from './peer-links-world.ts';
 import { silentLog } from './silent-log.ts';
+import { TestNetwork } from './test-network.ts';
 
 const conf = { voters: [1, 2], votersOutgoing: [], learners: [3], learnersNext: [], autoLeave: false };
 const meta: SnapshotMeta = { index: 100, term: 3, conf };
 const CHUNK_BYTES = 262_144;
 const protocol = '/holdfast/snapshot/1';
 
-function member(nodeId: number): Member {
-  return { nodeId, peerId: `peer-${nodeId}`, address: `127.0.0.1:${7400 + nodeId}`, name: `n${nodeId}` };
-}
-
 /** A network on which node 1 serves states of `count` chunks, and others take them. */
 class World {
   readonly clock = new ManualClock();
-  readonly network = new MemoryNetwork();
+  readonly network = new TestNetwork(this.clock);
   /** Chunks read from the frozen views. */
   produced = 0;
   released = 0;
@@ -40,7 +38,7 @@ class World {
     const { members = [1, 2, 3, 4, 5], bytesPerSecond = 0, clusterId = 'cluster' } = options;
     const directory = new MemberDirectory();
     directory.replace(members.map(member), [], 1);
-    const host = this.network.createHost(`peer-${nodeId}`, member(nodeId).address);
+    const host = this.network.host(`peer-${nodeId}`, member(nodeId).address);
     const { clock } = this;
     new PeerQueries({ host, clock, clusterId, directory, log: silentLog }).start();
     const server = new SnapshotServer({
@@ -58,7 +56,7 @@ class World {
   }
 
   asker(nodeId: number) {
-    const host = this.network.createHost(`peer-${nodeId}`, member(nodeId).address);
+    const host = this.network.host(`peer-${nodeId}`, member(nodeId).address);
     const options = { host, clock: this.clock, self: { clusterId: 'cluster', nodeId, epoch: 0 }, log: silentLog };
     const abort = new AbortController();
     const fetch = (sources: number[], indexMin = 90) =>
@@ -334,7 +332,7 @@ describe('snapshots between members', () => {
     world.count = 100;
     world.serve(1);
     await world.asker(2).fetch([1]);
-    const host = world.network.createHost('peer-3', member(3).address);
+    const host = world.network.host('peer-3', member(3).address);
     const options = { host, clock: world.clock, self: { clusterId: 'cluster', nodeId: 2, epoch: 0 }, log: silentLog };
     const wanted = { indexMin: 90, signal: new AbortController().signal };
     await assert.rejects(fetchSnapshot(options, [member(1)], wanted), { code: 'NOT_A_MEMBER' });
@@ -346,7 +344,7 @@ describe('snapshots between members', () => {
   ] as const) {
     it(`notices ${what}`, async () => {
       const world = new World();
-      world.network.createHost('peer-1', member(1).address).handle(protocol, (channel) => {
+      world.network.host('peer-1', member(1).address).handle(protocol, (channel) => {
         channel.onFrame = () => {};
         channel.send(snapshotOffer.response.encode({ transferId: 1, meta }, true));
         for (let i = 0; i < 2; i += 1) channel.send(new Uint8Array([snapshotFrames.chunk]), bytes(10));
@@ -374,7 +372,7 @@ describe('snapshots between members', () => {
 });
 
 /** Channels that this host dials from now on, each frame of theirs told. */
-function watched(host: ReturnType<MemoryNetwork['createHost']>, onFrame: (frame: Uint8Array) => void) {
+function watched(host: Host, onFrame: (frame: Uint8Array) => void) {
   const channels: Awaited<ReturnType<typeof host.dial>>[] = [];
   const dial = host.dial.bind(host);
   host.dial = async (...options) => {

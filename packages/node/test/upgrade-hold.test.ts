@@ -1,98 +1,83 @@
 import assert from 'node:assert/strict';
-import { Requester, rootPrincipal } from '@holdfast/frontend';
 import type { Request } from '@holdfast/protocol';
 import { encodeValue, storeCommand } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
-import { MemberCluster, type StartOptions } from './member-cluster.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+
+const numbers = [1, 2, 3];
+const [previous, next] = [builtInVersions.max - 1, builtInVersions.max];
+let cluster: ScriptedCluster;
+
+const versions = () => cluster.live.map(({ internals }) => internals.environment.meters.facts.current.machineVersion);
+const finding = (wanted: string) =>
+  cluster
+    .node(1)
+    .internals.observation.overview()
+    .verdict.findings.find(({ code }) => code === wanted);
+
+/** Stops a node, and sets the program and the options of its next start. */
+function install(number: number, { version = next, holdUpgrade = false } = {}): ScriptedNode {
+  const node = cluster.node(number);
+  node.machine.kill();
+  node.machine.version = version;
+  node.machine.config = { holdUpgrade };
+  return node;
+}
 
 describe('a held upgrade', () => {
-  const names = ['n1', 'n2', 'n3'];
-  const next = builtInVersions.max;
-  const previous = next - 1;
-  let cluster: MemberCluster;
-
-  const versions = () => [...new Set(cluster.running.map(({ meters }) => meters.facts.current.machineVersion))];
-  const finding = () =>
-    cluster
-      .machine('n1')
-      .member?.observation.overview()
-      .verdict.findings.find(({ code }) => code === 'upgrade-held');
-
-  async function restart(name: string, options: StartOptions = {}): Promise<void> {
-    await cluster.kill(name);
-    await cluster.start(name, `${name}:7400`, options);
-    await cluster.serve(name);
-    await cluster.clock.pass(3_000);
+  async function restart(...options: Parameters<typeof install>): Promise<void> {
+    await cluster.join(install(...options));
+    await cluster.run(3_000);
   }
 
   beforeEach(async () => {
-    cluster = new MemberCluster();
-    for (const name of names) {
-      await cluster.start(name, `${name}:7400`, { versionMax: previous, join: name === 'n1' ? [] : ['n1:7400'] });
-      await cluster.serve(name);
-    }
+    cluster = await new ScriptedCluster({ firstVersion: previous }).grow(3);
   });
-  afterEach(() => cluster.kill(...cluster.running.map(({ name }) => name)));
 
   it('is reported, can be rolled back, and switches when the last hold is released', async () => {
-    for (const name of names) await restart(name, { holdUpgrade: true });
-    assert.deepEqual(versions(), [previous]);
-    await cluster.until(() => /by n1, n2 and n3/.test(finding()?.text ?? ''), 'the hold is reported');
-    await restart('n2', { versionMax: previous });
-    for (const name of names) await restart(name);
-    assert.deepEqual(versions(), [next]);
-    await restart('n1', { holdUpgrade: true });
-    assert.deepEqual([versions(), finding()], [[next], undefined]);
+    for (const number of numbers) await restart(number, { holdUpgrade: true });
+    assert.deepEqual(versions(), [previous, previous, previous]);
+    await cluster.until(() => /by m1, m2 and m3/.test(finding('upgrade-held')?.text ?? ''), 'the hold is reported');
+    await restart(2, { version: previous });
+    for (const number of numbers) await restart(number);
+    assert.deepEqual(versions(), [next, next, next]);
+    await restart(1, { holdUpgrade: true });
+    assert.deepEqual([versions(), finding('upgrade-held')], [[next, next, next], undefined]);
   });
 
   it('holds when it was added late to one node, and that node is down', async () => {
-    await restart('n3');
-    await restart('n3', { holdUpgrade: true });
-    await cluster.kill('n3');
-    await restart('n1');
-    await restart('n2');
-    assert.deepEqual(versions(), [previous]);
+    await restart(3);
+    await restart(3, { holdUpgrade: true });
+    cluster.node(3).machine.kill();
+    await restart(1);
+    await restart(2);
+    assert.deepEqual(versions(), [previous, previous]);
   });
 });
 
 describe('the state machine version', () => {
-  const names = ['n1', 'n2', 'n3'];
-  let cluster: MemberCluster;
-
-  const versions = () => cluster.running.map(({ meters }) => meters.facts.current.machineVersion);
-  const logOf = (name: string) => cluster.machine(name).log.join('\n');
-
-  async function outcomeOf(request: Request, name = 'n1'): Promise<string> {
-    let outcome = '';
-    new Requester(cluster.machine(name).requests, rootPrincipal('127.0.0.1:1')).execute(request).then(
-      () => (outcome = 'ok'),
-      (error: Error) => (outcome = error.message),
+  function outcomeOf(request: Request, { machine } = cluster.node(1)): Promise<string> {
+    return cluster.complete(cluster.requester(machine).execute(request)).then(
+      () => 'ok',
+      ({ message }) => message,
     );
-    await cluster.until(() => outcome !== '', 'a reply');
-    return outcome;
   }
 
   /** Stops a cluster at version 2, and starts two of its three members with this release. */
-  async function upgradeTwo(options: StartOptions = {}): Promise<void> {
-    cluster = new MemberCluster();
-    for (const name of names) {
-      await cluster.start(name, `${name}:7400`, { versionMax: 2, join: name === 'n1' ? [] : ['n1:7400'] });
-      await cluster.serve(name);
-    }
+  async function upgradeTwo(options = {}): Promise<void> {
+    cluster = await new ScriptedCluster({ firstVersion: 2 }).grow(3);
     assert.equal(await outcomeOf(storeCommand('a', encodeValue(1), {})), 'ok');
-    await cluster.kill(...names);
-    for (const name of ['n1', 'n2']) await cluster.start(name, `${name}:7400`, options);
-    await cluster.serve('n1', 'n2');
-    await cluster.clock.pass(7_000);
+    const two = numbers.map((number) => install(number, options)).slice(0, 2);
+    await cluster.boot(...two);
+    await cluster.serve(...two);
+    await cluster.run(7_000);
   }
 
-  afterEach(() => cluster.kill(...cluster.running.map(({ name }) => name)));
-
   it('is the newest as soon as a new cluster serves, which logs no upgrade', async () => {
-    cluster = await MemberCluster.start(3);
+    cluster = await new ScriptedCluster().grow(3);
     assert.deepEqual(versions(), new Array(3).fill(builtInVersions.max));
-    await cluster.clock.pass(3_000);
-    for (const name of names) assert.doesNotMatch(logOf(name), /version|upgrade/);
+    await cluster.run(3_000);
+    for (const { log } of cluster.live) assert.doesNotMatch(log.join(), /version|upgrade/);
   });
 
   for (const [holdUpgrade, expected] of [
@@ -102,23 +87,21 @@ describe('the state machine version', () => {
     it(`names the member that it waits for after a full stop, and then switches to ${expected}`, async () => {
       await upgradeTwo({ holdUpgrade });
       assert.deepEqual(versions(), [2, 2]);
-      assert.match(logOf('n2'), /the upgrade is waiting for n3:/);
-      assert.match(await outcomeOf({ type: 'revoke-token', name: 'a' }), /waiting for n3/);
-      const { findings } = cluster.machine('n1').member?.observation.overview().verdict ?? assert.fail();
-      assert.match(findings.find(({ code }) => code === 'upgrade-waiting')?.text ?? '', /waiting for n3:/);
-      await cluster.start('n3', 'n3:7400', { holdUpgrade });
-      await cluster.serve('n3');
-      assert.equal(cluster.machine('n3').meters.facts.current.machineVersion, expected);
-      await cluster.clock.pass(2_000);
-      for (const name of names) assert.match(logOf(name), new RegExp(`switched to state machine version ${expected}`));
+      assert.match(cluster.node(2).log.join(), /the upgrade is waiting for m3:/);
+      assert.match(await outcomeOf({ type: 'revoke-token', name: 'a' }), /waiting for m3/);
+      assert.match(finding('upgrade-waiting')?.text ?? '', /waiting for m3:/);
+      await cluster.join(cluster.node(3));
+      assert.equal(versions()[2], expected);
+      await cluster.run(2_000);
+      for (const { log } of cluster.live)
+        assert.match(log.join(), new RegExp(`switched to state machine version ${expected}`));
     });
   }
 
   it('switches when the missing member is removed', async () => {
     await upgradeTwo();
-    const leader = cluster.machine('n1').member?.status().leader ?? assert.fail();
-    assert.equal(await outcomeOf({ type: 'remove-member', nodeId: 3 }, leader), 'ok');
-    await cluster.clock.pass(2_000);
-    assert.deepEqual(versions(), [builtInVersions.max, builtInVersions.max]);
+    assert.equal(await outcomeOf({ type: 'remove-member', nodeId: 3 }, cluster.needLeader()), 'ok');
+    await cluster.run(2_000);
+    assert.deepEqual(versions(), [next, next]);
   });
 });

@@ -3,13 +3,13 @@ import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { whoIsAt } from '../src/membership/who-is-there.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';
-import { MemoryNetwork } from './memory-network.ts';
 import { silentLog as log } from './silent-log.ts';
+import { TestNetwork } from './test-network.ts';
 
 describe('who answers at an address', () => {
   const clock = new ManualClock();
-  const network = new MemoryNetwork();
-  const host = network.createHost('asker', 'here:1', { loopback: false });
+  const network = new TestNetwork(clock);
+  const host = network.host('asker', 'here:1', { loopback: false });
   const ask = async (address: string) => {
     const answer = whoIsAt(address, { host, clock, clusterId: 'mine' });
     await clock.pass(10_000);
@@ -17,15 +17,15 @@ describe('who answers at an address', () => {
   };
 
   function node(peerId: string, address: string, clusterId: string): void {
-    const there = network.createHost(peerId, address, { loopback: false });
+    const there = network.host(peerId, address, { loopback: false });
     new PeerQueries({ host: there, clock, clusterId, directory: new MemberDirectory(), log }).start();
   }
 
   it('is told as it is, or undefined', async () => {
     node('friend', 'friend:1', 'mine');
     assert.deepEqual(await ask('friend:1'), { peerId: 'friend', clusterId: 'mine' });
-    network.createHost('silent', 'silent:1').handle('/holdfast/peer/1', () => {});
-    network.createHost('starting', 'starting:1');
+    network.host('silent', 'silent:1').handle('/holdfast/peer/1', () => {});
+    network.host('starting', 'starting:1');
     for (const address of ['here:1', 'nobody:1', 'silent:1', 'starting:1']) {
       assert.equal(await ask(address), undefined, address);
     }

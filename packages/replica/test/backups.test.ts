@@ -1,13 +1,14 @@
 /** Backups that are taken from replicas, and go on where they ended. */
 import assert from 'node:assert/strict';
-import type { Answers, BackupPlace, ClientCommand } from '@holdfast/protocol';
+import { type Answers, type BackupPlace, type ClientCommand, machineVersionMax } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import { readLogRange, SessionMachine } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
-import { ReplicaCluster } from './replica-cluster.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, store, TestClient } from './test-client.ts';
 
-const MEBIBYTE = 1_048_576;
+/** Of the log. */
+const SEGMENT = 65_536;
 
 interface Taken {
   readonly begun: Answers['backup-begin'];
@@ -15,31 +16,29 @@ interface Taken {
 }
 
 describe('a backup of a replica', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   let client: TestClient;
 
-  async function start(size: number, options: Partial<Parameters<typeof ReplicaCluster.start>[1]> = {}): Promise<void> {
-    // A backup begins anew when the version changes, as it does soon after a start.
-    const versions = () => ({ min: 1, max: 1, ofCommand: () => 1 });
-    cluster = await ReplicaCluster.start(size, { seed: 17, versions, ...options });
-    client = new TestClient(cluster);
-    await cluster.converge();
+  async function start(size: number, logKeepBytes = 64 * SEGMENT, backupLogBytesMax = 0): Promise<void> {
+    cluster = new ScriptedCluster({ seed: 17, logKeepBytes, logSegmentBytes: SEGMENT });
+    for (const machine of cluster.machines) machine.config = { backupLogBytesMax };
+    client = new TestClient(await cluster.grow(size));
   }
-  afterEach(() => cluster.stop());
 
   async function write(nodeId: NodeId, command: ClientCommand): Promise<void> {
-    const outcome = await cluster.complete(cluster.write(nodeId, client.next(), command), 'a write');
+    const outcome = await client.write(cluster.node(nodeId), command);
     assert.equal(codeOf(outcome), 'ok');
   }
 
   /** Sessions that fill about so much of the log. */
-  async function fill(sizeBytes: number): Promise<void> {
-    for (let left = sizeBytes; left > 0; left -= 250_000) await write(1, store(`f${left % 7}`, 'x'.repeat(250_000)));
-    await cluster.clock.pass(2_000);
+  async function fill(sizeBytes: number, valueBytes = SEGMENT / 4 - 1_000): Promise<void> {
+    for (let left = sizeBytes; left > 0; left -= valueBytes)
+      await write(1, store(`f${left % 7}`, 'x'.repeat(valueBytes)));
+    await cluster.run(2_000);
   }
 
   function begin(nodeId: NodeId, since: BackupPlace | null) {
-    return cluster.complete(cluster.query(nodeId, { type: 'backup-begin', since }), 'a backup is begun');
+    return client.query(cluster.node(nodeId), { type: 'backup-begin', since });
   }
 
   async function take(nodeId: NodeId, since: BackupPlace | null): Promise<Taken> {
@@ -49,13 +48,13 @@ describe('a backup of a replica', () => {
     const { backupId } = begun;
     const chunks: Uint8Array[] = [];
     for (let number = 0; ; number += 1) {
-      const read = await cluster.complete(cluster.query(nodeId, { type: 'backup-read', backupId, number }), 'a chunk');
+      const read = await client.query(cluster.node(nodeId), { type: 'backup-read', backupId, number });
       assert.ok(read.ok, JSON.stringify(read));
       const { chunk } = read.answer as Answers['backup-read'];
       if (chunk === null) break;
       chunks.push(chunk);
     }
-    await cluster.complete(cluster.query(nodeId, { type: 'backup-end', backupId }), 'the end');
+    await client.query(cluster.node(nodeId), { type: 'backup-end', backupId });
     return { begun, chunks };
   }
 
@@ -80,7 +79,7 @@ describe('a backup of a replica', () => {
       assert.equal(machine.appliedIndex, begun.index);
       assert.deepEqual(
         { ...machine.facts, sizeBytes: 0 },
-        { revision, logTimeMs, sessions, shardsDigest, version: 1, sizeBytes: 0 },
+        { revision, logTimeMs, sessions, shardsDigest, version: machineVersionMax, sizeBytes: 0 },
       );
     }
     return machine;
@@ -89,27 +88,29 @@ describe('a backup of a replica', () => {
   it('is refused above the limit, however many begin at once', async () => {
     await start(1);
     await write(1, store('a', 'x'));
-    const begins = Array.from({ length: 10 }, () => cluster.query(1, { type: 'backup-begin', since: null }));
+    const begins = Array.from({ length: 10 }, () =>
+      client.beginQuery(cluster.node(1), { type: 'backup-begin', since: null }),
+    );
     const codes: string[] = [];
-    for (const begun of begins) codes.push(codeOf(await cluster.complete(begun, 'a backup is begun')));
+    for (const begun of begins) codes.push(codeOf(await cluster.complete(begun)));
     assert.deepEqual(codes.sort(), [...Array(6).fill('OVERLOADED'), ...Array(4).fill('ok')]);
   });
 
   it('serves concurrent, reordered and repeated reads within a window', async () => {
     await start(1);
-    await fill(2 * MEBIBYTE);
+    await fill(2 * 1_048_576, 250_000);
     const { chunks } = await take(1, null);
     const begun = await begin(1, null);
     assert.ok(begun.ok);
     const { backupId } = begun.answer as Answers['backup-begin'];
-    const read = (number: number) => cluster.query(1, { type: 'backup-read', backupId, number });
+    const read = (number: number) => client.beginQuery(cluster.node(1), { type: 'backup-read', backupId, number });
     const numbers = [3, 1, 2, 1];
-    const reads = await cluster.complete(Promise.all(numbers.map(read)), 'the chunks');
+    const reads = await cluster.complete(Promise.all(numbers.map(read)));
     assert.deepEqual(
       reads.map((outcome) => outcome.ok && outcome.answer),
       numbers.map((number) => ({ chunk: chunks[number] })),
     );
-    const codes = await cluster.complete(Promise.all([12, 11, 4, 3].map(read)), 'the chunks');
+    const codes = await cluster.complete(Promise.all([12, 11, 4, 3].map(read)));
     assert.deepEqual(codes.map(codeOf), ['VALIDATION', 'ok', 'ok', 'VALIDATION']);
   });
 
@@ -121,7 +122,7 @@ describe('a backup of a replica', () => {
       await write(nodeId, store(`b${nodeId}`, nodeId, { ttlMs: 1_000 }));
       await write(nodeId, { type: 'delete', ids: ['a'] });
       await write(nodeId, store('a', `again ${nodeId}`));
-      await cluster.clock.pass(600);
+      await cluster.run(600);
       links.push(await take(nodeId, links.at(-1)?.begun ?? null));
     }
     // And one in which nothing has happened.
@@ -143,56 +144,56 @@ describe('a backup of a replica', () => {
   });
 
   it('finds the log gone that nobody held', async () => {
-    await start(3, { logKeepBytes: MEBIBYTE, backupLogBytesMax: 64 * MEBIBYTE });
+    await start(3, SEGMENT, 64 * SEGMENT);
     const { begun } = await take(1, null);
-    await fill(12 * MEBIBYTE);
+    await fill(12 * SEGMENT);
     for (const nodeId of [1, 2, 3]) assert.equal(await codeSince(nodeId, begun), 'BACKUP_GAP');
   });
 
   it('finds the log that was held, on a restarted node too, until it is released', async () => {
-    await start(2, { logKeepBytes: MEBIBYTE, backupLogBytesMax: 64 * MEBIBYTE });
+    await start(2, SEGMENT, 64 * SEGMENT);
     const full = await take(1, null);
     await hold(full.begun.index);
-    await fill(12 * MEBIBYTE);
-    await cluster.reboot(2);
-    await cluster.until(() => cluster.leader !== undefined, 'somebody leads');
+    await fill(12 * SEGMENT);
+    await cluster.reboot(cluster.node(2));
+    await cluster.elect();
     await cluster.converge();
     for (const nodeId of [1, 2]) assert.equal(await codeSince(nodeId, full.begun), 'ok');
     const next = await take(2, full.begun);
     await (await replayed([full, next])).close();
     await write(1, { type: 'backup-release', chainId: 'b' });
-    await fill(6 * MEBIBYTE);
+    await fill(6 * SEGMENT);
     assert.equal(await codeSince(1, full.begun), 'BACKUP_GAP');
   });
 
   it('does not hold the log beyond its limit, and holds it anew after that', async () => {
-    await start(1, { logKeepBytes: MEBIBYTE, backupLogBytesMax: 8 * MEBIBYTE });
+    await start(1, SEGMENT, 8 * SEGMENT);
     const first = await take(1, null);
     await hold(first.begun.index);
-    await fill(6 * MEBIBYTE);
+    await fill(6 * SEGMENT);
     assert.equal(await codeSince(1, first.begun), 'ok');
-    await fill(10 * MEBIBYTE);
+    await fill(10 * SEGMENT);
     assert.equal(await codeSince(1, first.begun), 'BACKUP_GAP');
     const second = await take(1, null);
     await hold(second.begun.index);
-    await fill(6 * MEBIBYTE);
+    await fill(6 * SEGMENT);
     assert.equal(await codeSince(1, second.begun), 'ok');
   });
 
   it('holds the log for the newer of two backups where the older one takes too much', async () => {
-    await start(1, { logKeepBytes: MEBIBYTE, backupLogBytesMax: 16 * MEBIBYTE });
+    await start(1, SEGMENT, 16 * SEGMENT);
     const forgotten = await take(1, null);
     await write(1, { type: 'backup-hold', chainId: 'forgotten', index: forgotten.begun.index });
-    await fill(12 * MEBIBYTE);
+    await fill(12 * SEGMENT);
     const newer = await take(1, null);
     await hold(newer.begun.index);
-    await fill(10 * MEBIBYTE);
+    await fill(10 * SEGMENT);
     assert.equal(await codeSince(1, forgotten.begun), 'BACKUP_GAP');
     assert.equal(await codeSince(1, newer.begun), 'ok');
   });
 
   it('is filled from another member where the log of the node that is asked begins too late', async () => {
-    await start(2, { logKeepBytes: 64 * MEBIBYTE });
+    await start(2);
     const full = await take(1, null);
     await write(1, store('a', 1));
     await cluster.grow(3);

@@ -1,51 +1,48 @@
 /** Replicas whose disks run out of room. */
 import assert from 'node:assert/strict';
-import type { ClientCommand } from '@holdfast/protocol';
-import type { NodeId } from '@holdfast/raft';
-import { RESERVE_BYTES, ReplicaCluster } from './replica-cluster.ts';
-import { dataOf, get, revisionOf, store, TestClient } from './test-client.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { revisionOf, store, TestClient } from './test-client.ts';
 
 describe('a disk that is nearly full', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   let client: TestClient;
-  let short: Set<NodeId>;
 
   async function start(size: number): Promise<void> {
-    short = new Set();
-    const freeBytes = (nodeId: NodeId) => (short.has(nodeId) ? RESERVE_BYTES / 2 : 100 * RESERVE_BYTES);
-    cluster = await ReplicaCluster.start(size, { seed: 5, freeBytes });
+    cluster = await new ScriptedCluster({ seed: 5 }).grow(size);
     client = new TestClient(cluster);
-    for (const id of ['a', 'b']) revisionOf(await write(1, store(id, id)));
+    for (const id of ['a', 'b']) await client.store(cluster.node(1), id, id);
   }
-  afterEach(() => cluster.stop());
 
-  function write(nodeId: NodeId, command: ClientCommand) {
-    return cluster.complete(cluster.write(nodeId, client.next(), command), 'a write');
+  function setLow(isLow: boolean, nodes = cluster.live): void {
+    for (const { machine } of nodes) machine.trouble.isLow = isLow;
   }
 
   async function refusesStores(): Promise<void> {
-    await cluster.clock.pass(1_500);
-    for (const { nodeId } of cluster.running) {
-      const outcome = await write(nodeId, store('c', 'c'));
-      assert.equal(outcome.ok ? '' : outcome.failure.code, 'NO_SPACE', `node ${nodeId}`);
+    await cluster.run(1_500);
+    for (const node of cluster.live) {
+      const outcome = await client.write(node, store('c', 'c'));
+      assert.equal(outcome.ok ? '' : outcome.failure.code, 'NO_SPACE', `node ${node.nodeId}`);
     }
   }
 
   async function takesStores(id: string): Promise<void> {
-    await cluster.clock.pass(1_500);
-    for (const { nodeId } of cluster.running) revisionOf(await write(nodeId, store(id, id)));
+    await cluster.run(1_500);
+    for (const node of cluster.live) await client.store(node, id, id);
   }
 
   it('refuses stores through every node when all lack room, and serves reads, deletions and touches', async () => {
     await start(3);
-    for (const { nodeId } of cluster.running) short.add(nodeId);
+    setLow(true);
     await refusesStores();
-    for (const { nodeId } of cluster.running) {
-      assert.equal(dataOf(await cluster.complete(cluster.query(nodeId, get('a')), 'a read')), 'a');
+    for (const node of cluster.live) {
+      assert.equal(await client.read(node, 'a'), 'a');
     }
-    revisionOf(await write(2, { type: 'touch', id: 'a', ttlMs: 60_000 }));
-    assert.deepEqual(await write(3, { type: 'delete', ids: ['b'] }), { ok: true, answer: { deleted: 1, left: 0 } });
-    short.clear();
+    revisionOf(await client.write(cluster.node(2), { type: 'touch', id: 'a', ttlMs: 60_000 }));
+    assert.deepEqual(await client.write(cluster.node(3), { type: 'delete', ids: ['b'] }), {
+      ok: true,
+      answer: { deleted: 1, left: 0 },
+    });
+    setLow(false);
     await takesStores('d');
     assert.deepEqual(cluster.failures, []);
   });
@@ -53,10 +50,10 @@ describe('a disk that is nearly full', () => {
   it('lets one with room lead, without refusing a store', async () => {
     await start(3);
     const before = cluster.needLeader();
-    short.add(before.nodeId);
+    setLow(true, [before]);
     for (let i = 0; i < 30; i += 1) {
-      for (const { nodeId } of cluster.running) revisionOf(await write(nodeId, store(`s${i}`, 's')));
-      await cluster.clock.pass(100);
+      for (const node of cluster.live) await client.store(node, `s${i}`, 's');
+      await cluster.run(100);
     }
     assert.notEqual(cluster.needLeader(), before);
   });
@@ -65,35 +62,35 @@ describe('a disk that is nearly full', () => {
     await start(3);
     const [one, other] = cluster.followers;
     assert.ok(one !== undefined && other !== undefined);
-    short.add(one.nodeId);
+    setLow(true, [one]);
     await takesStores('d');
-    short.add(other.nodeId);
+    setLow(true, [other]);
     await refusesStores();
-    short.delete(one.nodeId);
+    setLow(false, [one]);
     await takesStores('e');
     // The one with room counts only while it runs.
-    cluster.crash(one.nodeId);
+    one.machine.kill();
     await refusesStores();
   });
 
   it('a store that was applied and is asked again when there is no room left gets its answer', async () => {
     await start(3);
     const identity = client.next();
-    const before = await cluster.complete(cluster.write(1, identity, store('c', 'c')), 'a write');
+    const before = await client.write(cluster.node(1), store('c', 'c'), identity);
     revisionOf(before);
-    for (const { nodeId } of cluster.running) short.add(nodeId);
+    setLow(true);
     await refusesStores();
-    for (const { nodeId } of cluster.running) {
-      const again = await cluster.complete(cluster.write(nodeId, identity, store('c', 'c')), 'a retry');
+    for (const node of cluster.live) {
+      const again = await client.write(node, store('c', 'c'), identity);
       assert.deepEqual(again, before);
     }
   });
 
   it('refuses stores when it is the only one', async () => {
     await start(1);
-    short.add(1);
+    setLow(true);
     await refusesStores();
-    short.clear();
+    setLow(false);
     await takesStores('d');
   });
 });

@@ -1,28 +1,21 @@
 import assert from 'node:assert/strict';
-import type { NodeId } from '@holdfast/raft';
-import { ReplicaCluster } from './replica-cluster.ts';
-import { revisionOf, store, TestClient } from './test-client.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { TestClient } from './test-client.ts';
 
 describe('what a replica measures', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   beforeEach(async () => {
-    cluster = await ReplicaCluster.start(3, { seed: 5 });
+    cluster = await new ScriptedCluster({ seed: 5 }).grow(3);
   });
-  afterEach(() => cluster.stop());
-
-  function metersOf(nodeId: NodeId) {
-    return cluster.meters.get(nodeId) ?? assert.fail(`node ${nodeId} was never started`);
-  }
 
   it('are the parts of writes where it leads, and how it stands', async () => {
     const leader = cluster.needLeader();
-    const { writeParts } = metersOf(leader.nodeId);
+    const { writeParts } = leader.internals.environment.meters;
     const before = writeParts.disk.count;
-    const written = cluster.write(leader.nodeId, new TestClient(cluster).next(), store('a', 'value'));
-    revisionOf(await cluster.complete(written, 'it is written'));
+    await new TestClient(cluster).store(leader, 'a', 'value');
     assert.ok(writeParts.disk.count > before);
     await cluster.converge();
-    for (const { nodeId, replica } of cluster.running) {
+    for (const { nodeId, replica } of cluster.live) {
       const gauges = replica.gauges();
       assert.equal(gauges.isLeader, nodeId === leader.nodeId);
       assert.equal(gauges.sessions, 1);
@@ -33,11 +26,10 @@ describe('what a replica measures', () => {
 
   it('are elections, and changes of leader', async () => {
     const former = cluster.needLeader();
-    const before = cluster.followers.map(({ nodeId }) => ({ nodeId, ...changesOf(metersOf(nodeId)) }));
-    cluster.crash(former.nodeId);
-    await cluster.until(() => cluster.leader !== undefined, 'another node leads');
+    const before = cluster.followers.map(changesOf);
+    former.machine.kill();
     await cluster.converge();
-    const after = before.map(({ nodeId }) => changesOf(metersOf(nodeId)));
+    const after = cluster.live.map(changesOf);
     assert.deepEqual(
       after.map(({ leaderChanges }, i) => leaderChanges - (before[i]?.leaderChanges ?? 0)),
       [1, 1],
@@ -46,6 +38,7 @@ describe('what a replica measures', () => {
   });
 });
 
-function changesOf({ elections, leaderChanges }: { elections: number; leaderChanges: number }) {
+function changesOf({ internals }: ScriptedNode) {
+  const { elections, leaderChanges } = internals.environment.meters;
   return { elections, leaderChanges };
 }

@@ -7,13 +7,13 @@ import {
   readNodeRecord,
   recoveryArchivePath,
   settleRecovery,
-  writeNodeRecord,
 } from '@holdfast/storage';
+import { DATA_DIRECTORY as path } from '../../simulation/src/cluster/platform.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { openSurvivor, planRecovery, recover, type StorageBootPorts, salvageSurvivor } from '../src/index.ts';
 import { successorOf } from '../src/recovery/successor.ts';
 import { Random } from './random.ts';
-import { ReplicaCluster } from './replica-cluster.ts';
-import { revisionOf, store, TestClient } from './test-client.ts';
+import { store, TestClient } from './test-client.ts';
 
 const wallMs = Date.UTC(2030, 0, 1);
 
@@ -21,30 +21,19 @@ describe('recovery from one survivor', function () {
   this.timeout(60_000);
   const random = new Random(1);
   let original: DiskCopy;
-  let path: string;
   let lastWrite: ReturnType<TestClient['next']>;
 
   /** The leader loses its followers. Its log ends with a write that is not committed. */
   before(async () => {
-    const cluster = await ReplicaCluster.start(3, { seed: 1, logSegmentBytes: 4_096 });
+    const cluster = await new ScriptedCluster({ seed: 1, logSegmentBytes: 4_096 }).grow(3);
     const client = new TestClient(cluster);
-    revisionOf(await cluster.complete(cluster.write(1, client.next(), store('a', 1, { user: 'ann' })), 'a write'));
-    cluster.crash(2);
-    cluster.crash(3);
+    await client.store(cluster.node(1), 'a', 1, { user: 'ann' });
+    cluster.node(2).machine.crash();
+    cluster.node(3).machine.crash();
     lastWrite = client.next();
-    assert.equal((await cluster.complete(cluster.write(1, lastWrite, store('tail', 2)), 'a write')).ok, false);
-    cluster.crash(1);
-    const { disk } = cluster.node(1);
-    path =
-      disk
-        .paths()
-        .find((file) => file.includes('/log/'))
-        ?.split('/log/')[0] ?? assert.fail();
-    const identity = { clusterId: 'c0ffee', nodeId: 1, name: 'n1', nonce: 'd1', listen: 'n1:1', advertise: null };
-    const storage = { shards: 4, backend: 'memory', bootCounter: 1, hasLog: true };
-    await writeNodeRecord(disk, path, { ...identity, ...storage, members: [], configurationIndex: 0 });
-    original = disk.copy();
-    cluster.stop();
+    assert.equal((await client.write(cluster.node(1), store('tail', 2), lastWrite)).ok, false);
+    cluster.node(1).machine.crash();
+    original = cluster.node(1).machine.disk.copy();
   });
 
   async function open(disk: MemoryDisk, at = path, opener = openSurvivor) {

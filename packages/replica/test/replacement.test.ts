@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@holdfast/raft';
-import { ReplicaCluster } from './replica-cluster.ts';
-import { dataOf, get, revisionOf, store, TestClient } from './test-client.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { revisionOf, store, TestClient } from './test-client.ts';
 
 describe('a member that lost its disk', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   let client: TestClient;
 
   beforeEach(async () => {
-    cluster = await ReplicaCluster.start(3, { seed: 21 });
+    cluster = await new ScriptedCluster({ seed: 21 }).grow(3);
     client = new TestClient(cluster);
   });
 
-  afterEach(() => cluster.stop());
-
-  async function write(nodeId: NodeId, id: string): Promise<void> {
-    revisionOf(await cluster.complete(cluster.write(nodeId, client.next(), store(id, id)), `${id} is stored`));
+  /** The node comes back with its key and nothing else. */
+  function reinstall(node: ScriptedNode): void {
+    node.machine.clear({ keepsKey: true });
+    node.start(cluster.needLeader().machine.address);
   }
 
   async function votersAre(voters: readonly NodeId[]): Promise<void> {
@@ -27,117 +27,113 @@ describe('a member that lost its disk', () => {
   }
 
   it('comes back under a new id, which takes the place of the old one', async () => {
-    const [lost] = cluster.followers;
-    assert.ok(lost !== undefined);
-    await write(1, 's');
-    cluster.crash(lost.nodeId);
-    await write(cluster.needLeader().nodeId, 't');
-    await cluster.join(4, lost.nodeId);
-    await votersAre([1, 2, 3, 4].filter((id) => id !== lost.nodeId));
+    const lost = cluster.node(2);
+    await client.store(cluster.node(1), 's');
+    lost.machine.crash();
+    await client.store(cluster.needLeader(), 't');
+    reinstall(lost);
+    await votersAre([1, 3, 4]);
     const { machine } = cluster.needLeader().replica;
-    assert.deepEqual(machine.removedMemberIds, [lost.nodeId]);
-    for (const id of ['s', 't']) assert.equal(dataOf(await cluster.complete(cluster.query(4, get(id)), 'read')), id);
+    assert.deepEqual(machine.removedMemberIds, [2]);
+    for (const id of ['s', 't']) assert.equal(await client.read(lost, id), id);
   });
 
   it('is refused for ever under its old id, with whatever log it comes', async () => {
-    const [lost] = cluster.followers;
-    assert.ok(lost !== undefined);
-    await write(1, 's');
-    cluster.crash(lost.nodeId);
-    await cluster.join(4, lost.nodeId);
-    await votersAre([1, 2, 3, 4].filter((id) => id !== lost.nodeId));
+    const lost = cluster.node(2);
+    await client.store(cluster.node(1), 's');
+    lost.machine.crash();
+    const oldDisk = lost.machine.disk.copy();
+    reinstall(lost);
+    await votersAre([1, 3, 4]);
     const leader = cluster.needLeader();
     const { term } = leader.replica.raft;
     // Its old disk after all: it knows neither the new configuration nor that nobody listens, and is told so.
-    await cluster.boot(lost.nodeId);
-    await cluster.clock.pass(5_000);
+    lost.machine.crash();
+    lost.machine.disk.restore(oldDisk);
+    await cluster.boot(lost);
+    await cluster.run(5_000);
     assert.match(cluster.failures.splice(0)[0]?.error.message ?? '', /was removed/);
     assert.equal(cluster.needLeader(), leader);
     assert.equal(leader.replica.raft.term, term);
     const { membership } = leader.replica;
-    await assert.rejects(cluster.complete(membership.addLearner(lost.nodeId, 1_000), 'adding it again'), /was removed/);
+    await assert.rejects(cluster.complete(membership.addLearner(2, 1_000)), /was removed/);
   });
 
   it('is replaced also when it was still a learner, and when it was lost twice', async () => {
-    cluster.network.holds = (_from, to) => to === 4;
-    await cluster.join(4);
-    cluster.crash(4);
-    await cluster.join(5, 4);
-    cluster.crash(5);
-    cluster.network.holds = () => false;
-    await cluster.join(6, 4);
+    cluster.holds = (_from, to) => to === 4 || to === 5;
+    for (const nodeId of [4, 5]) {
+      reinstall(cluster.node(4));
+      await cluster.until(() => cluster.needLeader().replica.machine.conf.learners.includes(nodeId));
+    }
+    reinstall(cluster.node(4));
     await votersAre([1, 2, 3, 6]);
     assert.deepEqual(cluster.needLeader().replica.machine.removedMemberIds, [4, 5]);
   });
 
   it('costs no write while it is replaced', async () => {
-    const [lost] = cluster.followers;
-    assert.ok(lost !== undefined);
-    cluster.crash(lost.nodeId);
+    const lost = cluster.node(2);
+    lost.machine.crash();
     const leader = cluster.needLeader();
-    const joined = cluster.join(4, lost.nodeId);
-    for (let i = 0; i < 50; i += 1) await write(leader.nodeId, `s${i}`);
-    await joined;
-    await votersAre([1, 2, 3, 4].filter((id) => id !== lost.nodeId));
+    reinstall(lost);
+    for (let i = 0; i < 50; i += 1) await client.store(leader, `s${i}`);
+    await votersAre([1, 3, 4]);
     for (let i = 0; i < 50; i += 1) {
-      assert.equal(dataOf(await cluster.complete(cluster.query(4, get(`s${i}`)), 'read')), `s${i}`);
+      assert.equal(await client.read(lost, `s${i}`), `s${i}`);
     }
   });
 });
 
 describe('a cluster that shrinks', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   let client: TestClient;
-
-  afterEach(() => cluster.stop());
 
   function remove(nodeId: NodeId): Promise<void> {
     const { membership } = cluster.needLeader().replica;
-    return cluster.complete(membership.remove(nodeId, 5_000), `node ${nodeId} is removed`);
+    return cluster.complete(membership.remove(nodeId, 5_000));
   }
 
   for (const seed of [1, 2, 3]) {
     it(`from five to one, its leaders removed too, and goes on at every size (seed ${seed})`, async () => {
-      cluster = await ReplicaCluster.start(5, { seed });
+      cluster = await new ScriptedCluster({ seed }).grow(5);
       client = new TestClient(cluster);
       for (let size = 5; size > 1; size -= 1) {
         const leader = cluster.needLeader();
-        const others = cluster.followers.filter(({ replica }) => !replica.isRemoved);
-        const removed = cluster.random.chance(0.6) ? leader : others[0];
+        const removed = cluster.world.random.operator.chance(0.6) ? leader : cluster.followers[0];
         assert.ok(removed !== undefined);
         const isHandedOver = removed === leader;
         if (isHandedOver) await assert.rejects(remove(removed.nodeId), { code: 'NOT_READY' });
         await remove(removed.nodeId);
         assert.equal(cluster.needLeader() === leader, !isHandedOver);
         assert.equal(cluster.needLeader().replica.machine.conf.voters.length, size - 1);
-        await cluster.until(() => removed.replica.isRemoved, 'it knows that it was removed');
-        cluster.crash(removed.nodeId);
+        await cluster.until(() => removed.machine.life === undefined, 'it stops');
+        assert.match(cluster.failures.pop()?.error.message ?? '', /was removed/);
         const next = cluster.needLeader();
-        const written = cluster.write(next.nodeId, client.next(), store('s', size), 5_000);
-        revisionOf(await cluster.complete(written, 'a write'));
+        const written = client.beginWrite(next, store('s', size), 5_000);
+        revisionOf(await cluster.complete(written));
       }
     });
   }
 
   it('remembers through a power cut at once that the other half was removed', async () => {
-    cluster = await ReplicaCluster.start(2, { seed: 9 });
+    cluster = await new ScriptedCluster({ seed: 9 }).grow(2);
     const leader = cluster.needLeader();
     const [removed] = cluster.followers;
     assert.ok(removed !== undefined);
-    await cluster.complete(leader.replica.membership.remove(removed.nodeId, 5_000), 'it is removed');
-    cluster.crash(removed.nodeId);
-    await cluster.reboot(leader.nodeId);
+    await cluster.complete(leader.replica.membership.remove(removed.nodeId, 5_000));
+    removed.machine.crash();
+    await cluster.reboot(leader);
     await cluster.until(() => cluster.leader !== undefined, 'the one that is left leads', 5_000);
   });
 
   it('refuses to remove one too many while others are down', async () => {
-    cluster = await ReplicaCluster.start(3, { seed: 4 });
+    cluster = await new ScriptedCluster({ seed: 4 }).grow(3);
     const leader = cluster.needLeader();
     const [down, up] = cluster.followers;
     assert.ok(down !== undefined && up !== undefined);
-    cluster.crash(down.nodeId);
+    down.machine.kill();
+    await cluster.run(10);
     const { membership } = leader.replica;
-    await assert.rejects(cluster.complete(membership.remove(up.nodeId, 1_000), 'removing'), /would lose the quorum/);
-    await cluster.complete(membership.remove(down.nodeId, 5_000), 'the one that is down goes');
+    await assert.rejects(cluster.complete(membership.remove(up.nodeId, 1_000)), /would lose the quorum/);
+    await cluster.complete(membership.remove(down.nodeId, 5_000));
   });
 });

@@ -1,56 +1,29 @@
 import assert from 'node:assert/strict';
-import type { NodeId } from '@holdfast/raft';
-import { ReplicaCluster } from './replica-cluster.ts';
+import { mock } from 'node:test';
+import type { VirtualClusterOptions } from '../../simulation/src/cluster/virtual-cluster.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, dataOf, get, revisionOf, store, TestClient } from './test-client.ts';
-import type { TestNode } from './test-node.ts';
 
-const MEBIBYTE = 1_048_576;
+const smallLog = { logKeepBytes: 8_192, logSegmentBytes: 4_096 };
 
 describe('replicas in one process', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   let client: TestClient;
 
-  async function begin(options: Partial<Parameters<typeof ReplicaCluster.start>[1]> = {}): Promise<void> {
-    cluster = await ReplicaCluster.start(3, { seed: 7, ...options });
+  async function begin(options: VirtualClusterOptions = {}): Promise<void> {
+    cluster = await new ScriptedCluster({ seed: 7, ...options }).grow(3);
     client = new TestClient(cluster);
   }
-
-  async function write(nodeId: NodeId, id: string, value: number | string, options = {}): Promise<number> {
-    const written = cluster.write(nodeId, client.next(), store(id, value, options));
-    return revisionOf(await cluster.complete(written, `${id} is stored`));
-  }
-
-  async function read(nodeId: NodeId, id: string): Promise<string | undefined> {
-    return dataOf(await cluster.complete(cluster.query(nodeId, get(id)), `${id} is read`));
-  }
-
-  /** Writes to ten sessions until the log of that node begins behind `index`. Returns how often. */
-  async function writeUntilTrimmed(node: TestNode, index: number): Promise<number> {
-    for (let count = 0; count < 100; count += 1) {
-      if (node.stored.log.firstIndex() > index) return count;
-      await write(node.nodeId, `s${count % 10}`, `${count} `.padEnd(500_000));
-      await cluster.clock.pass(100);
-    }
-    return assert.fail('the log is never trimmed');
-  }
-
-  async function newLeader(deposed: TestNode): Promise<TestNode> {
-    const isNew = () => cluster.leader !== undefined && cluster.leader !== deposed;
-    await cluster.until(isNew, 'another node leads');
-    return cluster.needLeader();
-  }
-
-  afterEach(() => cluster.stop());
 
   it('grow from one to three voters by learners', async () => {
     await begin();
     await cluster.converge();
-    for (const { replica } of cluster.running) {
+    for (const { replica } of cluster.live) {
       assert.deepEqual(replica.machine.conf.voters, [1, 2, 3]);
       assert.deepEqual(replica.machine.conf.learners, []);
       assert.deepEqual(
         replica.machine.members.map(({ name }) => name),
-        ['n1', 'n2', 'n3'],
+        ['m1', 'm2', 'm3'],
       );
     }
   });
@@ -58,41 +31,38 @@ describe('replicas in one process', () => {
   it('take writes and answer reads through every node', async () => {
     await begin();
     for (const writer of [1, 2, 3]) {
-      await write(writer, `s${writer}`, writer);
-      for (const reader of [1, 2, 3]) assert.equal(await read(reader, `s${writer}`), String(writer));
+      await client.store(cluster.node(writer), `s${writer}`, writer);
+      for (const reader of [1, 2, 3])
+        assert.equal(await client.read(cluster.node(reader), `s${writer}`), String(writer));
     }
     await cluster.converge();
-    const [first, ...others] = cluster.running.map(({ replica }) => replica.machine.shardHashes());
+    const [first, ...others] = cluster.live.map(({ replica }) => replica.machine.shardHashes());
     for (const other of others) assert.deepEqual(other, first);
   });
 
   it('lose nothing when the leader crashes, and elect another within 300 ms of it', async () => {
     await begin();
     const old = cluster.needLeader();
-    for (let i = 0; i < 20; i += 1) await write(1 + (i % 3), `s${i}`, i);
-    cluster.crash(old.nodeId);
-    const crashedAtMs = cluster.clock.monotonicMs();
-    await newLeader(old);
-    assert.ok(cluster.clock.monotonicMs() - crashedAtMs < 300, cluster.describe());
-    await cluster.boot(old.nodeId);
-    for (let i = 0; i < 20; i += 1) assert.equal(await read(1 + ((i + 1) % 3), `s${i}`), String(i));
+    for (let i = 0; i < 20; i += 1) await client.store(cluster.node(1 + (i % 3)), `s${i}`, i);
+    old.machine.kill();
+    await cluster.elect(old, 300);
+    await cluster.boot(old);
+    for (let i = 0; i < 20; i += 1)
+      assert.equal(await client.read(cluster.node(1 + ((i + 1) % 3)), `s${i}`), String(i));
   });
 
   it('lose nothing when all crash at once during writes', async () => {
     await begin();
-    const open: Promise<unknown>[] = [];
     const acknowledged: number[] = [];
     for (let i = 0; i < 60; i += 1) {
-      const written = cluster.write(1 + (i % 3), client.next(), store(`s${i}`, i));
-      open.push(written.then((outcome) => outcome.ok && acknowledged.push(i)));
-      await cluster.clock.pass(0.3);
+      const written = client.beginWrite(cluster.node(1 + (i % 3)), store(`s${i}`, i));
+      void written.then((outcome) => outcome.ok && acknowledged.push(i));
+      await cluster.run(0.3);
     }
-    for (const nodeId of [1, 2, 3]) cluster.crash(nodeId);
-    await Promise.all(open);
+    await cluster.reboot(...cluster.live);
     assert.ok(acknowledged.length > 20 && acknowledged.length < 60, `${acknowledged.length} of 60 were acknowledged`);
-    for (const nodeId of [1, 2, 3]) await cluster.boot(nodeId);
-    await cluster.until(() => cluster.leader !== undefined, 'somebody leads');
-    for (const i of acknowledged) assert.equal(await read(1 + (i % 3), `s${i}`), String(i));
+    await cluster.elect();
+    for (const i of acknowledged) assert.equal(await client.read(cluster.node(1 + (i % 3)), `s${i}`), String(i));
   });
 
   it('answer a write that the old leader could not commit through the new one, by themselves', async () => {
@@ -101,13 +71,13 @@ describe('replicas in one process', () => {
     const [follower] = cluster.followers;
     assert.ok(follower !== undefined);
     // The leader gets the write, but nobody hears of it.
-    cluster.network.holds = (from) => from === old.nodeId;
-    const written = cluster.write(follower.nodeId, client.next(), store('s', 'kept'), 5_000);
-    await cluster.clock.pass(20);
-    cluster.crash(old.nodeId);
-    await newLeader(old);
-    revisionOf(await cluster.complete(written, 'the write is answered', 200));
-    assert.equal(await read(follower.nodeId, 's'), 'kept');
+    cluster.holds = (from) => from === old.nodeId;
+    const written = client.beginWrite(follower, store('s', 'kept'), 5_000);
+    await cluster.run(20);
+    old.machine.kill();
+    await cluster.elect(old);
+    revisionOf(await cluster.complete(written, 200));
+    assert.equal(await client.read(follower, 's'), 'kept');
   });
 
   it('apply a write once that is repeated with the same identity through another node after a leader change', async () => {
@@ -115,12 +85,12 @@ describe('replicas in one process', () => {
     const old = cluster.needLeader();
     const identity = client.next();
     const command = store('s', 'once', { ifAbsent: true });
-    const first = revisionOf(await cluster.complete(cluster.write(old.nodeId, identity, command), 'store'));
-    cluster.crash(old.nodeId);
-    const leader = await newLeader(old);
-    const second = await cluster.complete(cluster.write(leader.nodeId, identity, command), 'the same again');
+    const first = revisionOf(await client.write(old, command, identity));
+    old.machine.crash();
+    const leader = await cluster.elect(old);
+    const second = await client.write(leader, command, identity);
     assert.equal(revisionOf(second), first);
-    const other = await cluster.complete(cluster.write(leader.nodeId, client.next(), command), 'a new one');
+    const other = await client.write(leader, command);
     assert.equal(codeOf(other), 'CONFLICT');
   });
 
@@ -128,218 +98,206 @@ describe('replicas in one process', () => {
     await begin();
     const identity = client.next();
     const command = store('s', 'once', { ifAbsent: true });
-    const first = revisionOf(await cluster.complete(cluster.write(1, identity, command), 'store'));
-    for (const nodeId of [1, 2, 3]) cluster.crash(nodeId);
-    for (const nodeId of [1, 2, 3]) await cluster.boot(nodeId);
-    await cluster.until(() => cluster.leader !== undefined, 'somebody leads');
-    assert.equal(revisionOf(await cluster.complete(cluster.write(2, identity, command), 'again')), first);
+    const first = revisionOf(await client.write(cluster.node(1), command, identity));
+    await cluster.reboot(...cluster.live);
+    await cluster.elect();
+    assert.equal(revisionOf(await client.write(cluster.node(2), command, identity)), first);
   });
 
   it('read nothing stale from a leader that was cut off', async () => {
     await begin();
     const old = cluster.needLeader();
-    await write(old.nodeId, 's', 'old');
-    cluster.network.isolate(old.nodeId);
-    const asked = cluster.query(old.nodeId, get('s'), 5_000);
+    await client.store(old, 's', 'old');
+    cluster.isolate(old);
+    const asked = client.beginQuery(old, get('s'), 5_000);
     // It still believes that it leads: the others wait for their election timers.
-    await cluster.clock.pass(5);
+    await cluster.run(5);
     assert.equal(old.replica.raft.isLeader, true);
-    const leader = await newLeader(old);
-    await write(leader.nodeId, 's', 'new');
-    assert.equal(codeOf(await cluster.complete(cluster.query(old.nodeId, get('s'), 100), 'a refusal')), 'NO_QUORUM');
-    cluster.network.heal();
-    assert.equal(dataOf(await cluster.complete(asked, 'the read is answered')), 'new');
+    const leader = await cluster.elect(old);
+    await client.store(leader, 's', 'new');
+    assert.equal(codeOf(await client.query(old, get('s'), 100)), 'NO_QUORUM');
+    cluster.heal();
+    assert.equal(dataOf(await cluster.complete(asked)), 'new');
   });
 
   it('let no late answer to an old round confirm a younger read', async () => {
     await begin();
     const old = cluster.needLeader();
-    await write(old.nodeId, 's', 'old');
+    await client.store(old, 's', 'old');
     // All that confirms leadership is kept back, and delivered when it no longer holds.
-    cluster.network.holds = (_from, to, { type }) => to === old.nodeId && type === 'MsgHeartbeatResp';
-    const first = cluster.query(old.nodeId, get('s'), 300);
-    await cluster.clock.pass(20);
-    const [one, other] = cluster.followers.map(({ nodeId }) => nodeId);
-    assert.ok(one !== undefined && other !== undefined);
-    cluster.network.holds = () => false;
-    cluster.network.isolate(old.nodeId);
-    await cluster.complete(first, 'the first read has ended');
-    const leader = await newLeader(old);
-    await write(leader.nodeId, 's', 'new');
-    const second = cluster.query(old.nodeId, get('s'), 300);
-    cluster.network.heal();
-    cluster.network.cut(old.nodeId, leader.nodeId);
-    cluster.network.release();
-    const outcome = await cluster.complete(second, 'the second read has ended');
+    cluster.holds = (_from, to, { type }) => to === old.nodeId && type === 'MsgHeartbeatResp';
+    const first = client.beginQuery(old, get('s'), 300);
+    await cluster.run(20);
+    cluster.holds = () => false;
+    cluster.isolate(old);
+    await cluster.complete(first);
+    const leader = await cluster.elect(old);
+    await client.store(leader, 's', 'new');
+    const second = client.beginQuery(old, get('s'), 300);
+    cluster.heal();
+    cluster.cut(old, leader);
+    cluster.release();
+    const outcome = await cluster.complete(second);
     if (outcome.ok) assert.equal(dataOf(outcome), 'new');
   });
 
   it('refuse writes without a majority in time, and write nothing of what was refused', async () => {
     await begin();
-    const [one, other] = cluster.followers.map(({ nodeId }) => nodeId);
+    const [one, other] = cluster.followers;
     assert.ok(one !== undefined && other !== undefined);
-    cluster.crash(cluster.needLeader().nodeId);
-    cluster.network.cut(one, other);
-    await cluster.clock.pass(100);
+    cluster.needLeader().machine.kill();
+    cluster.cut(one, other);
+    await cluster.run(100);
     // Both wait in one batch; only the first gives up.
-    const refused = cluster.write(one, client.next(), store('refused', 1), 500);
-    const kept = cluster.write(one, client.next(), store('kept', 1), 8_000);
-    assert.equal(codeOf(await cluster.complete(refused, 'a refusal')), 'NO_QUORUM');
-    cluster.network.heal();
-    revisionOf(await cluster.complete(kept, 'the other is stored'));
-    assert.equal(await read(one, 'refused'), undefined);
-    assert.equal(await read(other, 'kept'), '1');
+    const refused = client.beginWrite(one, store('refused', 1), 500);
+    const kept = client.beginWrite(one, store('kept', 1), 8_000);
+    assert.equal(codeOf(await cluster.complete(refused)), 'NO_QUORUM');
+    cluster.heal();
+    revisionOf(await cluster.complete(kept));
+    assert.equal(await client.read(one, 'refused'), undefined);
+    assert.equal(await client.read(other, 'kept'), '1');
   });
 
   it('never show a session again that was told dead, whatever the next leader believes the time to be', async () => {
     // The nodes' wall clocks are hours apart.
-    await begin({ wallOffsetMs: (nodeId) => (nodeId - 2) * 7_200_000 });
+    cluster = new ScriptedCluster({ seed: 7 });
+    for (const [i, { clock }] of cluster.machines.entries()) clock.jump((i - 1) * 7_200_000);
+    client = new TestClient(await cluster.grow(3));
     const old = cluster.needLeader();
-    await write(old.nodeId, 's', 1, { ttlMs: 2_000 });
-    await cluster.clock.pass(1_500);
-    assert.equal(await read(old.nodeId, 's'), '1');
+    await client.store(old, 's', 1, { ttlMs: 2_000 });
+    await cluster.run(1_500);
+    assert.equal(await client.read(old, 's'), '1');
     await cluster.until(() => old.replica.machine.logTimeMs > 0, 'time');
     let isDead = false;
     while (!isDead) {
-      await cluster.clock.pass(10);
-      isDead = (await read(old.nodeId, 's')) === undefined;
+      await cluster.run(10);
+      isDead = (await client.read(old, 's')) === undefined;
     }
-    cluster.crash(old.nodeId);
-    const leader = await newLeader(old);
-    for (const { nodeId } of cluster.running) assert.equal(await read(nodeId, 's'), undefined);
-    cluster.crash(leader.nodeId);
-    await cluster.boot(old.nodeId);
-    await cluster.boot(leader.nodeId);
-    for (const { nodeId } of cluster.running) assert.equal(await read(nodeId, 's'), undefined);
+    old.machine.crash();
+    const leader = await cluster.elect(old);
+    for (const node of cluster.live) assert.equal(await client.read(node, 's'), undefined);
+    leader.machine.crash();
+    await cluster.boot(old);
+    await cluster.boot(leader);
+    for (const node of cluster.live) assert.equal(await client.read(node, 's'), undefined);
   });
 
   it('end a session to the millisecond of log time, through the leader and through followers', async () => {
     await begin();
     const leader = cluster.needLeader();
-    await write(leader.nodeId, 's', 1, { ttlMs: 1_000 });
+    await client.store(leader, 's', 1, { ttlMs: 1_000 });
     const record = leader.replica.machine.get('s');
     assert.ok(record !== undefined && record.expiresAt !== null);
     const { expiresAt } = record;
     const untilMs = (timeMs: number) => timeMs - leader.replica.clusterClock.nowMs();
-    await cluster.clock.pass(untilMs(expiresAt) - 4);
-    for (const { nodeId } of cluster.running) {
-      const answer = await read(nodeId, 's');
+    await cluster.run(untilMs(expiresAt) - 4);
+    for (const node of cluster.live) {
+      const answer = await client.read(node, 's');
       if (leader.replica.clusterClock.nowMs() < expiresAt) assert.equal(answer, '1');
     }
-    await cluster.clock.pass(Math.max(0, untilMs(expiresAt)) + 1);
-    for (const { nodeId } of cluster.running) assert.equal(await read(nodeId, 's'), undefined);
+    await cluster.run(Math.max(0, untilMs(expiresAt)) + 1);
+    for (const node of cluster.live) assert.equal(await client.read(node, 's'), undefined);
   });
 
   it('sweep expired sessions on every node alike', async () => {
     await begin({ cleanupIntervalMs: 1_000 });
-    for (let i = 0; i < 30; i += 1) await write(1, `s${i}`, i, { ttlMs: 500 + 50 * i });
-    await write(1, 'kept', 1);
-    await cluster.clock.pass(4_000);
+    for (let i = 0; i < 30; i += 1) await client.store(cluster.node(1), `s${i}`, i, { ttlMs: 500 + 50 * i });
+    await client.store(cluster.node(1), 'kept', 1);
+    await cluster.run(4_000);
     await cluster.converge();
-    for (const { replica } of cluster.running) assert.equal(replica.machine.stats().totalSessions, 1);
+    for (const { replica } of cluster.live) assert.equal(replica.machine.stats().totalSessions, 1);
   });
 
   it('keep log time going after all have restarted, one with a wall clock a year ahead', async () => {
-    let aheadMs = 0;
-    await begin({ wallOffsetMs: (nodeId) => (nodeId === 1 ? aheadMs : 0) });
-    await write(1, 's', 1, { ttlMs: 3_600_000 });
-    aheadMs = 365 * 86_400_000;
-    for (const nodeId of [1, 2, 3]) cluster.crash(nodeId);
+    await begin();
+    await client.store(cluster.node(1), 's', 1, { ttlMs: 3_600_000 });
+    for (const machine of cluster.machines) machine.crash();
+    cluster.node(1).machine.clock.jump(365 * 86_400_000);
     // The one that is ahead gets a start, and likely leads.
-    await cluster.boot(1);
-    await cluster.clock.pass(300);
-    for (const nodeId of [2, 3]) await cluster.boot(nodeId);
-    await cluster.until(() => cluster.leader !== undefined, 'somebody leads');
-    for (const nodeId of [1, 2, 3]) assert.equal(await read(nodeId, 's'), '1');
+    await cluster.boot(cluster.node(1));
+    await cluster.run(300);
+    for (const nodeId of [2, 3]) await cluster.boot(cluster.node(nodeId));
+    await cluster.elect();
+    for (const nodeId of [1, 2, 3]) assert.equal(await client.read(cluster.node(nodeId), 's'), '1');
   });
 
   it('keep trimming their logs, and give a state snapshot to one that lagged too far', async () => {
-    await begin({ logKeepBytes: MEBIBYTE });
+    await begin(smallLog);
     const leader = cluster.needLeader();
     const [lagging] = cluster.followers;
     assert.ok(lagging !== undefined);
-    const before = cluster.statesSent.length;
+    const served = cluster.followers.concat(leader).map(({ replica }) => mock.method(replica, 'serveState').mock);
     const lastIndex = lagging.stored.log.lastIndex();
-    cluster.crash(lagging.nodeId);
-    const count = await writeUntilTrimmed(leader, lastIndex + 1);
+    lagging.machine.crash();
+    const count = await client.trimLog(leader, lastIndex + 1);
 
-    await cluster.boot(lagging.nodeId);
+    await cluster.boot(lagging);
     await cluster.converge();
-    assert.equal(cluster.statesSent.length, before + 1);
-    assert.notEqual(cluster.statesSent.at(-1)?.from, leader.nodeId, 'the other follower has it too');
+    assert.deepEqual(
+      served.map((calls) => calls.callCount()),
+      [0, 1, 0],
+      'the other follower serves it',
+    );
     assert.deepEqual(lagging.replica.machine.shardHashes(), leader.replica.machine.shardHashes());
     for (let i = count - 10; i < count; i += 1) {
-      assert.equal((await read(lagging.nodeId, `s${i % 10}`))?.trim(), String(i));
+      assert.equal((await client.read(lagging, `s${i % 10}`))?.trim(), String(i));
     }
     // It takes part again: with the leader gone, its vote and its copy are needed.
-    cluster.crash(leader.nodeId);
-    await newLeader(leader);
-    await write(lagging.nodeId, 's0', 'after');
-    assert.equal(await read(lagging.nodeId, 's0'), 'after');
+    leader.machine.crash();
+    await cluster.elect(leader);
+    await client.store(lagging, 's0', 'after');
+    assert.equal(await client.read(lagging, 's0'), 'after');
   });
 
   it('start again from a state snapshot and a trimmed log', async () => {
-    await begin({ logKeepBytes: MEBIBYTE });
-    let count = 0;
-    for (const nodeId of [1, 2, 3]) count = Math.max(count, await writeUntilTrimmed(cluster.node(nodeId), 10));
+    await begin(smallLog);
+    for (const node of cluster.live) await client.trimLog(node, 20);
     await cluster.converge();
     const kept = new Map<string, string | undefined>();
-    for (let i = 0; i < 10; i += 1) kept.set(`s${i}`, await read(1, `s${i}`));
+    for (let i = 0; i < 10; i += 1) kept.set(`s${i}`, await client.read(cluster.node(1), `s${i}`));
     for (const nodeId of [1, 2, 3]) {
       const { length } = cluster.node(nodeId).stored.snapshotFiles.list();
       assert.equal(length, 1, `node ${nodeId} has ${length} snapshots`);
-      cluster.crash(nodeId);
+      cluster.node(nodeId).machine.crash();
     }
-    for (const nodeId of [1, 2, 3]) await cluster.boot(nodeId);
-    await cluster.until(() => cluster.leader !== undefined, 'somebody leads');
-    for (const [id, value] of kept) assert.equal(await read(1 + (Number(id.slice(1)) % 3), id), value);
+    for (const nodeId of [1, 2, 3]) await cluster.boot(cluster.node(nodeId));
+    await cluster.elect();
+    for (const [id, value] of kept)
+      assert.equal(await client.read(cluster.node(1 + (Number(id.slice(1)) % 3)), id), value);
   });
 
-  it('come back from a power cut at any disk operation of taking over a snapshot', async function () {
-    // A hang is detected in virtual time. Real time only depends on how much CPU the host has to spare.
-    this.timeout(600_000);
-    let operations = 0;
-    let cutAt = Number.POSITIVE_INFINITY;
-    const isWatched = (path: string) => path.startsWith('/node-3/');
-    const fault = (_operation: string, path: string) => {
-      if (!isWatched(path)) return undefined;
-      operations += 1;
-      if (operations !== cutAt) return undefined;
-      cluster.crash(3);
-      return 'EIO';
-    };
-    await begin({ logKeepBytes: MEBIBYTE, diskOptions: { fault } });
-    if (cluster.needLeader().nodeId === 3) assert.fail('this seed makes node 3 the leader');
-    const lagging = cluster.node(3);
+  it('come back from a power cut at any disk operation of taking over a snapshot', async () => {
+    await begin(smallLog);
+    const [leader, lagging] = [cluster.needLeader(), cluster.node(3)];
+    const { machine } = lagging;
+    const { counts } = cluster.world;
     let round = 0;
-    let wasCut = true;
-    for (; wasCut; round += 1) {
+    for (let wasCut = true; wasCut; round += 1) {
       const lastIndex = lagging.stored.log.lastIndex();
-      cluster.crash(3);
-      const count = await writeUntilTrimmed(cluster.node(1), lastIndex + 1);
-      const last = cluster.node(1).replica.machine.get(`s${(count - 1) % 10}`)?.revision;
-      const { length: sent } = cluster.statesSent;
-      await cluster.boot(3);
-      operations = 0;
-      cutAt = 1 + round * 7;
-      const isFilled = () =>
-        lagging.life !== undefined && lagging.replica.machine.get(`s${(count - 1) % 10}`)?.revision === last;
-      await cluster.until(
-        () => lagging.life === undefined || (cluster.statesSent.length > sent && isFilled()),
-        'an end',
-      );
-      await cluster.clock.pass(50);
-      wasCut = lagging.life === undefined;
-      cutAt = Number.POSITIVE_INFINITY;
-      if (wasCut) await cluster.boot(3);
+      machine.crash();
+      await client.trimLog(leader, lastIndex + 1);
+      const { statesSent } = counts;
+      await cluster.boot(lagging);
+      machine.life?.crashAtEffect(1 + round * 7);
+      await cluster.until(() => machine.life === undefined || counts.statesSent > statesSent);
+      await cluster.run(50);
+      wasCut = machine.life === undefined;
+      machine.life?.crashAtEffect(Number.POSITIVE_INFINITY);
+      if (wasCut) await cluster.boot(lagging);
       await cluster.converge();
-      assert.deepEqual(lagging.replica.machine.shardHashes(), cluster.node(1).replica.machine.shardHashes());
+      assert.deepEqual(lagging.replica.machine.shardHashes(), leader.replica.machine.shardHashes());
     }
     assert.ok(round > 4, `only ${round} cuts`);
   });
 
   it('hand over in an orderly stop: no write fails, none waits 300 ms, no timer is left', async () => {
-    await begin({ cleanupIntervalMs: 1_000 });
+    cluster = new ScriptedCluster({ seed: 7, cleanupIntervalMs: 1_000 });
+    const timers = new Map(cluster.nodes.map((node) => [node, pendingTimers(node)]));
+    const shutDown = async (node: ScriptedNode) => {
+      await cluster.complete(node.machine.stop());
+      assert.deepEqual([...(timers.get(node) ?? assert.fail())], []);
+    };
+    client = new TestClient(await cluster.grow(3));
     const leader = cluster.needLeader();
     const [heir] = cluster.followers;
     assert.ok(heir !== undefined);
@@ -347,30 +305,30 @@ describe('replicas in one process', () => {
     let longestMs = 0;
     const keepWriting = async () => {
       for (let i = 0; !isOver; i += 1) {
-        const startMs = cluster.clock.monotonicMs();
-        revisionOf(await cluster.write(heir.nodeId, client.next(), store('s', i), 5_000));
-        longestMs = Math.max(longestMs, cluster.clock.monotonicMs() - startMs);
+        const startMs = cluster.nowMs;
+        revisionOf(await client.beginWrite(heir, store('s', i), 5_000));
+        longestMs = Math.max(longestMs, cluster.nowMs - startMs);
       }
     };
     const writing = keepWriting();
-    await read(leader.nodeId, 's');
-    await cluster.clock.pass(50);
-    await cluster.shutDown(leader.nodeId, heir.nodeId);
-    await cluster.clock.pass(500);
+    await client.read(leader, 's');
+    await cluster.run(50);
+    await shutDown(leader);
+    await cluster.run(500);
     isOver = true;
-    await cluster.complete(writing, 'the writer ends');
+    await cluster.complete(writing);
     assert.ok(longestMs < 300, `a write took ${longestMs} ms`);
-    await cluster.boot(leader.nodeId);
+    await cluster.boot(leader);
     await cluster.converge();
-    await cluster.shutDown(cluster.followers[0]?.nodeId ?? 0, undefined);
+    await shutDown(cluster.followers[0] ?? assert.fail());
   });
 
   it('count each read once, and show it at once where it was served', async () => {
     await begin();
-    await write(1, 's', 1);
+    await client.store(cluster.node(1), 's', 1);
     const counts: number[] = [];
     for (let i = 0; i < 12; i += 1) {
-      const outcome = await cluster.complete(cluster.query(2, get('s')), 'get');
+      const outcome = await client.query(cluster.node(2), get('s'));
       assert.ok(outcome.ok);
       counts.push((outcome.answer as { metadata: { accessCount: number } }).metadata.accessCount);
     }
@@ -378,8 +336,23 @@ describe('replicas in one process', () => {
       counts,
       Array.from({ length: 12 }, (_, i) => i + 1),
     );
-    await cluster.clock.pass(2_500);
+    await cluster.run(2_500);
     await cluster.converge();
-    for (const { replica } of cluster.running) assert.equal(replica.machine.get('s')?.accessCount, 12);
+    for (const { replica } of cluster.live) assert.equal(replica.machine.get('s')?.accessCount, 12);
   });
 });
+
+/** The callbacks of the timers that the node has set, and that have neither fired nor been cancelled. */
+function pendingTimers(node: ScriptedNode): Set<{ readonly run: string }> {
+  const pending = new Set<{ readonly run: string }>();
+  node.adapt = ({ clock, ...platform }) => {
+    const after = (delayMs: number, run: () => void) => {
+      const entry = { run: String(run) };
+      const timer = clock.after(delayMs, () => pending.delete(entry) && run());
+      pending.add(entry);
+      return { cancel: () => void (pending.delete(entry) && timer.cancel()) };
+    };
+    return { ...platform, clock: { ...clock, after } };
+  };
+  return pending;
+}

@@ -1,89 +1,79 @@
 import assert from 'node:assert/strict';
+import type { Message } from '@holdfast/raft';
 import { message } from '../../raft/test/message.ts';
-import { settled } from './manual-clock.ts';
-import { ReplicaCluster } from './replica-cluster.ts';
-import { dataOf, get, revisionOf, store, TestClient } from './test-client.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { codeOf, dataOf, get, TestClient } from './test-client.ts';
 
 describe('a replica that takes over a state', () => {
+  let cluster: ScriptedCluster;
+  let client: TestClient;
+  let leader: ScriptedNode;
+  let lagging: ScriptedNode;
+
+  /** No entry reaches the lagging node, unless a test hands it over. */
+  beforeEach(async () => {
+    cluster = await new ScriptedCluster({ seed: 5, turnMsMax: 0.1 }).grow(3);
+    client = new TestClient(cluster);
+    [leader, lagging] = [cluster.needLeader(), cluster.node(3)];
+    cluster.holds = (_from, to, { type }) => to === 3 && type === 'MsgApp';
+  });
+
+  function handOver(fields: Pick<Message, 'type'> & Partial<Message>): void {
+    const { holds } = cluster;
+    const { raft } = leader.replica;
+    cluster.holds = () => false;
+    const sent = message({ from: raft.id, to: 3, term: raft.term, ...fields });
+    lagging.replica.onMessages(raft.id, [sent], leader.replica.frameFacts());
+    cluster.holds = holds;
+  }
+
+  function announceSnapshot(): number {
+    const { appliedIndex: index, appliedTerm: term, conf } = leader.replica.machine;
+    handOver({ type: 'MsgSnap', snapshot: { index, term, conf } });
+    return index;
+  }
+
   it('ends applying what came before it first, however long that takes', async () => {
-    let isSlow = false;
-    const cluster = await ReplicaCluster.start(3, { seed: 5, appliesSlowly: (nodeId) => isSlow && nodeId === 3 });
-    const client = new TestClient(cluster);
-    const leader = cluster.needLeader();
-    const lagging = cluster.node(3);
-    assert.notEqual(leader, lagging);
-    await cluster.converge();
-    cluster.network.isolate(3);
-    const write = async (value: number) =>
-      revisionOf(await cluster.complete(cluster.write(leader.nodeId, client.next(), store('s', value)), 'store'));
-    const low = lagging.stored.log.lastIndex() + 1;
-    for (let value = 1; value <= 80; value += 1) await write(value);
-    const { commitIndex, term } = leader.replica.raft;
-    const entries = leader.stored.log.entries(low, commitIndex + 1, 1e9) ?? assert.fail();
-    await write(81);
-    const { meta, chunks, release } = await leader.replica.machine.snapshotChunks();
+    const index = lagging.stored.log.lastIndex();
+    for (let value = 1; value <= 80; value += 1) await client.store(leader, 's', value);
+    const commit = leader.replica.raft.commitIndex;
+    const entries = leader.stored.log.entries(index + 1, commit + 1, 1e9) ?? assert.fail();
+    await client.store(leader, 's', 81);
 
-    isSlow = true;
-    const times = { logTimeMs: leader.replica.clusterClock.nowMs(), wallMs: cluster.clock.wallMs() };
-    const from = { from: leader.nodeId, to: 3, term } as const;
-    const logTerm = lagging.stored.log.term(low - 1) ?? assert.fail();
-    const append = message({ type: 'MsgApp', ...from, index: low - 1, logTerm, entries, commit: commitIndex });
-    lagging.replica.onMessages(leader.nodeId, [append], times);
-    for (let step = 0; step < 5; step += 1) await settled();
-    const appliedBefore = lagging.replica.machine.appliedIndex;
-    assert.ok(appliedBefore < commitIndex - 40, 'it is still applying');
-    cluster.network.fetchState = async () => ({ from: leader.nodeId, meta, chunks });
-    lagging.replica.onMessages(leader.nodeId, [message({ type: 'MsgSnap', ...from, snapshot: meta })], times);
-    for (let step = 0; step < 10; step += 1) await settled();
-    assert.ok(lagging.replica.machine.appliedIndex < commitIndex, 'nothing is replaced in the middle of it');
-    for (let step = 0; step < 200; step += 1) await settled();
-    assert.equal(lagging.replica.machine.appliedIndex, meta.index);
-    await release();
+    const { machine } = lagging.replica;
+    const apply = machine.apply.bind(machine);
+    machine.apply = (entry) => {
+      cluster.world.scheduler.spend(5);
+      return apply(entry);
+    };
+    handOver({ type: 'MsgApp', index, logTerm: lagging.stored.log.term(index) ?? assert.fail(), entries, commit });
+    await cluster.until(() => machine.appliedIndex > index);
+    const snapshotIndex = announceSnapshot();
+    await cluster.until(() => lagging.replica.raft.commitIndex >= snapshotIndex, 'Raft has the snapshot');
+    assert.ok(machine.appliedIndex < commit - 10, 'it is still applying');
+    await cluster.until(() => lagging.replica.machine !== machine);
+    assert.equal(machine.appliedIndex, commit, 'nothing is replaced in the middle of it');
+    assert.equal(lagging.replica.machine.appliedIndex, snapshotIndex);
 
-    isSlow = false;
-    cluster.network.heal();
-    await cluster.converge();
-    assert.equal(dataOf(await cluster.complete(cluster.query(3, get('s')), 'get')), '81');
-    cluster.stop();
+    cluster.release();
+    await cluster.until(() => lagging.replica.notReady === undefined);
+    assert.equal(await client.read(lagging, 's'), '81');
   });
 
   it('refuses requests meanwhile, and answers reads that waited for it', async () => {
-    const cluster = await ReplicaCluster.start(3, { seed: 5 });
-    const client = new TestClient(cluster);
-    const leader = cluster.needLeader();
-    const lagging = cluster.node(3);
-    await cluster.converge();
-    cluster.network.isolate(3);
-    const written = cluster.write(leader.nodeId, client.next(), store('s', 'new'));
-    revisionOf(await cluster.complete(written, 'store'));
-    const { meta, chunks, release } = await leader.replica.machine.snapshotChunks();
-    cluster.network.heal();
-    // Nothing but the snapshot reaches it, and the reading of its file takes long.
-    cluster.network.holds = (_from, to, { type }) => to === 3 && type === 'MsgApp';
-    const read = cluster.query(3, get('s'), 5_000);
-    let goOn = () => {};
+    await client.store(leader, 's', 'new');
+    const read = client.beginQuery(lagging, get('s'), 5_000);
     const { snapshotFiles } = lagging.stored;
     const chunksOf = snapshotFiles.read.bind(snapshotFiles);
     snapshotFiles.read = async function* (wanted) {
-      await new Promise<void>((resolve) => {
-        goOn = resolve;
-      });
+      await cluster.world.scheduler.sleep(200);
       yield* chunksOf(wanted);
     };
-    const { term } = leader.replica.raft;
-    const announcement = message({ type: 'MsgSnap', from: leader.nodeId, to: 3, term, snapshot: meta });
-    cluster.network.fetchState = async () => ({ from: leader.nodeId, meta, chunks });
-    const times = { logTimeMs: leader.replica.clusterClock.nowMs(), wallMs: cluster.clock.wallMs() };
-    lagging.replica.onMessages(leader.nodeId, [announcement], times);
-    await cluster.clock.pass(100);
-    const refused = await cluster.query(3, { type: 'get', id: 's', stale: true });
-    assert.ok(!refused.ok && refused.failure.code === 'NOT_READY');
-    goOn();
-    assert.equal(dataOf(await cluster.complete(read, 'the read is answered', 2_000)), 'new');
-    await release();
-    cluster.network.holds = () => false;
-    cluster.network.release();
+    announceSnapshot();
+    await cluster.run(100);
+    assert.equal(codeOf(await client.query(lagging, { type: 'get', id: 's', stale: true })), 'NOT_READY');
+    assert.equal(dataOf(await cluster.complete(read, 2_000)), 'new');
+    cluster.release();
     await cluster.converge();
-    cluster.stop();
   });
 });

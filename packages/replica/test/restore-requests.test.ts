@@ -3,13 +3,10 @@ import type { ClientCommand } from '@holdfast/protocol';
 import { restoreChunks } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
 import { additions, edit, effects, openAtVersion3 } from '../../sessions/test/collection-harness.ts';
-import { ReplicaCluster } from './replica-cluster.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, TestClient } from './test-client.ts';
 
 describe('the commit of a restore', () => {
-  let cluster: ReplicaCluster;
-  afterEach(() => cluster.stop());
-
   it('is proposed only if the collections are sound, and its retry gets the same reply', async () => {
     const source = await openAtVersion3({ hashBytes: checksum });
     source.done(1, effects(edit('set', 'set', null, additions('set', 50))));
@@ -17,12 +14,10 @@ describe('the commit of a restore', () => {
     const chunks: Uint8Array[] = [];
     for await (const { chunk } of restoreChunks(snapshot.chunks, checksum, 1_000)) chunks.push(chunk);
 
-    cluster = await ReplicaCluster.start(3, { seed: 17 });
-    await cluster.converge();
-    await cluster.clock.pass(5_000);
+    const cluster = await new ScriptedCluster({ seed: 17 }).grow(3);
     const client = new TestClient(cluster);
     const write = async (nodeId: number, command: ClientCommand, identity = client.next()) =>
-      codeOf(await cluster.complete(cluster.write(nodeId, identity, command), command.type));
+      codeOf(await client.write(cluster.node(nodeId), command, identity));
     for (const [upload, expected] of [
       [[...chunks, ...chunks], 'VALIDATION'],
       [chunks, 'ok'],

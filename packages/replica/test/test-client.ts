@@ -1,24 +1,31 @@
-/** What a client of a replica says and hears. */
+/** Sends requests straight to the replicas of a simulated cluster: nothing is forwarded or retried. */
 import assert from 'node:assert/strict';
 import {
   type Answers,
   type ClientCommand,
+  encodeCommandBody,
+  type Failure,
+  operationCodes,
+  type ReplyTarget,
   type RequestIdentity,
   type Session,
   type StateQuery,
   storeCommand,
 } from '@holdfast/protocol';
-import type { ReplicaCluster } from './replica-cluster.ts';
-import type { Outcome } from './test-node.ts';
+import type { ScriptedCluster, ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 
-/** A client: an identity, and sequences that go up by one. */
+type Outcome = { readonly ok: true; readonly answer: object } | { readonly ok: false; readonly failure: Failure };
+type StoreOptions = Partial<Extract<ClientCommand, { type: 'store' }>>;
+
 export class TestClient {
+  readonly #cluster: ScriptedCluster;
   readonly #clientId: Uint8Array;
   readonly #bornMs: number;
   #sequence = 0;
 
-  constructor(cluster: ReplicaCluster) {
-    this.#clientId = cluster.random.bytes(16);
+  constructor(cluster: ScriptedCluster) {
+    this.#cluster = cluster;
+    this.#clientId = cluster.world.random.clients.bytes(16);
     this.#bornMs = cluster.needLeader().replica.clusterClock.nowMs();
   }
 
@@ -27,13 +34,62 @@ export class TestClient {
     const sequence = this.#sequence;
     return { clientId: this.#clientId, bornMs: this.#bornMs, sequence, lowestUnanswered: sequence };
   }
+
+  /** Lets no time pass, and never settles if the node dies. */
+  beginWrite({ replica }: ScriptedNode, command: ClientCommand, timeoutMs = 2_000, identity = this.next()) {
+    const [code, body] = [operationCodes[command.type], encodeCommandBody(command)];
+    return outcomeOf((target) => replica.requests.submitWrite(identity, code, body, timeoutMs, target, 1));
+  }
+
+  beginQuery({ replica }: ScriptedNode, query: StateQuery, timeoutMs = 2_000): Promise<Outcome> {
+    return outcomeOf((target) => replica.requests.submitQuery(query, timeoutMs, target, 1));
+  }
+
+  write(node: ScriptedNode, command: ClientCommand, identity = this.next()): Promise<Outcome> {
+    return this.#cluster.complete(this.beginWrite(node, command, 2_000, identity));
+  }
+
+  query(node: ScriptedNode, query: StateQuery, timeoutMs?: number): Promise<Outcome> {
+    return this.#cluster.complete(this.beginQuery(node, query, timeoutMs));
+  }
+
+  /** Fails unless the write succeeds. */
+  async store(node: ScriptedNode, id: string, value: number | string = id, options?: StoreOptions): Promise<void> {
+    revisionOf(await this.write(node, store(id, value, options)));
+  }
+
+  async read(node: ScriptedNode, id: string): Promise<string | undefined> {
+    return dataOf(await this.query(node, get(id)));
+  }
+
+  /** Writes to `s0` to `s9` until the log of that node begins after `index`. Returns the number of writes. */
+  async trimLog(node: ScriptedNode, index: number): Promise<number> {
+    let count = 0;
+    for (; count < 10 || node.stored.log.firstIndex() <= index; count += 1) {
+      assert.ok(count < 200, 'the log is never trimmed');
+      await this.store(node, `s${count % 10}`, `${count}`.padEnd(this.#cluster.world.profile.logKeepBytes / 4));
+      await this.#cluster.run(100);
+    }
+    return count;
+  }
 }
 
-export function store(
-  id: string,
-  value: number | string,
-  options: Partial<Extract<ClientCommand, { type: 'store' }>> = {},
-): ClientCommand {
+function outcomeOf(submit: (target: ReplyTarget) => void): Promise<Outcome> {
+  return new Promise((resolve) => {
+    let isAnswered = false;
+    const settle = (outcome: Outcome) => {
+      assert.ok(!isAnswered, 'a request was answered twice');
+      isAnswered = true;
+      resolve(outcome);
+    };
+    submit({
+      reply: (_number, _operation, answer) => settle({ ok: true, answer }),
+      fail: (_number, failure) => settle({ ok: false, failure }),
+    });
+  });
+}
+
+export function store(id: string, value: number | string, options: StoreOptions = {}): ClientCommand {
   return { ...storeCommand(id, new TextEncoder().encode(String(value)), {}), ...options };
 }
 

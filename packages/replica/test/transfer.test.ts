@@ -1,18 +1,16 @@
 import assert from 'node:assert/strict';
-import { ReplicaCluster } from './replica-cluster.ts';
+import type { VirtualClusterOptions } from '../../simulation/src/cluster/virtual-cluster.ts';
+import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, dataOf, get, revisionOf, store, TestClient } from './test-client.ts';
 
 describe('leadership handed over', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   let client: TestClient;
 
-  async function begin(options: Partial<Parameters<typeof ReplicaCluster.start>[1]> = {}): Promise<void> {
-    cluster = await ReplicaCluster.start(3, { seed: 41, ...options });
+  async function begin(options: VirtualClusterOptions = {}): Promise<void> {
+    cluster = await new ScriptedCluster({ seed: 41, ...options }).grow(3);
     client = new TestClient(cluster);
-    await cluster.converge();
   }
-
-  afterEach(() => cluster.stop());
 
   it('goes to the node that was named, asked of the leader or of a follower', async () => {
     await begin();
@@ -21,7 +19,7 @@ describe('leadership handed over', () => {
       const [heir, third] = cluster.followers;
       assert.ok(heir !== undefined && third !== undefined);
       const node = asked === 'leader' ? leader : third;
-      assert.equal(await cluster.complete(node.replica.transferLeadership(heir.nodeId), 'handed over'), 'done');
+      assert.equal(await cluster.complete(node.replica.transferLeadership(heir.nodeId)), 'done');
       await cluster.converge();
       assert.equal(cluster.needLeader(), heir);
     }
@@ -33,19 +31,18 @@ describe('leadership handed over', () => {
     const [heir] = cluster.followers;
     assert.ok(heir !== undefined);
     // The request to campaign comes late: till then the leader takes no proposals.
-    cluster.network.holds = (_from, _to, { type }) => type === 'MsgTimeoutNow';
+    cluster.holds = (_from, _to, { type }) => type === 'MsgTimeoutNow';
     const outcome = leader.replica.transferLeadership(heir.nodeId);
-    await cluster.clock.pass(10);
+    await cluster.run(10);
     const writes = [1, 2, 3].map((nodeId) => {
-      return cluster.write(nodeId, new TestClient(cluster).next(), store(`s${nodeId}`, nodeId));
+      return new TestClient(cluster).beginWrite(cluster.node(nodeId), store(`s${nodeId}`, nodeId));
     });
-    await cluster.clock.pass(200);
-    cluster.network.holds = () => false;
-    cluster.network.release();
-    assert.equal(await cluster.complete(outcome, 'handed over'), 'done');
-    for (const write of writes) revisionOf(await cluster.complete(write, 'a write'));
+    await cluster.run(200);
+    cluster.release();
+    assert.equal(await cluster.complete(outcome), 'done');
+    for (const write of writes) revisionOf(await cluster.complete(write));
     for (const nodeId of [1, 2, 3]) {
-      assert.equal(dataOf(await cluster.complete(cluster.query(1, get(`s${nodeId}`)), 'a read')), String(nodeId));
+      assert.equal(await client.read(cluster.node(1), `s${nodeId}`), String(nodeId));
     }
   });
 
@@ -54,13 +51,12 @@ describe('leadership handed over', () => {
     const leader = cluster.needLeader();
     const [heir, third] = cluster.followers;
     assert.ok(heir !== undefined && third !== undefined);
-    cluster.network.cut(leader.nodeId, heir.nodeId);
-    cluster.network.cut(third.nodeId, heir.nodeId);
+    cluster.isolate(heir);
     const outcome = leader.replica.transferLeadership(heir.nodeId, 300);
-    const written = cluster.write(third.nodeId, new TestClient(cluster).next(), store('s', 'kept'), 5_000);
-    assert.equal(await cluster.complete(outcome, 'given up', 310), 'timeout');
-    revisionOf(await cluster.complete(cluster.write(leader.nodeId, client.next(), store('t', 1)), 'a write', 100));
-    revisionOf(await cluster.complete(written, 'the write that came meanwhile'));
+    const written = new TestClient(cluster).beginWrite(third, store('s', 'kept'), 5_000);
+    assert.equal(await cluster.complete(outcome, 310), 'timeout');
+    revisionOf(await cluster.complete(client.beginWrite(leader, store('t', 1)), 100));
+    revisionOf(await cluster.complete(written));
     assert.equal(cluster.needLeader(), leader);
   });
 
@@ -71,67 +67,55 @@ describe('leadership handed over', () => {
 });
 
 describe('lease reads', () => {
-  let cluster: ReplicaCluster;
+  let cluster: ScriptedCluster;
   let client: TestClient;
 
   beforeEach(async () => {
-    cluster = await ReplicaCluster.start(3, { seed: 43, leaseReads: true });
+    cluster = await new ScriptedCluster({ seed: 43, leaseReads: true }).grow(3);
     client = new TestClient(cluster);
-    await cluster.converge();
   });
-
-  afterEach(() => cluster.stop());
 
   it('are answered by the leader without asking anybody', async () => {
     const leader = cluster.needLeader();
-    revisionOf(await cluster.complete(cluster.write(leader.nodeId, client.next(), store('s', 'v')), 'a write'));
-    await cluster.clock.pass(300);
-    cluster.network.holds = (from) => from === leader.nodeId;
-    assert.equal(dataOf(await cluster.complete(cluster.query(leader.nodeId, get('s')), 'a read', 5)), 'v');
+    await client.store(leader, 's', 'v');
+    await cluster.run(300);
+    cluster.holds = (from) => from === leader.nodeId;
+    assert.equal(dataOf(await cluster.complete(client.beginQuery(leader, get('s')), 5)), 'v');
   });
 
   it('are answered by a round once the lease is over, and never with less than was acknowledged', async () => {
     const old = cluster.needLeader();
-    revisionOf(await cluster.complete(cluster.write(old.nodeId, client.next(), store('s', 'old')), 'a write'));
-    await cluster.clock.pass(300);
-    cluster.network.isolate(old.nodeId);
-    const isNew = () => cluster.leader !== undefined && cluster.leader !== old;
-    await cluster.until(isNew, 'another node leads');
-    const leader = cluster.needLeader();
-    revisionOf(await cluster.complete(cluster.write(leader.nodeId, client.next(), store('s', 'new')), 'a write'));
-    const read = await cluster.complete(cluster.query(old.nodeId, get('s'), 1_000), 'a read');
+    await client.store(old, 's', 'old');
+    await cluster.run(300);
+    cluster.isolate(old);
+    const leader = await cluster.elect(old);
+    await client.store(leader, 's', 'new');
+    const read = await client.query(old, get('s'), 1_000);
     assert.equal(codeOf(read), 'NO_QUORUM');
   });
 
   it('do not trust a lease across a time in which the process stood still', async () => {
     const old = cluster.needLeader();
-    revisionOf(await cluster.complete(cluster.write(old.nodeId, client.next(), store('s', 'old')), 'a write'));
-    await cluster.clock.pass(300);
-    cluster.pause(old.nodeId);
-    cluster.network.isolate(old.nodeId);
-    const isNew = () =>
-      cluster.followers.concat(cluster.leader ?? []).some(({ replica }) => {
-        return replica.raft.isLeader && replica.raft.id !== old.nodeId;
-      });
-    await cluster.until(isNew, 'another node leads');
-    const leader = cluster.needLeader();
-    assert.notEqual(leader, old);
-    revisionOf(await cluster.complete(cluster.write(leader.nodeId, client.next(), store('s', 'new')), 'a write'));
+    await client.store(old, 's', 'old');
+    await cluster.run(300);
+    old.machine.life?.pause();
+    cluster.isolate(old);
+    const leader = await cluster.elect(old);
+    await client.store(leader, 's', 'new');
     // Its first event is a read, before any of its timers.
-    const read = cluster.query(old.nodeId, get('s'), 1_000);
-    cluster.resume(old.nodeId);
-    assert.equal(codeOf(await cluster.complete(read, 'a read')), 'NO_QUORUM');
+    const read = client.beginQuery(old, get('s'), 1_000);
+    old.machine.life?.resume();
+    assert.equal(codeOf(await cluster.complete(read)), 'NO_QUORUM');
   });
 
   it('are answered again after years in which the only node stood still', async () => {
-    const alone = await ReplicaCluster.start(1, { seed: 43, leaseReads: true });
-    await alone.converge();
-    const { nodeId } = alone.needLeader();
-    alone.pause(nodeId);
-    await alone.clock.pass(5 * 365 * 86_400_000);
-    alone.resume(nodeId);
-    assert.equal(codeOf(await alone.complete(alone.query(nodeId, get('s')), 'a read')), 'NOT_FOUND');
-    alone.stop();
+    const alone = await new ScriptedCluster({ seed: 43, leaseReads: true }).grow(1);
+    const node = alone.needLeader();
+    node.machine.life?.pause();
+    await alone.run(5 * 365 * 86_400_000);
+    node.machine.life?.resume();
+    await alone.run(0);
+    assert.equal(await new TestClient(alone).read(node, 's'), undefined);
   });
 
   it('do not make followers forget a leader whose link broke: it counts on them', async () => {
@@ -145,28 +129,22 @@ describe('lease reads', () => {
 
 describe('what waits to be committed', () => {
   it('is bounded: a leader with more refuses writes with OVERLOADED, and takes them again later', async () => {
-    const cluster = await ReplicaCluster.start(3, { seed: 47, uncommittedBytesMax: 20_000 });
-    const client = new TestClient(cluster);
+    const cluster = new ScriptedCluster({ seed: 47 });
+    cluster.node(1).machine.config = { uncommittedBytesMax: 4 * 1_048_576 };
+    const client = new TestClient(await cluster.grow(3));
     const leader = cluster.needLeader();
-    cluster.network.holds = (_from, _to, { type }) => type === 'MsgAppResp';
+    cluster.holds = (_from, _to, { type }) => type === 'MsgAppResp';
     const writes: Promise<string>[] = [];
     for (let i = 0; i < 4; i += 1) {
-      const written = cluster.write(
-        leader.nodeId,
-        new TestClient(cluster).next(),
-        store(`s${i}`, 'x'.repeat(8_000)),
-        5_000,
-      );
+      const written = new TestClient(cluster).beginWrite(leader, store(`s${i}`, 'x'.repeat(1_600_000)), 5_000);
       writes.push(written.then(codeOf));
-      await cluster.clock.pass(10);
+      await cluster.run(10);
     }
-    assert.equal(await cluster.complete(writes[3] ?? assert.fail(), 'the fourth is refused', 100), 'OVERLOADED');
-    cluster.network.holds = () => false;
-    cluster.network.release();
-    const outcomes = await cluster.complete(Promise.all(writes), 'the others are answered');
+    assert.equal(await cluster.complete(writes[3] ?? assert.fail(), 100), 'OVERLOADED');
+    cluster.release();
+    const outcomes = await cluster.complete(Promise.all(writes));
     assert.deepEqual(outcomes.slice(0, 2), ['ok', 'ok']);
-    const later = cluster.write(leader.nodeId, client.next(), store('t', 'x'.repeat(8_000)));
-    revisionOf(await cluster.complete(later, 'a later one'));
-    cluster.stop();
+    const later = client.beginWrite(leader, store('t', 'x'.repeat(1_600_000)));
+    revisionOf(await cluster.complete(later));
   });
 });

@@ -16,45 +16,45 @@ describe('the alerts', function () {
   });
 
   it('fire each for its cause, about the node that has it, and not before', async () => {
-    const cluster = await WatchedCluster.start(4);
-    const backup = { timeMs: 0, runningMs: null, problem: null, warning: null };
-    cluster.trouble('n1').backup = backup;
+    const cluster = new WatchedCluster();
+    let problem: string | null = null;
+    const backupStatus = () => ({ timeMs: 0, runningMs: null, problem, warning: null });
+    Object.assign(cluster.node(1).machine.config, { backupStatus });
+    await cluster.grow(4);
     await cluster.pass(2);
     cluster.assertFiring([]);
 
-    cluster.trouble('n1').backup = { ...backup, problem: 'no such directory' };
-    cluster.trouble('n3').isDiskHung = true;
-    cluster.trouble('n4').isDiskLow = true;
-    cluster.trouble('n4').isMemoryShort = true;
-    await cluster.kill('n2');
-    await cluster.restart('n2', 5_000);
-    cluster.trouble('n2').isDiskSlow = true;
+    problem = 'no such directory';
+    cluster.node(3).machine.trouble.hang();
+    cluster.node(4).machine.trouble.isLow = true;
+    cluster.shortOfMemory.add(cluster.node(4));
+    cluster.node(2).machine.clock.jump(5_000);
+    await cluster.reboot(cluster.node(2));
+    cluster.node(2).machine.trouble.slowMs = 800;
     await cluster.pass(7);
     cluster.assertFiring([
-      ['HoldfastBackupFailed', { instance: 'n1' }],
+      ['HoldfastBackupFailed', { instance: 'm1' }],
       ['HoldfastBackupOld'],
-      ['HoldfastClockOff', { peer: 'n2' }],
-      ['HoldfastDiskLow', { instance: 'n4' }],
-      ['HoldfastDiskSlow', { instance: 'n2' }],
-      ['HoldfastDiskSlow', { instance: 'n3' }],
-      ['HoldfastMemoryLow', { instance: 'n4' }],
-      ['HoldfastNodeBehind', { instance: 'n3' }],
+      ['HoldfastClockOff', { peer: 'm2' }],
+      ['HoldfastDiskLow', { instance: 'm4' }],
+      ['HoldfastDiskSlow', { instance: 'm2' }],
+      ['HoldfastDiskSlow', { instance: 'm3' }],
+      ['HoldfastMemoryLow', { instance: 'm4' }],
+      ['HoldfastNodeBehind', { instance: 'm3' }],
     ]);
-    await cluster.stop();
   });
 
   it('tell at once that there is no majority, and then who is down', async () => {
-    const cluster = await WatchedCluster.start(3);
+    const cluster = await new WatchedCluster().grow(3);
     await cluster.pass(1);
-    await cluster.kill('n1', 'n2');
+    for (const machine of cluster.machines.slice(0, 2)) machine.kill();
     await cluster.pass(1);
     cluster.assertFiring([['HoldfastNoMajority']]);
     await cluster.pass(2);
     cluster.assertFiring([
       ['HoldfastNoMajority'],
-      ['HoldfastNodeDown', { instance: 'n1' }],
-      ['HoldfastNodeDown', { instance: 'n2' }],
+      ['HoldfastNodeDown', { instance: 'm1' }],
+      ['HoldfastNodeDown', { instance: 'm2' }],
     ]);
-    await cluster.stop();
   });
 });

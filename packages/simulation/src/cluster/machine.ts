@@ -1,9 +1,10 @@
 import type { Logger } from '@holdfast/base';
 import type { EmbeddedNode, NodeConfig } from '@holdfast/node';
-import { type MemberInternals, startNodeOn } from '@holdfast/node/simulated';
+import { type MemberInternals, type Platform, startNodeOn } from '@holdfast/node/simulated';
 import { machineVersionMax, problemOf } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { RedisPort } from '@holdfast/redis';
+import type { Stored } from '@holdfast/replica';
 import type { DiskCopy } from '@holdfast/storage';
 import { raftTap } from '../host/raft-tap.ts';
 import { Violation } from '../invariants/violation.ts';
@@ -29,6 +30,12 @@ export class Machine extends Hardware {
   config: Partial<NodeConfig> = {};
   /** For tests: gets what the node logs. */
   onLog: Logger | undefined;
+  /** For tests: changes the platform of later starts. */
+  adapt = (platform: Platform): Platform => platform;
+  /** For tests: an exit that is no violation. */
+  expectedExit: RegExp | undefined;
+  /** Why a process last stopped by itself. */
+  exit: unknown;
   /** Who ran here last, since the disk was emptied. */
   member: Member | undefined;
   /** Known before `member`, from the first start on. */
@@ -90,7 +97,8 @@ export class Machine extends Hardware {
     });
     world.trace.line(this.who, () => `starts on ${this.name} at ${this.address} ${JSON.stringify(startArguments)}`);
     const run = async (): Promise<never> => {
-      const node = await startNodeOn(platform, { ...configOf(world, this), ...startArguments, log, ...this.config });
+      const config = { ...configOf(world, this), ...startArguments, log, ...this.config };
+      const node = await startNodeOn(this.adapt(platform), config);
       if (life.isAlive) this.serving = node;
       throw await node.failed;
     };
@@ -185,12 +193,14 @@ export class Machine extends Hardware {
   }
 
   /** The running node finds that its storage engine is damaged. */
-  damageEngine(): void {
+  damageEngine(
+    damage = (engine: Stored['engine']): unknown => engine.reportDamage('a block has a wrong checksum'),
+  ): void {
     const { node, life } = this;
     if (node === undefined) return;
     this.isSuspect = true;
     this.#isEngineDamaged = true;
-    life?.enter(() => node.stored.engine.reportDamage('a block has a wrong checksum'));
+    life?.enter(() => damage(node.stored.engine));
   }
 
   /** Uninstalls the node and empties its disk; the member that it held is no more. */
@@ -313,6 +323,7 @@ export class Machine extends Hardware {
   #exited(error: unknown): void {
     const world = this.#world;
     const { member } = this;
+    this.exit = error;
     world.trace.line(this.who, () => `stops: ${problemOf(error)}`);
     const violation = judgeExit(this.who, error, {
       hasDiskRefused: this.trouble.hasRefused,
@@ -321,7 +332,7 @@ export class Machine extends Hardware {
       isJoining: member === undefined,
       hasPredecessor: this.#hasPredecessor,
     });
-    if (violation !== undefined) world.fail(violation);
+    if (violation !== undefined && !this.expectedExit?.test(problemOf(error))) world.fail(violation);
     world.counts.stops += 1;
     this.disk.kill();
     this.#end(false);

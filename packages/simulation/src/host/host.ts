@@ -188,7 +188,8 @@ export class SimulatedHost implements Host {
 
   #createChannel(session: Session, protocol: string): SimulatedChannel {
     const { connection, peer, channels } = session;
-    const remote = { peerId: peer.peerId, address: peer.address ?? `${peer.#ip}:0`, loopback: false };
+    const loopback = this.#ip === '127.0.0.1' && peer.#ip === this.#ip;
+    const remote = { peerId: peer.peerId, address: peer.address ?? `${peer.#ip}:0`, loopback };
     const channel = new SimulatedChannel(connection, this.peerId, remote, this.#fabric.channelPorts(protocol), () => {
       channels.delete(channel);
       closeIfUnused(session);
