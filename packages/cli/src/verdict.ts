@@ -8,7 +8,10 @@ import { isRequestError } from './request-error.ts';
 export async function healthOf(client: SessionClient, status: ClusterStatus, nowMs: number): Promise<Health> {
   const overview = await overviewOf(client);
   if (overview?.checks !== undefined) return { verdict: overview.verdict, checks: overview.checks };
-  return judge(judgedStatus(status, nowMs));
+  const { verdict, checks } = judge(judgedStatus(status, nowMs));
+  // The status does not show whether writes are accepted.
+  const title = verdict.level === 'good' ? 'A quorum is available; the other checks need a token without a scope' : verdict.title;
+  return { verdict: { ...verdict, title }, checks };
 }
 
 async function overviewOf(client: SessionClient): Promise<Overview | undefined> {

@@ -34,6 +34,13 @@ describe('doctor', () => {
     assert.match(stdout, /failed: \\u001b\[2J/);
   });
 
+  it('does not call a cluster healthy on its status alone', async () => {
+    const io = ioFor(clusterOf([]));
+    io.overview = undefined;
+    const { exitCode, stdout } = await io.run('doctor');
+    assert.deepEqual([exitCode, /^(Healthy|A quorum is available)/m.exec(stdout)?.[0]], [0, 'A quorum is available']);
+  });
+
   it('runs the rules itself without an overview', async () => {
     const io = ioFor(clusterOf([{ facts: null }, down(9_000), down(9_000)], null));
     io.overview = undefined;

@@ -109,6 +109,11 @@ describe('a node under load', () => {
       codesAfter(() => requests.failed(operationCodes.store, 'VALIDATION', 1)),
       [],
     );
+    const timeOut = () => requests.failed(operationCodes.store, 'OUTCOME_UNKNOWN', 3_000);
+    assert.deepEqual(codesAfter(timeOut), ['writes-failing']);
+    node.meters.leaderChanges += 1;
+    node.sampler.sample();
+    assert.deepEqual(findings(), [], 'timeouts under an earlier leader do not count');
   });
 
   it('warns near and at a connection limit, and when memory runs short', () => {

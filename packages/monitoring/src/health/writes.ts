@@ -7,7 +7,7 @@ import { names } from './wording.ts';
 
 /** Fewer failures happen in any leader election. */
 const FAILURES_MIN = 3;
-const REFUSED_SHARE = 0.01;
+const FAILED_SHARE = 0.01;
 
 export const writes: Check = {
   name: 'writes',
@@ -31,14 +31,17 @@ function failures(cluster: JudgedCluster): Found[] {
   const { done, refused, timedOut } = totalsOf(cluster);
   // The quorum check explains those.
   if (cluster.leader === null) return [];
-  if (done === 0 && refused + timedOut >= FAILURES_MIN) {
-    const text = `All ${refused + timedOut} writes of the last 10 s were refused or timed out. Check the leader's CPU, disk and log.`;
-    return [bad('writes-failing', 'Writes are failing', text, 'holdfast slowlog')];
-  }
-  if (refused < Math.max(FAILURES_MIN, REFUSED_SHARE * (done + refused))) return [];
-  const where = names(cluster.nodes.filter(({ facts }) => (facts?.writesRefused ?? 0) > 0));
-  const text = `${where} refused ${refused} of ${done + refused} writes in the last 10 s. Find the busiest clients and reduce their load.`;
-  return [warning('writes-refused', 'some writes are refused', text, 'holdfast clients')];
+  const failed = refused + timedOut;
+  if (failed < Math.max(FAILURES_MIN, FAILED_SHARE * (done + failed))) return [];
+  const where = names(cluster.nodes.filter(({ facts }) => facts?.writesRefused || facts?.writesTimedOut));
+  const counts = `Of ${done + failed} writes in the last 10 s, ${refused} were refused and ${timedOut} timed out, on ${where}.`;
+  const [advice, command] =
+    refused >= timedOut
+      ? ['Find the busiest clients and reduce their load.', 'holdfast clients']
+      : ["Check the leader's CPU and disk.", 'holdfast slowlog'];
+  const text = `${counts} ${advice}`;
+  if (done === 0) return [bad('writes-failing', 'Writes are failing', text, command)];
+  return [warning('writes-refused', 'some writes fail', text, command)];
 }
 
 function totalsOf({ nodes }: JudgedCluster): Record<'done' | 'refused' | 'timedOut', number> {

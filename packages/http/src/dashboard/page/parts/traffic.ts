@@ -16,12 +16,9 @@ export function clientTraffic(clients: readonly ClientTraffic[]): Child {
   if (clients.length === 0) return piece('p', {}, 'No requests in the last minute.');
   const rows = clients.map((row) => ({
     key: `${row.token} ${row.host}`,
-    cells: [
-      { shown: row.host, below: tokenLink(row.token), hint: `Busiest connection: ${row.address}` },
-      ...cellsOf(row),
-    ],
+    cells: [{ shown: tokenLink(row.token), below: row.address, hint: `All connections from ${row.host}` }, ...cellsOf(row)],
   }));
-  return table('Busiest clients', [{ name: 'Host and token' }, ...figures], rows);
+  return table('Busiest clients', [{ name: 'Token and busiest connection' }, ...figures], rows);
 }
 
 /** Leads to the token's entries in the slow log. */
@@ -31,7 +28,7 @@ export function tokenLink(token: string): Child {
 
 function cellsOf(row: TokenTraffic): Row['cells'] {
   const { requestsPerSecond, errorsPerSecond, receivedBytesPerSecond, sentBytesPerSecond, executionMsPerSecond } = row;
-  const isFailing = errorsPerSecond > requestsPerSecond / 100;
+  const isFailing = errorsPerSecond >= Math.max(0.1, requestsPerSecond / 100);
   return [
     { shown: rate(requestsPerSecond) },
     { shown: isFailing ? piece('strong', { class: 'alarm' }, rate(errorsPerSecond)) : rate(errorsPerSecond) },
