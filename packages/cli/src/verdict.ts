@@ -10,7 +10,8 @@ export async function healthOf(client: SessionClient, status: ClusterStatus, now
   if (overview?.checks !== undefined) return { verdict: overview.verdict, checks: overview.checks };
   const { verdict, checks } = judge(judgedStatus(status, nowMs));
   // The status does not show whether writes are accepted.
-  const title = verdict.level === 'good' ? 'A quorum is available; the other checks need a token without a scope' : verdict.title;
+  const title =
+    verdict.level === 'good' ? 'A quorum is available; the other checks need a token without a scope' : verdict.title;
   return { verdict: { ...verdict, title }, checks };
 }
 

@@ -16,7 +16,10 @@ export function clientTraffic(clients: readonly ClientTraffic[]): Child {
   if (clients.length === 0) return piece('p', {}, 'No requests in the last minute.');
   const rows = clients.map((row) => ({
     key: `${row.token} ${row.host}`,
-    cells: [{ shown: tokenLink(row.token), below: row.address, hint: `All connections from ${row.host}` }, ...cellsOf(row)],
+    cells: [
+      { shown: tokenLink(row.token), below: row.address, hint: `All connections from ${row.host}` },
+      ...cellsOf(row),
+    ],
   }));
   return table('Busiest clients', [{ name: 'Token and busiest connection' }, ...figures], rows);
 }
