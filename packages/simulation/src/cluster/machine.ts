@@ -7,6 +7,7 @@ import type { RedisPort } from '@holdfast/redis';
 import type { Stored } from '@holdfast/replica';
 import type { DiskCopy } from '@holdfast/storage';
 import { raftTap } from '../host/raft-tap.ts';
+import { judgeTransfer } from '../invariants/snapshot-transfers.ts';
 import { Violation } from '../invariants/violation.ts';
 import { countLogged } from '../world/counts.ts';
 import type { World } from '../world/world.ts';
@@ -317,6 +318,8 @@ export class Machine extends Hardware {
       const problem = `${this.who}: ${message} ${JSON.stringify(fields ?? {})}`;
       this.#world.fail(new Violation('a node stops only for its disk', problem));
     }
+    const violation = judgeTransfer(this.who, level, message, fields);
+    if (violation !== undefined) this.#world.fail(violation);
     this.onLog?.(level, message, fields);
   };
 

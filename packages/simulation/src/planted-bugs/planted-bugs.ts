@@ -2,6 +2,7 @@ import { blockBugs } from './blocks.ts';
 import { collectionBugs } from './collections.ts';
 import { edgeBugs } from './edges.ts';
 import { electionBugs } from './elections.ts';
+import { joiningBugs } from './joining.ts';
 import { membershipBugs } from './membership.ts';
 import { memoryBugs } from './memory.ts';
 import type { PlantedBug } from './planted-bug.ts';
@@ -19,6 +20,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...replicationBugs,
   ...readBugs,
   ...membershipBugs,
+  ...joiningBugs,
   ...storageBugs,
   ...sessionBugs,
   ...memoryBugs,
