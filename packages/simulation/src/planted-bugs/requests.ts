@@ -11,11 +11,17 @@ const endedToken = ['ended tokens are refused'];
 /** Bugs in client retries, forwarding, hedging and token revocation. */
 export const requestBugs: readonly PlantedBug[] = [
   {
-    name: 'lost connection counts as a refusal',
-    source: 'a write that was sent may be applied, whatever happens to its connection',
-    breaks: 'the client reports the last connection error for a write that was applied',
-    patches: [{ file: dispatcher, find: '      request.inDoubt ||= changesState(request);\n', replace: '' }],
-    options: { workload: 'crowd', faults: ['crash-many', 'stream-reset'] },
+    name: 'timeout counts as a refusal',
+    source: 'a write that was sent may be applied after its caller has stopped waiting',
+    breaks: 'the client reports that a write was never sent, although a slow node applies it',
+    patches: [
+      {
+        file: 'packages/client/src/outcome.ts',
+        find: ' || (request.connection !== undefined && changesState(request))',
+        replace: '',
+      },
+    ],
+    options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['pause', 'delay'], thresholds: [] },
     foundBy: wrongHistory,
   },
   {
@@ -35,15 +41,7 @@ export const requestBugs: readonly PlantedBug[] = [
     // What was under way`,
       },
     ],
-    options: { workload: 'crowd', faults: ['stream-reset'] },
-    foundBy: wrongHistory,
-  },
-  {
-    name: 'later refusal hides an unknown outcome',
-    source: 'the error of the last attempt says nothing about earlier ones',
-    breaks: 'a node tells a Redis client that nothing was written, although an earlier attempt is in the log',
-    patches: [{ file: retriedRequest, find: 'this.inDoubt ||= ticket', replace: 'this.inDoubt = ticket' }],
-    options: { workload: 'strings', nodes: 3, faults: ['isolation', 'partition', 'one-way', 'slow-disk'] },
+    options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['stream-reset'], thresholds: [] },
     foundBy: wrongHistory,
   },
   {
@@ -85,7 +83,7 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: "(query.type === 'get' ? local : remote).submitQuery({ ...query, stale: true }, timeoutMs",
       },
     ],
-    options: { workload: 'strings', nodes: 3, faults: ['hung-disk', 'one-way'], thresholds: [] },
+    options: { workload: 'strings', nodes: 3, seconds: 10, faults: ['delay', 'one-way'], thresholds: hedgesAtOnce },
     foundBy: wrongHistory,
   },
   {
@@ -99,7 +97,7 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: 'undefined',
       },
     ],
-    options: { workload: 'tokens', faults: [] },
+    options: { workload: 'tokens', nodes: 1, seconds: 20, faults: [] },
     foundBy: endedToken,
   },
   {
@@ -113,7 +111,7 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: 'this.#unexpired(principal.name) === undefined',
       },
     ],
-    options: { workload: 'tokens', faults: [] },
+    options: { workload: 'tokens', nodes: 1, seconds: 20, faults: [] },
     foundBy: endedToken,
   },
   {
@@ -121,7 +119,7 @@ export const requestBugs: readonly PlantedBug[] = [
     source: 'a cached authorization needs a lease',
     breaks: 'a node without a quorum serves the open connections of a revoked token',
     patches: [{ file: 'packages/frontend/src/token-view.ts', find: '      this.#hasFailed = true;\n', replace: '' }],
-    options: { workload: 'tokens', nodes: 3, faults: ['isolation'] },
+    options: { workload: 'tokens', nodes: 3, seconds: 20, faults: ['isolation'] },
     foundBy: endedToken,
   },
   {

@@ -143,6 +143,8 @@ export class TokenWorkload implements Scenario {
   async #hold(token: Token, machine: Machine, use: Use): Promise<void> {
     const { scheduler, counts } = this.#world;
     const { name, prefix } = token.info;
+    // A failed write ends a connection, so only readers keep theirs on a node without a quorum.
+    const writeChance = this.#random.pick([0, 0, 0.5]);
     let known: { readonly node: RunningNode; readonly sinceMs: number } | undefined;
     for (
       let refusals = 0;
@@ -154,7 +156,7 @@ export class TokenWorkload implements Scenario {
       if (node !== undefined && hasEnded(token, node)) known ??= { node, sinceMs: scheduler.nowMs };
       const sentAtMs = scheduler.nowMs;
       const isInScope = this.#random.chance(0.85);
-      const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', this.#random.chance(0.3));
+      const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', this.#random.chance(writeChance));
       counts.operations += 1;
       if (response === 'refused') {
         if (token.state === 'valid') throw new Violation('valid tokens are accepted', `${machine.who} refuses ${name}`);
