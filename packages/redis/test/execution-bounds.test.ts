@@ -50,10 +50,10 @@ describe('a run of Redis commands on the leader', () => {
     const call = { run, isRead: true, args: [], database: 0, command: { name: 'smembers' } } as unknown as Call;
     const units = [{ calls: [call], watched: undefined, version: 2 as const }];
     const fromLeader = { outcome: 'applied', output: encodeOutput([{ reply: 7 }], units) };
-    const send: Requester['send'] = (request, target) =>
-      target.reply(0, 'get', request.type === 'view' ? request.read({ nowMs: 0 } as StateView) : fromLeader);
+    const request = async (asked: Parameters<Requester['request']>[0]): Promise<object> =>
+      asked.type === 'view' ? asked.read({ nowMs: 0 } as StateView) : fromLeader;
     const service = { clock: context.clock, state: {} };
-    const requester = { send, service, principal: { name: '', role: 'root', address: '' } } as unknown as Requester;
+    const requester = { request, service, principal: { name: '', role: 'root', address: '' } } as unknown as Requester;
     const outcomes = await new Promise((done) =>
       new Dispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),
     );

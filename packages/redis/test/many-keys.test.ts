@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { limits, type Operation, type ReplyTarget, RequestError } from '@holdfast/protocol';
+import { limits, RequestError } from '@holdfast/protocol';
 import type { Call } from '../src/commands/call.ts';
 import { deleteMany, setMany } from '../src/commands/many-keys.ts';
 
@@ -11,12 +11,7 @@ function callFailingAfter(steps: number): Call {
     return 0;
   };
   const keys = Array.from({ length: 2 * limits.idsPerCommandMax }, (_, i) => `k${i}`);
-  const send = (_request: unknown, target: ReplyTarget): void =>
-    void write().then(
-      () => target.reply(0, 'effects' as Operation, { outcome: 'applied', output: null }),
-      (error: RequestError) => target.fail(0, error.failure),
-    );
-  const requester = { delete: write, send, service: { clock: { monotonicMs: () => 0 } } };
+  const requester = { delete: write, request: write };
   return { keys, args: { length: 1 + 2 * keys.length }, bytes: () => Buffer.from('v'), requester } as unknown as Call;
 }
 

@@ -73,17 +73,17 @@ export const requestBugs: readonly PlantedBug[] = [
     foundBy: wrongHistory,
   },
   {
-    name: 'forwarded read is served from the local copy',
-    source: 'Raft thesis §6.4: a node that has lost its leader may be arbitrarily stale',
-    breaks: 'a node that has failed over answers GET from its own replica',
+    name: 'forwarded requests share a number',
+    source: 'a request number must not be reused while its reply can still arrive',
+    breaks: 'a Redis client gets the reply to the command of another',
     patches: [
       {
-        file: failover,
-        find: 'remote.submitQuery(query, timeoutMs',
-        replace: "(query.type === 'get' ? local : remote).submitQuery({ ...query, stale: true }, timeoutMs",
+        file: 'packages/node/src/requests/forwarding-connection.ts',
+        find: 'this.#nextId++',
+        replace: 'this.#pending.size',
       },
     ],
-    options: { workload: 'strings', nodes: 3, seconds: 10, faults: ['delay', 'one-way'], thresholds: hedgesAtOnce },
+    options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['delay', 'one-way'], thresholds: hedgesAtOnce },
     foundBy: wrongHistory,
   },
   {
