@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { withThresholds } from '@holdfast/base';
-import type { Requester } from '@holdfast/frontend';
+import { localPrincipal, type Requester } from '@holdfast/frontend';
 import { limits, type StateView } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
 import { skip } from '../../base/test/skip.ts';
+import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import type { Call } from '../src/commands/call.ts';
 import { encodeOutput } from '../src/execution/codec.ts';
@@ -21,6 +22,7 @@ const large = Buffer.alloc(limits.valueBytesMax, 0xff);
 
 describe('a run of Redis commands on the leader', () => {
   let nowMs = 0;
+  const caller = { service: testService(), principal: localPrincipal('test') };
   const context = {
     clock: Object.assign(new ManualClock(), { monotonicMs: () => nowMs }),
     view: { nowMs: 0, leader: { requestStall: () => true } } as StateView,
@@ -34,7 +36,14 @@ describe('a run of Redis commands on the leader', () => {
         nowMs += durationMs;
         return reply;
       };
-      return { run, args: [large] as readonly Buffer[], isRead: false } as Call;
+      return {
+        run,
+        args: [large] as readonly Buffer[],
+        isRead: false,
+        keys: [],
+        command: { name: 'set' },
+        requester: caller,
+      } as unknown as Call;
     });
     return { calls, watched: calls.length > 1 ? [] : undefined, version: 2 };
   }
@@ -47,13 +56,20 @@ describe('a run of Redis commands on the leader', () => {
     const run = (): Reply => {
       throw new WorkTimeExceeded('ERR');
     };
-    const call = { run, isRead: true, args: [], database: 0, command: { name: 'smembers' } } as unknown as Call;
+    const call = {
+      run,
+      isRead: true,
+      args: [],
+      keys: [],
+      database: 0,
+      command: { name: 'smembers' },
+      requester: caller,
+    } as unknown as Call;
     const units = [{ calls: [call], watched: undefined, version: 2 as const }];
     const fromLeader = { outcome: 'applied', output: encodeOutput([{ reply: 7 }], units) };
     const request = async (asked: Parameters<Requester['request']>[0]): Promise<object> =>
       asked.type === 'view' ? asked.read({ nowMs: 0 } as StateView) : fromLeader;
-    const service = { clock: context.clock, state: {} };
-    const requester = { request, service, principal: { name: '', role: 'root', address: '' } } as unknown as Requester;
+    const requester = { ...caller, request } as unknown as Requester;
     const outcomes = await new Promise((done) =>
       new Dispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),
     );

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import type { Clock } from '@holdfast/base';
-import type { Requester } from '@holdfast/frontend';
-import type { CollectionKind, Failure, StateView } from '@holdfast/protocol';
+import { localPrincipal, Requester } from '@holdfast/frontend';
+import type { CollectionKind, Failure, Operation, ReplyTarget, StateView } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
 import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
@@ -31,9 +31,7 @@ const { meter, resources } = testService();
 const service = { clock, state: {}, meter, resources };
 const principal = { name: '', role: 'root', address: '' };
 
-function requesterWith(send?: Requester['send']): Requester {
-  return { send, service, principal } as unknown as Requester;
-}
+const stub = { service, principal } as unknown as Requester;
 
 function unitsOf(requester: Requester, lines: readonly string[]): Unit[] {
   return lines.map((line) => {
@@ -50,8 +48,12 @@ function unitsOf(requester: Requester, lines: readonly string[]): Unit[] {
 }
 
 describe('Redis writes that the cluster does not simply apply', () => {
-  function submit(lines: readonly string[], send: Requester['send']): Promise<readonly Outcome[]> {
-    const requester = requesterWith(send);
+  function submit(lines: readonly string[], answer: (target: ReplyTarget) => void): Promise<readonly Outcome[]> {
+    const replica = testService({
+      submitQuery: () => assert.fail('no query is sent'),
+      submitWrite: (_identity, _code, _body, _timeoutMs, target) => answer(target),
+    });
+    const requester = new Requester(replica, localPrincipal('test'));
     const units = unitsOf(requester, lines);
     return new Promise((done) =>
       new Dispatcher(setImmediate, environment).submit({ requester, units, sizeBytes: 0, done }),
@@ -60,21 +62,21 @@ describe('Redis writes that the cluster does not simply apply', () => {
 
   it('are acknowledged only once deferred effects have been applied', async () => {
     const answers = ['retry', 'retry', 'applied'];
-    const outcomes = await submit(['SET a 1', 'SET b 1'], (_, target) =>
-      target.reply(0, 'get', { outcome: answers.shift(), output: new Uint8Array(0) }),
+    const outcomes = await submit(['SET a 1', 'SET b 1'], (target) =>
+      target.reply(0, 'effects' as Operation, { outcome: answers.shift(), output: new Uint8Array(0) }),
     );
     assert.deepEqual([outcomes, answers], [[{ reply: ok }, { reply: ok }], []]);
   });
 
   it('name the limit of the state machine that they exceed', async () => {
     const failure = { code: 'TOO_LARGE', what: 'the stored data', sizeBytes: 9, sizeBytesMax: 8 } as const;
-    const [outcome] = await submit(['INCR a'], (_, target) => target.fail(0, failure));
+    const [outcome] = await submit(['INCR a'], (target) => target.fail(0, failure));
     assert.match(String(outcome?.reply), /ERR the stored data.*nothing was written/);
   });
 
   it('are not repeated if their reply was dropped', async () => {
     let requests = 0;
-    const [outcome] = await submit(['INCR a'], (_, target) => {
+    const [outcome] = await submit(['INCR a'], (target) => {
       requests += 1;
       target.fail(0, { code: 'RESULT_DROPPED', problem: 'dropped' });
     });
@@ -89,7 +91,7 @@ describe('the Redis executor', () => {
     leader: object,
     read = (): null => null,
   ): Promise<[replies: string[], operations: number]> {
-    const requester = requesterWith();
+    const requester = stub;
     const view = {
       nowMs: 0,
       read,
@@ -132,7 +134,7 @@ describe('the Redis executor', () => {
 
   it('keeps no large buffer alive for a short reply or argument', () => {
     const keyspace = new Keyspace({ nowMs: 0, read: () => null } as unknown as StateView, environment);
-    const [, short] = unitsOf(requesterWith(), ['SETRANGE a 1000000 x', 'GETRANGE a 0 0']).map(({ calls }) =>
+    const [, short] = unitsOf(stub, ['SETRANGE a 1000000 x', 'GETRANGE a 0 0']).map(({ calls }) =>
       calls[0]?.run(keyspace),
     );
     const [argument] = decodeArguments(encodeArguments([Buffer.from('x'), Buffer.alloc(1_000_000)]));
