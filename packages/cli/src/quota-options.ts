@@ -1,6 +1,6 @@
 /** What `token` and `quota` share. */
 import { formatBytes, formatDuration } from '@holdfast/base';
-import { isRequestError, type QuotaInfo, type QuotaLimits, type Scope, type TokenInfo } from '@holdfast/protocol';
+import { isRequestError, type QuotaInfo, type QuotaLimits, RequestError, type Scope, type TokenInfo } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import type { SessionClient } from './io.ts';
 import { type Cell, text } from './output.ts';
@@ -42,7 +42,7 @@ export async function listQuotas(client: SessionClient): Promise<readonly QuotaI
     return (await client.execute<'list-quotas'>({ type: 'list-quotas' })).items;
   } catch (error) {
     // A node of an earlier release does not know the query, and its cluster can have no quotas.
-    if (isRequestError(error) && error.code === 'UPGRADE_REQUIRED') return [];
+    if (isRequestError(error) && error.code === 'NOT_SUPPORTED') return [];
     throw error;
   }
 }
@@ -60,8 +60,20 @@ export async function changeQuota(client: SessionClient, scope: Scope, options: 
   };
   if (limits.sessionsMax === null && limits.sizeBytesMax === null)
     throw usageError('a quota needs a limit', 'specify --max-sessions or --max-bytes, or run: holdfast quota remove');
-  await client.execute<'set-quota'>({ type: 'set-quota', ...limits });
+  await sendQuota(client, limits);
   return limits;
+}
+
+/** @returns whether the scope had a quota */
+export async function sendQuota(client: SessionClient, limits: QuotaLimits): Promise<boolean> {
+  try {
+    return (await client.execute<'set-quota'>({ type: 'set-quota', ...limits })).existed;
+  } catch (error) {
+    // A node of an earlier release names only the operation code.
+    if (!isRequestError(error) || error.code !== 'NOT_SUPPORTED' || error.message.includes('upgrade')) throw error;
+    const problem = 'quotas need release 0.3.0 or later: upgrade every member first';
+    throw new RequestError({ code: 'NOT_SUPPORTED', problem }, { cause: error });
+  }
 }
 
 export const quotaColumns = ['SESSIONS', 'BYTES', 'EVICT AFTER'];

@@ -15,6 +15,7 @@ import {
   quotaCells,
   quotaColumns,
   scopeOf,
+  sendQuota,
   withQuotaOptions,
 } from '../quota-options.ts';
 
@@ -77,7 +78,7 @@ function removeQuota(io: Io, token: string | undefined, options: ScopeOptions): 
   return withClient(io, options, async (client) => {
     const scope = await findScope(client, token, options);
     const unlimited = { sessionsMax: null, sizeBytesMax: null, evictAfterMs: null };
-    const { existed } = await client.execute<'set-quota'>({ type: 'set-quota', ...scope, ...unlimited });
+    const existed = await sendQuota(client, { ...scope, ...unlimited });
     if (!existed) throw usageError(`there is no quota for ${describeScope(scope)}`, 'see holdfast quota list');
     const output = new Output(io, options.json === true);
     if (output.json) output.document({ ...scope, removed: true });
