@@ -31,12 +31,13 @@ export class MachineView implements StateView {
   readBytes = 0;
   /** See `ReadCounter.isFirstRead`. */
   hasFirstRead = false;
+  /** The query runs a second time. Only sessions that are new since then are counted. */
+  isCounted = false;
   readonly #machine: SessionMachine;
-  readonly #accesses: ReadCounter | undefined;
+  readonly #accesses: ReadCounter;
   readonly #overlay: Overlay | undefined;
 
-  /** @param accesses undefined: reads are not counted */
-  constructor(machine: SessionMachine, accesses: ReadCounter | undefined, nowMs: number, overlay?: Overlay) {
+  constructor(machine: SessionMachine, accesses: ReadCounter, nowMs: number, overlay?: Overlay) {
     this.#machine = machine;
     this.#accesses = accesses;
     this.nowMs = nowMs;
@@ -54,9 +55,10 @@ export class MachineView implements StateView {
       this.isAheadOfLog ||= isLive(record, this.#machine.logTimeMs);
       return null;
     }
-    if (withData && this.#accesses !== undefined) {
-      this.hasFirstRead ||= this.#accesses.isFirstRead(record);
-      this.#accesses.count(record, this.nowMs);
+    if (withData) {
+      const isFirstRead = this.#accesses.isFirstRead(record);
+      this.hasFirstRead ||= isFirstRead;
+      if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
     }
     const metadata = metadataOf(record);
     if (withData) this.readBytes += record.data.length;

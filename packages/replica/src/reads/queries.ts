@@ -33,6 +33,7 @@ import type { Watches } from './watches.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
 const EMPTY_MAP = Uint8Array.of(0x80);
+const notReplicated: Failure = { code: 'NOT_READY', problem: 'the first read of a session could not be replicated' };
 /** Reads waiting for log time at most; more are refused. */
 const awaitingTimeMax = new Threshold('replica.readsAwaitingTimeMax', 16_384, [1, 2]);
 
@@ -141,8 +142,8 @@ export class Queries {
   /** A session that a client has seen must not be evicted afterwards. So the read is logged first, and then runs again. */
   #awaitCounts(read: WaitingRead, nowMs: number): void {
     const { accesses, notReady } = this.#ports;
-    void accesses.replicateFirstReads().then(() => {
-      const failure = notReady();
+    void accesses.replicateFirstReads().then((isApplied) => {
+      const failure = isApplied ? notReady() : notReplicated;
       if (failure === undefined) this.serve({ ...read, isCounted: true }, nowMs);
       else read.target.fail(read.number, failure);
     });
@@ -215,7 +216,9 @@ export class Queries {
       return;
     }
     pacer.spend(sizeBytes);
-    const metadata = metadataOf(record, read.isCounted ? accesses.pending(record) : accesses.count(record, nowMs));
+    // A new session may have taken the ID while the read waited.
+    const isCounted = read.isCounted === true && !accesses.isFirstRead(record);
+    const metadata = metadataOf(record, isCounted ? accesses.pending(record) : accesses.count(record, nowMs));
     const session: Session = {
       id,
       data: isSkipped ? EMPTY_MAP : requireNativeData(record, machine().readPage),

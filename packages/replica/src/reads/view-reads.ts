@@ -52,9 +52,10 @@ export class ViewReads {
     const startedMs = clock.monotonicMs();
     const view = new MachineView(
       machine(),
-      read.isCounted ? undefined : accesses,
+      accesses,
       Math.max(nowMs, machine().logTimeMs),
     );
+    view.isCounted = read.isCounted === true;
     let failure = notReady();
     let answer = {};
     try {
@@ -66,7 +67,7 @@ export class ViewReads {
     this.#spentMs += clock.monotonicMs() - startedMs;
     if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
     if (failure !== undefined) read.target.fail(read.number, failure);
-    else if (view.hasFirstRead && waits.forCounts !== undefined) waits.forCounts();
+    else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts();
     else if (view.isAheadOfLog && waits.forTime !== undefined) waits.forTime();
     else read.target.reply(read.number, 'get', answer);
   }

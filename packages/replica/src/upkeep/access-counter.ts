@@ -45,6 +45,7 @@ export class AccessCounter {
   #flushedAtMs = Number.NEGATIVE_INFINITY;
   #identity: { readonly clientId: Uint8Array; readonly bornMs: number } | undefined;
   #sequence = 0;
+  #failures = 0;
   #stopped = false;
   #endPause: () => void = () => {};
 
@@ -81,10 +82,12 @@ export class AccessCounter {
     });
   }
 
-  /** Replicates what is counted so far. Never rejects. */
-  async flush(): Promise<void> {
+  /** Replicates what is counted so far. @returns false if some of it may be lost */
+  async flush(): Promise<boolean> {
+    const failures = this.#failures;
     await this.#flush;
     await this.#flushNow();
+    return this.#failures === failures;
   }
 
   #note(session: CountedSession, nowMs: number, reads: number): UncountedReads {
@@ -140,6 +143,7 @@ export class AccessCounter {
         if (ends.length > 1) await this.#pause(pauseMs);
       }
     } catch (error) {
+      this.#failures += 1;
       onError(error);
     }
     this.#flushing.clear();

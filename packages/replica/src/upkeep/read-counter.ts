@@ -21,8 +21,8 @@ export class ReadCounter {
     return this.#machine().quotas.awaitsFirstRead(record);
   }
 
-  /** Resolves when the first reads counted so far are applied here, or when that has failed. */
-  replicateFirstReads(): Promise<void> {
+  /** Resolves to true once the first reads counted so far are applied here. */
+  replicateFirstReads(): Promise<boolean> {
     return this.#first.flush();
   }
 
