@@ -1,6 +1,13 @@
 /** What `token` and `quota` share. */
 import { formatBytes, formatDuration } from '@holdfast/base';
-import { isRequestError, type QuotaInfo, type QuotaLimits, RequestError, type Scope, type TokenInfo } from '@holdfast/protocol';
+import {
+  isRequestError,
+  type QuotaInfo,
+  type QuotaLimits,
+  RequestError,
+  type Scope,
+  type TokenInfo,
+} from '@holdfast/protocol';
 import type { Command } from 'commander';
 import type { SessionClient } from './io.ts';
 import { type Cell, text } from './output.ts';

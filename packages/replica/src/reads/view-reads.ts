@@ -50,11 +50,7 @@ export class ViewReads {
       return;
     }
     const startedMs = clock.monotonicMs();
-    const view = new MachineView(
-      machine(),
-      accesses,
-      Math.max(nowMs, machine().logTimeMs),
-    );
+    const view = new MachineView(machine(), accesses, Math.max(nowMs, machine().logTimeMs));
     view.isCounted = read.isCounted === true;
     let failure = notReady();
     let answer = {};

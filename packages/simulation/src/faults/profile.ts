@@ -54,6 +54,7 @@ export const workloadKinds = [
   'callers',
   'boundaries',
   'counters',
+  'quotas',
   'strings',
   'collections',
   'tokens',
@@ -152,6 +153,7 @@ const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
   callers: [1],
   boundaries: [1],
   counters: [0],
+  quotas: [0, 1],
   population: [1, 2],
   restores: [0],
   strings: [1, 2],
@@ -169,7 +171,7 @@ const REDIS_WORKLOADS: readonly WorkloadKind[] = [
   'counters',
 ];
 const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
-  ...(['sessions', 'sessions', 'sessions', 'sessions', 'crowd', 'population', 'restores'] as const),
+  ...(['sessions', 'sessions', 'sessions', 'sessions', 'crowd', 'population', 'restores', 'quotas'] as const),
   ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens'] as const),
 ];
 
@@ -202,7 +204,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     faultMs: (options.seconds ?? random.stream('seconds').pick(SECONDS[workload] ?? BUSY_SECONDS)) * 1_000,
     faults,
     workload,
-    redis: workload === 'callers' || workload === 'tokens' || REDIS_WORKLOADS.includes(workload),
+    redis: workload === 'callers' || workload === 'quotas' || workload === 'tokens' || REDIS_WORKLOADS.includes(workload),
     faultEveryMs: random.pick([3_000, 8_000, 20_000]),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,

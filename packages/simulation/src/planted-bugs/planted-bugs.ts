@@ -6,6 +6,7 @@ import { joiningBugs } from './joining.ts';
 import { membershipBugs } from './membership.ts';
 import { memoryBugs } from './memory.ts';
 import type { PlantedBug } from './planted-bug.ts';
+import { quotaBugs } from './quotas.ts';
 import { readBugs } from './reads.ts';
 import { redisBugs } from './redis.ts';
 import { replicationBugs } from './replication.ts';
@@ -29,5 +30,6 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...redisBugs,
   ...requestBugs,
   ...collectionBugs,
+  ...quotaBugs,
   ...edgeBugs,
 ];

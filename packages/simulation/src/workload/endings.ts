@@ -11,10 +11,10 @@ export type Answered =
   | { readonly ok: true; readonly answer: object }
   | { readonly ok: false; readonly failure: AnsweringFailure };
 
-type AnsweringFailure = Extract<Failure, { code: 'CONFLICT' | 'NOT_FOUND' | 'USER_LIMIT' }>;
+type AnsweringFailure = Extract<Failure, { code: 'CONFLICT' | 'NOT_FOUND' | 'USER_LIMIT' | 'QUOTA_EXCEEDED' }>;
 
 export function isAnswer(failure: { readonly code: string }): failure is AnsweringFailure {
-  return failure.code === 'CONFLICT' || failure.code === 'NOT_FOUND' || failure.code === 'USER_LIMIT';
+  return ['CONFLICT', 'NOT_FOUND', 'USER_LIMIT', 'QUOTA_EXCEEDED'].includes(failure.code);
 }
 
 export const absent: Output = { ok: false };

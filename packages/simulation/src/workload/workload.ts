@@ -17,6 +17,7 @@ import { Ledger } from './ledger.ts';
 import { MassExpiry } from './mass-expiry.ts';
 import { type Plan, planOperation } from './operations.ts';
 import { Population } from './population.ts';
+import { Quotas } from './quotas.ts';
 import { regenerate } from './regenerations.ts';
 import { Restores } from './restores.ts';
 import type { Scenario } from './scenario.ts';
@@ -229,6 +230,8 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
       return new CounterWorkload(world, machines, random);
     case 'boundaries':
       return new BoundaryWorkload(world, machines, random);
+    case 'quotas':
+      return new Quotas(world, machines, random);
     case 'callers':
       return new Callers(world, machines, random);
     case 'tokens':

@@ -58,6 +58,8 @@ export function newCounts() {
     unknown: 0,
     /** Writes refused for lack of disk space or memory. */
     noSpace: 0,
+    quotaRefusals: 0,
+    quotaEvictions: 0,
     cacheShrinks: 0,
     clientsDisconnectedForMemory: 0,
     membershipChanges: 0,
