@@ -83,6 +83,7 @@ function limitsInCode(): Record<string, string> {
     ].join(', '),
     Shards: count(limits.shardsMax),
     Tokens: count(constant(tokens, 'tokensMax')),
+    Quotas: count(constant('protocol/operations/cluster/quotas', 'quotasMax')),
     'Token prefix': size(constant(tokens, 'prefixBytesMax')),
     'Token validity': years(constant(tokens, 'validMsMax')),
     'ID or key': size(legacyLimits.idBytesMax),

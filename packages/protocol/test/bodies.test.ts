@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import {
   type Answers,
   decodeAnswer,
+  decodeArray,
   decodeCommandBody,
   decodeFailure,
   decodeQuery,
@@ -239,6 +240,11 @@ describe('bodies', () => {
     for (const code of [0, 63, operationCodes.get, 200]) {
       assert.throws(() => decodeCommandBody(code, encodeArray([])), isCode('UPGRADE_REQUIRED'));
     }
+  });
+
+  it('send a quota refusal with a code that earlier clients know', () => {
+    const [code, problem] = decodeArray(encodeFailure({ code: 'QUOTA_EXCEEDED', problem: 'full' }), 'the failure');
+    assert.deepEqual([code, problem], ['VALIDATION', 'full']);
   });
 
   it('keep the number of every operation', () => {

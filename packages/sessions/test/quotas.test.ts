@@ -17,6 +17,7 @@ import {
 import fc from 'fast-check';
 import { recoveredSnapshot, SessionMachine } from '../src/index.ts';
 import { audit, type Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';
+import { backUp, restore } from './restore-harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
 const scope = { prefix: 'a:', db: 0 };
@@ -168,6 +169,21 @@ describe('quotas', () => {
     assert.deepEqual(recovered.quotas.list(), [{ ...expected[0], sessions: 0, sizeBytes: 0, isCounted: false }]);
     assert.deepEqual((await openMachine(node.engine)).quotas.list(), expected);
   });
+
+  for (const [mode, sessions] of [
+    ['merge', 3],
+    ['replace', 2],
+  ] as const) {
+    it(`do not limit a restore that ${mode}s, and count again after it`, async () => {
+      const source = await openAtVersion(4);
+      source.applyAll(1, ['a:1', 'a:2', 'b:1'].map(bot));
+      const node = await withQuota({ sessionsMax: 1 });
+      node.done(1, bot('a:3'));
+      await restore(node, 1, await backUp(source), mode);
+      await addBaselines(node);
+      assert.deepEqual(usageOf(node), [[sessions, sessions * emptyBytes]]);
+    });
+  }
 
   it('are limited in number', async () => {
     const node = await openAtVersion(4);

@@ -83,7 +83,7 @@ export class QuotaKeeper {
     this.#run(upkeep, 'evict', () => evictor.evict().then(() => 0));
     this.#run(upkeep, 'report', async () => {
       const fields = { scope: describeScope(quota.limits), evictedTotal: quota.evictedTotal };
-      report('info', 'quota exceeded; evicting anonymous sessions that were never read', fields);
+      report('warn', 'quota exceeded; evicting anonymous sessions that were never read', fields);
       return REPORT_INTERVAL_MS;
     });
   }
