@@ -130,7 +130,7 @@ export class Quotas implements Scenario {
   }
 
   async #ask(client: Client): Promise<readonly QuotaInfo[] | undefined> {
-    return ((await client.ask({ type: 'list-quotas' })) as Answers['list-quotas'] | undefined)?.items;
+    return (await client.ask({ type: 'list-quotas' }))?.items;
   }
 
   async #isSettled(client: Client): Promise<boolean> {
@@ -141,7 +141,7 @@ export class Quotas implements Scenario {
     if (quota.sessions <= (quota.sessionsMax ?? Infinity) && quota.sizeBytes <= (quota.sizeBytesMax ?? Infinity))
       return true;
     const query = { type: 'list', filter: { prefix: quota.prefix }, limit: 1_000, cursor: null } as const;
-    const page = (await client.ask(query)) as Answers['list'] | undefined;
+    const page = await client.ask(query);
     return page?.items.every(({ metadata: m }) => m.user !== null || m.ttlMs === null || m.accessCount > 0) === true;
   }
 
