@@ -9,6 +9,7 @@ import { sleep, until } from '../waiting.ts';
 import { mebibytes, print, seconds } from './telling.ts';
 
 const users = 1_000;
+const botsPerProtocol = 128;
 const ttlSeconds = 86_400;
 const padding = 'x'.repeat(200);
 
@@ -77,7 +78,7 @@ export async function proveBotFlood(bots: number): Promise<boolean> {
         });
       }
     };
-    const crowd = floodPaths.flatMap((path) => Array.from({ length: Math.floor(sessionsMax / 100) }, () => bot(path)));
+    const crowd = floodPaths.flatMap((path) => Array.from({ length: botsPerProtocol }, () => bot(path)));
     const flooding = Promise.all(crowd).finally(() => {
       flood.isOver = true;
     });

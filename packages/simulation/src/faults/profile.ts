@@ -171,7 +171,7 @@ const REDIS_WORKLOADS: readonly WorkloadKind[] = [
   'counters',
 ];
 const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
-  ...(['sessions', 'sessions', 'sessions', 'sessions', 'crowd', 'population', 'restores', 'quotas'] as const),
+  ...(['sessions', 'sessions', 'sessions', 'sessions', 'crowd', 'population', 'restores'] as const),
   ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens'] as const),
 ];
 
