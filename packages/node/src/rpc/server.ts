@@ -28,7 +28,7 @@ export function memberOf(directory: MemberDirectory | undefined, peerId: string)
 }
 
 /** @throws {RequestError} NOT_AUTHORISED */
-export function requireMember(directory: MemberDirectory | undefined, peerId: string): Member {
+function requireMember(directory: MemberDirectory | undefined, peerId: string): Member {
   const member = memberOf(directory, peerId);
   if (member !== undefined) return member;
   const hint = 'this request is restricted to cluster members';
