@@ -36,8 +36,8 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: 'return new LegacyUnpacker(bytes);',
       },
     ],
-    options: { workload: 'boundaries' },
     foundBy: ['keys match the model', 'valid writes succeed', 'linearizability'],
+    options: { workload: 'boundaries', nodes: 1, faults: [] },
   },
   {
     name: 'length of a field name overflows',
@@ -107,8 +107,8 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: 'return false;',
       },
     ],
-    options: { workload: 'boundaries', inputBytes: 200_000 },
     foundBy: ['bounded work per entry'],
+    options: { workload: 'boundaries', inputBytes: 200_000, nodes: 1, faults: [] },
   },
   {
     name: 'kept replies block all writers',
@@ -126,8 +126,8 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: 'if (false) {',
       },
     ],
-    options: { workload: 'callers' },
     foundBy: ['a new client can write'],
+    options: { workload: 'callers', nodes: 1, faults: [] },
   },
   {
     name: 'caller with request IDs blocked by its own replies',
@@ -136,8 +136,8 @@ export const edgeBugs: readonly PlantedBug[] = [
     patches: [
       { file: clientTable, find: 'if (isVersion3) problem ??= refuseReply(', replace: 'problem ??= refuseReply(' },
     ],
-    options: { workload: 'callers' },
     foundBy: ['a new client can write'],
+    options: { workload: 'callers', nodes: 1, faults: [] },
   },
   {
     name: 'client forgotten when the table is full',
@@ -150,8 +150,8 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: '',
       },
     ],
-    options: { workload: 'callers' },
     foundBy: ['commands once', 'exact counters', 'transactions once'],
+    options: { workload: 'callers', nodes: 1, faults: [] },
   },
   {
     name: 'two removals at once',

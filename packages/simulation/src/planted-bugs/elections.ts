@@ -1,5 +1,13 @@
 import type { PlantedBug } from './planted-bug.ts';
 
+/** Leaders are lost often, and messages are slow enough for several candidates to campaign at once. */
+const contestedElections = {
+  nodes: 5,
+  seconds: 20,
+  faults: ['delay', 'reordering', 'duplication', 'kill', 'isolation'],
+  faultEveryMs: 1_500,
+} as const;
+
 /** Elections, terms and votes. */
 export const electionBugs: readonly PlantedBug[] = [
   {
@@ -68,6 +76,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one vote in a term', 'election safety'],
+    options: contestedElections,
   },
   {
     name: 'vote forgotten by a step-down in the same term',
@@ -109,6 +118,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['leader completeness', 'state-machine safety'],
+    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'pre-vote counted as vote',
@@ -122,6 +132,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['election safety'],
+    options: contestedElections,
   },
   {
     name: 'pre-vote wins the election',
@@ -135,6 +146,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['election safety'],
+    options: contestedElections,
   },
   {
     name: 'leader does not step down on a higher term',
@@ -149,6 +161,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['election safety'],
+    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'pre-vote resets the vote',
@@ -162,5 +175,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one vote in a term', 'election safety'],
+    options: contestedElections,
   },
 ];

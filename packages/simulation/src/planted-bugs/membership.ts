@@ -44,6 +44,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority'],
+    options: { nodes: 5, seconds: 10, faults: ['membership', 'slow-disk', 'delay'] },
   },
   {
     name: 'two configuration changes at once',

@@ -95,6 +95,7 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability'],
+    options: { workload: 'crowd', nodes: 3, seconds: 3, faults: ['slow-disk'], faultEveryMs: 500 },
   },
   {
     name: 'read retried under the same id',

@@ -36,6 +36,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['an entry is durable before it is acknowledged'],
+    options: { nodes: 3, seconds: 10, faults: ['slow-disk'] },
   },
   {
     name: 'leader counts its own entry before its fsync',
@@ -49,6 +50,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority'],
+    options: { nodes: 3, seconds: 10, faults: ['slow-disk'] },
   },
   {
     name: 'commit by counting an entry of an old term',
@@ -62,6 +64,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a leader counts its own term only'],
+    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'no previous-term check',
@@ -75,6 +78,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['log matching', 'state-machine safety', 'committed is durable on a majority'],
+    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'stale truncation',
@@ -93,6 +97,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       'commit grows',
       'an entry is durable before it is acknowledged',
     ],
+    options: { nodes: 3, seconds: 10, faults: ['duplication', 'reordering', 'delay'] },
   },
   {
     name: 'follower commits beyond what was proven',
@@ -121,6 +126,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['state-machine safety', 'a node stops only for its disk'],
+    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'old append acknowledged as new',

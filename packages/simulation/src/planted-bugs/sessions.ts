@@ -28,6 +28,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability', 'transactions once'],
+    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: ['stream-reset'], faultEveryMs: 500 },
   },
   {
     name: 'expiry by local clock',
@@ -138,6 +139,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability'],
+    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'taken twice',
@@ -151,6 +153,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability'],
+    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'log out everywhere forgets one',
@@ -164,6 +167,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability'],
+    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'limit counted before the login',
@@ -177,6 +181,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['user limit'],
+    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'limit drops the newest',
@@ -190,5 +195,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['user limit'],
+    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
 ];

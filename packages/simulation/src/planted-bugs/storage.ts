@@ -116,5 +116,6 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['equal states', 'equal replies', 'linearizability'],
+    options: { nodes: 3, seconds: 10, faults: ['kill', 'crash', 'crash-in-checkpoint'] },
   },
 ];
