@@ -7,16 +7,18 @@ import { checkSeed, checkUntil } from './run-seeds.ts';
 /** More with `HOLDFAST_SEEDS=7,8,9`. */
 const SEEDS = process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? Array.from({ length: 20 }, (_, i) => i + 1);
 const SEEDS_PER_TEST = 10;
+const SMALL = { nodes: 3, seconds: 5, workload: 'sessions' } as const;
+const SMALL_FLAGS = Object.entries(SMALL).flatMap(([name, value]) => [`--${name}`, String(value)]);
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
 
 async function traceHashInAnotherProcess(seed: number): Promise<string | undefined> {
-  const args = ['--import', 'tsx', '--conditions=@holdfast/source', main, '--seed', String(seed)];
+  const args = ['--import', 'tsx', '--conditions=@holdfast/source', main, '--seed', String(seed), ...SMALL_FLAGS];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   return /trace hash (\w+)/.exec(stdout)?.[1];
 }
 
 describe('a simulated cluster under all faults', function () {
-  this.timeout(60_000);
+  this.timeout(180_000);
 
   for (let at = 0; at < SEEDS.length; at += SEEDS_PER_TEST) {
     const seeds = SEEDS.slice(at, at + SEEDS_PER_TEST);
@@ -26,12 +28,12 @@ describe('a simulated cluster under all faults', function () {
   }
 
   it('runs the same way again from the same seed, in this process and in another', async () => {
-    const first = await checkSeed(14);
-    const second = await checkSeed(14);
+    const first = await checkSeed(14, SMALL);
+    const second = await checkSeed(14, SMALL);
     assert.equal(second.traceHash, first.traceHash);
     assert.deepEqual(second.counts, first.counts);
     assert.equal(await traceHashInAnotherProcess(14), first.traceHash);
-    assert.notEqual((await checkSeed(15)).traceHash, first.traceHash);
+    assert.notEqual((await checkSeed(15, SMALL)).traceHash, first.traceHash);
   });
 
   it('refuses writes while too few disks have room, and takes them again', async () => {

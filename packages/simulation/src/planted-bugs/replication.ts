@@ -64,7 +64,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a leader counts its own term only'],
-    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
+    options: { workload: 'crowd', nodes: 3, seconds: 3, faults: ['kill', 'transfer', 'slow-disk'], faultEveryMs: 700 },
   },
   {
     name: 'no previous-term check',
