@@ -64,14 +64,14 @@ describe('failover in virtual time', function () {
 describe('simulated clients', function () {
   this.timeout(120_000);
 
-  it('reconnect, repeat writes, and have their HTTP and Redis requests forwarded', async () => {
+  it('have their HTTP and Redis requests forwarded', async () => {
     const faults = ['pause', 'one-way', 'stream-reset'] as const;
-    const wanted = { clientReconnections: 10, repeatedRequests: 1, failovers: 1, forwardedFrames: 10 };
+    const wanted = { failovers: 1, forwardedFrames: 10 };
     await checkUntil({ workload: 'counters', nodes: 3, faults }, wanted);
   });
 
-  it('lose the use of a revoked token, also on a node that is cut off from its peers', async () => {
-    const options = { workload: 'tokens', nodes: 3, seconds: 20, faults: ['isolation'] } as const;
-    await checkUntil(options, { tokenRefusals: 10, tokensUnverified: 1 });
+  it('reconnect, repeat writes, and lose the use of a revoked token, also on a node that is cut off from its peers', async () => {
+    const options = { workload: 'tokens', nodes: 3, seconds: 20, faults: ['stream-reset'] } as const;
+    await checkUntil(options, { clientReconnections: 10, repeatedRequests: 1, tokenRefusals: 10, tokensUnverified: 1 });
   });
 });

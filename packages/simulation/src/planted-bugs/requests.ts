@@ -119,7 +119,7 @@ export const requestBugs: readonly PlantedBug[] = [
     source: 'a cached authorization needs a lease',
     breaks: 'a node without a quorum serves the open connections of a revoked token',
     patches: [{ file: 'packages/frontend/src/token-view.ts', find: '      this.#hasFailed = true;\n', replace: '' }],
-    options: { workload: 'tokens', nodes: 3, seconds: 20, faults: ['isolation'] },
+    options: { workload: 'tokens', nodes: 3, seconds: 20, faults: ['duplication'] },
     foundBy: endedToken,
   },
   {

@@ -110,7 +110,7 @@ export class TokenWorkload implements Scenario {
     this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
     await scheduler.sleep(random.between(0, USE_MS_MAX));
     if (validMs !== null) return false;
-    if (this.#world.profile.faults.has('isolation') && random.chance(0.5)) this.#cutOff(machine);
+    if (this.#world.profile.faults.size > 0 && random.chance(0.5)) this.#cutOff(machine);
     token.state = 'ending';
     while (!this.#isOver) {
       if (typeof (await admin.submit({ type: 'revoke-token', name })) === 'string') await scheduler.sleep(RETRY_MS);
@@ -123,7 +123,7 @@ export class TokenWorkload implements Scenario {
     return false;
   }
 
-  /** For longer than the node trusts its token table. Its clients still reach it. */
+  /** For longer than the node trusts its token table. Its clients still reach it. The end of another cut may end it early. */
   #cutOff({ name }: Machine): void {
     if (this.#isCutOff || this.#isOver) return;
     const { network, scheduler, trace } = this.#world;
@@ -136,7 +136,7 @@ export class TokenWorkload implements Scenario {
       }
     };
     setLinks('stalled');
-    scheduler.after(LAGGING_MS + this.#random.between(0, 4_000), () => setLinks('open'));
+    scheduler.after(LAGGING_MS + this.#random.between(1_000, 4_000), () => setLinks('open'));
   }
 
   /** Uses a token until its end has been enforced for a while. */
