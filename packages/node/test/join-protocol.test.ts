@@ -5,9 +5,11 @@ import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { PlacesOf } from '../src/clients/places.ts';
+import { Admission, type AdmissionPorts } from '../src/membership/admission.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { type JoinReply, type JoinRequest, joinAdmission, joinHandshake } from '../src/membership/join-protocol.ts';
 import { JoinServer } from '../src/membership/join-server.ts';
+import { forwardingProtocol } from '../src/requests/forwarding-protocol.ts';
 import { TestNetwork } from './test-network.ts';
 
 const token = new TextEncoder().encode('a secret');
@@ -37,10 +39,18 @@ class World {
   };
 
   member(
-    options: { token?: Uint8Array; loopback?: boolean; allocate?: (request: JoinRequest) => Promise<JoinReply> } = {},
+    options: {
+      token?: Uint8Array;
+      loopback?: boolean;
+      isStarted?: boolean;
+      allocate?: (request: JoinRequest) => Promise<JoinReply>;
+    } = {},
   ) {
+    const host = this.network.host('founder', '127.0.0.1:7401', { loopback: options.loopback ?? true });
+    // Version 0.1.0 is recognized by the lack of this protocol.
+    host.handle(forwardingProtocol.id, (channel) => void channel.close());
     const server = new JoinServer({
-      host: this.network.host('founder', '127.0.0.1:7401', { loopback: options.loopback ?? true }),
+      host,
       clock: this.clock,
       clusterId: 'cluster',
       audit: { action: () => {} },
@@ -52,7 +62,7 @@ class World {
         return options.allocate?.(request) ?? reply;
       },
     });
-    server.start();
+    if (options.isStarted !== false) server.start();
     return server;
   }
 
@@ -175,6 +185,18 @@ describe('joining', () => {
     assert.deepEqual(await world.join(), reply);
   });
 
+  it('states its version to a member that starts between the dials of the two protocol IDs', async () => {
+    const server = world.member({ isStarted: false });
+    // One dial takes two round trips.
+    world.network.latencyMs = () => 10;
+    world.clock.after(45, () => server.start());
+    assert.deepEqual(await world.join(), reply);
+    assert.deepEqual(
+      world.requests.map(({ machineVersion }) => machineVersion),
+      [machineVersionMax],
+    );
+  });
+
   it('names the addresses when nobody answers', async () => {
     await assert.rejects(world.join({ addresses: ['127.0.0.1:1', '127.0.0.1:2'] }), (error) => {
       assert.ok(error instanceof RequestError && error.failure.code === 'UNREACHABLE');
@@ -234,5 +256,34 @@ describe('joining', () => {
       }),
       { numRuns: 500 },
     );
+  });
+});
+
+describe('the version of a joining node', () => {
+  const ofPreviousRelease: JoinRequest = { peerId: 'joiner', nonce: 'n', name: 'n2', address: '127.0.0.1:7402' };
+
+  /** Follower and leader, each at the state machine version that it has applied. */
+  function joinThrough(atFollower: number, atLeader: number): Promise<JoinReply> {
+    const handlers: ((request: JoinRequest) => Promise<JoinReply>)[] = [];
+    const admissionAt = (version: number, isLeader: boolean) =>
+      new Admission({
+        clock: new ManualClock(),
+        raft: { isLeader, lead: 1 },
+        machine: () => ({ version, members: [] }),
+        directory: { members: () => [], byPeerId: () => undefined },
+        commands: { run: async () => ({ nodeId: 2 }) },
+        membership: { addLearner: async () => {} },
+        queries: {
+          handle: (_kind: string, handler: (typeof handlers)[0]) => handlers.push(handler),
+          ask: (_nodeId: number, request: JoinRequest) => handlers[0]?.(request),
+        },
+      } as unknown as AdmissionPorts);
+    admissionAt(atLeader, true);
+    return admissionAt(atFollower, false).admit(ofPreviousRelease);
+  }
+
+  it('is judged by the leader, because a follower may not have applied a switch', async () => {
+    await assert.rejects(joinThrough(3, 4), { code: 'UPGRADE_REQUIRED' });
+    assert.equal((await joinThrough(1, 3)).nodeId, 2);
   });
 });

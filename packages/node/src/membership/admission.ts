@@ -40,7 +40,6 @@ export class Admission {
   /** Here on the leader, else at the leader. @throws {RequestError} NO_QUORUM without one */
   admit(request: JoinRequest): Promise<JoinReply> {
     const { raft, queries } = this.#ports;
-    this.#refuseOutdated(request);
     if (raft.isLeader) return this.#admitHere(request);
     // Here too: the leader may run an earlier release, or be cut off from that member.
     this.#refuseConflicts(request);
@@ -52,6 +51,7 @@ export class Admission {
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
+    this.#refuseOutdated(request);
     this.#refuseConflicts(request);
     this.#refuseRemoved(request);
     this.#refuseTakenName(request);

@@ -19,7 +19,7 @@ import {
   joinProofParts,
   joinProtocol,
 } from './join-protocol.ts';
-import { refuseOutdatedSeed } from './outdated-cluster.ts';
+import { requirePreviousRelease } from './outdated-cluster.ts';
 
 const pauseMs = 200;
 
@@ -104,7 +104,7 @@ async function askOne(host: Host, address: string, options: Attempt, useNextSecr
   try {
     if (stream.channel.remote.peerId === host.peerId) throw isSelf(address);
     if (stream.isLegacy)
-      await refuseOutdatedSeed({ host, clock: options.clock }, { address, peerId: stream.channel.remote.peerId });
+      await requirePreviousRelease({ host, clock: options.clock }, { address, peerId: stream.channel.remote.peerId });
     return await converse(host, address, stream, options, useNextSecret);
   } catch (error) {
     if (useNextSecret || !(error instanceof OtherSecretError)) throw error;

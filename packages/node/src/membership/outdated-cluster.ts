@@ -39,11 +39,13 @@ export async function refuseOutdatedCluster(ports: Ports, record: NodeRecord): P
 }
 
 /**
- * For a joining node, which may not query members yet. Version 0.1.0 sends the same join messages as 0.2.0, but does not
- * forward requests.
- * @throws {RequestError} VALIDATION
+ * For a member that has accepted a join under the legacy protocol ID. Version 0.1.0 sends the same join messages as 0.2.0,
+ * but does not forward requests.
+ * @throws {RequestError} VALIDATION for version 0.1.0; NOT_READY for this release, which would take the joiner for 0.2.0
  */
-export async function refuseOutdatedSeed(ports: Ports, target: Target): Promise<void> {
+export async function requirePreviousRelease(ports: Ports, target: Target): Promise<void> {
+  if (!(await isOlderRelease(ports, target)))
+    throw new RequestError({ code: 'NOT_READY', problem: `the node at ${target.address} is starting` });
   if ((await serves(ports, forwardingProtocol, target)) === false)
     throw outdated(`the node at ${target.address} runs version 0.1.0`);
 }
@@ -56,13 +58,19 @@ function evidenceFrom(ports: Ports, member: KnownMember, clusterId: string): Pro
       const { machineVersion = 0 } = parseFacts(json);
       if (machineVersion >= previousVersion) return 'upgraded';
       // A node accepts joins only once it has replayed its log.
-      if (!stream.isLegacy || (await serves(ports, joinProtocol, member)) !== true) return 'none';
+      if ((await serves(ports, joinProtocol, member)) !== true || !(await isOlderRelease(ports, member))) return 'none';
       return outdated(`${who} runs a cluster at state machine version ${machineVersion}`);
     } catch (error) {
       // Only version 0.1.0 lacks this query.
       return isRequestError(error) && error.code === 'VALIDATION' ? outdated(`${who} runs version 0.1.0`) : 'none';
     }
   });
+}
+
+/** For a node that accepts joins. A legacy stream proves nothing: the node may have started between the two dials. */
+async function isOlderRelease(ports: Ports, target: Target): Promise<boolean> {
+  const { legacyId: _, ...current } = joinProtocol;
+  return (await serves(ports, current, target)) === false;
 }
 
 /** Undefined if the node was not reached. */
