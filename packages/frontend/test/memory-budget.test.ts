@@ -9,18 +9,19 @@ describe('the memory budget', () => {
   let clock: ManualClock;
   let meter: MemoryMeter;
   let budget: MemoryBudget;
-  let memory: { liveBytes: number; garbageBytes: number };
+  let memory: { liveBytes: number; garbageBytes: number; retainedBytes: number };
   let logged: string[];
   let destroyed: string[];
 
   beforeEach(() => {
     clock = new ManualClock();
     meter = new MemoryMeter();
-    memory = { liveBytes: 0, garbageBytes: 0 };
+    memory = { liveBytes: 0, garbageBytes: 0, retainedBytes: 0 };
     logged = [];
     destroyed = [];
     const gauge = {
-      usedBytes: () => memory.liveBytes + memory.garbageBytes,
+      usedBytes: () => Math.max(memory.retainedBytes, memory.liveBytes + memory.garbageBytes),
+      allocatedBytes: () => memory.liveBytes + memory.garbageBytes,
       collectGarbage: () => {
         memory.garbageBytes = 0;
       },
@@ -86,6 +87,43 @@ describe('the memory budget', () => {
     await use(0.79);
     assert.deepEqual([budget.isExhausted, destroyed], [false, []]);
     assert.equal(logged.at(-1), 'memory is available again: accepting writes');
+  });
+
+  describe('when the allocator keeps freed memory', () => {
+    beforeEach(async () => {
+      memory.retainedBytes = 0.93 * LIMIT;
+      await use(0.9);
+      await use(0.3, 5_000);
+      assert.equal(budget.isExhausted, true, 'the memory may still be returned');
+      await use(0.3, 6_000);
+    });
+
+    it('accepts writes again, until they have used that memory up', async () => {
+      assert.equal(budget.isExhausted, false);
+      await use(0.69, 60_000);
+      assert.deepEqual([budget.isExhausted, meter.writeRefusals], [false, 1]);
+      await use(0.71, 60_000);
+      assert.equal(budget.isExhausted, true);
+      await use(0.59);
+      assert.equal(budget.isExhausted, false);
+    });
+
+    it('refuses them for as long as the process is larger than it was', async () => {
+      memory.retainedBytes = 0.95 * LIMIT;
+      await use(0.3, 60_000);
+      assert.equal(budget.isExhausted, true);
+      memory.retainedBytes = 0.93 * LIMIT;
+      await use(0.3);
+      assert.equal(budget.isExhausted, false);
+    });
+
+    it('refuses from 85% again once that memory has been returned', async () => {
+      memory.retainedBytes = 0;
+      await use(0.3);
+      memory.retainedBytes = 0.86 * LIMIT;
+      await use(0.3);
+      assert.equal(budget.isExhausted, true);
+    });
   });
 
   it('takes no step because of garbage', async () => {

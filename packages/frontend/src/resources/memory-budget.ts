@@ -5,6 +5,7 @@
 import { type Cache, type Clock, type Logger, type MemoryPressure, Threshold, type Timer } from '@holdfast/base';
 import type { ListenerName, MemoryMeter } from '@holdfast/monitoring';
 import { CacheSizes } from './cache-sizes.ts';
+import { RetainedMemory } from './retained-memory.ts';
 
 /** Shares of the limit at which each step begins or ends. The rest absorbs what is under way, and the kernel's buffers. */
 const GROW_BELOW = 0.7;
@@ -28,6 +29,8 @@ const QUIET_MS = 10_000;
 export interface MemoryGauge {
   /** Must be cheap. It may collect garbage first, if much has accumulated. */
   usedBytes(): number;
+  /** Objects and buffers, without the freed memory that the allocator keeps. Default: as `usedBytes`. */
+  allocatedBytes?(): number;
   collectGarbage(): void;
 }
 
@@ -60,6 +63,7 @@ export class MemoryBudget implements MemoryPressure {
   #uncheckedBytes = 0;
   #isChecking = false;
   #timer: Timer | undefined;
+  #retained: RetainedMemory | undefined;
   #resizedAtMs = Number.NEGATIVE_INFINITY;
   #disconnectedAtMs = Number.NEGATIVE_INFINITY;
   #loggedAtMs = Number.NEGATIVE_INFINITY;
@@ -117,7 +121,7 @@ export class MemoryBudget implements MemoryPressure {
       for (const client of this.#clients) meter.clientBytes += client.bufferBytes;
       this.#sizeCaches(limit.gauge, nowMs);
       this.#disconnectClients(nowMs);
-      this.#gateWrites(limit.gauge);
+      this.#gateWrites(limit.gauge, nowMs);
       if (this.isExhausted) meter.step = 'refusing-writes';
       else if (nowMs - this.#disconnectedAtMs < QUIET_MS) meter.step = 'disconnecting-clients';
       else meter.step = this.#caches.share < 1 ? 'shrinking-caches' : 'ok';
@@ -184,16 +188,21 @@ export class MemoryBudget implements MemoryPressure {
     this.#disconnectedAtMs = nowMs;
   }
 
-  #gateWrites(gauge: MemoryGauge): void {
+  #gateWrites(gauge: MemoryGauge, nowMs: number): void {
     const { meter, log } = this.#ports;
+    const allocatedBytes = (): number => gauge.allocatedBytes?.() ?? meter.usedBytes;
+    if (meter.usedBytes < ACCEPT_BELOW * this.limitBytes) this.#retained = undefined;
     if (this.isExhausted) {
-      if (meter.usedBytes >= ACCEPT_BELOW * this.limitBytes) return;
+      if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === false) return;
       this.isExhausted = false;
       log('warn', 'memory is available again: accepting writes', this.#fields());
     } else if (meter.usedBytes >= REFUSE_AT * this.limitBytes) {
+      if (this.#retained?.mayContinue(meter.usedBytes, allocatedBytes()) === true) return;
       this.#measureWithoutGarbage(gauge);
       // With a margin, or every check would collect garbage.
       if (meter.usedBytes < ACCEPT_BELOW * this.limitBytes) return;
+      if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === true) return;
+      this.#retained ??= new RetainedMemory(this.limitBytes, nowMs);
       this.isExhausted = true;
       meter.writeRefusals += 1;
       log(

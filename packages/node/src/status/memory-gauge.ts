@@ -25,17 +25,21 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     liveBytes = Math.min(liveBytes, sizeBytes);
     return sizeBytes - liveBytes > share * limitBytes;
   };
+  // A full heap ends the process too, however much other memory is free.
+  const orHeapShare = (sizeBytes: number): number => {
+    const heap = getHeapStatistics();
+    return Math.max(sizeBytes, Math.floor((limitBytes * heap.used_heap_size) / heap.heap_size_limit));
+  };
   return {
     collectGarbage,
+    allocatedBytes: () => orHeapShare(allocatedBytes()),
     usedBytes() {
       const sizeBytes = anonymousMemoryBytes() ?? residentMemoryBytes();
       if (hasMuchGarbage(GARBAGE_SHARE) && sizeBytes > COLLECT_FROM * limitBytes) {
         collect({ type: 'minor' });
         if (hasMuchGarbage(GARBAGE_SHARE / 2)) collectGarbage();
       }
-      // A full heap ends the process too, however much other memory is free.
-      const heap = getHeapStatistics();
-      return Math.max(sizeBytes, Math.floor((limitBytes * heap.used_heap_size) / heap.heap_size_limit));
+      return orHeapShare(sizeBytes);
     },
   };
 }

@@ -1,0 +1,40 @@
+/** Shares of the limit that live objects may take. The rest is for what only the resident size shows. */
+const ACCEPT_BELOW = 0.6;
+const REFUSE_AT = 0.7;
+/** The process may reach this share in any case, since work needs some memory that is not reused. */
+const CEILING_MIN = 0.9;
+const CEILING_MARGIN = 0.01;
+/** Memory that is going to be returned is back by then. */
+const WAIT_MS = 10_000;
+
+/**
+ * The allocator keeps most freed memory for reuse, so a process that was full may stay as large after all its data is
+ * deleted. Writes may then use that memory again, for as long as the process does not grow beyond its earlier peak.
+ * One instance covers the time from a refusal until the process has shrunk.
+ */
+export class RetainedMemory {
+  readonly #limitBytes: number;
+  readonly #sinceMs: number;
+  #ceilingBytes: number;
+  #isReused = false;
+
+  constructor(limitBytes: number, nowMs: number) {
+    this.#limitBytes = limitBytes;
+    this.#sinceMs = nowMs;
+    this.#ceilingBytes = CEILING_MIN * limitBytes;
+  }
+
+  /** Call at every check while writes are refused. */
+  mayResume(usedBytes: number, allocatedBytes: number, nowMs: number): boolean {
+    if (!this.#isReused) this.#ceilingBytes = Math.max(this.#ceilingBytes, usedBytes);
+    const isFree = allocatedBytes < ACCEPT_BELOW * this.#limitBytes && usedBytes <= this.#ceilingBytes;
+    if (!isFree || nowMs - this.#sinceMs < WAIT_MS) return false;
+    this.#isReused = true;
+    return true;
+  }
+
+  mayContinue(usedBytes: number, allocatedBytes: number): boolean {
+    const limitBytes = this.#limitBytes;
+    return allocatedBytes < REFUSE_AT * limitBytes && usedBytes <= this.#ceilingBytes + CEILING_MARGIN * limitBytes;
+  }
+}
