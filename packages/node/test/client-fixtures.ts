@@ -130,6 +130,11 @@ export function status(number: number): WireRequest {
   return { ...get(number), operationCode: operationCodes.status, body: encodeQuery({ type: 'status' }) };
 }
 
+export function slowlog(number: number): WireRequest {
+  const body = encodeQuery({ type: 'slowlog', limit: 10, token: null, reset: false });
+  return { ...get(number), operationCode: operationCodes.slowlog, body };
+}
+
 export function code(reply: WireReply | undefined): string | undefined {
   return reply === undefined || reply.ok ? undefined : reply.failure.code;
 }

@@ -12,7 +12,7 @@ import { bytes } from '../../replica/test/messages.ts';
 import type { SimulatedChannel } from '../../simulation/src/host/channel.ts';
 import { ClientDoor } from '../src/clients/client-door.ts';
 import { ClientHandler } from '../src/clients/client-handler.ts';
-import { code, get, status, store, TestClient, TestSink } from './client-fixtures.ts';
+import { code, get, slowlog, status, store, TestClient, TestSink } from './client-fixtures.ts';
 import { silentLog } from './silent-log.ts';
 import { TestNetwork } from './test-network.ts';
 
@@ -381,6 +381,8 @@ describe('client handler', () => {
     sink.submitted.at(-1)?.target.reply(1, 'status', emptyStatus);
     await settled();
     assert.equal(operator.replies[0]?.ok, true);
+    await operator.send(slowlog(2));
+    assert.equal(sink.submitted.at(-1)?.query?.type, 'slowlog');
     const idle: TestClient[] = [];
     for (let i = 0; i < 17; i++) idle.push(await connect());
     assert.deepEqual(

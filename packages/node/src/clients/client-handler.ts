@@ -15,7 +15,7 @@ function isForOperators(operationCode: number): boolean {
   const definition = definitionOfCode(operationCode);
   if (definition === undefined || !('access' in definition)) return false;
   const { access, keys } = definition;
-  return access === 'admin' || access === 'monitor' || keys === 'none';
+  return access === 'admin' || access === 'monitor' || keys === 'none' || keys === 'token';
 }
 
 export interface ClientHandlerOptions extends Omit<ClientConnectionPorts, 'onClose' | 'selfPeerId' | 'restriction'> {
