@@ -171,6 +171,19 @@ describe('peer links', () => {
     assert.equal(two.events.at(-1), 'up 1');
   });
 
+  it('keeps the connection to a silent leader for as long as its announced stall lasts', async () => {
+    let stalled = 2;
+    const one = world.start(1, [1, 2], { isStalled: (nodeId) => nodeId === stalled });
+    world.start(2, [1, 2], { isStalled: () => true });
+    await world.clock.pass(100);
+    world.network.cut('peer-2', 'peer-1');
+    await world.clock.pass(12_000);
+    assert.deepEqual(one.events, ['up 2']);
+    stalled = 0;
+    await world.clock.pass(1_000);
+    assert.deepEqual(one.events, ['up 2', 'down 2']);
+  });
+
   it('notices by its boot counter that a peer started again, although nobody saw it die', async () => {
     const [one, two] = await pair();
     for (const [from, to] of [

@@ -169,6 +169,11 @@ export class Replica {
     return this.#writes.gate.refusal(operationCodes.store);
   }
 
+  /** The leader has announced that a bulk write blocks it. */
+  get isLeaderStalled(): boolean {
+    return this.#driver.stalls.isActive;
+  }
+
   start(): void {
     this.#state.start();
     this.#driver.start();

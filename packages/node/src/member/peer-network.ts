@@ -46,6 +46,7 @@ export class PeerNetwork {
       ...common,
       tap: parts.instruments?.raftTap,
       facts: () => replica.frameFacts(),
+      isStalled: (id) => id === raft.lead && replica.isLeaderStalled,
       confirm: confirmByMembers(queries, directory, nodeId),
       admit: (id, claim, isConnectedElsewhere) =>
         this.outdated.has(id, claim.bootCounter) ? 'UPGRADE_REQUIRED' : trust.admit(id, claim, isConnectedElsewhere),

@@ -60,6 +60,8 @@ export interface PeerLinksOptions {
   readonly directory: MemberDirectory;
   /** Written into every frame: what this node's clocks show, and what it has promised. */
   readonly facts: () => FrameFacts;
+  /** Whether that node has announced a stall, which a long election timeout lets outlast the limit on silence. */
+  readonly isStalled?: (nodeId: NodeId) => boolean;
   readonly log: Logger;
   /**
    * Asks the known members whether a stranger of our cluster joined after our log ends; resolves once the directory
@@ -309,7 +311,7 @@ export class PeerLinks {
     const stoodStill = nowMs - this.#aliveAtMs > 2 * keepAliveMs;
     this.#aliveAtMs = nowMs;
     for (const [nodeId, link] of this.#links) {
-      if (!stoodStill) link.checkSilence(nowMs);
+      if (!stoodStill && this.#options.isStalled?.(nodeId) !== true) link.checkSilence(nowMs);
       if (nowMs - (this.#sentAtMs.get(nodeId) ?? Number.NEGATIVE_INFINITY) < keepAliveMs) continue;
       if (this.#sendFrame(link, 'control', [], frameHeaderBytes)) this.#sentAtMs.set(nodeId, nowMs);
     }

@@ -25,21 +25,21 @@ export class StallNotices {
     this.#hasLease = hasLease;
   }
 
-  get #isActive(): boolean {
+  get isActive(): boolean {
     return this.#ticksLeft > 0 && this.#term === this.#raft.term && this.#raft.lead !== NONE;
   }
 
   /** See `LeaderView.requestStall`. A leader with a lease steps down after any long stall, so it is refused. */
   request(): boolean | Promise<void> {
     if (!this.#raft.isLeader || this.#hasLease) return false;
-    const wasActive = this.#isActive;
+    const wasActive = this.isActive;
     this.#term = this.#raft.term;
     this.#ticksLeft = NOTICE_TICKS;
     return wasActive || this.#heartbeats.pause();
   }
 
   attachTo(message: Message): Message {
-    return message.type === 'MsgHeartbeat' && this.#isActive ? { ...message, rejectHint: GRACE_TICKS } : message;
+    return message.type === 'MsgHeartbeat' && this.isActive ? { ...message, rejectHint: GRACE_TICKS } : message;
   }
 
   /** Called after Raft has processed the message. */
@@ -51,7 +51,7 @@ export class StallNotices {
 
   /** Returns whether a notice was in effect during this tick. */
   tick(): boolean {
-    if (!this.#isActive) return false;
+    if (!this.isActive) return false;
     this.#ticksLeft -= 1;
     return true;
   }
