@@ -1,6 +1,7 @@
 import type { Random } from '../world/random.ts';
 import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
+import { electionFaults } from './election-faults.ts';
 import type { Fault, Target } from './fault.ts';
 import { networkFaults } from './network-faults.ts';
 import { operationFaults } from './operation-faults.ts';
@@ -12,6 +13,7 @@ type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'bootstrap'>;
 
 const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
+  ...electionFaults,
   ...processFaults,
   ...diskFaults,
   ...copyFaults,

@@ -42,6 +42,8 @@ export const faultKinds = [
   'move',
   'engine-damage',
   'memory-pressure',
+  'split-vote',
+  'deposal',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -58,6 +60,7 @@ export const workloadKinds = [
   'strings',
   'collections',
   'tokens',
+  'reads',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
@@ -159,6 +162,7 @@ const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
   strings: [1, 2],
   collections: [1],
   tokens: [0, 1],
+  reads: [0, 1],
 };
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
@@ -171,7 +175,7 @@ const REDIS_WORKLOADS: readonly WorkloadKind[] = [
   'counters',
 ];
 const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
-  ...(['sessions', 'sessions', 'sessions', 'sessions', 'crowd', 'population', 'restores'] as const),
+  ...(['sessions', 'sessions', 'sessions', 'reads', 'crowd', 'population', 'restores'] as const),
   ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens'] as const),
 ];
 

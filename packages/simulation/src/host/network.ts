@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { splitHostPort } from '@holdfast/base';
+import type { Message, NodeId } from '@holdfast/raft';
 import { TransportError } from '@holdfast/transport';
 import type { Life } from '../cluster/life.ts';
 import type { Counts } from '../world/counts.ts';
@@ -38,6 +39,9 @@ const fairWeather: Weather = {
   noticed: 1,
 };
 
+/** Gets each frame of Raft messages on arrival, and decides whether and when the node receives it. */
+export type Interceptor = (messages: readonly Message[], deliver: () => void, from: NodeId, to: NodeId) => void;
+
 /** Rare and short, so that a fault of limited duration would seldom meet them. */
 export const trappedProtocols = ['join', 'found', 'snapshot'] as const;
 type TrappedProtocol = (typeof trappedProtocols)[number];
@@ -53,6 +57,7 @@ interface Surroundings {
 export class Network implements Fabric {
   readonly scheduler: Scheduler;
   weather: Weather = fairWeather;
+  interceptor: Interceptor | undefined;
   /** Flow control window of every channel. */
   windowBytes = 1_048_576;
   /** The IP address of each host name. */
@@ -168,6 +173,7 @@ export class Network implements Fabric {
   /** Opens all links; what was stalled is delivered now. */
   heal(): void {
     this.weather = fairWeather;
+    this.interceptor = undefined;
     this.traps.clear();
     for (const link of this.#links.values()) link.state = 'open';
   }

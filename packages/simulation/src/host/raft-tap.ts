@@ -35,9 +35,13 @@ export function raftTap(
         counts.lostFrames += 1;
         return;
       }
-      const arrive = (frame: readonly Message[]): void => {
+      const receive = (frame: readonly Message[]): void => {
         if (frame.length > 0) trace.line(`n${ownId()}`, () => `from n${from}: ${describeMessages(frame)}`);
         deliver(frame);
+      };
+      const arrive = (frame: readonly Message[]): void => {
+        if (network.interceptor === undefined) receive(frame);
+        else network.interceptor(frame, () => life.enter(() => receive(frame)), from, ownId());
       };
       const arriveLater = (frame: readonly Message[], delayMsMax: number): void =>
         void life.after(random.between(0, delayMsMax), () => arrive(frame));

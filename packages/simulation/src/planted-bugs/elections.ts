@@ -1,4 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { aimedAt } from './settings.ts';
 
 /** Leaders are lost often, and messages are slow enough for several candidates to campaign at once. */
 const contestedElections = {
@@ -76,7 +77,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one vote in a term', 'election safety'],
-    options: contestedElections,
+    options: aimedAt(['split-vote']),
   },
   {
     name: 'vote forgotten by a step-down in the same term',
@@ -132,7 +133,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['election safety'],
-    options: contestedElections,
+    options: aimedAt(['split-vote']),
   },
   {
     name: 'pre-vote wins the election',

@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { busyCluster } from './settings.ts';
+import { aimedAt, busyCluster } from './settings.ts';
 
 /** Linearizable reads. */
 export const readBugs: readonly PlantedBug[] = [
@@ -14,7 +14,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'if (isAlone || isLeased || core.config.checkQuorum ||',
       },
     ],
-    options: { faults: ['isolation', 'unnoticed'] },
+    options: aimedAt(['isolation']),
     foundBy: ['linearizability'],
   },
   {
@@ -36,7 +36,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'if (core.electionElapsed >= 4 * core.config.electionTicks) {',
       },
     ],
-    options: { faults: ['partition', 'unnoticed'] },
+    options: aimedAt(['partition'], 5),
     foundBy: ['linearizability'],
   },
   {
@@ -51,6 +51,7 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability'],
+    options: aimedAt(['deposal']),
   },
   {
     name: 'lease-like stale read',
@@ -63,7 +64,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'const isLeased = core.tracker.isQuorumActive() && core.leadTransferee === NONE;',
       },
     ],
-    options: { faults: ['isolation', 'unnoticed'] },
+    options: aimedAt(['isolation']),
     foundBy: ['linearizability'],
   },
   {
@@ -80,7 +81,7 @@ export const readBugs: readonly PlantedBug[] = [
           '    else this.#waiting.push(read);',
       },
     ],
-    options: { seconds: 60, faults: ['delay', 'reordering', 'slow-disk'] },
+    options: aimedAt(['clog', 'reordering']),
     foundBy: ['linearizability'],
   },
   {
@@ -95,7 +96,7 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability'],
-    options: { workload: 'crowd', nodes: 3, seconds: 3, faults: ['slow-disk'], faultEveryMs: 500 },
+    options: aimedAt(['slow-disk']),
   },
   {
     name: 'read retried under the same id',
@@ -117,7 +118,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'const RETRY_AFTER_MS = 100;',
       },
     ],
-    options: { nodes: 3, seconds: 10, faults: ['delay', 'reordering', 'duplication', 'slow-disk'] },
+    options: aimedAt(['delay', 'reordering', 'duplication']),
     foundBy: ['linearizability'],
   },
 ];

@@ -1,5 +1,6 @@
 import type { SourcePatch } from '../patching/source-patch.ts';
 import type { PlantedBug } from './planted-bug.ts';
+import { aimedAt } from './settings.ts';
 
 /** Else a peer gets all that it lacks at once, and never has old entries of the leader without the newest. */
 const oneEntryPerMessage: SourcePatch = {
@@ -64,7 +65,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a leader counts its own term only'],
-    options: { workload: 'crowd', nodes: 3, seconds: 3, faults: ['kill', 'transfer', 'slow-disk'], faultEveryMs: 700 },
+    options: aimedAt(['deposal']),
   },
   {
     name: 'no previous-term check',
@@ -146,7 +147,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     setting: [slowTurns],
-    options: { seconds: 60, faults: ['slow-disk', 'isolation', 'partition', 'one-way', 'unnoticed'] },
+    options: aimedAt(['deposal']),
     foundBy: [
       'log matching',
       'state-machine safety',
@@ -167,7 +168,7 @@ export const replicationBugs: readonly PlantedBug[] = [
           '  if (message.term !== 0 && message.term < core.term && !isTaken) {',
       },
     ],
-    options: { seconds: 60 },
+    options: aimedAt(['deposal']),
     foundBy: [
       'log matching',
       'an entry is durable before it is acknowledged',

@@ -1,3 +1,4 @@
+import type { FaultKind, ProfileOptions } from '../faults/profile.ts';
 import type { SourcePatch } from '../patching/source-patch.ts';
 
 const file = 'packages/simulation/src/faults/profile.ts';
@@ -9,3 +10,8 @@ export const busyCluster: readonly SourcePatch[] = [
   { file, find: 'ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),', replace: 'ttlMsMax: 200,' },
   { file, find: 'cleanupIntervalMs: random.pick([0, 500, 3_000, 10_000]),', replace: 'cleanupIntervalMs: 100,' },
 ];
+
+/** A short run in which these faults follow each other quickly, and every write is read back from every node. */
+export function aimedAt(faults: readonly FaultKind[], nodes = 3): ProfileOptions {
+  return { workload: 'reads', nodes, seconds: 5, faults, faultEveryMs: 700, thresholds: [] };
+}

@@ -12,6 +12,7 @@ import { Callers } from './callers.ts';
 import { Client } from './client.ts';
 import { absent, valueIn } from './endings.ts';
 import { ExpiryWatchers } from './expiry-watchers.ts';
+import { FreshReads } from './fresh-reads.ts';
 import { Keys, type Seen } from './keys.ts';
 import { Ledger } from './ledger.ts';
 import { MassExpiry } from './mass-expiry.ts';
@@ -236,6 +237,8 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
       return new Callers(world, machines, random);
     case 'tokens':
       return new TokenWorkload(world, machines, random);
+    case 'reads':
+      return new FreshReads(world, machines);
     default:
       return undefined;
   }

@@ -1,0 +1,78 @@
+/** Faults that wait for a particular Raft message, because the steps of a leader change last only milliseconds. */
+import type { Message, NodeId } from '@holdfast/raft';
+import { electionTimeoutMs } from '@holdfast/replica';
+import type { Interceptor } from '../host/network.ts';
+import type { Fault, Target } from './fault.ts';
+
+/** Until the leader has sent the awaited message and a successor is elected, in election timeouts. */
+const DEPOSAL_TIMEOUTS = 4;
+/** Less than the successor needs to commit its first entry. */
+const LATE_MS_MAX = 1;
+
+const hasEntries = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length > 0;
+const isCommitNotice = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length === 0;
+
+export const electionFaults = {
+  /** The leader is killed, and all pre-vote responses arrive at once: several nodes campaign in the same term. */
+  'split-vote': (target) => {
+    const { world, cluster } = target;
+    const machine = cluster.leader?.machine;
+    if (machine === undefined || world.network.interceptor !== undefined) return undefined;
+    const held: (() => void)[] = [];
+    const end = intercept(target, (messages, deliver) => {
+      if (!messages.some(({ type }) => type === 'MsgPreVoteResp')) return deliver();
+      held.push(deliver);
+    });
+    world.scheduler.after(world.random.nemesis.between(30, 300), () => {
+      end();
+      for (const deliver of held) deliver();
+    });
+    machine.kill();
+    return () => machine.start();
+  },
+
+  /**
+   * The leader is no longer heard, from its next append or its next commit on. Each follower receives the missing
+   * messages right after the first append of the successor. The leader's disk may stall until then, too.
+   */
+  deposal: (target) => {
+    const { world, cluster } = target;
+    const { nemesis } = world.random;
+    const { leader } = cluster;
+    if (leader === undefined || cluster.running.length < 3 || world.network.interceptor !== undefined) return undefined;
+    const { id, term } = leader.node.replica.raft;
+    const isFirstUnheard = nemesis.pick([hasEntries, isCommitNotice]);
+    const trouble = isFirstUnheard === hasEntries && nemesis.chance(0.5) ? leader.machine.trouble : undefined;
+    /** By receiver. */
+    const held = new Map<NodeId, (() => void)[]>();
+    const informed = new Set<NodeId>();
+    trouble?.hang();
+    const end = intercept(target, (messages, deliver, from, to) => {
+      if (from === id && !informed.has(to) && (held.size > 0 || messages.some(isFirstUnheard))) {
+        held.set(to, [...(held.get(to) ?? []), deliver]);
+        return;
+      }
+      deliver();
+      if (informed.has(to) || !messages.some((message) => hasEntries(message) && message.term > term)) return;
+      informed.add(to);
+      if (to === id) trouble?.letGo();
+      world.scheduler.after(nemesis.between(0, LATE_MS_MAX), () => {
+        for (const deliverLate of held.get(to) ?? []) deliverLate();
+        if (informed.size >= cluster.running.length - 1) end();
+      });
+    });
+    world.scheduler.after(DEPOSAL_TIMEOUTS * electionTimeoutMs(world.profile.tickMs), () => {
+      end();
+      trouble?.letGo();
+    });
+    return undefined;
+  },
+} satisfies Record<string, Fault>;
+
+/** Until the returned function is called, or the network heals. */
+function intercept({ world: { network } }: Target, interceptor: Interceptor): () => void {
+  network.interceptor = interceptor;
+  return () => {
+    if (network.interceptor === interceptor) network.interceptor = undefined;
+  };
+}
