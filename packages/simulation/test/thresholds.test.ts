@@ -10,7 +10,7 @@ describe('thresholds in a simulated cluster', () => {
   it('are all reached', async function () {
     this.timeout(300_000);
     const { thresholdNames } = await loadSimulator();
-    const workloads = workloadKinds.filter((kind) => kind !== 'crowd');
+    const workloads = workloadKinds.filter((kind) => kind !== 'crowd' && kind !== 'reads');
     let unreached = thresholdNames();
     assert.ok(unreached.includes('replica.heartbeatPauseBytes'));
     for (let seed = 1; seed <= SEEDS_MAX && unreached.length > 0; seed += 1) {

@@ -10,6 +10,8 @@ const DEPOSAL_TIMEOUTS = 4;
 const LATE_MS_MAX = 1;
 
 const hasEntries = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length > 0;
+const hasChange = ({ type, entries }: Message): boolean =>
+  type === 'MsgApp' && entries.some((entry) => entry.type !== 'EntryNormal');
 const isCommitNotice = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length === 0;
 
 export const electionFaults = {
@@ -65,6 +67,33 @@ export const electionFaults = {
       end();
       trouble?.letGo();
     });
+    return undefined;
+  },
+
+  /**
+   * Once a configuration change is in the followers' logs, the voters' acknowledgements are lost for a while, so it stays
+   * uncommitted. The leader may restart meanwhile, which leaves the change to its successor.
+   */
+  'stalled-change': (target) => {
+    const { world, cluster } = target;
+    const { nemesis } = world.random;
+    const { leader } = cluster;
+    if (leader === undefined || world.network.interceptor !== undefined) return undefined;
+    const { machine, node } = leader;
+    let isStalled = false;
+    const end = intercept(target, (messages, deliver, from) => {
+      const isAcknowledgement = messages.some(({ type }) => type === 'MsgAppResp');
+      if (!(isStalled && isAcknowledgement && node.replica.machine.conf.voters.includes(from))) deliver();
+      if (isStalled || !messages.some(hasChange) || nemesis.chance(0.3)) return;
+      isStalled = true;
+      if (nemesis.chance(0.3)) return;
+      world.scheduler.after(nemesis.between(1, 50), () => {
+        if (world.hasHealed || machine.node !== node) return;
+        machine.kill();
+        machine.start();
+      });
+    });
+    world.scheduler.after(nemesis.between(1_000, 4_000), end);
     return undefined;
   },
 } satisfies Record<string, Fault>;

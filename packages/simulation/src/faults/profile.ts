@@ -44,6 +44,7 @@ export const faultKinds = [
   'memory-pressure',
   'split-vote',
   'deposal',
+  'stalled-change',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 

@@ -1,5 +1,7 @@
 import type { PlantedBug } from './planted-bug.ts';
 
+const stalledChanges = { nodes: 3, seconds: 10, faults: ['membership', 'stalled-change'], faultEveryMs: 1_000 } as const;
+
 /** Changes of membership, and who a node is. */
 export const membershipBugs: readonly PlantedBug[] = [
   {
@@ -58,7 +60,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one open configuration change'],
-    options: { nodes: 5, seconds: 5, faults: ['membership', 'slow-disk', 'delay'] },
+    options: stalledChanges,
   },
   {
     name: 'change before the first commit of the term',
@@ -72,7 +74,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one open configuration change'],
-    options: { nodes: 5, seconds: 10, faults: ['membership', 'transfer', 'kill', 'slow-disk', 'delay'] },
+    options: stalledChanges,
   },
   {
     name: 'joint consensus asks the new majority only',
