@@ -1,6 +1,11 @@
 import type { PlantedBug } from './planted-bug.ts';
 
-const stalledChanges = { nodes: 3, seconds: 10, faults: ['membership', 'stalled-change'], faultEveryMs: 1_000 } as const;
+const stalledChanges = {
+  nodes: 3,
+  seconds: 10,
+  faults: ['membership', 'stalled-change'],
+  faultEveryMs: 1_000,
+} as const;
 
 /** Changes of membership, and who a node is. */
 export const membershipBugs: readonly PlantedBug[] = [

@@ -65,7 +65,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a leader counts its own term only'],
-    options: aimedAt(['deposal']),
+    options: aimedAt(['deposal', 'slow-disk']),
   },
   {
     name: 'no previous-term check',
