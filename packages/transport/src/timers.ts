@@ -23,20 +23,3 @@ export function injectClock(clock: Clock): () => void {
   ({ monotonicMs, setTimeout, clearTimeout } = clock);
   return () => injectClock(systemClock);
 }
-
-/**
- * Comes with `signal`, and after `timeoutMs` at the latest. `AbortSignal.any` would not do: a timeout in it may never come,
- * because Node.js drops it when it frees memory (nodejs/node#57736).
- */
-export function withTimeout(signal: AbortSignal | undefined, timeoutMs: number): AbortSignal {
-  const first = new AbortController();
-  const onAbort = (): void => first.abort(signal?.reason);
-  const onTimeout = (): void => {
-    signal?.removeEventListener('abort', onAbort);
-    first.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
-  };
-  setTimeout(onTimeout, timeoutMs).unref();
-  signal?.addEventListener('abort', onAbort, { once: true });
-  if (signal?.aborted === true) onAbort();
-  return first.signal;
-}

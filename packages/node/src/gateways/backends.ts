@@ -35,7 +35,7 @@ export function httpBackend(platform: Platform, backend: Backend, current: Curre
 export function sharedRedisState({ random }: Platform, current: CurrentNode): SharedState {
   return new SharedState(
     {
-      reachable: () => current.member?.redisPeers.sharingState() ?? [],
+      reachable: () => current.member?.redisPeers.linked() ?? [],
       request: (nodeId, body) =>
         current.member?.redisPeers.askState(nodeId, body) ?? Promise.reject(new Error(starting)),
     },

@@ -28,7 +28,7 @@ interface Batch {
 
 export class RedisPeers {
   readonly #queries: PeerQueries;
-  readonly #linked: () => readonly NodeId[];
+  readonly linked: () => readonly NodeId[];
   readonly #own: () => Endpoints;
   readonly #endpoints = new Map<NodeId, Endpoints>();
   /** Of members to which a batch is on its way. */
@@ -37,7 +37,7 @@ export class RedisPeers {
   /** @param linked the other members that can be reached now */
   constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined) {
     this.#queries = queries;
-    this.#linked = linked;
+    this.linked = linked;
     this.#own = () => ({ redis: own?.offer()?.address ?? null, sentinel: own?.sentinel() ?? null });
     queries.handle('redis-endpoints', (endpoints, from) => {
       this.#endpoints.set(from, endpoints);
@@ -51,28 +51,23 @@ export class RedisPeers {
     });
   }
 
-  /** The reachable peers that answer `askState`. */
-  sharingState(): readonly NodeId[] {
-    return this.#linked();
-  }
-
   askState(nodeId: NodeId, body: Uint8Array): Promise<Uint8Array> {
     return this.#queries.ask(nodeId, { kind: 'redis-state', body });
   }
 
   async otherPorts(): Promise<readonly OtherPort[]> {
     const ask = (nodeId: NodeId) => this.#queries.ask(nodeId, { kind: 'redis-port' }).catch(() => null);
-    const ports = await Promise.all(this.#linked().map(ask));
+    const ports = await Promise.all(this.linked().map(ask));
     return ports.filter((port) => port !== null);
   }
 
   /** Of the reachable peers, as last exchanged. */
   endpoints(): readonly Endpoints[] {
-    return this.#linked().flatMap((nodeId) => this.#endpoints.get(nodeId) ?? []);
+    return this.linked().flatMap((nodeId) => this.#endpoints.get(nodeId) ?? []);
   }
 
   async exchangeEndpoints(): Promise<void> {
-    const linked = this.#linked();
+    const linked = this.linked();
     for (const nodeId of this.#endpoints.keys()) if (!linked.includes(nodeId)) this.#endpoints.delete(nodeId);
     await Promise.all(linked.map(async (nodeId) => this.#endpoints.set(nodeId, await this.#askEndpoints(nodeId))));
   }
@@ -85,7 +80,7 @@ export class RedisPeers {
 
   publish(published: Published): void {
     const [channel, message] = published;
-    for (const nodeId of this.#linked()) {
+    for (const nodeId of this.linked()) {
       const batches = this.#waiting.get(nodeId) ?? [];
       if (batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > WAITING_BYTES_MAX) continue;
       let batch = batches.at(-1);
@@ -102,7 +97,7 @@ export class RedisPeers {
   /** One batch after the other keeps the order. None is sent again, since it may have arrived. */
   async #send(nodeId: NodeId, batches: Batch[]): Promise<void> {
     this.#waiting.set(nodeId, batches);
-    for (let batch = batches.shift(); batch !== undefined && this.#linked().includes(nodeId); batch = batches.shift()) {
+    for (let batch = batches.shift(); batch !== undefined && this.linked().includes(nodeId); batch = batches.shift()) {
       await this.#queries.ask(nodeId, { kind: 'publish-in-database', messages: batch.messages }).catch(() => {});
     }
     this.#waiting.delete(nodeId);

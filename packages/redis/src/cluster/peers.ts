@@ -2,7 +2,7 @@ import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protoco
 
 /** Carries requests to the `SharedState` of other nodes. */
 export interface PeerTransport {
-  /** The connected members. None before version 3, as earlier releases refuse these requests. */
+  /** The connected members. */
   readonly reachable: () => readonly number[];
   /** Rejects after a short timeout. */
   readonly request: (nodeId: number, body: Uint8Array) => Promise<Uint8Array>;

@@ -128,10 +128,9 @@ export class ClientTable {
 
   /**
    * Runs `execute` unless this request was applied before, or nobody can tell whether it was.
-   * @param refusal answers a request that would otherwise run, and is not remembered
    * @returns the reply: a new one, the one kept, or a refusal
    */
-  once(identity: RequestIdentity, timeMs: number, execute: () => Reply, refusal?: Failure): Reply {
+  once(identity: RequestIdentity, timeMs: number, execute: () => Reply): Reply {
     const { clientId, sequence } = identity;
     if (clientId !== this.#named?.id) this.#named = { id: clientId, name: nameOf(clientId) };
     const { name } = this.#named;
@@ -140,7 +139,7 @@ export class ClientTable {
     const known = inMemory ?? (isVersion3 ? undefined : this.#spilled.get(clientId, timeMs));
     const kept = known?.replies.get(sequence);
     if (kept !== undefined) return kept;
-    const failure = this.#check(identity, known, timeMs) ?? refusal;
+    const failure = this.#check(identity, known, timeMs);
     if (failure !== undefined) return { ok: false, failure };
 
     const client = known ?? { bornMs: identity.bornMs, lastUsedMs: 0, lowestUnanswered: 0, replies: new KeptReplies() };
