@@ -165,7 +165,7 @@ async function start(
   });
   // Founders of the previous release begin below its version too.
   if (stored.machine.version < previousVersion && !stored.isConverted && identified.founders === undefined)
-    await refuseOutdatedCluster({ host, clock }, record);
+    await refuseOutdatedCluster({ host, clock }, record, stored.log.lastIndex() > 0);
 
   const knownMembers = new KnownMembers(directory, record, (error) =>
     config.log('warn', 'failed to save the member list', { problem: String(error) }),

@@ -18,23 +18,25 @@ interface Ports {
 }
 
 /** A member that is down or starting shows nothing. Neither does one of this release, which may be waiting for this node. */
-type Evidence = 'upgraded' | 'none' | RequestError;
+type Evidence = 'upgraded' | 'none' | { readonly cause: string };
 
 /**
  * Asks the other members, for a node whose own data is below that version. After a full stop none of them objects.
+ * @param hasState false for a node that has been admitted, and has not run yet
  * @throws {RequestError} VALIDATION
  */
-export async function refuseOutdatedCluster(ports: Ports, record: NodeRecord): Promise<void> {
-  let refusal: RequestError | undefined;
+export async function refuseOutdatedCluster(ports: Ports, record: NodeRecord, hasState = true): Promise<void> {
+  let cause: string | undefined;
   const others = record.members.filter(({ peerId }) => peerId !== ports.host.peerId);
   const answers = others.map(async (member) => {
     const evidence = await evidenceFrom(ports, member, qualifiedClusterId(record)).catch(() => 'none');
-    if (evidence instanceof RequestError) refusal ??= evidence;
+    if (typeof evidence === 'object') cause ??= evidence.cause;
     // The first member that shows an upgraded cluster ends the wait for those that are down.
     if (evidence !== 'upgraded') throw evidence;
   });
   await Promise.any(answers).catch(() => {
-    if (refusal !== undefined) throw refusal;
+    const admitted = `this node was added as a learner, which delays the upgrade: run holdfast remove ${record.name}, and empty its data directory`;
+    if (cause !== undefined) throw outdated(cause, hasState ? undefined : admitted);
   });
 }
 
@@ -59,10 +61,10 @@ function evidenceFrom(ports: Ports, member: KnownMember, clusterId: string): Pro
       if (machineVersion >= previousVersion) return 'upgraded';
       // A node accepts joins only once it has replayed its log.
       if ((await serves(ports, joinProtocol, member)) !== true || !(await isOlderRelease(ports, member))) return 'none';
-      return outdated(`${who} runs a cluster at state machine version ${machineVersion}`);
+      return { cause: `${who} runs a cluster at state machine version ${machineVersion}` };
     } catch (error) {
       // Only version 0.1.0 lacks this query.
-      return isRequestError(error) && error.code === 'VALIDATION' ? outdated(`${who} runs version 0.1.0`) : 'none';
+      return isRequestError(error) && error.code === 'VALIDATION' ? { cause: `${who} runs version 0.1.0` } : 'none';
     }
   });
 }
@@ -81,10 +83,10 @@ function serves(ports: Ports, endpoint: Endpoint, target: Target): Promise<boole
   );
 }
 
-function outdated(cause: string): RequestError {
+function outdated(cause: string, effect = 'no data was changed'): RequestError {
   return invalid(
     `${cause}, which this release cannot run beside`,
-    'no data was changed. Either upgrade every member to 0.2.0 first, without --hold-upgrade, or stop all members and ' +
+    `${effect}. Either upgrade every member to 0.2.0 first, without --hold-upgrade, or stop all members and ` +
       'then start them with this release',
   );
 }
