@@ -77,7 +77,7 @@ export class ClientSocket {
 
   /** Closes it after the replies are sent. */
   end(): void {
-    this.#socket.destroySoon();
+    if (!this.#socket.writableEnded) this.#socket.destroySoon();
   }
 
   destroy(): void {
