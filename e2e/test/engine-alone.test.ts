@@ -46,7 +46,7 @@ describe('a single node process whose engine is damaged, and whose log was trimm
     const before = await keptBy(node);
     for (let start = 0; start < 2; start += 1) {
       await assert.rejects(node.restart(), (error: Error) => {
-        assert.match(error.message, /ended with 9 before it was ready/);
+        assert.match(error.message, /ended with exit 9:/);
         assert.match(error.message, /error: the state in \S+ is lost: .*/);
         assert.match(error.message, /hint: nothing was changed/);
         return true;

@@ -77,7 +77,7 @@ describe('members, by command', function () {
     await until('the removed node ends', async () => n3.hasEnded);
     assert.equal(await n3.ended(), 'exit 7');
     assert.match(n3.stderr, /^error: this node was removed from the cluster/m);
-    await assert.rejects(n3.restart(), /ended with 7 before it was ready/);
+    await assert.rejects(n3.restart(), /ended with exit 7:/);
 
     await n2.kill();
     const refused = await holdfast(['remove', 'n1', '--node', n1.address, '--timeout', '3s']);

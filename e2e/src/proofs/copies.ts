@@ -49,7 +49,7 @@ async function restartBesideCopies(
   }
   let starts = 0;
   const startCopies = async () => {
-    await Promise.all(copies.map((copy) => assert.rejects(copy.start(), /ended with 7 .*is a copy/s)));
+    await Promise.all(copies.map((copy) => assert.rejects(copy.start(), /ended with exit 7:.*is a copy/s)));
     starts += copies.length;
   };
   try {

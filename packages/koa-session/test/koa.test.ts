@@ -58,16 +58,16 @@ describe('a Koa application', () => {
 
   it('moves the expiry with rolling sessions, and keeps it from koa-session being wrong about it', async () => {
     const { store, metadata } = open({ touchAfterMs: 0 });
-    const { browser } = await serve(store, { rolling: true, maxAge: 700 });
+    const { browser } = await serve(store, { rolling: true, maxAge: 1_500 });
     await browser.get('/login/ada');
     const first = await metadata();
-    assert.equal(first?.ttlMs, 10_700);
-    for (let at = 0; at < 4; at += 1) {
+    assert.equal(first?.ttlMs, 11_500);
+    for (let at = 0; at < 6; at += 1) {
       await sleep(300);
       assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
     }
     assert.equal((await metadata())?.revision, first.revision);
-    await sleep(800);
+    await sleep(1_600);
     assert.deepEqual((await browser.get('/')).body, {});
   });
 

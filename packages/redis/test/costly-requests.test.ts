@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Requester } from '@holdfast/frontend';
 import { type Failure, RequestError, type StateView } from '@holdfast/protocol';
+import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { Call } from '../src/commands/call.ts';
 import { executableOf } from '../src/commands/table.ts';
@@ -17,7 +18,7 @@ import { encodeText } from '../src/values/text-value.ts';
 let nowMs = 0;
 const clock = Object.assign(new ManualClock(), { monotonicMs: () => nowMs });
 const principal = { name: '', role: 'root', address: '' };
-const service = { clock };
+const service = { clock, meter: testService().meter };
 const environment = { random: () => 0, subscriberCount: () => 0 };
 
 function callOf(name: string, keys: readonly string[], methods: Partial<Requester> = {}): Call {

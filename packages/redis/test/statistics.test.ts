@@ -55,7 +55,9 @@ describe('statistics of the Redis port', () => {
         after.cmdstat_incr ?? '',
         /^calls=1,usec=[1-9]\d*,usec_per_call=\d+\.00,rejected_calls=1,failed_calls=1$/,
       );
-      assert.equal(after.used_memory_human, `${(Number(after.used_memory) / 2 ** 20).toFixed(2)}M`);
+      const used = Number(after.used_memory);
+      const human = used < 2 ** 30 ? `${(used / 2 ** 20).toFixed(2)}M` : `${(used / 2 ** 30).toFixed(2)}G`;
+      assert.equal(after.used_memory_human, human);
       assert.ok(Number(after.used_memory) <= Number(after.used_memory_peak) && Number(after.used_cpu_sys) > 0);
       assert.ok(Number(after.used_memory_peak) < Number(after.total_system_memory));
       assert.match(
