@@ -284,6 +284,7 @@ export class Machine extends Hardware {
     const node = new RunningNode(this.#world, internals, life, this.#mayHaveLostData);
     if (previous === undefined) counts[replica.machine.appliedIndex === 0 ? 'joins' : 'bootstraps'] += 1;
     else if (previous.nodeId !== identity.nodeId) {
+      this.#world.identities.replaced(previous, identity);
       counts.selfReplacements += 1;
       this.#wasTampered = false;
       this.#isRolledBack = false;

@@ -146,7 +146,21 @@ export class Operator {
       }
     } else if (replica.machine.removedMemberIds.includes(member.nodeId) && replica.areMembersKnown) {
       if (this.#world.random.operator.chance(UNINSTALL_CHANCE)) this.reinstall(machine);
+      else if (!isWanted && !replica.machine.members.some(({ peerId }) => peerId === member.peerId))
+        this.#loseLogAfterRemoval(machine);
     }
+  }
+
+  /** Part of the `wipe` fault: a removed node that is still installed loses its log, and asks for a new ID. */
+  #loseLogAfterRemoval(machine: Machine): void {
+    const { profile, hasHealed, identities, counts, trace } = this.#world;
+    if (!profile.faults.has('wipe') || hasHealed || machine.isInDoubt || machine.member === undefined) return;
+    trace.line(machine.who, () => 'loses its log after its removal');
+    counts.wipesAfterRemoval += 1;
+    identities.removed(machine.member);
+    machine.crash();
+    machine.loseLog();
+    machine.start();
   }
 
   #changeMembers(machine: Machine, leader: RunningNode): void {

@@ -14,6 +14,8 @@ export class Identities {
   #clusterId: string | undefined;
   readonly #nonces = new Map<string, string>();
   readonly #nodeIds = new Map<string, NodeId>();
+  /** The nonces of directories whose node was removed before it lost its data. */
+  readonly #removed = new Set<string>();
 
   /** Undefined until a node has bootstrapped. */
   get clusterId(): string | undefined {
@@ -38,6 +40,17 @@ export class Identities {
     this.#nonces.set(key, nonce);
     checkSameId(nonce, this.#nodeIds.get(nonce) ?? nodeId, nodeId);
     this.#nodeIds.set(nonce, nodeId);
+  }
+
+  /** This node was removed, and has not asked for another ID before. */
+  removed({ nonce }: Identity): void {
+    this.#removed.add(nonce);
+  }
+
+  /** A node has replaced itself. A recovery, which begins a new epoch, may have undone its removal. */
+  replaced(former: Identity, { epoch, nodeId }: Identity): void {
+    if (!this.#removed.has(former.nonce) || epoch !== former.epoch) return;
+    throw new Violation('a removed node stays removed', `node ${former.nodeId} has rejoined as node ${nodeId}`);
   }
 }
 

@@ -8,6 +8,7 @@ import { memoryBugs } from './memory.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { quotaBugs } from './quotas.ts';
 import { readBugs } from './reads.ts';
+import { recoveryBugs } from './recovery.ts';
 import { redisBugs } from './redis.ts';
 import { replicationBugs } from './replication.ts';
 import { requestBugs } from './requests.ts';
@@ -22,6 +23,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...readBugs,
   ...membershipBugs,
   ...joiningBugs,
+  ...recoveryBugs,
   ...storageBugs,
   ...sessionBugs,
   ...memoryBugs,

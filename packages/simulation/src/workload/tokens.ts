@@ -44,7 +44,7 @@ type Use = (id: string, isWrite: boolean) => Promise<Response>;
 
 /**
  * Administrators create scoped tokens, and revoke them or let them expire. Each token is used on native and Redis
- * connections, also afterwards, and also on a node that is cut off from its peers.
+ * connections, also afterwards, and also on a node that is cut off from its peers or from the leader.
  */
 export class TokenWorkload implements Scenario {
   readonly #world: World;
@@ -54,6 +54,8 @@ export class TokenWorkload implements Scenario {
   readonly #revoked: Token[] = [];
   #names = 0;
   #isCutOff = false;
+  /** A node lags, but reaches a peer. It would stop trusting its table if that peer had a token that it lacks. */
+  #isIssuingPaused = false;
   #isOver = false;
 
   constructor(world: World, machines: readonly Machine[], random: Random) {
@@ -93,6 +95,7 @@ export class TokenWorkload implements Scenario {
   async #issue(admin: Client, name: string): Promise<boolean> {
     const { scheduler, counts } = this.#world;
     const random = this.#random;
+    while (this.#isIssuingPaused && !this.#isOver) await scheduler.sleep(RETRY_MS);
     const text = formatToken(name, random.bytes(tokenSecretBytes));
     const validMs = random.chance(0.25) ? 500 + random.below(USE_MS_MAX) : null;
     const rights = { name, role: 'app', prefix: `${name}/`, db: null, validMs } as const;
@@ -127,10 +130,14 @@ export class TokenWorkload implements Scenario {
   #cutOff({ name }: Machine): void {
     if (this.#isCutOff || this.#isOver) return;
     const { network, scheduler, trace } = this.#world;
+    const others = this.#machines.filter((other) => other.name !== name);
+    const leaders = others.filter(({ node }) => node?.replica.raft.isLeader);
+    const keepsFollowers = leaders.length > 0 && this.#random.chance(0.5);
     const setLinks = (state: 'stalled' | 'open'): void => {
-      trace.line('tokens', () => `the links of ${name} are ${state}`);
+      trace.line('tokens', () => `the links of ${name}${keepsFollowers ? ' to the leader' : ''} are ${state}`);
       this.#isCutOff = state !== 'open';
-      for (const peer of this.#machines.filter((other) => other.name !== name)) {
+      this.#isIssuingPaused = this.#isCutOff && keepsFollowers;
+      for (const peer of keepsFollowers ? leaders : others) {
         network.setLink(name, peer.name, state);
         network.setLink(peer.name, name, state);
       }

@@ -33,6 +33,7 @@ export function newCounts() {
     joins: 0,
     /** Disks that were emptied after they had promised to bootstrap. */
     wipesInBootstrap: 0,
+    wipesAfterRemoval: 0,
     /** During a node's bootstrap or join, and during a later start. */
     crashesBeforeJoining: 0,
     crashesInStart: 0,

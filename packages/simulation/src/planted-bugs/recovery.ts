@@ -1,0 +1,78 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+/** Mistakes in what nodes and clients do after something was lost: a connection, a disk, or part of the log. */
+export const recoveryBugs: readonly PlantedBug[] = [
+  {
+    name: 'lost connection leaves no doubt',
+    source: 'an unknown outcome is reported as unknown',
+    breaks: 'a write whose reply was lost with its connection is reported as not applied',
+    patches: [
+      {
+        file: 'packages/client/src/dispatcher.ts',
+        find: '      request.inDoubt ||= changesState(request);\n',
+        replace: '',
+      },
+    ],
+    foundBy: ['exact counters', 'linearizability'],
+    options: { workload: 'counters', nodes: 1, seconds: 20, faults: ['crash-at-effect', 'delay'], thresholds: [] },
+  },
+  {
+    name: 'finished snapshot transfer keeps its slot',
+    source: 'a follower catches up once the faults end',
+    breaks: 'a member that has sent a few snapshots refuses all further ones until it restarts',
+    patches: [
+      {
+        file: 'packages/node/src/snapshots/snapshot-server.ts',
+        find: '    this.#uploads.delete(upload.id);\n',
+        replace: '',
+      },
+    ],
+    foundBy: ['liveness'],
+    setting: [
+      { file: 'packages/node/src/snapshots/snapshot-server.ts', find: 'UPLOADS_MAX = 2', replace: 'UPLOADS_MAX = 1' },
+    ],
+    options: { nodes: 3, seconds: 30, faults: ['wipe'], thresholds: [] },
+  },
+  {
+    name: 'self-replacement undoes a removal',
+    source: 'a removed node stays removed',
+    breaks: 'a removed node whose log is damaged rejoins under a new ID',
+    patches: [
+      {
+        file: 'packages/node/src/membership/admission.ts',
+        find: '    this.#refuseRemoved(request);\n',
+        replace: '',
+      },
+    ],
+    foundBy: ['a removed node stays removed'],
+    options: { nodes: 5, seconds: 10, faults: ['removals', 'membership', 'wipe'], thresholds: [] },
+  },
+  {
+    name: 'withdrawn agreement counts as consent',
+    source: 'a bootstrap completes although an initial member loses its disk',
+    breaks: 'two nodes that have withdrawn from a bootstrap agreement wait for each other forever',
+    patches: [
+      {
+        file: 'packages/node/src/bootstrap/rules.ts',
+        find: " && !found.agreement.isWithdrawn ? 'agrees'",
+        replace: " ? 'agrees'",
+      },
+    ],
+    foundBy: ['liveness'],
+    options: { nodes: 3, seconds: 1, faults: ['bootstrap'] },
+  },
+  {
+    name: 'lagging node ignores a revocation',
+    source: 'a revoked token stops working within about 10 seconds on a lagging node',
+    breaks: 'a node that forwards its requests accepts a revoked token until it has caught up',
+    patches: [
+      {
+        file: 'packages/node/src/requests/token-source.ts',
+        find: '      for (const id of before) if (!current.has(id)) revoked.add(id);\n',
+        replace: '',
+      },
+    ],
+    foundBy: ['ended tokens are refused'],
+    options: { workload: 'tokens', nodes: 3, seconds: 20, faults: ['unnoticed'] },
+  },
+];
