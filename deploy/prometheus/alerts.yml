@@ -223,5 +223,5 @@ groups:
         for: 2m
         labels: { severity: warning, finding: quota-high }
         annotations:
-          summary: "Prefix \"{{ $labels.prefix }}\" in database {{ $labels.db }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}."
+          summary: 'Prefix "{{ $labels.prefix }}" in database {{ $labels.db }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
           command: holdfast quota list

@@ -5,6 +5,11 @@ import { checkSeed } from './run-seeds.ts';
 
 /** Several times what is needed. The search ends as soon as every threshold was reached. */
 const SEEDS_MAX = 200;
+/** Thresholds that need one particular workload or fault. They get every seed once nothing else is unreached. */
+const RARE: Readonly<Record<string, ProfileOptions>> = {
+  'redis.scriptMs': { workload: 'counters', faults: [] },
+  'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
+};
 
 describe('thresholds in a simulated cluster', () => {
   it('are all reached', async function () {
@@ -21,6 +26,7 @@ describe('thresholds in a simulated cluster', () => {
         nodes: 3,
         seconds: 5,
         faults: seed % 3 === 0 ? ['lost-quorum'] : seed % 3 === 1 ? ['memory-pressure'] : [],
+        ...(unreached.every((name) => name in RARE) && RARE[unreached[0] ?? '']),
       };
       const { thresholdHits } = await checkSeed(seed, options);
       unreached = unreached.filter((name) => thresholdHits[name] === 0);
