@@ -1,4 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { aimedAt } from './settings.ts';
 
 const stalledChanges = {
   nodes: 3,
@@ -140,9 +141,15 @@ export const membershipBugs: readonly PlantedBug[] = [
         find: '    if (this.trust.isRemoved(from)) return;\n',
         replace: '',
       },
+      // Nor would they stay connected to it.
+      {
+        file: 'packages/node/src/member.ts',
+        find: 'replace(machine.members, machine.removedMemberIds,',
+        replace: 'replace([...this.#network.directory.members(), ...machine.members], [],',
+      },
     ],
     foundBy: ['committed is durable on a majority', 'leader completeness'],
-    options: { seconds: 10, faults: ['membership', 'removals', 'slow-disk', 'delay'] },
+    options: aimedAt(['removals'], 5),
   },
   {
     name: 'wiped node keeps its id',
