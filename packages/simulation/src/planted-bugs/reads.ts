@@ -36,7 +36,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'if (core.electionElapsed >= 4 * core.config.electionTicks) {',
       },
     ],
-    options: aimedAt(['partition'], 5),
+    options: { ...aimedAt(['partition'], 5), faultEveryMs: 2_000 },
     foundBy: ['linearizability'],
   },
   {
