@@ -12,6 +12,8 @@ export const signsOfLoss = [
 ];
 export const quiet = { workload: 'population', nodes: 1, seconds: 20, faults: [] } as const;
 const restarts = { ...quiet, faults: ['kill', 'crash', 'crash-in-checkpoint'] } as const;
+/** The node is down only briefly, so that many checkpoints are written. */
+const interruptedCheckpoints = { ...quiet, seconds: 60, faults: ['crash-in-checkpoint'], thresholds: [] } as const;
 
 /** Bugs in the block store and its checkpoints. */
 export const blockBugs: readonly PlantedBug[] = [
@@ -40,7 +42,7 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: "if (!io.engine.get(bitmapKey(segment.firstBlock))) io.add({ type: 'put', key: bitmapKey(",
       },
     ],
-    options: restarts,
+    options: interruptedCheckpoints,
     foundBy: signsOfLoss,
   },
   {
@@ -54,7 +56,7 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: '    this.#sets = sets;\n    await this.#deleteObsolete();\n    for (const segment',
       },
     ],
-    options: restarts,
+    options: interruptedCheckpoints,
     foundBy: signsOfLoss,
   },
   {
@@ -68,7 +70,7 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: 'this.#obsolete.splice(0)',
       },
     ],
-    options: { ...quiet, nodes: 3, faults: ['slow-disk', 'wipe'] },
+    options: { ...quiet, workload: 'restores', thresholds: ['sessions.snapshotChunkBytes'] },
     foundBy: signsOfLoss,
   },
   {

@@ -93,7 +93,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
       ...noPositionChecks,
     ],
-    options: { workload: 'counters' },
+    options: { workload: 'counters', nodes: 3, seconds: 3, faults: [], thresholds: ['replica.heartbeatPauseBytes'] },
     foundBy: ['exact counters'],
   },
   {

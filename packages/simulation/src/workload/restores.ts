@@ -10,6 +10,7 @@ import type { Population, Sessions } from './population.ts';
 
 const CHUNK_BYTES = 1_024;
 const PAUSE_MS_MAX = 600;
+const CHUNK_PAUSE_MS_MAX = 100;
 const BACKUP_CHAINS = 3;
 /** Log time runs at most this much faster than virtual time, on a leader whose clock drifts. */
 const LOG_TIME_RATE_MAX = 2.5;
@@ -51,7 +52,6 @@ export class Restores {
     const backup = await this.#backUp(client);
     client.close();
     if (backup === undefined) return;
-    population.deleted.clear();
     await population.step(PAUSE_MS_MAX);
     const mayEmpty = this.#world.profile.firstVersion === machineVersionMax && population.sessions.size > 0;
     if (mayEmpty && this.#random.chance(0.4)) {
@@ -118,7 +118,12 @@ export class Restores {
   /** Undefined if a fault interrupts it. */
   async #backUp(client: Client): Promise<Backup | undefined> {
     const takenAtMs = this.#world.scheduler.nowMs;
-    const link = await this.#readLink(client, null);
+    const population = this.#population;
+    const sessions = new Map(population.sessions);
+    population.deleted.clear();
+    // Checkpoints and compactions then replace the blocks that a backup of many chunks has yet to read.
+    const isSlow = 'sessions.snapshotChunkBytes' in this.#world.profile.thresholds;
+    const link = await this.#readLink(client, null, isSlow ? () => population.step(CHUNK_PAUSE_MS_MAX) : undefined);
     if (link === undefined) return undefined;
     const { revision, index, term, machineVersion } = link.begun;
     for (let chain = this.#random.below(BACKUP_CHAINS + 1); chain > 0; chain -= 1)
@@ -126,7 +131,7 @@ export class Restores {
     await this.#checkIncrement(client, { index, term, machineVersion });
     const chunks: Uint8Array[] = [];
     for await (const { chunk } of restoreChunks(streamOf(link.chunks), checksum, CHUNK_BYTES)) chunks.push(chunk);
-    return { takenAtMs, revision, chunks, sessions: new Map(this.#population.sessions) };
+    return { takenAtMs, revision, chunks, sessions };
   }
 
   /** An incremental backup holds every entry since the previous backup. */
@@ -140,7 +145,7 @@ export class Restores {
   }
 
   /** Sometimes leaves the backup open, like a client that dies. */
-  async #readLink(client: Client, since: BackupPlace | null): Promise<Link | undefined> {
+  async #readLink(client: Client, since: BackupPlace | null, betweenChunks?: () => Promise<void>): Promise<Link | undefined> {
     const begun = await client.ask({ type: 'backup-begin', since });
     if (begun === undefined) return undefined;
     const { backupId } = begun;
@@ -151,6 +156,7 @@ export class Restores {
       const { chunk } = read;
       if (chunk === null) break;
       chunks.push(Uint8Array.from(chunk));
+      await betweenChunks?.();
     }
     if (this.#random.chance(0.8)) await client.ask({ type: 'backup-end', backupId });
     return { begun, chunks };
