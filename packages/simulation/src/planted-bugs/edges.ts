@@ -78,7 +78,22 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: 'const short = original;',
       },
     ],
-    options: { workload: 'boundaries', inputBytes: 8_388_608, nodes: 1, faults: [], thresholds: [] },
+    // Inputs and the limit are scaled down together: a seed with inputs of 8 MiB takes ten times as long.
+    setting: [
+      {
+        file: 'packages/protocol/src/limits/limits.ts',
+        find: 'restoreChunkBytesMax: 9 * 1_048_576,',
+        replace: 'restoreChunkBytesMax: 300_000,',
+      },
+      {
+        file: 'packages/simulation/src/boundaries/key-writes.ts',
+        find: 'random.pick(LARGE_PARTS)',
+        replace: "['names']",
+      },
+      { file: 'packages/simulation/src/boundaries/key-writes.ts', find: 'random.pick(KINDS)', replace: "['hash']" },
+      { file: 'packages/simulation/src/boundaries/key-writes.ts', find: 'FREE_BYTES = 500_000', replace: 'FREE_BYTES = 5e6' },
+    ],
+    options: { workload: 'boundaries', inputBytes: 260_000, nodes: 1, faults: [], thresholds: [] },
     foundBy: ['the state can be restored'],
   },
   {
@@ -93,7 +108,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
       ...noPositionChecks,
     ],
-    options: { workload: 'counters', nodes: 3, seconds: 3, faults: [], thresholds: ['replica.heartbeatPauseBytes'] },
+    options: { workload: 'counters', nodes: 1, seconds: 5, faults: [], thresholds: [] },
     foundBy: ['exact counters'],
   },
   {
@@ -151,7 +166,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['commands once', 'exact counters', 'transactions once'],
-    options: { workload: 'callers', nodes: 1, faults: [] },
+    options: { workload: 'callers', nodes: 1, seconds: 3, faults: [], thresholds: ['sessions.clientTableBytes'] },
   },
   {
     name: 'two removals at once',

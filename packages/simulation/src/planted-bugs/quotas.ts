@@ -15,7 +15,7 @@ export const quotaBugs: readonly PlantedBug[] = [
         replace: 'record === undefined',
       },
     ],
-    options,
+    options: { ...options, nodes: 1, seconds: 5, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] },
     foundBy: ['protected sessions stay'],
   },
   {
