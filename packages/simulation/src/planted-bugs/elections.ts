@@ -23,6 +23,7 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['durable stays durable', 'one vote in a term', 'election safety'],
+    options: aimedAt(['split-vote']),
   },
   {
     name: 'vote told before it is durable',
