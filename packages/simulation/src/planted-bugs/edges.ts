@@ -91,7 +91,11 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: "['names']",
       },
       { file: 'packages/simulation/src/boundaries/key-writes.ts', find: 'random.pick(KINDS)', replace: "['hash']" },
-      { file: 'packages/simulation/src/boundaries/key-writes.ts', find: 'FREE_BYTES = 500_000', replace: 'FREE_BYTES = 5e6' },
+      {
+        file: 'packages/simulation/src/boundaries/key-writes.ts',
+        find: 'FREE_BYTES = 500_000',
+        replace: 'FREE_BYTES = 5e6',
+      },
     ],
     options: { workload: 'boundaries', inputBytes: 260_000, nodes: 1, faults: [], thresholds: [] },
     foundBy: ['the state can be restored'],

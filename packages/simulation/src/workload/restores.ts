@@ -145,7 +145,11 @@ export class Restores {
   }
 
   /** Sometimes leaves the backup open, like a client that dies. */
-  async #readLink(client: Client, since: BackupPlace | null, betweenChunks?: () => Promise<void>): Promise<Link | undefined> {
+  async #readLink(
+    client: Client,
+    since: BackupPlace | null,
+    betweenChunks?: () => Promise<void>,
+  ): Promise<Link | undefined> {
     const begun = await client.ask({ type: 'backup-begin', since });
     if (begun === undefined) return undefined;
     const { backupId } = begun;
