@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { Clock } from '@holdfast/base';
 import type { Channel, Dialler } from '@holdfast/transport';
 import type { Endpoint } from './protocol.ts';
@@ -23,6 +24,8 @@ export function dial(
   { id, legacyId, dialTimeoutMs, frameBytesMax }: Endpoint,
   { address, peerId }: Target,
 ): Promise<{ readonly channel: Channel; readonly isLegacy: boolean }> {
+  // One signal may end the streams to many peers.
+  if (signal !== undefined) setMaxListeners(0, signal);
   return withTimeout(clock, dialTimeoutMs, signal, async (signal) => {
     const open = async (protocol: string) => {
       const channel = await host.dial(address, protocol, peerId === undefined ? { signal } : { peerId, signal });
