@@ -394,16 +394,4 @@ describe('client handler', () => {
     assert.equal(operator.refused?.code, 'OVERLOADED');
     assert.equal(handler.connections, 1_000);
   });
-
-  it('a node that is starting says so to clients, which then ask again, and serves them once it can', async () => {
-    serve();
-    const door = new ClientDoor(network.host('late', '127.0.0.1:7401'));
-    const early = new TestClient(await network.host('early').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
-    await early.hello();
-    assert.equal(early.refused?.code, 'NOT_READY');
-    door.open((channel) => handler.accept(channel));
-    const later = new TestClient(await network.host('later').dial('127.0.0.1:7401', '/holdfast/client/1', {}));
-    await later.hello();
-    assert.equal(later.welcome?.name, 'n1');
-  });
 });

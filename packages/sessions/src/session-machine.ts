@@ -232,11 +232,6 @@ export class SessionMachine {
     return this.#store.caches;
   }
 
-  /** Sessions removed by sweeps since the last `expire` with `endsCleanup`. */
-  get removedSinceLastCleanup(): number {
-    return this.#state.expiredTotal - this.#state.expiredAtCleanup;
-  }
-
   /**
    * Applies one committed entry. Entries come in order, each once; an empty payload only moves the index.
    * @throws {RequestError} UPGRADE_REQUIRED for a version or command this code does not know, CORRUPT for a damaged

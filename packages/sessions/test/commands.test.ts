@@ -132,7 +132,11 @@ describe('delete and expire', () => {
     node.done(2_000, { type: 'expire', ids: ['a'] });
     const last = node.done(2_000, { type: 'expire', ids: ['b'], endsCleanup: true });
     assert.deepEqual(last, { removed: 1, removedSinceLastCleanup: 2, left: 0 });
-    assert.equal(node.machine.removedSinceLastCleanup, 0);
+    assert.deepEqual(node.done(2_000, { type: 'expire', ids: [] }), {
+      ...last,
+      removed: 0,
+      removedSinceLastCleanup: 0,
+    });
   });
 
   it('a session that was touched after a sweep was decided stays', async () => {
