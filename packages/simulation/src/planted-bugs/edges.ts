@@ -112,7 +112,12 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
       ...noPositionChecks,
     ],
-    options: { workload: 'counters', nodes: 1, seconds: 5, faults: [], thresholds: [] },
+    // Every round pauses after its execution, and none before it.
+    setting: [
+      { file: sequencer, find: 'pauseFor(this.#heldBytes)', replace: 'pauseFor(0)' },
+      { file: 'packages/replica/src/driver/heartbeat-pauses.ts', find: 'INTERVAL_MS = 50', replace: 'INTERVAL_MS = 0' },
+    ],
+    options: { workload: 'counters', nodes: 3, seconds: 3, faults: [], thresholds: ['replica.heartbeatPauseBytes'] },
     foundBy: ['exact counters'],
   },
   {

@@ -21,7 +21,7 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: '',
       },
     ],
-    options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['pause', 'delay'], thresholds: [] },
+    options: { workload: 'counters', nodes: 1, seconds: 10, faults: ['pause'], thresholds: [] },
     foundBy: wrongHistory,
   },
   {

@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { busyCluster } from './settings.ts';
+import { aimedAt, busyCluster } from './settings.ts';
 
 /** Exactly once, the expiry of sessions, and what commands do to several of them. */
 export const sessionBugs: readonly PlantedBug[] = [
@@ -15,6 +15,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['equal snapshots', 'equal states', 'equal replies'],
+    options: { ...aimedAt(['wipe', 'delay']), workload: 'callers', inputBytes: 300 },
   },
   {
     name: 'retry applies twice',
@@ -54,7 +55,7 @@ export const sessionBugs: readonly PlantedBug[] = [
   {
     name: 'expiry told before log time has passed it',
     source: 'etcd#15247; Raft thesis §6.3: time from the log only',
-    breaks: 'a read is told "gone" by the leader\'s clock, and a later leader whose clock lags shows the session again',
+    breaks: 'a read is told "gone" by the leader\'s clock, and a pending touch or a later leader brings the session back',
     patches: [
       {
         file: 'packages/replica/src/reads/queries.ts',
@@ -62,7 +63,8 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
       },
     ],
-    options: { faults: ['isolation', 'pause', 'clock-drift', 'clock-jump', 'kill'] },
+    setting: busyCluster,
+    options: { nodes: 1, seconds: 10, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] },
     foundBy: ['linearizability'],
   },
   {
@@ -83,6 +85,7 @@ export const sessionBugs: readonly PlantedBug[] = [
     ],
     // The client table asserts that time does not go back.
     foundBy: ['log time grows', 'linearizability', 'a node stops only for its disk'],
+    options: aimedAt(['clock-jump'], 1),
   },
   {
     name: 'sessions live on after their time',
@@ -96,6 +99,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['linearizability'],
+    options: { nodes: 1, seconds: 60, faults: [], thresholds: [] },
   },
   {
     name: 'sleep that does not count',
@@ -108,7 +112,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'this.#asleepMs += 0;',
       },
     ],
-    options: { faults: ['sleep'] },
+    options: { nodes: 1, seconds: 60, faults: ['sleep'], faultEveryMs: 20_000, thresholds: [] },
     foundBy: ['linearizability'],
   },
   {

@@ -89,6 +89,7 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['durable stays durable', 'liveness', 'a node stops only for its disk'],
+    options: { workload: 'population', nodes: 1, seconds: 30, faults: ['crash'], thresholds: [] },
   },
   {
     name: 'snapshot install half done',
