@@ -45,7 +45,7 @@ export const redisBugs: readonly PlantedBug[] = [
     };`,
       },
     ],
-    options: { workload: 'strings', faults: [] },
+    options: { workload: 'strings', nodes: 1, seconds: 10, faults: [], thresholds: [] },
     foundBy,
   },
   {

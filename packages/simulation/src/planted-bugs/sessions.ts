@@ -1,5 +1,8 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, busyCluster } from './settings.ts';
+import { aimedAt, lastMomentWrites } from './settings.ts';
+
+/** Writes stay uncommitted while their session's time runs out. */
+const slowCommits = { nodes: 1, seconds: 10, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] } as const;
 
 /** Exactly once, the expiry of sessions, and what commands do to several of them. */
 export const sessionBugs: readonly PlantedBug[] = [
@@ -63,8 +66,8 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
       },
     ],
-    setting: busyCluster,
-    options: { nodes: 1, seconds: 10, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] },
+    setting: lastMomentWrites,
+    options: slowCommits,
     foundBy: ['linearizability'],
   },
   {
@@ -127,8 +130,8 @@ export const sessionBugs: readonly PlantedBug[] = [
           'if (record === undefined || (isLive(record, times.timeMs) && record.expiresAt === null)) return 0;\n    changes.remove(record);',
       },
     ],
-    setting: busyCluster,
-    options: { nodes: 3, seconds: 10, faults: ['delay', 'slow-disk'] },
+    setting: lastMomentWrites,
+    options: slowCommits,
     foundBy: ['linearizability'],
   },
   {

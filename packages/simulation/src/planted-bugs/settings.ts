@@ -15,3 +15,20 @@ export const busyCluster: readonly SourcePatch[] = [
 export function aimedAt(faults: readonly FaultKind[], nodes = 3): ProfileOptions {
   return { workload: 'reads', nodes, seconds: 5, faults, faultEveryMs: 700, thresholds: [] };
 }
+
+/** A session that is about to expire is often prolonged by far more than the checker's tolerance. */
+export const lastMomentWrites: readonly SourcePatch[] = [
+  ...busyCluster,
+  {
+    file: 'packages/simulation/src/workload/operations.ts',
+    find: '1 + random.below(ttlMsMax)',
+    replace: 'random.pick([30, 100, 60_000])',
+  },
+];
+
+/** Many sealed log files, which every start replays. */
+export const longReplays: readonly SourcePatch[] = [
+  { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
+  { file, find: 'logSegmentBytes * random.pick([1, 2])', replace: '1_024 * KIBIBYTE' },
+  { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
+];

@@ -1,4 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { aimedAt, longReplays } from './settings.ts';
 
 /** The log, snapshot files and the engine. */
 export const storageBugs: readonly PlantedBug[] = [
@@ -61,7 +62,8 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['equal replies', 'equal states', 'log matching', 'a node stops only for its disk'],
-    options: { nodes: 3, seconds: 20, faults: ['bit-flip', 'crash'] },
+    options: { ...aimedAt(['bit-flip']), workload: 'population', seconds: 10 },
+    setting: longReplays,
   },
   {
     name: 'log trimmed before the state is durable',
