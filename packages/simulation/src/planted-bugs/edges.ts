@@ -115,7 +115,7 @@ export const edgeBugs: readonly PlantedBug[] = [
     // Every round pauses after its execution, and none before it.
     setting: [
       { file: sequencer, find: 'pauseFor(this.#heldBytes)', replace: 'pauseFor(0)' },
-      { file: 'packages/replica/src/driver/heartbeat-pauses.ts', find: 'INTERVAL_MS = 50', replace: 'INTERVAL_MS = 0' },
+      { file: 'packages/replica/src/driver/heartbeat-pauses.ts', find: 'INTERVAL_MS = 50', replace: 'INTERVAL_MS = 1' },
     ],
     options: { workload: 'counters', nodes: 3, seconds: 3, faults: [], thresholds: ['replica.heartbeatPauseBytes'] },
     foundBy: ['exact counters'],

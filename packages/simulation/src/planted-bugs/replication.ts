@@ -65,7 +65,9 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a leader counts its own term only'],
-    options: aimedAt(['deposal', 'slow-disk']),
+    setting: [oneEntryPerMessage],
+    // Of two nodes, the one with uncommitted entries must be elected again.
+    options: aimedAt(['split-vote', 'isolation'], 2),
   },
   {
     name: 'no previous-term check',

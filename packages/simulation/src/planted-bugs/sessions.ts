@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, lastMomentWrites } from './settings.ts';
+import { aimedAt, lastMomentWrites, manySessions } from './settings.ts';
 
 /** Writes stay uncommitted while their session's time runs out. */
 const slowCommits = { nodes: 1, seconds: 10, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] } as const;
@@ -115,7 +115,8 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'this.#asleepMs += 0;',
       },
     ],
-    options: { nodes: 1, seconds: 60, faults: ['sleep'], faultEveryMs: 20_000, thresholds: [] },
+    options: { nodes: 1, seconds: 20, faults: ['sleep'], faultEveryMs: 20_000, thresholds: [] },
+    setting: manySessions,
     foundBy: ['linearizability'],
   },
   {

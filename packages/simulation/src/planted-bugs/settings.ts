@@ -32,3 +32,10 @@ export const longReplays: readonly SourcePatch[] = [
   { file, find: 'logSegmentBytes * random.pick([1, 2])', replace: '1_024 * KIBIBYTE' },
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
 ];
+
+/** So many expiring sessions that writes with an unknown outcome leave most of them alone. */
+export const manySessions: readonly SourcePatch[] = [
+  { file, find: 'keys: random.pick([2, 4, 8]),', replace: 'keys: 64,' },
+  { file, find: 'pauseMsMax: random.pick([400, 1_000, 2_500]),', replace: 'pauseMsMax: 100,' },
+  { file, find: 'ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),', replace: 'ttlMsMax: 5_000,' },
+];
