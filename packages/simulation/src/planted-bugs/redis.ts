@@ -1,5 +1,6 @@
 import { noPositionChecks } from './edges.ts';
 import type { PlantedBug } from './planted-bug.ts';
+import { aimedAt, wideReadsOfExpiringKeys } from './settings.ts';
 
 const foundBy = ['strict serializability'];
 const sequencer = 'packages/replica/src/writes/sequencer.ts';
@@ -45,7 +46,8 @@ export const redisBugs: readonly PlantedBug[] = [
     };`,
       },
     ],
-    options: { workload: 'strings', nodes: 1, seconds: 10, faults: [], thresholds: [] },
+    options: { ...aimedAt(['slow-disk'], 1), workload: 'strings' },
+    setting: wideReadsOfExpiringKeys,
     foundBy,
   },
   {

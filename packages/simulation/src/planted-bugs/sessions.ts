@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, lastMomentWrites, manySessions } from './settings.ts';
+import { aimedAt, lastMomentWrites, manySessions, readsBesideTouches } from './settings.ts';
 
 /** Writes stay uncommitted while their session's time runs out. */
 const slowCommits = { nodes: 1, seconds: 10, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] } as const;
@@ -66,7 +66,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
       },
     ],
-    setting: lastMomentWrites,
+    setting: readsBesideTouches,
     options: slowCommits,
     foundBy: ['linearizability'],
   },

@@ -2,6 +2,8 @@ import type { FaultKind, ProfileOptions } from '../faults/profile.ts';
 import type { SourcePatch } from '../patching/source-patch.ts';
 
 const file = 'packages/simulation/src/faults/profile.ts';
+const operations = 'packages/simulation/src/workload/operations.ts';
+const redisWorkload = 'packages/simulation/src/redis/redis-workload.ts';
 
 /** Frequent requests, faults and expiries, for races whose window is a few milliseconds. */
 export const busyCluster: readonly SourcePatch[] = [
@@ -20,7 +22,7 @@ export function aimedAt(faults: readonly FaultKind[], nodes = 3): ProfileOptions
 export const lastMomentWrites: readonly SourcePatch[] = [
   ...busyCluster,
   {
-    file: 'packages/simulation/src/workload/operations.ts',
+    file: operations,
     find: '1 + random.below(ttlMsMax)',
     replace: 'random.pick([30, 100, 60_000])',
   },
@@ -38,4 +40,21 @@ export const manySessions: readonly SourcePatch[] = [
   { file, find: 'keys: random.pick([2, 4, 8]),', replace: 'keys: 64,' },
   { file, find: 'pauseMsMax: random.pick([400, 1_000, 2_500]),', replace: 'pauseMsMax: 100,' },
   { file, find: 'ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),', replace: 'ttlMsMax: 5_000,' },
+];
+
+/** Mostly reads, which do not wait for the disk, of sessions that are stored for a moment and then touched for long. */
+export const readsBesideTouches: readonly SourcePatch[] = [
+  ...busyCluster,
+  { file, find: 'sessions: [2, 4, 4, 6],', replace: 'sessions: [8],' },
+  { file: operations, find: 'dice = random.next();', replace: 'dice = random.pick([0, 0, 0, 0, 0, 0, 0.5, 0.9]);' },
+  { file: operations, find: 'random.chance(0.5) ? 1 + random.below(ttlMsMax)', replace: 'true ? 150' },
+  { file: operations, find: 'random.chance(0.3) ? ttlMs : null', replace: '60_000' },
+];
+
+/** Many reads of several Redis keys, of which one has just expired. */
+export const wideReadsOfExpiringKeys: readonly SourcePatch[] = [
+  { file: redisWorkload, find: 'dice < 0.3)', replace: 'dice < 0.45)' },
+  { file: redisWorkload, find: 'below(1_000)', replace: 'below(200)' },
+  { file: redisWorkload, find: "random.chance(0.2) ? ['read']", replace: "random.chance(0.5) ? ['read']" },
+  { file: redisWorkload, find: 'random.pick([1, 1, 2, 4])', replace: '4' },
 ];
