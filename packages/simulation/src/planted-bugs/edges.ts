@@ -117,7 +117,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       { file: sequencer, find: 'pauseFor(this.#heldBytes)', replace: 'pauseFor(0)' },
       { file: 'packages/replica/src/driver/heartbeat-pauses.ts', find: 'INTERVAL_MS = 50', replace: 'INTERVAL_MS = 1' },
     ],
-    options: { workload: 'counters', nodes: 3, seconds: 3, faults: [], thresholds: ['replica.heartbeatPauseBytes'] },
+    options: { workload: 'counters', nodes: 1, seconds: 5, faults: [], thresholds: ['replica.heartbeatPauseBytes'] },
     foundBy: ['exact counters'],
   },
   {

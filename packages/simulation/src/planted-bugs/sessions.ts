@@ -58,7 +58,8 @@ export const sessionBugs: readonly PlantedBug[] = [
   {
     name: 'expiry told before log time has passed it',
     source: 'etcd#15247; Raft thesis §6.3: time from the log only',
-    breaks: 'a read is told "gone" by the leader\'s clock, and a pending touch or a later leader brings the session back',
+    breaks:
+      'a read is told "gone" by the leader\'s clock, and a pending touch or a later leader brings the session back',
     patches: [
       {
         file: 'packages/replica/src/reads/queries.ts',
