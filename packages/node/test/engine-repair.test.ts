@@ -103,6 +103,7 @@ describe('a node whose engine is damaged or full', () => {
     await settled();
     await node.stop();
     assert.deepEqual(starts.events, ['start 1', 'stop 1']);
+    assert.equal(await Promise.race([node.failed, settled().then(() => 'not failed')]), 'not failed');
   });
 
   it('ends at the fourth damage within ten minutes', async () => {

@@ -161,7 +161,8 @@ class RepairingNode implements ServingNode {
       await this.#stopCurrent();
       if (!signal.aborted) this.#watch(await this.#repairs.startAgain(failure, signal));
     } catch (error) {
-      this.#fail(error instanceof Error ? error : new Error(String(error)));
+      // A start that `stop` has aborted is no failure.
+      if (!signal.aborted) this.#fail(error instanceof Error ? error : new Error(String(error)));
     }
   }
 
