@@ -9,10 +9,15 @@ const LOOKUP_BYTES = 1_024;
 const PASSES_MAX = 4;
 /** For lookups of absent sessions and of pages. */
 const SLACK_BYTES = 64 * LOOKUP_BYTES;
+/** Parsing is charged by the field, not by size. This covers one parse of the widest hash that a workload builds. */
+const PARSE_BYTES = 1_024 * 384;
 
 /** An entry may cost its budgets and a few passes over the data, but no pass for each of its operations. */
 export class WorkBound {
-  /** The largest size so far: the pages of a deleted collection are still read when they are freed. */
+  /**
+   * The largest size so far. The pages of a deleted collection are still read when they are freed, and counting a read
+   * rewrites a record with the names of its removed fields.
+   */
   #dataBytes = 0;
 
   apply(nodeId: NodeId, machine: SessionMachine, entry: LogEntry, apply: (entry: LogEntry) => Applied): Applied {
@@ -21,11 +26,12 @@ export class WorkBound {
     this.#dataBytes = Math.max(this.#dataBytes, totalSizeBytes);
     const applied = apply(entry);
     if (!isBounded || applied.workBytes <= SLACK_BYTES) return applied;
-    const isReclaim = applied.replies.some((reply) => reply.ok && reply.operation === 'reclaim');
-    const dataBytes = isReclaim ? this.#dataBytes : totalSizeBytes;
+    const has = (...operations: string[]): boolean =>
+      applied.replies.some((reply) => reply.ok && operations.includes(reply.operation));
+    const dataBytes = has('reclaim', 'access') ? this.#dataBytes : totalSizeBytes;
     const passBytes = dataBytes + totalSessions * LOOKUP_BYTES + entry.payload.length;
     const budgetBytes = 2 * thresholdValue('sessions.entryWorkBytes') + thresholdValue('sessions.commandWorkBytes');
-    const bytesMax = budgetBytes + PASSES_MAX * passBytes + SLACK_BYTES;
+    const bytesMax = budgetBytes + PASSES_MAX * passBytes + SLACK_BYTES + (has('save', 'patch') ? PARSE_BYTES : 0);
     if (applied.workBytes <= bytesMax) return applied;
     throw new Violation(
       'bounded work per entry',
