@@ -77,6 +77,20 @@ export interface GroupTotals {
   readonly meanExpiresAt: number;
 }
 
+/** A session was created, written, touched or removed. */
+export interface SessionChange {
+  readonly id: string;
+  readonly revision: number;
+}
+
+/** Follows the local state. It is called between log entries, before anything reads their result, and must not throw. */
+export interface ChangeObserver {
+  /** Those of one log entry, in order. */
+  onChanges(changes: readonly SessionChange[]): void;
+  /** Any session may have changed, up to this revision. */
+  onReplaced(by: 'restore' | 'snapshot', revision: number): void;
+}
+
 /** Direct access to the local replica. */
 export interface LocalState {
   /** The local replica is unavailable. Everything but views is forwarded to a peer. */
@@ -91,6 +105,10 @@ export interface LocalState {
    * @param sweepUntilMs first removes the sessions that have expired by then, but does not wait for a mass expiry
    */
   totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>>;
+  /** Replaces the observer, which gets every change after the returned revision. Undefined ends the reports. */
+  observe?(observer: ChangeObserver | undefined): number;
+  /** Removes the sessions that have expired by then. False: some remain during a mass expiry, hidden from reads. */
+  removeExpired?(untilMs: number): Promise<boolean>;
   /** Of a recent event. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, and how many replicas besides the leader are certain to have it. */

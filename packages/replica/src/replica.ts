@@ -10,6 +10,7 @@ import type { TransferOutcome } from './members/leadership-transfers.ts';
 import { Members } from './members/members.ts';
 import type { Membership } from './members/membership.ts';
 import type { PeerTrust } from './members/peer-trust.ts';
+import { ChangeReports } from './reads/change-reports.ts';
 import { Reads } from './reads/reads.ts';
 import type { FrameFacts, ReplicaParts } from './replica-parts.ts';
 import { Requests } from './requests.ts';
@@ -29,7 +30,7 @@ import { Writes } from './writes/writes.ts';
 export class Replica {
   readonly raft: RawNode;
   readonly clusterClock: ClusterClock;
-  readonly requests: RequestSink<StateQuery> & LocalState;
+  readonly requests: RequestSink<StateQuery> & LocalState & Pick<Requests, 'observe' | 'removeExpired'>;
   #fail: (error: Error) => void = () => {};
   /** Resolves with what went wrong when this replica can no longer go on; never otherwise. */
   readonly failed: Promise<Error> = new Promise((resolve) => {
@@ -43,6 +44,7 @@ export class Replica {
   readonly #writes: Writes;
   readonly #upkeep: Upkeep;
   readonly #reads: Reads;
+  readonly #changes = new ChangeReports(() => this.#machine);
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
@@ -84,6 +86,8 @@ export class Replica {
       proposals: this.#writes.proposals,
       reads: this.#reads.rounds,
       queries: this.#reads.queries,
+      changes: this.#changes,
+      sweeper: this.#upkeep.sweeper,
       nowMs: () => clock.monotonicMs(),
       refusalOf: (operationCode) => this.#writes.gate.refusal(operationCode),
       machine,
@@ -292,6 +296,7 @@ export class Replica {
 
   #onApplied({ header, replies }: Applied): void {
     this.clusterClock.observeEntry(this.#machine.logTimeMs);
+    this.#changes.onApplied();
     if (header !== undefined) this.#writes.proposals.onApplied(header, replies);
     this.#reads.watches.onApplied();
     if (replies.some(changesMembers)) this.#membersChanged();
@@ -300,6 +305,7 @@ export class Replica {
   #onReplaced(machine: SessionMachine): void {
     this.#machine = machine;
     this.clusterClock.observeEntry(machine.logTimeMs);
+    this.#changes.onReplaced();
     this.#reads.watches.onApplied();
     this.#confChanged();
   }

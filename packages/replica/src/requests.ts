@@ -1,5 +1,6 @@
 import type {
   ChangeCause,
+  ChangeObserver,
   GroupTotals,
   LocalState,
   ReplyTarget,
@@ -16,15 +17,19 @@ import {
   type StateQuery,
 } from '@holdfast/protocol';
 import { logicalBytes, type SessionMachine } from '@holdfast/sessions';
+import type { ChangeReports } from './reads/change-reports.ts';
 import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import { RestoreRequests } from './state/restore-requests.ts';
+import type { Sweeper } from './upkeep/sweeper.ts';
 import type { Proposals } from './writes/proposals.ts';
 
 export interface RequestsPorts {
   readonly proposals: Proposals;
   readonly reads: ReadRounds;
   readonly queries: Queries;
+  readonly changes: ChangeReports;
+  readonly sweeper: Sweeper;
   readonly nowMs: () => number;
   /** Why writes of that kind are refused now; undefined when they are not. */
   readonly refusalOf: (operationCode: number) => Failure | undefined;
@@ -88,6 +93,14 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
 
   totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>> {
     return this.#ports.queries.totals(groupOf, sweepUntilMs);
+  }
+
+  observe(observer: ChangeObserver | undefined): number {
+    return this.#ports.changes.observe(observer);
+  }
+
+  removeExpired(untilMs: number): Promise<boolean> {
+    return this.#ports.sweeper.catchUp(untilMs);
   }
 
   causeOf(id: string, revision: number): ChangeCause | undefined {

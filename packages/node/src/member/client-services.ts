@@ -95,6 +95,8 @@ function localStateOf({ replica: { requests }, notReady }: MemberContext, failov
     failOver: () => failover.failOver('TIMEOUT'),
     visitIds: (prefix, nowMs, visit) => requests.visitIds(prefix, nowMs, visit),
     totals: (groupOf, sweepUntilMs) => requests.totals(groupOf, sweepUntilMs),
+    observe: (observer) => requests.observe(observer),
+    removeExpired: (untilMs) => requests.removeExpired(untilMs),
     causeOf: (id, revision) => requests.causeOf(id, revision),
     committed: () => requests.committed(),
     submitView(query, timeoutMs, target) {

@@ -45,7 +45,7 @@ export class MachineView implements StateView {
   }
 
   get revision(): number {
-    return this.#machine.revision;
+    return (this.#overlay ?? this.#machine).revision;
   }
 
   read(id: string, withData: boolean): ViewedSession | null {

@@ -140,6 +140,7 @@ export class AppliedChanges implements SessionChanges {
     if (!isReplaced) this.#records.write(before, after);
     this.#moveInRosters(after.id, before?.user ?? null, after.user);
 
+    this.#ports.recent.journal?.push({ id: after.id, revision });
     const metadata = metadataOf(after);
     if (isTouch) events.touched(after.id, revision, timeMs, metadata);
     else if (before !== undefined && isLive(before, timeMs)) {
@@ -165,6 +166,7 @@ export class AppliedChanges implements SessionChanges {
     state.counters.remove(before);
     state.quotas.count(before, -1);
     this.#ports.recent.noteRemoval(before);
+    this.#ports.recent.journal?.push({ id: before.id, revision: state.revision + 1 });
     this.#ports.reclaimer.replaced(before, undefined);
     this.#records.write(before, undefined);
     this.#moveInRosters(before.id, before.user, null);

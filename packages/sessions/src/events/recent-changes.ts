@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import type { ChangeCause, Effects } from '@holdfast/protocol';
+import type { ChangeCause, Effects, SessionChange } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
@@ -9,6 +9,10 @@ const removalsMax = new Threshold('sessions.recentRemovals', generationSize, [1,
 
 /** Facts about recent changes that the state does not hold. They are local to a node: no command may depend on them. */
 export class RecentChanges {
+  /** Collects every change, if an observer has set it. */
+  journal: SessionChange[] | undefined;
+  /** Of the last restore that this machine has applied. */
+  restoredRevision = 0;
   /** The last revisions of removed sessions, by the hashes of their ids. */
   #removed = new Map<number, number>();
   #removedBefore = new Map<number, number>();

@@ -161,6 +161,7 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   state.revision = revision;
   restore.revision = revision;
   events.restart(revision);
+  recent.restoredRevision = revision;
   state.quotas.recount(state.appliedIndex + 1);
   if (restore.mode === 'replace') recent.noteRemovalOfAll(revision);
   generation?.promote();

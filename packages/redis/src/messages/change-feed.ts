@@ -1,0 +1,125 @@
+/** Reports the changes of keys as the local replica applies them, and checks that the replica keeps up with the cluster. */
+import { Threshold, type Timer } from '@holdfast/base';
+import { localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
+import type { ChangeObserver, SessionChange } from '@holdfast/protocol';
+import { readView } from '../execution/requests.ts';
+
+const checkIntervalMs = 250;
+/** A check vouches for this long from its start. An election ends within it. */
+export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
+
+/**
+ * Any key may have changed without a report. `bulk`: a restore or a mass expiry. `missed`: the replica has installed a
+ * snapshot, has restarted, or is behind. In that last case, the gap is reported again at every check interval.
+ */
+export type Gap = 'bulk' | 'missed';
+
+/** It is called in the apply loop, so it must be quick and must not throw. */
+export interface ChangeListener {
+  /** Keys are removed, and therefore reported, as soon as they expire instead of at the next cleanup. */
+  readonly needsExpiries?: boolean;
+  onChanges(changes: readonly SessionChange[]): void;
+  onGap(gap: Gap): void;
+}
+
+/** A listener gets each change, or a gap, within `changeLagMs` of its commit. Without listeners, the feed does nothing. */
+export class ChangeFeed {
+  /** No change after this revision has been applied here yet. */
+  revision = 0;
+  /** No linearizable read of the local replica has succeeded for `changeLagMs`. */
+  isBehind = false;
+  readonly #requests: RequestService;
+  readonly #requester: Requester;
+  readonly #listeners = new Set<ChangeListener>();
+  /** It changes when the member restarts within the process. */
+  #observed: RequestService['state'] | undefined;
+  /** The state for which a check is in progress. */
+  #checking: RequestService['state'] | undefined;
+  #interval: Timer | undefined;
+  #deadline: Timer | undefined;
+
+  constructor(requests: RequestService) {
+    this.#requests = requests;
+    this.#requester = new Requester(requests, { ...localPrincipal('change feed'), role: 'read' });
+  }
+
+  /** Every change that is applied from now on is reported. */
+  subscribe(listener: ChangeListener): void {
+    this.#observe();
+    this.#listeners.add(listener);
+    if (this.#interval !== undefined) return;
+    this.#interval = this.#requests.clock.after(checkIntervalMs, this.#tick);
+    this.#setDeadline(changeLagMs.value);
+    void this.#check();
+  }
+
+  unsubscribe(listener: ChangeListener): void {
+    if (!this.#listeners.delete(listener) || this.#listeners.size > 0) return;
+    this.#observed?.observe?.(undefined);
+    this.#interval?.cancel();
+    this.#deadline?.cancel();
+    this.#observed = undefined;
+    this.#interval = undefined;
+  }
+
+  readonly #observer: ChangeObserver = {
+    onChanges: (changes) => {
+      this.revision = changes.at(-1)?.revision ?? this.revision;
+      for (const listener of this.#listeners) listener.onChanges(changes);
+    },
+    onReplaced: (by, revision) => {
+      this.revision = revision;
+      this.#report(by === 'restore' ? 'bulk' : 'missed');
+    },
+  };
+
+  #observe(): void {
+    const { state } = this.#requests;
+    if (state === this.#observed) return;
+    this.#observed = state;
+    this.revision = state.observe?.(this.#observer) ?? 0;
+    this.#report('missed');
+  }
+
+  #report(gap: Gap): void {
+    for (const listener of this.#listeners) listener.onGap(gap);
+  }
+
+  readonly #tick = (): void => {
+    this.#interval = this.#requests.clock.after(checkIntervalMs, this.#tick);
+    this.#observe();
+    if (this.isBehind) this.#report('missed');
+    void this.#check();
+  };
+
+  /** A view is never forwarded. Once it is served, all that was committed before its start has been reported. */
+  async #check(): Promise<void> {
+    const { clock, state } = this.#requests;
+    if (this.#checking === state) return;
+    this.#checking = state;
+    const startedAtMs = clock.monotonicMs();
+    const needsExpiries = [...this.#listeners].some((listener) => listener.needsExpiries === true);
+    try {
+      const { nowMs } = await readView(this.#requester, (view) => ({ nowMs: view.nowMs }), { commands: 0 });
+      if (needsExpiries && (await state.removeExpired?.(nowMs)) === false) this.#report('bulk');
+    } catch {
+      // The deadline reports it, unless a later check succeeds.
+      return;
+    } finally {
+      if (this.#checking === state) this.#checking = undefined;
+    }
+    const leftMs = startedAtMs + changeLagMs.value - clock.monotonicMs();
+    if (leftMs <= 0 || state !== this.#observed || state !== this.#requests.state) return;
+    this.isBehind = false;
+    this.#setDeadline(leftMs);
+  }
+
+  #setDeadline(leftMs: number): void {
+    this.#deadline?.cancel();
+    this.#deadline = this.#requests.clock.after(leftMs, () => {
+      changeLagMs.hits += 1;
+      this.isBehind = true;
+      this.#report('missed');
+    });
+  }
+}
