@@ -4,6 +4,7 @@ import { redisExecutor } from '@holdfast/redis';
 import { bestHeir, Replica } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { RedisPeers } from './gateways/redis-peers.ts';
+import { SentinelGroup } from './gateways/sentinel-group.ts';
 import { ClientServices } from './member/client-services.ts';
 import { ClusterServices } from './member/cluster-services.ts';
 import type { MemberContext } from './member/context.ts';
@@ -24,6 +25,7 @@ export class Member {
   readonly #clients: ClientServices;
   readonly observation: Observation;
   readonly redisPeers: RedisPeers;
+  readonly sentinels: SentinelGroup;
   readonly #stopping = new AbortController();
   #isServing = false;
   #isLeaving = false;
@@ -64,6 +66,15 @@ export class Member {
     this.#cluster = new ClusterServices(context, network, (forMs) => this.observation.drain(forMs));
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
     this.redisPeers = new RedisPeers(network.queries, () => network.connectedPeers(), parts.redis);
+    this.sentinels = new SentinelGroup({
+      clock: environment.clock,
+      log,
+      selfNodeId: identity.nodeId,
+      queries: network.queries,
+      voters: () => this.#replica.machine.conf.voters,
+      linked: () => network.connectedPeers(),
+      own: parts.redis,
+    });
     this.observation = new Observation({
       ...context,
       directory: network.directory,
@@ -72,6 +83,7 @@ export class Member {
       view: this.#cluster.view,
       happenings: this.#cluster.happenings,
       clients: this.#clients.native,
+      hasQuorum: () => this.#cluster.majority.hasQuorum,
     });
     const views = { observation: this.observation, status: () => this.status(), isLinkUp: network.isLinkUp };
     instruments?.onMember?.({ ...parts, ...context, ...views });
@@ -102,6 +114,7 @@ export class Member {
     this.observation.start();
     this.#clients.start();
     this.#replica.start();
+    this.sentinels.start();
     const { identity, environment } = this.#parts;
     const { clock } = environment;
     const ports = {
@@ -138,6 +151,7 @@ export class Member {
     if (!abandon && this.#isServing) await this.#handOver();
     this.#clients.close();
     this.#cluster.close();
+    this.sentinels.close();
     this.observation.close();
     await this.#network.close();
     await this.#replica.stop({ abandon });

@@ -4,7 +4,7 @@ import type { MemoryGauge, RequestService } from '@holdfast/frontend';
 import type { MemberGauges, ProcessGauges } from '@holdfast/monitoring';
 import type { ClusterStatus, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import type { RedisPort } from '@holdfast/redis';
+import type { RedisPort, SentinelPort } from '@holdfast/redis';
 import type { Environment, Replica, ReplicaSettings, StorageBootPorts, Stored } from '@holdfast/replica';
 import type { DataDirectory, Disk } from '@holdfast/storage';
 import type { Host, HostOptions } from '@holdfast/transport';
@@ -31,6 +31,8 @@ export interface Platform extends Pick<Environment, 'clock' | 'random' | 'random
   /** Whether a TCP connection to `host:port` succeeds. */
   readonly canConnect: (address: string) => Promise<boolean>;
   readonly openRedisPort: typeof RedisPort.open;
+  /** Default: listens on TCP. */
+  readonly openSentinelPort?: typeof SentinelPort.open;
 
   readonly process: ProcessProbes;
   /** Only the simulator sets it. */

@@ -144,6 +144,13 @@ describe('peer frames have the bytes of 0.2.0, and may gain fields', () => {
     assert.deepEqual(decode(encode(request, false), false), request);
   });
 
+  it('the choice of a master reaches current peers only', () => {
+    const report = { ...endpoints, inService: [2, 3], master: { epoch: 4, nodeId: 2, address: endpoints.redis } };
+    const { encode, decode } = queryMethods['redis-endpoints'].response;
+    assert.equal(hex(encode(report, true)), fixtures['redis-endpoints response']);
+    assert.deepEqual(decode(encode(report, false), false), report);
+  });
+
   it('nested records', () => {
     const members = [[2, 'peer-2', address, 'n2', 'later']];
     assert.deepEqual(joinReply.decode(encodeArray(['ok', 'cluster', 2, 64, 1, 70_000, members]), false), reply);

@@ -32,6 +32,7 @@ describe('whether requests should be sent to a node', () => {
         return commit();
       },
       read: () => read(),
+      hasQuorum: () => true,
       verdict: () => verdict,
       hasOthers: () => hasOthers,
     });

@@ -9,9 +9,16 @@ export interface OtherPort {
   readonly isAdvertised: boolean;
 }
 
+/**
+ * As INFO reports it. A node that is `draining` still serves, but wants no new clients. One that is `not_ready` is
+ * starting, installing a snapshot or leaving the cluster.
+ */
+export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
+
 /** The node behind the port. It can be asked at any time, also while the node starts or builds its engine again. */
 export interface RedisBackend extends Backend {
   readonly shared: SharedState;
+  readonly health: () => Health;
   /** Of the other nodes that serve now. It never fails. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
   /** Hands a message to the subscribers of the other nodes, at most once. */

@@ -1,13 +1,13 @@
 /** The Redis port of a node. */
 
-export type { OtherPort, RedisBackend } from './backend.ts';
+export type { Health, OtherPort, RedisBackend } from './backend.ts';
 export { CacheKeeper } from './caches/cache-keeper.ts';
 export { SharedState } from './cluster/shared-state.ts';
 export { redisExecutor } from './execution/leader.ts';
 export { limitRedisMemory } from './memory-limits.ts';
 export { RedisPort } from './redis-port.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';
-export type { Endpoints } from './sentinel/topology.ts';
+export type { Topology } from './sentinel/topology.ts';
 export type { CacheSettings, RedisSettings } from './settings.ts';
 export type { Statistics } from './statistics.ts';
 export { databaseOf } from './values/ids.ts';

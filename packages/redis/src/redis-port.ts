@@ -188,6 +188,7 @@ export class RedisPort {
       channels,
       keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
       publishElsewhere: this.#backend.publishElsewhere,
+      health: this.#backend.health,
       sessions: this.#connections,
       runId: this.#runId,
       startedMs: this.#startedMs,

@@ -9,13 +9,13 @@ import { until } from '../../../e2e/src/waiting.ts';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ownCertificate } from '../../http/test/own-certificate.ts';
-import { type Endpoints, SentinelPort } from '../src/index.ts';
+import { SentinelPort } from '../src/index.ts';
 import { startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
 describe('the Sentinel port', () => {
-  let peers: Endpoints[];
-  let isInService: boolean;
+  let masters: string[];
+  let sentinels: string[];
   let sentinel: SentinelPort;
   const connect = (): Wire => new Wire(splitHostPort(sentinel.address).port);
   /** The reply as words, without RESP framing. */
@@ -28,23 +28,16 @@ describe('the Sentinel port', () => {
   };
 
   beforeEach(async () => {
-    peers = [
-      { redis: null, sentinel: 'n2:26379' },
-      { redis: 'n3:6379', sentinel: 'n3:26379' },
-    ];
-    isInService = true;
+    masters = ['0.0.0.0:6379'];
+    sentinels = ['n2:26379', 'n3:26379'];
     sentinel = await SentinelPort.open('127.0.0.1:0', {
       authenticator: authenticatorOf(),
       resources: testService().resources,
-      redisAddress: '0.0.0.0:6379',
       sentinelAddress: () => 'n1:26379',
       certificate: undefined,
-      isInService: () => isInService,
-      peers: () => peers,
-      refreshPeers: async () => {},
-      disconnectClients: async () => {},
+      topology: () => ({ masters, sentinels }),
     });
-    await sentinel.refresh();
+    sentinel.refresh();
   });
   afterEach(() => sentinel.close());
 
@@ -53,27 +46,26 @@ describe('the Sentinel port', () => {
     assert.match(await ask('master'), / ip 127.0.0.1 port 6379 .* num-other-sentinels 2 /);
     const subscriber = connect();
     await subscriber.ask('SUBSCRIBE +sentinel\r\n', ':1\r\n');
-    peers.push({ redis: null, sentinel: '[::1]:4' });
-    await sentinel.refresh();
+    sentinels = [...sentinels, '[::1]:4'];
+    sentinel.refresh();
     assert.match(await subscriber.end(), /\nsentinel \[::1\]:4 ::1 4 @ mymaster 127.0.0.1 6379\r\n$/);
   });
 
-  it('out of service, reports a peer and announces its loss', async () => {
-    isInService = false;
+  it('announces a new master, even if the old one remains in service', async () => {
+    masters = ['n3:6379'];
     assert.equal(await ask('get-master-addr-by-name'), 'n3 6379');
     const subscriber = connect();
     await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
-    peers = [{ redis: 'n2:6379', sentinel: 'n2:26379' }];
-    await sentinel.refresh();
+    masters = ['n2:6379', 'n3:6379'];
+    sentinel.refresh();
     assert.match(await subscriber.end(), /mymaster n3 6379 n2 6379/);
   });
 
   it('without a master, closes connections instead of replying nil or an empty list', async () => {
     const subscriber = connect();
     await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
-    isInService = false;
-    peers = [];
-    await sentinel.refresh();
+    masters = [];
+    sentinel.refresh();
     assert.equal(await subscriber.rest(), '');
     for (const subcommand of ['get-master-addr-by-name', 'master', 'masters', 'sentinels']) {
       assert.equal(await connect().ask(`SENTINEL ${subcommand} mymaster\r\n`, '\r\n'), '');

@@ -48,10 +48,12 @@ export function redisBackend(
   backend: Backend,
   current: CurrentNode,
   shared: SharedState,
+  health: RedisBackend['health'],
 ): RedisBackend {
   return {
     ...backend,
     shared,
+    health,
     soon,
     random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],

@@ -1,4 +1,4 @@
-import { joinHostPort, splitHostPort } from '@holdfast/base';
+import { isLoopback, joinHostPort, splitHostPort } from '@holdfast/base';
 import type { Authenticator } from '@holdfast/frontend';
 import { type Backend, localPrincipal, Requester, RequestService, rootPrincipal } from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
@@ -6,11 +6,13 @@ import type { Meters } from '@holdfast/monitoring';
 import {
   CacheKeeper,
   databaseOf,
+  type Health,
   limitRedisMemory,
   type RedisPort,
   SentinelPort,
   type SharedState,
   type Statistics,
+  type Topology,
 } from '@holdfast/redis';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
@@ -90,7 +92,7 @@ export class Gateways {
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
     }
     if (redis === undefined) return;
-    const subject = redisBackend(this.#platform, backend, this.#current, this.#shared);
+    const subject = redisBackend(this.#platform, backend, this.#current, this.#shared, this.#health);
     const port = await this.#platform.openRedisPort(redis, subject, {
       meter: this.meters.redis,
       meters: this.meters,
@@ -104,17 +106,14 @@ export class Gateways {
       redisCertificateNotAfterMs: port.certificate?.validity.notAfterMs,
     }));
     if (redis.sentinel === undefined) return;
-    this.#sentinel = await SentinelPort.open(redis.sentinel, {
+    const { openSentinelPort = SentinelPort.open } = this.#platform;
+    this.#sentinel = await openSentinelPort(redis.sentinel, {
       authenticator: this.authenticator,
       resources: this.requests.resources,
-      redisAddress: redis.advertise ?? port.address,
       sentinelAddress: () =>
         this.#current.node === undefined ? null : this.#sentinelAddress(this.#current.node.advertised),
       certificate: port.certificate,
-      isInService: () => this.#isInService,
-      peers: () => this.#current.member?.redisPeers.endpoints() ?? [],
-      refreshPeers: async () => this.#current.member?.redisPeers.exchangeEndpoints(),
-      disconnectClients: () => port.sendClientsAway(),
+      topology: () => this.#topology(redis.advertise ?? port.address),
     });
   }
 
@@ -123,11 +122,16 @@ export class Gateways {
     const advertised = this.#config.redis?.advertise;
     return {
       offer: () => {
-        if (this.#redis === undefined || !this.#isInService) return null;
+        if (this.#redis === undefined || this.#health() !== 'ready') return null;
         const address = advertised ?? reachedAt(this.#redis.address, nodeAddress);
         return { address, isAdvertised: advertised !== undefined };
       },
-      sentinel: () => this.#sentinelAddress(nodeAddress),
+      endpoints: () => ({ redis: this.#masterAddress(nodeAddress), sentinel: this.#sentinelAddress(nodeAddress) }),
+      refreshSentinel: () => this.#sentinel?.refresh(),
+      // Most clients ask a Sentinel only when they reconnect.
+      onWithdrawn: () => {
+        if (this.#sentinel !== undefined && !this.#isClosing) void this.#redis?.sendClientsAway();
+      },
       shared: this.#shared,
       deliver: (published) => this.#redis?.deliver(...published),
     };
@@ -146,7 +150,6 @@ export class Gateways {
     this.#current.node = node;
     this.#shared.start(this.#platform.clock);
     this.#caches = this.#keepCaches(node);
-    void this.#sentinel?.refresh();
     // Counts the keys now, so that the first INFO does not wait for it.
     if (this.#redis !== undefined) void this.#keyspace();
     const { name, peerId, address, advertised, clusterId, failed } = node;
@@ -199,9 +202,26 @@ export class Gateways {
     return reachedAt(address, redis.advertise ?? nodeAddress);
   }
 
-  get #isInService(): boolean {
-    return !this.#isClosing && this.#current.member?.observation.isInService === true;
+  /** What Sentinels name if this node is the master. Null while it is out of service. */
+  #masterAddress(nodeAddress: string): string | null {
+    if (this.#redis === undefined || this.#health() !== 'ready') return null;
+    const { address } = this.#redis;
+    // If all nodes are on this host, a wildcard stays: a Sentinel replaces it with the address that its client used.
+    return (
+      this.#config.redis?.advertise ?? (isLoopback(hostOf(nodeAddress)) ? address : reachedAt(address, nodeAddress))
+    );
   }
+
+  #topology(ownAddress: string): Topology {
+    const topology = this.#current.member?.sentinels.topology() ?? { masters: [], sentinels: [] };
+    // A master on another host may listen on the same loopback address.
+    return topology.masters[0] === ownAddress && this.#health() !== 'ready' ? { ...topology, masters: [] } : topology;
+  }
+
+  readonly #health = (): Health => {
+    const health = this.#current.member?.observation.health ?? 'not_ready';
+    return this.#isClosing && health === 'ready' ? 'draining' : health;
+  };
 
   #keepCaches(node: ServingNode): CacheKeeper {
     return new CacheKeeper(this.#config.redis?.caches ?? [], {
@@ -220,6 +240,7 @@ export class Gateways {
     this.#isClosing = true;
     this.#caches?.stop();
     this.#shared.stop();
+    await this.#current.member?.sentinels.exchange();
     await this.#sentinel?.close();
     await this.#redis?.close();
   }

@@ -1,9 +1,10 @@
 /** What the Redis ports of a cluster tell each other: where they are, and what is published. Nothing of it is stored. */
 
 import type { NodeId } from '@holdfast/raft';
-import type { Endpoints, OtherPort, SharedState } from '@holdfast/redis';
+import type { OtherPort, SharedState } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { Published } from '../rpc/queries.ts';
+import type { OwnListeners } from './sentinel-group.ts';
 
 /** What waits for one member. Beyond it, messages are lost to that member. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
@@ -12,11 +13,9 @@ const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 64;
 
 /** The Redis port of this node. */
-export interface OwnRedisPort {
+export interface OwnRedisPort extends OwnListeners {
   /** Null: there is none, or clients should not come to it now. */
   readonly offer: () => OtherPort | null;
-  /** Null: there is no Sentinel port. */
-  readonly sentinel: () => string | null;
   readonly shared: SharedState;
   readonly deliver: (published: Published) => void;
 }
@@ -29,8 +28,6 @@ interface Batch {
 export class RedisPeers {
   readonly #queries: PeerQueries;
   readonly linked: () => readonly NodeId[];
-  readonly #own: () => Endpoints;
-  readonly #endpoints = new Map<NodeId, Endpoints>();
   /** Of members to which a batch is on its way. */
   readonly #waiting = new Map<NodeId, Batch[]>();
 
@@ -38,11 +35,6 @@ export class RedisPeers {
   constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined) {
     this.#queries = queries;
     this.linked = linked;
-    this.#own = () => ({ redis: own?.offer()?.address ?? null, sentinel: own?.sentinel() ?? null });
-    queries.handle('redis-endpoints', (endpoints, from) => {
-      this.#endpoints.set(from, endpoints);
-      return this.#own();
-    });
     if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.answer(from, body));
     queries.handle('redis-port', () => own?.offer() ?? null);
     queries.handle('publish-in-database', ({ messages }) => {
@@ -59,23 +51,6 @@ export class RedisPeers {
     const ask = (nodeId: NodeId) => this.#queries.ask(nodeId, { kind: 'redis-port' }).catch(() => null);
     const ports = await Promise.all(this.linked().map(ask));
     return ports.filter((port) => port !== null);
-  }
-
-  /** Of the reachable peers, as last exchanged. */
-  endpoints(): readonly Endpoints[] {
-    return this.linked().flatMap((nodeId) => this.#endpoints.get(nodeId) ?? []);
-  }
-
-  async exchangeEndpoints(): Promise<void> {
-    const linked = this.linked();
-    for (const nodeId of this.#endpoints.keys()) if (!linked.includes(nodeId)) this.#endpoints.delete(nodeId);
-    await Promise.all(linked.map(async (nodeId) => this.#endpoints.set(nodeId, await this.#askEndpoints(nodeId))));
-  }
-
-  #askEndpoints(nodeId: NodeId): Promise<Endpoints> {
-    return this.#queries
-      .ask(nodeId, { kind: 'redis-endpoints', ...this.#own() })
-      .catch(() => ({ redis: null, sentinel: this.#endpoints.get(nodeId)?.sentinel ?? null }));
   }
 
   publish(published: Published): void {

@@ -42,6 +42,14 @@ export class MajorityWatch {
     this.#ports = ports;
   }
 
+  /** False as soon as too many connections are down, or after three seconds without a leader. An election is shorter. */
+  get hasQuorum(): boolean {
+    const { selfNodeId, raft, voters, isLinkUp } = this.#ports;
+    if (this.#isLossTold) return false;
+    if (raft.lead !== selfNodeId && isLinkUp(raft.lead)) return true;
+    return voters().filter((id) => id === selfNodeId || isLinkUp(id)).length > voters().length / 2;
+  }
+
   /** The start takes long. Told again only when something else is missing. */
   tellStart(): void {
     const { raft, appliedIndex, voters } = this.#ports;

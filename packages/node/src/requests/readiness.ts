@@ -1,5 +1,6 @@
 import type { Probe } from '@holdfast/http';
 import { describe, type Failure, RequestError, type Verdict } from '@holdfast/protocol';
+import type { Health } from '@holdfast/redis';
 import type { Clock, Replica } from '@holdfast/replica';
 
 /** Load balancers ask every second or so: a write that takes longer would not be called served. */
@@ -15,6 +16,7 @@ export interface ReadinessPorts {
   readonly commit: (timeoutMs: number) => Promise<void>;
   /** Resolves when this node has answered a linearizable read. */
   readonly read: (timeoutMs: number) => Promise<void>;
+  readonly hasQuorum: () => boolean;
   readonly verdict: () => Verdict;
   /** Another node is up, and not about to be stopped. */
   readonly hasOthers: () => boolean;
@@ -55,11 +57,12 @@ export class Readiness {
     this.#drainedUntilMs = forMs === 0 ? null : this.#ports.clock.wallMs() + forMs;
   }
 
-  /** It serves, is not drained and reaches a majority. Unlike `problem` it writes nothing, and full disks do not count. */
-  get isInService(): boolean {
-    const { notReady, hasOthers, verdict } = this.#ports;
-    if (notReady() !== undefined || (this.drainedUntilMs !== null && hasOthers())) return false;
-    return verdict().findings[0]?.code !== 'no-majority';
+  /** Unlike `problem` it sends no request, so it does not wait for an election. Full disks do not count. */
+  get health(): Health {
+    const { notReady, hasQuorum, hasOthers } = this.#ports;
+    if (notReady() !== undefined) return 'not_ready';
+    if (!hasQuorum()) return 'no_quorum';
+    return this.drainedUntilMs !== null && hasOthers() ? 'draining' : 'ready';
   }
 
   /** One line why not; undefined when it is ready. Whoever asks within a second shares one probe. */

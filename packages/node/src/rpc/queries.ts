@@ -1,10 +1,11 @@
 /** The queries between members. To add one, define it here and call `PeerQueries.handle`. */
 import { parts } from '@holdfast/protocol';
-import type { LogIndex } from '@holdfast/raft';
-import type { Endpoints, OtherPort } from '@holdfast/redis';
+import type { LogIndex, NodeId } from '@holdfast/raft';
+import type { OtherPort } from '@holdfast/redis';
 import { type JoinReply, joinReply, joinRequest, member } from '../membership/join-protocol.ts';
 import type { Member } from '../membership/member-directory.ts';
 import {
+  added,
   boolean,
   bytes,
   each,
@@ -31,13 +32,36 @@ function query<Q, R>(timeoutMs: number, request: Schema<Q>, response: Schema<R>)
 
 export type Published = readonly [channel: Uint8Array, message: Uint8Array, database: number | null];
 
+/** The node that Sentinels name. */
+export interface MasterChoice {
+  /** Grows with every replacement. */
+  readonly epoch: number;
+  readonly nodeId: NodeId;
+  readonly address: string;
+}
+
+export interface SentinelReport {
+  /** `host:port` of the sender's Redis port. Null if it has none, or is out of service. */
+  readonly redis: string | null;
+  readonly sentinel: string | null;
+  /** The nodes that the sender hears from and that are in service. Undefined from 0.2.0, whose Sentinels name themselves. */
+  readonly inService?: readonly NodeId[] | undefined;
+  readonly master?: MasterChoice | undefined;
+}
+
 const empty = members<Record<never, never>>({});
 const address = mapped(
   text,
   (value: string | null) => value ?? '',
   (wire) => wire || null,
 );
-const endpoints = members<Endpoints>({ redis: address, sentinel: address });
+const sentinelReport: Schema<SentinelReport> = (isLegacy) =>
+  members<SentinelReport>({
+    redis: address,
+    sentinel: address,
+    inService: added(nested(each(integer)), isLegacy),
+    master: added(nested(members<MasterChoice>({ epoch: integer, nodeId: integer, address: text })), isLegacy),
+  });
 const otherPort = mapped(
   parts.trailing(members<OtherPort>({ address: text, isAdvertised: boolean })),
   (port: OtherPort | null) => port ?? undefined,
@@ -83,8 +107,8 @@ export const queries = {
   drain: query(4_000, members({ forMs: integer }), empty),
   /** Where the peer accepts the Redis clients of a node that is leaving. */
   'redis-port': query(1_000, empty, otherPort),
-  /** Exchanges Redis and Sentinel addresses. */
-  'redis-endpoints': query(1_000, endpoints, endpoints),
+  /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
+  'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
   /** Messages for the peer's Redis subscribers. The only query that must not be retried. */
   'publish-in-database': query(3_000, members({ messages: each(published) }), empty),
   /** A request to the peer's `SharedState`. */

@@ -3,6 +3,7 @@ import type { Probe } from '@holdfast/http';
 import type { MemberGauges } from '@holdfast/monitoring';
 import type { Failure, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
+import type { Health } from '@holdfast/redis';
 import type { Replica } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
 import type { MemberParts } from '../member-parts.ts';
@@ -24,6 +25,7 @@ export interface ObservationPorts {
   readonly queries: PeerQueries;
   readonly clients: ClientHandler;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
+  readonly hasQuorum: () => boolean;
   /** The start is over. */
   readonly isServing: () => boolean;
   /** Why this node serves nobody now; undefined when it does. */
@@ -57,6 +59,7 @@ export class Observation {
       storeRefusal: () => replica.storeRefusal,
       commit: (timeoutMs) => commands.passTime(timeoutMs),
       read: (timeoutMs) => readThrough(replica, timeoutMs),
+      hasQuorum: ports.hasQuorum,
       verdict: () => this.#overview.verdict,
       hasOthers: () => this.#overview.hasOthers,
     });
@@ -99,8 +102,8 @@ export class Observation {
     return this.#replica.machine.census;
   }
 
-  get isInService(): boolean {
-    return this.#readiness.isInService;
+  get health(): Health {
+    return this.#readiness.health;
   }
 
   /** One line why no requests should be sent to this node; undefined when it is ready. */

@@ -17,6 +17,10 @@ const pong = new Status('PONG');
 function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 2) throw new ReplyError("ERR wrong number of arguments for 'ping' command");
   if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
+  // Subscribers use PING as a keepalive, and messages need no quorum.
+  const health = session.subscriptions > 0 ? 'ready' : session.port.health();
+  if (health === 'no_quorum') throw new ReplyError('LOADING this node cannot reach a quorum');
+  if (health === 'not_ready') throw new ReplyError('LOADING this node is not ready');
   return args[1] ?? pong;
 }
 

@@ -31,6 +31,7 @@ const sections: Readonly<Record<string, (port: PortFacts, gauges: Gauges) => Fie
     uptime_in_seconds: secondsSince(port.startedMs),
     uptime_in_days: Math.floor(secondsSince(port.startedMs) / 86_400),
   }),
+  Health: (port) => ({ holdfast_health: port.health() }),
   Clients: clientFields,
   Memory: memoryFields,
   Persistence: (port) => ({

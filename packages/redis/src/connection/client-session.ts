@@ -56,7 +56,7 @@ export interface ClientSession extends Subscriber {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts extends Pick<RedisBackend, 'publishElsewhere' | 'shared'>, Statistics {
+export interface PortFacts extends Pick<RedisBackend, 'health' | 'publishElsewhere' | 'shared'>, Statistics {
   readonly channels: Channels;
   readonly keyEvents: KeyEvents;
   readonly sessions: ReadonlyMap<number, ClientSession>;

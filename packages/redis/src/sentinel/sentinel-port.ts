@@ -1,7 +1,4 @@
-/**
- * Answers as a Redis Sentinel. Every node accepts every command, so a node in service reports itself as the master;
- * any other node reports a peer that is in service.
- */
+/** Answers as a Redis Sentinel, and announces changes of the master. The node decides which peer that is. */
 
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Authenticator, Resources } from '@holdfast/frontend';
@@ -10,31 +7,22 @@ import { problemOf, RequestError } from '@holdfast/protocol';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { withOptionalTls } from './optional-tls.ts';
 import { SentinelConnection, type SentinelFacts } from './sentinel-connection.ts';
-import type { Endpoints, Topology } from './topology.ts';
+import type { Topology } from './topology.ts';
 
 const connectionsMax = 10_000;
 const connectionBytes = 8_192;
 const keepAliveMs = 300_000;
-const refreshEveryMs = 1_000;
 const closeWithinMs = 1_000;
 
 /** The node behind the port. */
 export interface SentinelBackend {
   readonly authenticator: Authenticator;
   readonly resources: Resources;
-  readonly redisAddress: string;
   /** The address that peers list for this port; null until it is known. */
   readonly sentinelAddress: () => string | null;
   /** Of the Redis port. */
   readonly certificate: ServedCertificate | undefined;
-  /** It has a quorum, and is neither drained nor stopping. */
-  readonly isInService: () => boolean;
-  /** The reachable peers, as last reported. */
-  readonly peers: () => readonly Endpoints[];
-  /** Never rejects. */
-  readonly refreshPeers: () => Promise<void>;
-  /** Closes the connections to the Redis port: most clients ask a Sentinel only when they reconnect. */
-  readonly disconnectClients: () => Promise<void>;
+  readonly topology: () => Topology;
 }
 
 export class SentinelPort {
@@ -43,8 +31,7 @@ export class SentinelPort {
   readonly #backend: SentinelBackend;
   readonly #connections = new Set<SentinelConnection>();
   readonly #writer = new ReplyWriter();
-  #timer: NodeJS.Timeout | undefined;
-  #isStopping = false;
+  readonly #facts: SentinelFacts;
   /** What clients may believe. */
   #reported: Topology = { masters: [], sentinels: [] };
   /** `host:port` it listens on. */
@@ -57,12 +44,12 @@ export class SentinelPort {
       backend.resources.connections.listener('sentinel', connectionsMax, connectionBytes),
     );
     this.#backend = backend;
-    const facts: SentinelFacts = {
+    this.#facts = {
       authenticator: backend.authenticator,
       address: () => backend.sentinelAddress() ?? this.address,
       topology: () => this.#update(),
     };
-    const accept = (socket: Socket): void => this.#accept(socket, facts);
+    const accept = (socket: Socket): void => this.accept(socket);
     server.on('connection', backend.certificate === undefined ? accept : withOptionalTls(backend.certificate, accept));
   }
 
@@ -76,45 +63,38 @@ export class SentinelPort {
       const problem = `the Sentinel port cannot listen on ${listen}: ${problemOf(error)}`;
       throw new RequestError({ code: 'VALIDATION', problem, hint: 'choose another --redis-sentinel HOST:PORT' });
     }
-    port.#refreshLater();
     return port;
   }
 
-  /** Exchanges addresses with the peers now, and announces what has changed. */
-  async refresh(): Promise<void> {
-    await this.#backend.refreshPeers();
+  /** A port that does not listen: the simulator passes its connections to `accept`. */
+  static unbound(address: string, backend: SentinelBackend): SentinelPort {
+    return Object.assign(new SentinelPort(createServer(), backend), { address });
+  }
+
+  /** Announces what has changed. */
+  refresh(): void {
     this.#update();
   }
 
-  /** Announces a successor first. The backend must already be out of service. */
+  /** Announces a successor first. The node must already be out of service. */
   async close(): Promise<void> {
-    this.#isStopping = true;
-    clearTimeout(this.#timer);
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    await this.refresh();
+    this.refresh();
     for (const connection of this.#connections) connection.end();
     const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
     await closed;
     clearTimeout(timer);
   }
 
-  #refreshLater(): void {
-    if (this.#isStopping) return;
-    this.#timer = setTimeout(() => void this.refresh().then(() => this.#refreshLater()), refreshEveryMs).unref();
-  }
-
   /** Every reply goes through here, so no master is reported whose loss would not be announced. */
   #update(): Topology {
-    const { redisAddress, isInService, peers, disconnectClients } = this.#backend;
-    // Peers on other hosts may listen on the same loopback address.
-    const others = peers().filter(({ redis }) => redis !== redisAddress);
-    const masters = [...(isInService() ? [redisAddress] : []), ...others.flatMap(({ redis }) => redis ?? [])];
-    const sentinels = others.flatMap(({ sentinel }) => sentinel ?? []);
-    const lost = this.#reported.masters.filter((address) => !masters.includes(address));
+    const { masters, sentinels } = this.#backend.topology();
+    const lost = this.#reported.masters.filter((address, at) =>
+      at === 0 ? address !== masters[0] : !masters.includes(address),
+    );
     const found = sentinels.filter((address) => !this.#reported.sentinels.includes(address));
     this.#reported = { masters, sentinels };
     if (lost.length + found.length > 0) this.#announce(masters[0], lost, found);
-    if (lost.includes(redisAddress) && !this.#isStopping) void disconnectClients();
     return this.#reported;
   }
 
@@ -130,8 +110,8 @@ export class SentinelPort {
     }
   }
 
-  #accept(socket: Socket, facts: SentinelFacts): void {
-    const connection = new SentinelConnection(socket, facts, this.#writer);
+  accept(socket: Socket): void {
+    const connection = new SentinelConnection(socket, this.#facts, this.#writer);
     this.#connections.add(connection);
     const { memory } = this.#backend.resources;
     memory.addClient(connection);

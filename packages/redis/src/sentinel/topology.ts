@@ -6,15 +6,8 @@ import { MapReply, type Reply, ReplyError } from '../protocol/reply.ts';
 /** Queries accept any name; listings and events use this one. */
 export const masterName = 'mymaster';
 
-/** Where clients reach one node, as `host:port`. */
-export interface Endpoints {
-  /** Null if it has no Redis port or is out of service. */
-  readonly redis: string | null;
-  readonly sentinel: string | null;
-}
-
 export interface Topology {
-  /** Redis ports in service. The first is reported as the master: this node's own, if it is in service. */
+  /** The master as `host:port`, if there is one. The nodes that name themselves follow: those that run 0.2.0. */
   readonly masters: readonly string[];
   /** Sentinel ports of the reachable peers. */
   readonly sentinels: readonly string[];

@@ -204,7 +204,7 @@ export class TokenWorkload implements Scenario {
     };
   }
 
-  /** PING needs no quorum either. */
+  /** ECHO needs no quorum either. */
   #overRedis({ text }: Token, machine: Machine): Use {
     let client: RespClient | undefined;
     return async (id, isWrite) => {
@@ -216,9 +216,9 @@ export class TokenWorkload implements Scenario {
         client = undefined;
         return reply instanceof Error && reply.message.startsWith('WRONGPASS') ? 'refused' : 'unavailable';
       }
-      const reply = await (isWrite ? client.send('HINCRBY', id, 'count', '1') : client.send('PING'));
+      const reply = await (isWrite ? client.send('HINCRBY', id, 'count', '1') : client.send('ECHO', 'served'));
       if (typeof reply === 'number') return servedWithinScope(id);
-      return reply === 'PONG' || (reply instanceof Error && reply.message.startsWith('NOPERM'))
+      return reply === 'served' || (reply instanceof Error && reply.message.startsWith('NOPERM'))
         ? 'served'
         : 'unavailable';
     };

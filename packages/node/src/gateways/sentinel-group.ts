@@ -1,0 +1,224 @@
+/**
+ * Agrees with the other nodes on the master that Sentinels name. Every node accepts every command, so a disagreement
+ * loses no data, and the choice is kept outside the log: it needs no leader, and does not change with one.
+ *
+ * Nodes exchange reports. The master is replaced when it withdraws, or when a node hears from a quorum and none of those
+ * nodes finds it in service. The choice with the highest epoch wins, as between Redis Sentinels.
+ */
+import type { Clock, Logger, Timer } from '@holdfast/base';
+import type { NodeId } from '@holdfast/raft';
+import type { Topology } from '@holdfast/redis';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { MasterChoice, SentinelReport } from '../rpc/queries.ts';
+
+/** Silence is counted in ticks, so that a node that was paused does not blame its peers. */
+const TICK_MS = 100;
+const REPORT_EVERY_TICKS = 5;
+const DOWN_AFTER_TICKS = 20;
+
+/** The listeners of this node. */
+export interface OwnListeners {
+  readonly endpoints: () => Pick<SentinelReport, 'redis' | 'sentinel'>;
+  /** The topology may have changed. */
+  readonly refreshSentinel: () => void;
+  /** This node went out of service, and no Sentinel that it reaches names it any more. */
+  readonly onWithdrawn: () => void;
+}
+
+export interface SentinelGroupPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly selfNodeId: NodeId;
+  readonly queries: Pick<PeerQueries, 'ask' | 'handle'>;
+  readonly voters: () => readonly NodeId[];
+  /** The other members that this node has a connection to. */
+  readonly linked: () => readonly NodeId[];
+  readonly own: OwnListeners | undefined;
+}
+
+interface Peer {
+  report: SentinelReport | undefined;
+  silentTicks: number;
+  ticksSinceSent: number;
+  /** This node's last report to it, as JSON. */
+  sent: string;
+  requests: number;
+}
+
+export class SentinelGroup {
+  readonly #ports: SentinelGroupPorts;
+  readonly #peers = new Map<NodeId, Peer>();
+  #master: MasterChoice | undefined;
+  /** After a start or a partition, peers connect one by one, and a missing master may be the next. */
+  #settlingTicks = DOWN_AFTER_TICKS;
+  #wasInService = false;
+  #timer: Timer | undefined;
+  #isClosed = false;
+
+  constructor(ports: SentinelGroupPorts) {
+    this.#ports = ports;
+    ports.queries.handle('redis-endpoints', (report, from) => {
+      // A node without a Sentinel port takes part once a peer has one.
+      this.#schedule();
+      this.#receive(from, report);
+      const own = this.#report();
+      this.#peer(from).sent = JSON.stringify(own);
+      this.#publish();
+      return own;
+    });
+  }
+
+  start(): void {
+    if (this.#endpoints().sentinel !== null) this.#schedule();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+
+  /** It has no master while this node hears from no quorum, or no node is in service. */
+  topology(): Topology {
+    this.#decide();
+    const master = this.#master;
+    const reports = [...this.#heard().values()];
+    const sentinels = reports.flatMap(({ sentinel }) => sentinel ?? []);
+    if (master === undefined || !this.#hearsQuorum() || !this.#isInService(master)) return { masters: [], sentinels };
+    const legacy = reports.filter(({ inService, sentinel }) => inService === undefined && sentinel !== null);
+    return { masters: [...new Set([master.address, ...legacy.flatMap(({ redis }) => redis ?? [])])], sentinels };
+  }
+
+  /** Resolves when the peers know this node's current state, or have failed to respond. */
+  async exchange(): Promise<void> {
+    if (this.#timer === undefined || this.#isClosed) return;
+    this.#decide();
+    await Promise.all(this.#ports.linked().map((nodeId) => this.#send(nodeId, this.#report())));
+  }
+
+  #schedule(): void {
+    if (!this.#isClosed) this.#timer ??= this.#ports.clock.after(TICK_MS, () => this.#tick());
+  }
+
+  #tick(): void {
+    this.#timer = undefined;
+    this.#schedule();
+    const linked = this.#ports.linked();
+    for (const [nodeId, peer] of this.#peers) {
+      if (!linked.includes(nodeId)) this.#peers.delete(nodeId);
+      peer.silentTicks += 1;
+      peer.ticksSinceSent += 1;
+    }
+    this.#settlingTicks = this.#hearsQuorum() ? Math.max(0, this.#settlingTicks - 1) : DOWN_AFTER_TICKS;
+    this.#decide();
+    const isInService = this.#endpoints().redis !== null;
+    if (this.#wasInService && !isInService) void this.#withdraw();
+    this.#wasInService = isInService;
+    this.#publish();
+  }
+
+  async #withdraw(): Promise<void> {
+    await this.exchange();
+    if (!this.#isClosed && this.#endpoints().redis === null) this.#ports.own?.onWithdrawn();
+  }
+
+  /** Tells subscribers and peers what has changed, and polls the peers that have been silent. */
+  #publish(): void {
+    if (this.#isClosed) return;
+    this.#ports.own?.refreshSentinel();
+    const report = this.#report();
+    const text = JSON.stringify(report);
+    for (const nodeId of this.#ports.linked()) {
+      const { requests, sent, silentTicks, ticksSinceSent } = this.#peer(nodeId);
+      const isDue = sent !== text || Math.min(silentTicks, ticksSinceSent) >= REPORT_EVERY_TICKS;
+      if (isDue && requests === 0) void this.#send(nodeId, report);
+    }
+  }
+
+  async #send(nodeId: NodeId, report: SentinelReport): Promise<void> {
+    const peer = this.#peer(nodeId);
+    peer.sent = JSON.stringify(report);
+    peer.ticksSinceSent = 0;
+    peer.requests += 1;
+    const response = await this.#ports.queries.ask(nodeId, { kind: 'redis-endpoints', ...report }).catch(() => {});
+    peer.requests -= 1;
+    if (response === undefined) return;
+    this.#receive(nodeId, response);
+    this.#publish();
+  }
+
+  #receive(from: NodeId, report: SentinelReport): void {
+    const peer = this.#peer(from);
+    peer.report = report;
+    peer.silentTicks = 0;
+    if (report.master !== undefined && supersedes(report.master, this.#master)) this.#choose(report.master);
+    this.#decide();
+  }
+
+  #decide(): void {
+    const { selfNodeId, voters } = this.#ports;
+    const heard = this.#heard();
+    if (!this.#hearsQuorum()) return;
+    if (voters().every((nodeId) => nodeId === selfNodeId || heard.has(nodeId))) this.#settlingTicks = 0;
+    if (this.#settlingTicks > 0 || (this.#master !== undefined && this.#isInService(this.#master))) return;
+    const [successor] = this.#candidates();
+    if (successor !== undefined) this.#choose({ epoch: (this.#master?.epoch ?? 0) + 1, ...successor });
+  }
+
+  #choose(master: MasterChoice): void {
+    if (master.nodeId !== this.#master?.nodeId) this.#ports.log('info', 'Sentinels name a new master', { ...master });
+    this.#master = master;
+  }
+
+  #isInService({ nodeId, address }: MasterChoice): boolean {
+    if (nodeId === this.#ports.selfNodeId) return this.#endpoints().redis === address;
+    const heard = this.#heard();
+    return Boolean(heard.get(nodeId)?.redis) || [...heard.values()].some((peer) => peer.inService?.includes(nodeId));
+  }
+
+  /** The nodes that have told this one that they are in service, by ID, so that concurrent choices agree. */
+  #candidates(): Omit<MasterChoice, 'epoch'>[] {
+    return [[this.#ports.selfNodeId, this.#endpoints()] as const, ...this.#heard()]
+      .flatMap(([nodeId, { redis }]) => (redis === null ? [] : [{ nodeId, address: redis }]))
+      .sort((left, right) => left.nodeId - right.nodeId);
+  }
+
+  #hearsQuorum(): boolean {
+    const voters = this.#ports.voters();
+    const heard = this.#heard();
+    return voters.filter((nodeId) => nodeId === this.#ports.selfNodeId || heard.has(nodeId)).length > voters.length / 2;
+  }
+
+  #heard(): Map<NodeId, SentinelReport> {
+    const heard = new Map<NodeId, SentinelReport>();
+    for (const nodeId of this.#ports.linked()) {
+      const peer = this.#peers.get(nodeId);
+      if (peer?.report !== undefined && peer.silentTicks < DOWN_AFTER_TICKS) heard.set(nodeId, peer.report);
+    }
+    return heard;
+  }
+
+  #report(): SentinelReport {
+    return { ...this.#endpoints(), inService: this.#candidates().map(({ nodeId }) => nodeId), master: this.#master };
+  }
+
+  #endpoints(): ReturnType<OwnListeners['endpoints']> {
+    return this.#ports.own?.endpoints() ?? { redis: null, sentinel: null };
+  }
+
+  #peer(nodeId: NodeId): Peer {
+    const peer = this.#peers.get(nodeId) ?? {
+      report: undefined,
+      silentTicks: 0,
+      ticksSinceSent: 0,
+      sent: '',
+      requests: 0,
+    };
+    this.#peers.set(nodeId, peer);
+    return peer;
+  }
+}
+
+function supersedes(choice: MasterChoice, current: MasterChoice | undefined): boolean {
+  if (current === undefined) return true;
+  return choice.epoch === current.epoch ? choice.nodeId < current.nodeId : choice.epoch > current.epoch;
+}

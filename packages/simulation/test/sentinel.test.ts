@@ -1,0 +1,165 @@
+import assert from 'node:assert/strict';
+import type { Machine } from '../src/cluster/machine.ts';
+import { connectRedis } from '../src/redis/simulated-socket.ts';
+import { SentinelCluster } from './sentinel-cluster.ts';
+
+let cluster: SentinelCluster;
+let master: Machine;
+let others: Machine[];
+
+async function open(...args: Parameters<typeof SentinelCluster.open>): Promise<void> {
+  cluster = await SentinelCluster.open(...args);
+  master = await cluster.master();
+  others = cluster.up.filter((machine) => machine !== master);
+}
+
+async function lead(machine: Machine): Promise<void> {
+  const leader = cluster.leader?.machine ?? assert.fail();
+  const to = machine.member?.nodeId ?? assert.fail();
+  if (leader !== machine) await cluster.complete(cluster.requester(leader).request({ type: 'step-down', to }));
+}
+
+describe('the master that Sentinels name', () => {
+  const faults: Record<string, { withinMs: number; start(): unknown; end(): unknown }> = {
+    killed: { withinMs: 300, start: () => master.kill(), end: () => master.start() },
+    frozen: { withinMs: 2_300, start: () => master.life?.pause(), end: () => master.life?.resume() },
+    'cut off': { withinMs: 2_300, start: () => cluster.cut(master, others), end: () => cluster.world.network.heal() },
+    drained: { withinMs: 200, start: () => cluster.drain(master, 60_000), end: () => cluster.drain(master, 0) },
+    stopped: { withinMs: 0, start: () => cluster.complete(master.stop()), end: () => master.start() },
+  };
+  for (const [name, { withinMs, start, end }] of Object.entries(faults)) {
+    it(`changes once if it is ${name} while it leads, and does not change back`, async () => {
+      await open();
+      await lead(master);
+      const events = others.map((machine) => cluster.subscribe(machine));
+      await start();
+      await cluster.run(withinMs);
+      const successor = await cluster.master(others);
+      assert.notEqual(successor.name, master.name);
+      await cluster.run(3_000);
+      await end();
+      await cluster.settle();
+      await cluster.run(3_000);
+      assert.equal((await cluster.master()).name, successor.name);
+      assert.deepEqual(events, Array(2).fill([`${master.name}>${successor.name}`]));
+    });
+  }
+
+  it('stays through elections, restarts of other nodes, a short pause and one broken connection', async () => {
+    await open(2);
+    // A master that a node without a memory would not choose.
+    await cluster.drain(master, 1_000);
+    await cluster.run(2_000);
+    master = await cluster.master();
+    others = cluster.up.filter((machine) => machine !== master);
+    const events = cluster.subscribe(master);
+    for (const machine of others) {
+      await lead(machine);
+      machine.kill();
+      await cluster.run(1_000);
+      machine.start();
+      await cluster.settle();
+      await lead(machine);
+      machine.life?.pause();
+      await cluster.run(6_000);
+      machine.life?.resume();
+      await cluster.settle();
+      await cluster.run(2_000);
+    }
+    await lead(master);
+    master.life?.pause();
+    await cluster.run(1_000);
+    master.life?.resume();
+    await lead(others[0] ?? assert.fail());
+    cluster.cut(master, others.slice(1));
+    await cluster.run(8_000);
+    assert.deepEqual([(await cluster.master()).name, events], [master.name, []]);
+  });
+
+  it('is not replaced by a minority, whose Sentinels name nobody', async () => {
+    await open(3, 5);
+    const [minority, majority] = [others.slice(0, 2), [master, ...others.slice(2)]];
+    const events = cluster.subscribe(master);
+    for (const machine of minority) cluster.cut(machine, majority);
+    await cluster.run(6_000);
+    assert.deepEqual(await cluster.masters(minority), [undefined, undefined]);
+    cluster.world.network.heal();
+    await cluster.run(5_000);
+    assert.deepEqual([(await cluster.master()).name, events], [master.name, []]);
+  });
+
+  it('is agreed on again after all nodes restart, also if one has no Sentinel port', async () => {
+    await open(4, 3, ['m1']);
+    const all = cluster.up;
+    for (const machine of all) machine.crash();
+    for (const machine of all) machine.start();
+    await cluster.settle();
+    await cluster.run(1_000);
+    master = await cluster.master();
+    master.kill();
+    await cluster.run(1_000);
+    assert.notEqual((await cluster.master()).name, master.name);
+  });
+
+  it('is announced by a node that stops, and a drained one disconnects its clients after the switch', async () => {
+    await open();
+    const client = connectRedis(master);
+    await cluster.drain(master, 60_000);
+    await cluster.until(() => client.isClosed);
+    const successor = await cluster.master();
+    assert.notEqual(successor.name, master.name);
+    const events = cluster.subscribe(successor);
+    await cluster.complete(successor.stop());
+    assert.deepEqual(events, [`${successor.name}>${(await cluster.master()).name}`, 'closed']);
+  });
+});
+
+describe('Redis health checks', () => {
+  /** The reply to PING, and the field of INFO. */
+  async function check(machine: Machine): Promise<string> {
+    const redis = connectRedis(machine);
+    const [pong, info] = await cluster.complete(Promise.all([redis.send('PING'), redis.send('INFO', 'health')]));
+    return `${pong instanceof Error ? pong.message : pong}; ${/holdfast_health:(\w+)/.exec(String(info))?.[1]}`;
+  }
+
+  for (const fault of ['killed', 'frozen']) {
+    it(`pass on the other nodes throughout the election after the leader is ${fault}`, async () => {
+      await open();
+      await lead(master);
+      if (fault === 'killed') master.kill();
+      else master.life?.pause();
+      for (let count = 0; count < 120; count += 1) {
+        for (const machine of others) assert.equal(await check(machine), 'PONG; ready');
+        await cluster.run(50);
+      }
+    });
+  }
+
+  it('fail at once when the quorum is killed, within 4.5 s when it goes silent, and pass when it returns', async () => {
+    await open();
+    const noQuorum = 'LOADING this node cannot reach a quorum; no_quorum';
+    for (const machine of others) machine.kill();
+    await cluster.run(100);
+    assert.equal(await check(master), noQuorum);
+    const [first = assert.fail()] = others;
+    cluster.cut(first, [master]);
+    first.start();
+    await cluster.run(2_000);
+    assert.equal(await check(first), 'LOADING this node is not ready; not_ready');
+    cluster.world.network.heal();
+    await cluster.until(() => first.serving !== undefined);
+    assert.equal(await check(master), 'PONG; ready');
+    first.life?.pause();
+    await cluster.run(4_500);
+    assert.equal(await check(master), noQuorum);
+  });
+
+  it('show a drain in INFO only, and not on the last node that is left', async () => {
+    await open();
+    await cluster.drain(master, 60_000);
+    assert.equal(await check(master), 'PONG; draining');
+    for (const machine of others) await cluster.drain(machine, 60_000);
+    await cluster.run(3_000);
+    assert.equal(await check(await cluster.master()), 'PONG; ready');
+  });
+});
