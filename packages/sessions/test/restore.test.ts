@@ -3,7 +3,7 @@ import { RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { SessionMachine, sessionBatches } from '../src/index.ts';
 import { encodeRestoreChunk } from '../src/restore/restore-chunk.ts';
-import { audit, Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
+import { audit, Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';
 import { storedRows } from './stored-tables.ts';
 import type { TinyEngine } from './tiny-engine.ts';
 
@@ -195,6 +195,22 @@ describe('a restore', () => {
     assert.equal(node.failed(661_001, { type: 'restore-commit', restoreId: 'q', chunks: 0 }).code, 'VALIDATION');
     assert.equal(node.machine.restores.outcome('q').state, 'unknown');
   });
+
+  for (const [version, isAdmitted] of [
+    [3, false],
+    [4, true],
+  ] as const) {
+    it(`${isAdmitted ? 'admits' : 'keeps refusing'} a retried begin after the other restore has ended, in version ${version}`, async () => {
+      const node = await openAtVersion(version);
+      const identity = { clientId: new Uint8Array(16), bornMs: 1_000, sequence: 1, lowestUnanswered: 1 };
+      const retried = { command: { ...begin, restoreId: 'q' }, identity };
+      node.done(1_000, begin);
+      assert.equal(node.failed(2_000, retried).code, 'OVERLOADED');
+      await audit(node.machine);
+      assert.equal(node.apply(61_000, retried).ok, isAdmitted);
+      assert.equal(node.apply(61_001, retried).ok, isAdmitted);
+    });
+  }
 
   it('refuses chunks that are wrong or out of order, and takes one twice', async () => {
     const source = await original();

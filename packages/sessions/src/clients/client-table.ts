@@ -23,7 +23,7 @@
  * 5. Whether a write is applied depends neither on where its client is nor on which bodies were dropped.
  */
 import { Threshold } from '@holdfast/base';
-import { bornTooLate, type Failure, limits, type RequestIdentity } from '@holdfast/protocol';
+import { bornTooLate, type Failure, isRetryable, limits, type RequestIdentity } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import { clientKey } from '../engine/keys.ts';
 import { invariant } from '../invariant.ts';
@@ -194,7 +194,9 @@ export class ClientTable {
     const { replies } = client;
     invariant(sequence >= client.lowestUnanswered, 'an acknowledged write is not applied');
     this.#count(client, -1);
-    const sizeBytes = replies.add(sequence, reply);
+    // A temporary refusal has written nothing. If it were kept, no retry could ever succeed.
+    const isKept = isVersion3 || reply.ok || !isRetryable(reply.failure);
+    const sizeBytes = isKept ? replies.add(sequence, reply) : 0;
     if (!isVersion3) {
       if (largeReplyBytes.isExceededBy(sizeBytes)) {
         this.#entryBytes.set(name, (this.#entryBytes.get(name) ?? 0) + sizeBytes);
