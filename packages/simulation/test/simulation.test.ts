@@ -50,7 +50,7 @@ describe('a simulated cluster under all faults', function () {
 
   it('crashes nodes, sends states, changes members and loses answers in its runs', async () => {
     await checkUntil(
-      { seconds: 10 },
+      { workload: 'sessions', seconds: 10 },
       {
         crashes: 4,
         statesSent: 1,

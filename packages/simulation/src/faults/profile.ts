@@ -177,7 +177,7 @@ const REDIS_WORKLOADS: readonly WorkloadKind[] = [
 ];
 const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
   ...(['sessions', 'sessions', 'sessions', 'reads', 'crowd', 'population', 'restores'] as const),
-  ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens'] as const),
+  ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens', 'quotas'] as const),
 ];
 
 /** Draws the profile of a seed; `options` fix what they name. */
