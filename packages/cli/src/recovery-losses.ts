@@ -42,7 +42,7 @@ function sessionLines({ sessions, unidentifiedSessions, ranges }: Losses): Line[
   ];
 }
 
-function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRestore }: Losses): Line[] {
+function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRestore, lostRestore }: Losses): Line[] {
   const lines = uncertainWrites.map((write): Line => ['uncertain write', describeWrite(write)]);
   if (tombstones > 0) {
     lines.push(['dropped tombstones', `${tombstones}: a late save or a restore can bring these deleted sessions back`]);
@@ -50,7 +50,8 @@ function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRest
   if (systemRecords > 0) {
     lines.push(['dropped metadata', `${systemRecords} records of clients and events: a retry may be applied twice`]);
   }
-  if (unfinishedRestore) lines.push(['dropped restore', 'a restore was unfinished: run it again']);
+  if (lostRestore) lines.push(['dropped restore', 'the sessions of a committed restore are lost: run it again']);
+  else if (unfinishedRestore) lines.push(['dropped restore', 'a restore was unfinished: run it again']);
   return lines;
 }
 

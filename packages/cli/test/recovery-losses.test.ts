@@ -18,6 +18,7 @@ describe('the losses of a recovery', () => {
       tombstones: 0,
       systemRecords: 0,
       unfinishedRestore: false,
+      lostRestore: false,
     });
     const quoted = String.raw`"\ufeffa\n\u001b[2J\u202e"`;
     assert.deepEqual(

@@ -22,6 +22,7 @@ export interface DroppedEntries {
 interface Replayer {
   readonly machine: SessionMachine;
   apply(entry: LogEntry): unknown;
+  afterEntry?(): Promise<void>;
 }
 
 export function exactReplayer(machine: SessionMachine): Replayer {
@@ -51,7 +52,7 @@ export async function replayLog(
   until = log.lastIndex() + 1,
 ): Promise<void> {
   const { machine } = replayer;
-  await finishRestore(machine);
+  await finishRestore(replayer);
   if (machine.appliedIndex + 1 >= until) return;
   const ports = { disk, directory: directory.path, report };
   const position = await ReplayPosition.open(ports, machine.appliedIndex, until);
@@ -60,7 +61,7 @@ export async function replayLog(
       position.enter(entry.index);
       try {
         apply(replayer, entry);
-        await finishRestore(machine);
+        await finishRestore(replayer);
       } catch (error) {
         throw applyFailure(entry.index, error);
       }
@@ -104,6 +105,8 @@ function apply(replayer: Replayer, { type, index, term, data }: Entry): void {
   machine.applyConfChange(index, term, conf);
 }
 
-async function finishRestore({ restores }: SessionMachine): Promise<void> {
+export async function finishRestore(replayer: Replayer): Promise<void> {
+  const { restores } = replayer.machine;
   if (restores.isMoving) await restores.finish(() => false);
+  await replayer.afterEntry?.();
 }

@@ -17,7 +17,10 @@ export interface Losses {
   readonly tombstones: number;
   /** Records of retryable requests and of events. */
   readonly systemRecords: number;
+  /** A restore must be run again. */
   readonly unfinishedRestore: boolean;
+  /** It was committed, but its upload is damaged. Its sessions are missing, and are not counted above. */
+  readonly lostRestore: boolean;
 }
 
 export const noLosses: Losses = {
@@ -30,6 +33,7 @@ export const noLosses: Losses = {
   tombstones: 0,
   systemRecords: 0,
   unfinishedRestore: false,
+  lostRestore: false,
 };
 
 /** What the log tells about the sessions that were lost before it was replayed. */
@@ -39,6 +43,7 @@ export interface ReplayFindings {
   /** Those that it deletes, which are therefore no loss. */
   readonly deletedIds: ReadonlySet<string>;
   readonly uncertainWrites: readonly LoggedWrite[];
+  readonly lostRestore: boolean;
 }
 
 /** Combines the salvages before and after a replay. */
@@ -46,6 +51,7 @@ export function lossesOf(before: Salvage | undefined, findings: ReplayFindings |
   const known = new Map(before?.dropped.map((session) => [session.id, session]));
   const identified = findings?.namedIds.filter((id) => !known.has(id)).length ?? 0;
   const sessions = [...known.values(), ...after.dropped.filter(({ id }) => !known.has(id))];
+  const lostRestore = findings?.lostRestore === true;
   return {
     ...noLosses,
     sessions: sessions.filter(({ id }) => findings?.deletedIds.has(id) !== true),
@@ -54,6 +60,7 @@ export function lossesOf(before: Salvage | undefined, findings: ReplayFindings |
     uncertainWrites: findings?.uncertainWrites ?? [],
     tombstones: (before?.tombstones ?? 0) + after.tombstones,
     systemRecords: (before?.systemRecords ?? 0) + after.systemRecords,
-    unfinishedRestore: before?.abandonsRestore === true || after.abandonsRestore,
+    unfinishedRestore: lostRestore || after.restore === 'dropped',
+    lostRestore,
   };
 }

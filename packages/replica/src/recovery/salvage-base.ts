@@ -58,11 +58,11 @@ export async function openSalvageBase(sources: SalvageSources): Promise<SalvageB
     return salvage === undefined ? { engine } : { engine, salvage };
   };
   const fromCheckpoint = async (from: Checkpoint) => {
-    const salvage = await salvageCheckpoint(from, options.hashBytes);
+    const salvage = await salvageCheckpoint(from, options.hashBytes, { precedesReplay: true });
     return install(salvage.chunks(), salvage);
   };
   const fromSnapshot = async (meta: SnapshotMeta) => {
-    const salvage = await salvageSnapshot(() => snapshotFiles.read(meta), options.hashBytes);
+    const salvage = await salvageSnapshot(() => snapshotFiles.read(meta), options.hashBytes, { precedesReplay: true });
     return install(salvage.chunks(), salvage);
   };
   const fromNothing = async () => {

@@ -5,7 +5,7 @@ import type { Engine, NodeRecord } from '@holdfast/storage';
 import { ApplyFailure } from '../state/apply-failure.ts';
 import { isCovered, machineOptionsOf, openSnapshotFiles } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
-import { checkUntil, entriesAfter, exactReplayer, replayLog } from './log-replay.ts';
+import { checkUntil, entriesAfter, exactReplayer, finishRestore, replayLog } from './log-replay.ts';
 import { type Losses, lossesOf } from './losses.ts';
 import { openSalvageBase, type SalvageSources } from './salvage-base.ts';
 import { openSalvageLog } from './salvage-log.ts';
@@ -76,9 +76,8 @@ async function salvage(ports: StorageBootPorts, sources: SalvageSources, until?:
   const { engines, log, options } = sources;
   const base = await openSalvageBase(sources);
   await engines.release(base.engine);
-  const lostHashes = base.salvage?.lostHashes;
-  const isLossy = lostHashes !== undefined && (lostHashes.size > 0 || base.salvage?.unidentified !== 0);
-  const lossy = isLossy ? await LossyReplay.open(base.engine, options, lostHashes) : undefined;
+  const isLossy = base.salvage !== undefined && LossyReplay.isNeededAfter(base.salvage);
+  const lossy = isLossy ? await LossyReplay.open(base.engine, options, base.salvage) : undefined;
   const replayer = lossy ?? exactReplayer(await SessionMachine.open(base.engine, options));
   const { machine } = replayer;
   const continues = log !== undefined && isCovered(machine, log);
@@ -87,6 +86,7 @@ async function salvage(ports: StorageBootPorts, sources: SalvageSources, until?:
   try {
     checkUntil(until, machine.appliedIndex, Math.max(machine.appliedIndex, log?.lastIndex() ?? 0));
     if (continues) await replayLog(ports, replayer, log, until);
+    else await finishRestore(replayer);
     refuseEmpty(ports, machine);
     deletedIds = new Set([...touchedIds].filter((id) => machine.get(id) === undefined));
     await machine.flush({ compacts: false });
@@ -94,7 +94,12 @@ async function salvage(ports: StorageBootPorts, sources: SalvageSources, until?:
     await machine.close();
   }
   const namedIds = [...touchedIds].filter((id) => lossy?.derivedIds.has(id) !== true);
-  const findings = lossy && { namedIds, deletedIds, uncertainWrites: lossy.uncertainWrites };
+  const findings = lossy && {
+    namedIds,
+    deletedIds,
+    uncertainWrites: lossy.uncertainWrites,
+    lostRestore: lossy.hasLostRestore,
+  };
   const { salvaged, after } = await dropDamaged(sources, base.engine, touchedIds);
   const logProblem = continues
     ? null
@@ -106,7 +111,7 @@ async function dropDamaged({ engines, options }: SalvageSources, source: Engine,
   const checkpoint = readCheckpoint(source, options.hashBytes);
   if (checkpoint === undefined) throw new Error('a flush leaves a checkpoint');
   const unwanted = new Map([...touchedIds].map((id) => [id, 'the log changes it, but its earlier value is lost']));
-  const after = await salvageCheckpoint(checkpoint, options.hashBytes, unwanted);
+  const after = await salvageCheckpoint(checkpoint, options.hashBytes, { unwanted });
   const engine = await engines.create();
   const salvaged = await SessionMachine.install(engine, after.chunks(), options);
   await engines.release(engine);

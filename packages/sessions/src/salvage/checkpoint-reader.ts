@@ -7,12 +7,13 @@ import type { Row } from '../blocks/row.ts';
 import { RunCursor } from '../blocks/run-cursor.ts';
 import type { RunSet } from '../blocks/run-set.ts';
 import { hiddenIdByte, textOf, utf8Copy } from '../bytes.ts';
-import { clientRange, keyPrefixBytes } from '../engine/keys.ts';
+import { clientRange, keyPrefixBytes, stagedRange } from '../engine/keys.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
 import { tombstoneBytes } from '../restore/tombstones.ts';
 import { writeRosterItem, writeSessionItem, writeTombstoneItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
+import { generationsOf } from '../snapshots/state-audit.ts';
 import { overflowBytesOf } from '../tables/table-parts.ts';
 import { TableStore } from '../tables/table-store.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
@@ -72,9 +73,10 @@ export class Checkpoint {
     for (const id of doubtfulIds) if (isLost(hashId(id), utf8Copy(id))) yield id;
   }
 
-  /** The readable rows as snapshot items, except those of a restore. A session whose data is lost does not decode. */
+  /** The readable rows as snapshot items. A session whose data is lost does not decode. */
   *items(): Generator<ItemBytes> {
-    const { sessions, rosters, tombstones, system, spilledClients } = this.#store.tables;
+    const { tables } = this.#store;
+    const { tombstones, system, spilledClients } = tables;
     const buffer = new ByteBuffer();
     const item = (kind: number, write: typeof writeSessionItem, row: Row, overflow?: Uint8Array): ItemBytes => {
       buffer.length = 0;
@@ -82,21 +84,30 @@ export class Checkpoint {
       return { kind, payload: buffer.contents.slice() };
     };
     for (const row of this.#rowsOf(system.stored)) {
-      if (row.compareKey(clientRange.from) < 0 || row.compareKey(clientRange.to) >= 0) continue;
-      yield { kind: itemKinds.client, payload: row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end) };
+      const isIn = ({ from, to }: typeof clientRange) => row.compareKey(from) >= 0 && row.compareKey(to) < 0;
+      const payload = row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end);
+      if (isIn(clientRange)) yield { kind: itemKinds.client, payload };
+      if (isIn(stagedRange)) yield { kind: itemKinds.staged, payload };
     }
     for (const row of this.#rowsOf(spilledClients.stored)) {
       yield { kind: itemKinds.spilledClient, payload: row.bytes.subarray(row.keyAt, row.end) };
     }
-    for (const row of this.#rowsOf(rosters.stored)) yield item(itemKinds.roster, writeRosterItem, row);
     for (const row of this.#rowsOf(tombstones.stored)) {
       const kind = row.end - row.valueAt > tombstoneBytes ? itemKinds.timedTombstone : itemKinds.tombstone;
       yield item(kind, writeTombstoneItem, row);
     }
-    for (const row of this.#rowsOf(sessions.stored)) {
-      const find = () => sessions.overflow.find(row.hash, row.bytes, row.keyAt, row.valueAt)?.value;
-      const overflow = overflowBytesOf(sessions.format, row) > 0 ? unlessDamaged(find) : undefined;
-      yield item(itemKinds.session, writeSessionItem, row, overflow);
+    for (const { sessions, rosters, sessionKind, rosterKind } of generationsOf(this.state)) {
+      for (const row of this.#rowsOf(tables[rosters].stored)) yield item(rosterKind, writeRosterItem, row);
+      const { stored, overflow, format } = tables[sessions];
+      for (const row of this.#rowsOf(stored)) {
+        const find = () => overflow.find(row.hash, row.bytes, row.keyAt, row.valueAt)?.value;
+        yield item(
+          sessionKind,
+          writeSessionItem,
+          row,
+          overflowBytesOf(format, row) > 0 ? unlessDamaged(find) : undefined,
+        );
+      }
     }
   }
 

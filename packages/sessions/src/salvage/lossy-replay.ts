@@ -18,10 +18,12 @@ import { hashId } from '../hash.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
 import type { MachineState } from '../machine-state.ts';
 import { RecordStore } from '../records/record-store.ts';
+import type { RestoreState } from '../restore/restore-state.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { TableStore } from '../tables/table-store.ts';
 import type { LogEntry, Reply, SessionMachineOptions, SessionRecord } from '../types.ts';
 import { isRoutine, type LoggedWrite, loggedWrite, namedIds, unwrapped } from './logged-writes.ts';
+import type { Salvage } from './snapshot-salvage.ts';
 
 interface Opened {
   readonly machine: SessionMachine;
@@ -34,25 +36,33 @@ export class LossyReplay {
   readonly machine: SessionMachine;
   /** Lost sessions that the log names. Whatever is stored under these IDs is wrong. */
   readonly touchedIds = new Set<string>();
-  /** Those of them that a command copied from a lost one. */
+  /** Those of them that were not lost themselves: copied from a lost one, or created despite a lost tombstone. */
   readonly derivedIds = new Set<string>();
   /** Writes to other keys whose outcome may differ from the one that was acknowledged. */
   readonly uncertainWrites: LoggedWrite[] = [];
+  /** A restore was committed without its sessions, which were lost. */
+  hasLostRestore = false;
   readonly #opened: Opened;
-  readonly #lostHashes: ReadonlySet<number>;
+  readonly #salvage: Salvage;
+  /** The restore whose upload is lost, and the revision that it had reserved. */
+  readonly #emptied: { readonly restore: RestoreState | null; readonly revision: number } | undefined;
+  #lastCompleted: RestoreState | null;
 
-  private constructor(opened: Opened, lostHashes: ReadonlySet<number>) {
+  private constructor(opened: Opened, salvage: Salvage) {
+    const { restore } = opened.state;
     this.machine = opened.machine;
     this.#opened = opened;
-    this.#lostHashes = lostHashes;
+    this.#salvage = salvage;
+    this.#emptied = salvage.restore === 'emptied' ? { restore, revision: restore?.revision ?? 0 } : undefined;
+    this.#lastCompleted = restore?.phase === 'done' ? restore : null;
   }
 
-  /** @param engine holds the salvaged state @param lostHashes as in `Salvage` */
-  static async open(
-    engine: Engine,
-    options: SessionMachineOptions,
-    lostHashes: ReadonlySet<number>,
-  ): Promise<LossyReplay> {
+  static isNeededAfter({ lostHashes, unidentified, tombstones, restore }: Salvage): boolean {
+    return lostHashes.size > 0 || unidentified > 0 || tombstones > 0 || restore === 'emptied';
+  }
+
+  /** @param engine holds the salvaged state */
+  static async open(engine: Engine, options: SessionMachineOptions, salvage: Salvage): Promise<LossyReplay> {
     let loaded: Pick<Opened, 'state' | 'store'> | undefined;
     const loader: LoaderOptions = {
       ...options,
@@ -62,7 +72,7 @@ export class LossyReplay {
     };
     const machine = await SessionMachine.open(engine, loader);
     if (loaded === undefined) throw new Error('the engine holds no checkpoint');
-    return new LossyReplay({ ...loaded, machine, hashBytes: options.hashBytes }, lostHashes);
+    return new LossyReplay({ ...loaded, machine, hashBytes: options.hashBytes }, salvage);
   }
 
   apply(entry: LogEntry): void {
@@ -75,18 +85,51 @@ export class LossyReplay {
     const named = new Set<string>();
     const adapted = commands.map((command, i) => this.#adapt(command, decoded[i], named));
     this.#catchUp(decoded[0]);
+    const mayNameRestored = decoded.map((command) => this.#mayNameRestored(command));
     const isChanged = adapted.some((command, i) => command !== commands[i]);
     const { replies } = this.machine.apply(isChanged ? { ...entry, payload: encodeBatch(header, adapted) } : entry);
     for (const [i, command] of decoded.entries()) {
-      if (command !== undefined && this.#isUncertain(command, replies[i])) {
+      if (command !== undefined && (mayNameRestored[i] || this.#isUncertain(command, replies[i]))) {
         this.uncertainWrites.push(loggedWrite(entry.index, command));
       }
     }
   }
 
+  /** Call after each entry, once its restore is applied. A backup's version of a lost or deleted session is outdated. */
+  async afterEntry(): Promise<void> {
+    const { state } = this.#opened;
+    const { restore } = state;
+    if (restore?.phase !== 'done' || restore === this.#lastCompleted) return;
+    this.#lastCompleted = restore;
+    if (restore === this.#emptied?.restore) {
+      this.hasLostRestore = true;
+      state.revision = Math.max(state.revision, this.#emptied.revision);
+    }
+    const { lostHashes, hasLostTombstone } = this.#salvage;
+    let cursor: string | null = null;
+    do {
+      const page: Answers['list'] = await this.machine.list({ filter: {}, limit: 1_000, cursor, withData: false });
+      for (const { id } of page.items) {
+        const idHash = hashId(id);
+        if (lostHashes.has(idHash)) this.touchedIds.add(id);
+        else if (hasLostTombstone(idHash) && this.machine.get(id)?.revision === restore.revision) this.#derive(id);
+      }
+      cursor = page.cursor;
+    } while (cursor !== null);
+  }
+
+  /** After a lost restore, any session that is missing may have been in the backup. */
+  #mayNameRestored(command: Command | undefined): boolean {
+    if (!this.hasLostRestore || command === undefined || isRoutine(command)) return false;
+    return namedIds(command).some((id) => this.machine.get(id) === undefined);
+  }
+
   /** @param named the IDs in the earlier commands of the entry, which are not applied yet; it is extended */
   #adapt(logged: BatchCommand, command: Command | undefined, named: Set<string>): BatchCommand {
     if (command === undefined) return logged;
+    if (command.type === 'restore-chunk' && command.restoreId === this.#emptied?.restore?.id) {
+      return { ...logged, body: encodeCommandBody({ ...command, chunk: new Uint8Array(0) }) };
+    }
     const revision = ('ifRevision' in command ? command.ifRevision : null) ?? 1;
     // A sweep removes only what has expired.
     const expiresAt = command.type === 'expire' ? 0 : null;
@@ -94,7 +137,7 @@ export class LossyReplay {
     const sources = new Set(effects.map((effect) => (effect.type === 'collection' ? effect.source : null)));
     for (const id of namedIds(command)) {
       // The leader changed a collection that it had, so a missing one is lost even if its hash is unknown.
-      const isLost = this.#lostHashes.has(hashId(id)) || (sources.has(id) && !named.has(id));
+      const isLost = this.#salvage.lostHashes.has(hashId(id)) || (sources.has(id) && !named.has(id));
       if (isLost) this.#standIn(id, revision, expiresAt);
       named.add(id);
     }

@@ -1,6 +1,6 @@
 /**
  * Makes a consistent snapshot from a damaged state. It drops each record that does not decode and each collection that
- * fails its audit, abandons an unfinished restore, and rebuilds the counters and the per-user indexes.
+ * fails its audit, and rebuilds the counters and the per-user indexes.
  */
 import { encodeArray } from '@holdfast/protocol';
 import { isHiddenId, textOf, viewOf } from '../bytes.ts';
@@ -22,6 +22,7 @@ import type { SessionRecord } from '../types.ts';
 import type { Checkpoint } from './checkpoint-reader.ts';
 import { withSoundFields } from './field-repair.ts';
 import type { UnreadableRange } from './readable-segments.ts';
+import { emptied, emptyChunks, isUploadIntact, uploadKinds } from './restore-salvage.ts';
 import { RosterRepair } from './roster-repair.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
@@ -40,50 +41,60 @@ export interface Salvage {
   readonly lostHashes: ReadonlySet<number>;
   /** Lost records of deletions. */
   readonly tombstones: number;
+  /** Whether one of them may be that of the session with this `hashId`. */
+  readonly hasLostTombstone: (idHash: number) => boolean;
   /** Lost records of clients, events and restores. */
   readonly systemRecords: number;
-  readonly abandonsRestore: boolean;
+  /** What became of an unfinished restore. */
+  readonly restore: 'kept' | 'emptied' | 'dropped' | undefined;
   /** Reads the source again. */
   readonly chunks: () => AsyncIterable<Uint8Array>;
+}
+
+interface SalvageOptions {
+  /** Further sessions to drop, with the reason by ID. */
+  readonly unwanted?: ReadonlyMap<string, string>;
+  /** A log will be replayed on the result. Otherwise an unfinished restore is dropped. */
+  readonly precedesReplay?: boolean;
 }
 
 /** Every call must return the same items in the same order. */
 type ReadItems = () => AsyncIterable<ItemBytes> | Iterable<ItemBytes>;
 
 const unreadable = 'its record is in a damaged block';
-const omittedKinds: readonly number[] = [
-  itemKinds.state,
-  itemKinds.staged,
-  itemKinds.stagedSession,
-  itemKinds.stagedRoster,
-];
 
 /**
  * @param read the chunks of a snapshot, which is read several times
  * @throws {RequestError} CORRUPT if the snapshot itself fails its checksum, UPGRADE_REQUIRED
  */
-export async function salvageSnapshot(read: () => AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<Salvage> {
+export async function salvageSnapshot(
+  read: () => AsyncIterable<Uint8Array>,
+  hashBytes: HashBytes,
+  options: SalvageOptions = {},
+): Promise<Salvage> {
   const items = () => sealedItems(preambles.state, read(), hashBytes);
   for await (const { kind, payload } of items()) {
-    if (kind === itemKinds.state) return salvage(decodeState(payload), items, hashBytes, new Map());
+    if (kind === itemKinds.state) return salvage(decodeState(payload), items, hashBytes, options);
   }
   throw damagedSnapshot('the state record is missing');
 }
 
-/** @param unwanted further sessions to drop, with the reason by ID */
 export async function salvageCheckpoint(
   checkpoint: Checkpoint,
   hashBytes: HashBytes,
-  unwanted: ReadonlyMap<string, string> = new Map(),
+  options: SalvageOptions = {},
 ): Promise<Salvage> {
   const problems = new Map([...checkpoint.lostIds()].map((id) => [id, unreadable]));
-  const salvaged = await salvage(checkpoint.state, () => checkpoint.items(), hashBytes, unwanted, problems);
+  const salvaged = await salvage(checkpoint.state, () => checkpoint.items(), hashBytes, options, problems);
   const { ranges, hashes } = checkpoint.damageOf('sessions');
+  const tombstones = checkpoint.damageOf('tombstones');
   return {
     ...salvaged,
     ranges,
     lostHashes: new Set([...salvaged.lostHashes, ...hashes]),
-    tombstones: checkpoint.damageOf('tombstones').rows,
+    tombstones: tombstones.rows,
+    // The hashes are lost with a segment's directory.
+    hasLostTombstone: (idHash) => tombstones.hashes.has(idHash) || tombstones.hashes.size < tombstones.rows,
     systemRecords: checkpoint.damageOf('system').rows + checkpoint.damageOf('spilledClients').rows,
   };
 }
@@ -93,7 +104,7 @@ async function salvage(
   state: MachineState,
   read: ReadItems,
   hashBytes: HashBytes,
-  unwanted: ReadonlyMap<string, string>,
+  { unwanted, precedesReplay = false }: SalvageOptions,
   problems = new Map<string, string>(),
 ): Promise<Salvage> {
   const { shards } = state.counters;
@@ -123,7 +134,7 @@ async function salvage(
   do
     await visit((record, item) => {
       if (record === undefined) return drop(idOfItem(item), 'its record is damaged');
-      const problem = unwanted.get(record.id);
+      const problem = unwanted?.get(record.id);
       return problem === undefined ? collections.add(record) : drop(record.id, problem);
     });
   while (collections.endPass());
@@ -148,8 +159,14 @@ async function salvage(
   const missing = state.counters.totalSessions() - counters.totalSessions();
   if (missing > problems.size) for (const id of rosters.missingIds()) if (!problems.has(id)) drop(id, unreadable);
 
-  const abandonsRestore = state.restore !== null && state.restore.phase !== 'done';
-  const salvaged = { ...state, counters, restore: abandonsRestore ? null : state.restore };
+  const salvaged = { ...state, counters };
+  let restore: Salvage['restore'];
+  if (state.restore !== null && state.restore.phase !== 'done') {
+    if (!precedesReplay) restore = 'dropped';
+    else restore = (await isUploadIntact(state.restore, read(), decode)) ? 'kept' : 'emptied';
+    if (restore !== 'kept') salvaged.restore = restore === 'emptied' ? emptied(state.restore) : null;
+  }
+  const omittedKinds = [itemKinds.state, ...(restore === 'kept' ? [] : uploadKinds)];
   async function* chunks(): AsyncGenerator<Uint8Array> {
     const writer = new ItemWriter(hashBytes);
     writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));
@@ -163,6 +180,9 @@ async function salvage(
       if (bufferedBytes < chunkBytesMax) continue;
       bufferedBytes = 0;
       yield* writer.takeChunks();
+    }
+    if (restore === 'emptied' && salvaged.restore !== null) {
+      for (const { kind, payload } of emptyChunks(salvaged.restore)) writer.add(kind, payload);
     }
     for (const { kind, parts } of rosters.rebuiltItems()) {
       const buffer = writer.begin(kind);
@@ -178,8 +198,9 @@ async function salvage(
     ranges: [],
     lostHashes: new Set([...problems.keys()].map((id) => hashId(id))),
     tombstones: 0,
+    hasLostTombstone: () => false,
     systemRecords: 0,
-    abandonsRestore,
+    restore,
     chunks,
   };
 }

@@ -39,7 +39,8 @@ export async function checkSalvage(
     (id) => found.get(id) !== expected.get(id) && !reported.has(id),
   );
   const wrong = differing.filter((id) => found.has(id));
-  if (wrong.length > 0 || differing.length > losses.unidentifiedSessions) {
+  // Nobody can count the sessions of a lost upload.
+  if (wrong.length > 0 || (differing.length > losses.unidentifiedSessions && !losses.lostRestore)) {
     const problem = wrong.length > 0 ? `${wrong} are stale or were deleted` : `${differing} are missing`;
     throw new Violation('a salvage reports its losses', `${problem}; reported: ${JSON.stringify(losses)}`);
   }
