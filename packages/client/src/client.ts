@@ -43,7 +43,8 @@ export class Client extends Operations implements AsyncDisposable {
     super(settings.timeoutMs, closing.signal, settings.environment.clock);
     this.#settings = settings;
     this.#closing = closing;
-    const dialler = options.host ?? createDialler();
+    // The timer of the deadlines keeps the process alive while requests are pending.
+    const dialler = options.host ?? createDialler({ unref: options.allowExitOnIdle === true });
     this.#dialler = options.host === undefined ? dialler : undefined;
     this.#dispatcher = new Dispatcher(this.#settings, options.clusterId, dialler);
     this.#earlier = new EarlierClients((id) => {

@@ -24,6 +24,11 @@ export interface ClientOptions {
   readonly inFlightMax?: number;
   /** When connected to a follower, send writes directly to the leader over a second connection. Default true. */
   readonly leaderWrites?: boolean;
+  /**
+   * Let the process exit without `close` while no request is pending and no watch is being read. Has no effect with
+   * `host`. Default false.
+   */
+  readonly allowExitOnIdle?: boolean;
   /** A transport host to connect with, which `close` leaves open. By default the client creates its own. */
   readonly host?: Host;
 }

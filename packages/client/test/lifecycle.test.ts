@@ -1,5 +1,7 @@
 /** A client leaves nothing behind. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { RequestError } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { metadata } from '../../protocol/test/metadata.ts';
@@ -43,6 +45,23 @@ describe('opening and closing', function () {
     assert.ok(resources() <= before, `${resources()} open now, ${before} before`);
     assert.equal(node.channels.size, 0);
     await host.close();
+  });
+
+  it('is not needed with allowExitOnIdle, which still waits for pending requests and for close', async () => {
+    const node = await startNode();
+    // The write is retried several times, so it outlasts the timers of the handshake.
+    node.decide = () => (node.got.length < 5 ? { code: 'OVERLOADED', problem: 'busy' } : { answer: metadata });
+    const program = `
+      const { Client } = await import(${JSON.stringify(new URL('../src/index.ts', import.meta.url))});
+      const connect = () => new Client({ nodes: '${node.address}', timeoutMs: 60_000, allowExitOnIdle: true });
+      await connect().store('a', 1);
+      const closed = connect();
+      await closed.store('a', 1);
+      await closed.close();
+      console.log('done');`;
+    const flags = [...process.execArgv, '--input-type=module', '-e', program];
+    const { stdout } = await promisify(execFile)(process.execPath, flags, { timeout: 80_000 });
+    assert.equal(stdout, 'done\n');
   });
 
   it('ends writes too: a closed client repeats none of another client', async () => {

@@ -10,14 +10,18 @@ function closed(): TransportError {
   return new TransportError({ code: 'CLOSED', problem: 'the transport is closed' });
 }
 
-/** Opens nothing before the first dial. Close it, or its sockets keep the process alive. */
-export function createDialler(): Dialler {
-  return new DirectDialler();
+/** Opens nothing before the first dial. Its sockets keep the process alive until it is closed, unless `unref` is set. */
+export function createDialler({ unref = false }: { readonly unref?: boolean } = {}): Dialler {
+  return new DirectDialler(new DirectLinks(defaultHostLimits.frameBytesMax, { unref }));
 }
 
 class DirectDialler implements Dialler {
-  readonly #links = new DirectLinks(defaultHostLimits.frameBytesMax);
+  readonly #links: DirectLinks;
   #isClosed = false;
+
+  constructor(links: DirectLinks) {
+    this.#links = links;
+  }
 
   async dial(text: string, protocol: string, options: { peerId?: string; signal?: AbortSignal }): Promise<Channel> {
     const target = parseAddress(text);

@@ -37,9 +37,12 @@ export function bindingOf(secured: TLSSocket): string {
 export class DirectLinks {
   readonly #frameBytesMax: number;
   readonly #open = new Map<SocketStream, Channel>();
+  readonly #unref: boolean;
 
-  constructor(frameBytesMax: number) {
+  /** @param options.unref the links do not keep the process alive */
+  constructor(frameBytesMax: number, { unref = false } = {}) {
     this.#frameBytesMax = frameBytesMax;
+    this.#unref = unref;
   }
 
   get size(): number {
@@ -52,6 +55,7 @@ export class DirectLinks {
     // Who listens on IPv6 too sees IPv4 addresses in this form.
     const host = remoteAddress.replace(/^::ffff:(?=\d+\.)/i, '');
     const remote = { peerId: ids.remoteId, address: formatAddress({ host, port }), loopback: isLoopback(host) };
+    if (this.#unref) secured.unref();
     const stream = new SocketStream(secured);
     const channel = new StreamChannel(stream, { remote, selfId: ids.selfId }, this.#frameBytesMax);
     this.#open.set(stream, channel);
