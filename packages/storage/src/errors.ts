@@ -47,8 +47,8 @@ export type StorageFailure =
   | { readonly code: 'ENGINE_FULL'; readonly directory: string; readonly problem: string; readonly errno: string }
   /** Another process has the engine open. */
   | { readonly code: 'ENGINE_LOCKED'; readonly directory: string }
-  /** The external engine module, or its database, lacks something that is needed. */
-  | { readonly code: 'NOT_SUPPORTED'; readonly problem: string }
+  /** The external engine module, or its database, lacks something that is needed; or the platform lacks LevelDB. */
+  | { readonly code: 'NOT_SUPPORTED'; readonly problem: string; readonly hint?: string }
   | { readonly code: 'SNAPSHOT_DAMAGED'; readonly file: string; readonly offset: number; readonly problem: string }
   | { readonly code: 'SNAPSHOT_MISSING'; readonly file: string }
   /** Somebody else uses the directory, of a node or a backup; undefined when it is not known who. */
@@ -182,7 +182,7 @@ export function hintForStorageFailure(failure: StorageFailure): string {
     case 'ENGINE_LOCKED':
       return 'stop the other process first';
     case 'NOT_SUPPORTED':
-      return 'fix the engine module (see the README of @holdfast/storage), or choose another --backend';
+      return failure.hint ?? 'fix the engine module (see the README of @holdfast/storage), or choose another --backend';
     case 'SNAPSHOT_DAMAGED':
       return 'this snapshot is ignored; the node needs another snapshot or another member to recover from';
     case 'SNAPSHOT_MISSING':

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { appendFile, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import { ClassicLevel } from 'classic-level';
 import { skip } from '../../base/test/skip.ts';
 import { isBlockKey } from '../src/engine/block-keys.ts';
 import { tablesOf } from '../src/engine/leveldb/level-manifest.ts';
@@ -49,6 +51,23 @@ describe('blocks in the disk engine', () => {
     for (const name of await readdir(directory)) if (name.endsWith('.log')) await truncate(join(directory, name));
     engine = await open();
     assert.deepEqual([engine.get(root.key), engine.get(keyOf(19))?.length], [undefined, BLOCK_BYTES]);
+  });
+
+  describe('when LevelDB skips a flush for lack of a file descriptor', () => {
+    const skipFlushes = (times: number) =>
+      mock.method(ClassicLevel.prototype, 'compactRange', async () => {}, { times });
+    afterEach(() => mock.restoreAll());
+
+    it('are flushed as soon as one is free', async () => {
+      skipFlushes(2);
+      await engine.write([...blocks('put', 20, 20), root]);
+      assert.equal((await blockTables()).length, 2);
+    });
+
+    it('fail the checkpoint if none becomes free', async () => {
+      skipFlushes(Number.POSITIVE_INFINITY);
+      await assert.rejects(engine.checkpoint(), { code: 'ENGINE_FULL' });
+    });
   });
 
   it('are not rewritten by later checkpoints', async () => {

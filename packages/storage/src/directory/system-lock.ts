@@ -1,8 +1,9 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
+import type { ClassicLevel } from 'classic-level';
 import { makeDirectories } from '../disk/make-directories.ts';
 import { errnoOfNoRoom, isDamage, isHeldElsewhere, messageOf } from '../engine/level-failures.ts';
+import { loadLevelDb } from '../engine/leveldb/load-leveldb.ts';
 import { StorageError } from '../errors.ts';
 
 /** The file that LevelDB locks. It stays for good: a lock on a file that is removed keeps nobody out. */
@@ -18,14 +19,15 @@ const ATTEMPTS = 3;
  * attempt and closed again, and with any of its files closed a process loses the locks on it (`fcntl(2)`).
  *
  * @returns what holds it until it is closed; undefined when another has it
- * @throws {StorageError} `NO_SPACE`, `DIRECTORY_UNUSABLE`
+ * @throws {StorageError} `NO_SPACE`, `DIRECTORY_UNUSABLE`, `NOT_SUPPORTED`
  */
 export async function lockBySystem(directory: string): Promise<ClassicLevel | undefined> {
+  const LevelDb = await loadLevelDb();
   await makeDirectories(directory).catch((error: unknown) => {
     throw unusable(directory, 'cannot create the lock directory', error);
   });
   for (let attempt = 1; ; attempt += 1) {
-    const database = new ClassicLevel(directory, { cacheSize: 0, writeBufferSize: 65_536 });
+    const database = new LevelDb(directory, { cacheSize: 0, writeBufferSize: 65_536 });
     try {
       await database.open();
       return database;

@@ -24,7 +24,7 @@ const DESCRIPTOR_PAUSE_MS = 50;
 const DESCRIPTOR_WAIT_MS = 60_000;
 
 /** Repeats a call while no descriptor is free, which an embedding application or another program can cause. */
-async function withDescriptor<T>(call: () => Promise<T>, waitMs = DESCRIPTOR_WAIT_MS): Promise<T> {
+export async function withDescriptor<T>(call: () => Promise<T>, waitMs = DESCRIPTOR_WAIT_MS): Promise<T> {
   for (let waitedMs = 0; ; waitedMs += DESCRIPTOR_PAUSE_MS) {
     try {
       return await call();

@@ -1,6 +1,6 @@
 import { appendFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
+import type { ClassicLevel } from 'classic-level';
 import { isBlockKey } from '../block-keys.ts';
 import { translateWrite } from '../level-failures.ts';
 import {
@@ -14,6 +14,7 @@ import {
 import { finishLegacyBatch } from './legacy-batch.ts';
 import { type TableFile, tablesOf } from './level-manifest.ts';
 import { checkTable } from './level-tables.ts';
+import { loadLevelDb } from './load-leveldb.ts';
 import { TableWriter } from './table-writer.ts';
 
 const OPTIONS = {
@@ -53,6 +54,7 @@ export class DiskDatabase implements LevelDatabase {
 
   /** Leaves tables of blocks to `scrub`: a block is verified when it is read, and its reader knows that it must exist. */
   static async open(directory: string, yieldTurn: () => Promise<void>): Promise<DiskDatabase> {
+    const LevelDb = await loadLevelDb();
     const tables = await tablesOf(directory);
     const startsFile = join(directory, STARTS_FILE);
     const { size: starts } = await stat(startsFile).catch(() => ({ size: 0 }));
@@ -61,7 +63,7 @@ export class DiskDatabase implements LevelDatabase {
     if (checked.length < tables.length) await appendFile(startsFile, '.', { mode: 0o600 });
     else await rm(startsFile, { force: true });
 
-    const leveldb = new ClassicLevel<Uint8Array, Uint8Array>(directory, { ...OPTIONS, ...VIEWS });
+    const leveldb = new LevelDb<Uint8Array, Uint8Array>(directory, { ...OPTIONS, ...VIEWS });
     await leveldb.open();
     try {
       await finishLegacyBatch(leveldb);

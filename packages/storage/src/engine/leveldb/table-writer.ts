@@ -5,8 +5,8 @@
  */
 import type { ClassicLevel } from 'classic-level';
 import { blockNumberOf, isBlockKey } from '../block-keys.ts';
-import { BEYOND_ALL_KEYS } from '../engine-markers.ts';
 import type { LevelBatch } from '../level-port.ts';
+import { flushMemtable } from './flush-memtable.ts';
 import { saveMetadataCopy } from './metadata-copy.ts';
 
 /** Limits what one compaction unlinks. LevelDB does that while holding the mutex that reads need. */
@@ -76,7 +76,7 @@ export class TableWriter {
     };
   }
 
-  /** Makes all earlier writes durable. If that fails, so does the next write. */
+  /** Makes all earlier writes durable. A failure is reported by this call or by the next write. */
   flush(): Promise<void> {
     return this.#enqueue(() => this.#flush().then(() => saveMetadataCopy(this.#leveldb)));
   }
@@ -133,7 +133,7 @@ export class TableWriter {
   }
 
   async #flush(): Promise<void> {
-    if (this.#memtable !== undefined) await this.#leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
+    if (this.#memtable !== undefined) await flushMemtable(this.#leveldb);
     this.#memtable = undefined;
   }
 

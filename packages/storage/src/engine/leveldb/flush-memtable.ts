@@ -1,0 +1,29 @@
+import { readdir } from 'node:fs/promises';
+import type { ClassicLevel } from 'classic-level';
+import { withDescriptor } from '../../disk/node-disk.ts';
+import { BEYOND_ALL_KEYS } from '../engine-markers.ts';
+
+/** After this long without a free descriptor, the engine fails as it does on a full disk. */
+const DESCRIPTOR_WAIT_MS = 2_000;
+
+/**
+ * Writes LevelDB's memtable to a table file. `compactRange` does that but reports no errors. A failure to write the table
+ * fails the next write, whereas a failure to create the next log file leaves no trace and is detected here.
+ */
+export function flushMemtable(leveldb: ClassicLevel<Uint8Array, Uint8Array>): Promise<void> {
+  return withDescriptor(async () => {
+    const before = await newestLog(leveldb.location);
+    await leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
+    if ((await newestLog(leveldb.location)) > before) return;
+    // If an earlier failure is the reason, this write reports it.
+    await leveldb.del(BEYOND_ALL_KEYS);
+    throw Object.assign(new Error('LevelDB cannot create a log file, probably because of too many open files'), {
+      code: 'EMFILE',
+    });
+  }, DESCRIPTOR_WAIT_MS);
+}
+
+async function newestLog(directory: string): Promise<number> {
+  const logs = (await readdir(directory)).filter((name) => /^\d+\.log$/.test(name));
+  return Math.max(0, ...logs.map((name) => Number.parseInt(name, 10)));
+}
