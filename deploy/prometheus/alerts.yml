@@ -3,10 +3,17 @@
 groups:
   - name: holdfast
     rules:
+      # Jobs that have such a name but serve other metrics, such as `holdfast-redis-exporter`.
+      - record: job:holdfast_unrelated:group
+        expr: |
+          group by (cluster, namespace, job) (max_over_time(up{job=~"holdfast(-.+)?"}[1d]) == 1)
+            unless on (cluster, namespace, job) last_over_time(holdfast_has_leader[1d])
+
       - alert: HoldfastNoMajority
         expr: |
           group by (cluster, namespace, job) (up{job=~"holdfast(-.+)?"} or holdfast_has_leader)
             unless on (cluster, namespace, job) holdfast_has_leader == 1
+            unless on (cluster, namespace, job) job:holdfast_unrelated:group
         for: 30s
         labels: { severity: critical, finding: no-majority }
         annotations:
@@ -17,7 +24,8 @@ groups:
         # A cluster whose targets vanish is remembered for a day. Silence this alert when you retire a cluster.
         expr: |
           (group by (cluster, namespace, job) (last_over_time(up{job=~"holdfast(-.+)?"}[1d]))
-            unless on (cluster, namespace, job) up)
+            unless on (cluster, namespace, job) up
+            unless on (cluster, namespace, job) job:holdfast_unrelated:group)
             or absent_over_time(up{job=~"holdfast(-.+)?"}[1d])
         for: 2m
         labels: { severity: critical }
@@ -26,7 +34,7 @@ groups:
           command: holdfast doctor
 
       - alert: HoldfastNodeDown
-        expr: up{job=~"holdfast(-.+)?"} == 0
+        expr: up{job=~"holdfast(-.+)?"} == 0 unless on (cluster, namespace, job) job:holdfast_unrelated:group
         for: 2m
         labels: { severity: warning, finding: node-down }
         annotations:

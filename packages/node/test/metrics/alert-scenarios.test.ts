@@ -73,6 +73,22 @@ describe('alerts with service discovery', () => {
     assertFiring([], { '': 'Absent' });
   });
 
+  it('ignore a job with a similar name that serves other metrics', () => {
+    const job = (name: string, namespace: string, values: string) => [
+      { series: `up{job="${name}",namespace="${namespace}",instance="a"}`, values },
+    ];
+    const exporter = 'holdfast-redis-exporter';
+    assertFiring(
+      [
+        pods('healthy', 3),
+        job(exporter, 'healthy', '1+0x10'),
+        job(exporter, 'failed', '1 1 0+0x8'),
+        job(exporter, 'removed', '1 1 stale'),
+      ],
+      {},
+    );
+  });
+
   it('evaluate clusters in different namespaces separately', () => {
     const backups = { holdfast_backup_interval_seconds: 120 };
     const busy = { holdfast_commit_index: 9_000, holdfast_applied_index: 9_000 };
