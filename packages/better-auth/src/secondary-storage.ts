@@ -1,8 +1,19 @@
 import { KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
+import { PendingDeletions } from './pending-deletions.ts';
 import { RateLimits } from './rate-limits.ts';
 
 /** `prefix` defaults to `auth:`. */
 export type SecondaryStorageOptions = KeyStoreOptions;
+
+/** The part of Better Auth's hook context that `confirmSignOut` uses. */
+export interface HookContext {
+  readonly path: string;
+  readonly context: {
+    readonly secret: string;
+    readonly authCookies: { readonly sessionToken: { readonly name: string } };
+  };
+  getSignedCookie(name: string, secret: string): Promise<string | false | null | undefined>;
+}
 
 /** Better Auth's secondary storage, which holds sessions, rate limits and one-time values. */
 export interface HoldfastSecondaryStorage {
@@ -16,13 +27,21 @@ export interface HoldfastSecondaryStorage {
   increment(key: string, ttlSeconds: number): Promise<number>;
   /** @param ttlSeconds omit for no expiry; zero or a negative value deletes the key */
   set(key: string, value: string, ttlSeconds?: number): Promise<void>;
+  /** If the deletion of a session fails, this process retries it and treats the session as deleted meanwhile. */
   delete(key: string): Promise<void>;
+  /**
+   * For Better Auth's `hooks.after`. Better Auth ignores storage errors in a sign-out, and skips the deletion if it
+   * cannot read the session first. This hook deletes the session as `delete` does, and fails the request if it cannot.
+   */
+  confirmSignOut(hook: HookContext): Promise<void>;
   /** Closes the client if it was created from `nodes`. A client passed by the application stays open. */
   close(): Promise<void>;
 }
 
 /** Counters are the field of a session, so that additions are made in the cluster. */
 const counter = 'count';
+/** Unlike Better Auth's other keys, a session token is never reused, so a late deletion cannot remove a newer value. */
+const sessionToken = /^[a-z\d]{32}$/i;
 
 /**
  * Secondary storage for Better Auth. Methods reject with a `RequestError` on failure or timeout.
@@ -31,8 +50,9 @@ const counter = 'count';
 export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSecondaryStorage {
   const store = new KeyStore(options, 'auth:');
   const limits = new RateLimits();
+  const signOuts = new PendingDeletions((key) => store.delete(key));
   return {
-    get: async (key) => textOf(await store.get(key)),
+    get: async (key) => (signOuts.has(key) ? null : textOf(await store.get(key))),
     getAndDelete: async (key) => textOf(await store.take(key)),
     async increment(key, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
@@ -46,9 +66,17 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
       else await store.put(key, value, { ttlMs });
     },
     async delete(key) {
-      await store.delete(key);
+      await (sessionToken.test(key) ? signOuts : store).delete(key);
     },
-    close: () => store.close(),
+    async confirmSignOut(hook) {
+      if (hook.path !== '/sign-out') return;
+      const token = await hook.getSignedCookie(hook.context.authCookies.sessionToken.name, hook.context.secret);
+      if (token) await signOuts.delete(token);
+    },
+    close() {
+      signOuts.close();
+      return store.close();
+    },
   };
 }
 

@@ -1,0 +1,60 @@
+const RETRY_MS = 500;
+/** Bounds the memory in a long outage. Beyond it, the deletion that has waited longest is given up. */
+const PENDING_MAX = 10_000;
+
+/** Deletions that failed, which this process retries until they succeed. They do not keep it alive. */
+export class PendingDeletions {
+  readonly #delete: (key: string) => Promise<unknown>;
+  readonly #keys = new Set<string>();
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(deleteKey: (key: string) => Promise<unknown>) {
+    this.#delete = deleteKey;
+  }
+
+  has(key: string): boolean {
+    return this.#keys.has(key);
+  }
+
+  /** Deletes a key. If that fails, it rejects and goes on trying. */
+  async delete(key: string): Promise<void> {
+    try {
+      await this.#delete(key);
+      this.#keys.delete(key);
+    } catch (error) {
+      this.#retryLater(key);
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  #retryLater(key: string): void {
+    if (this.#isClosed) return;
+    // At the end, so that a key that always fails does not hold up the others.
+    this.#keys.delete(key);
+    this.#keys.add(key);
+    const [oldest = key] = this.#keys;
+    if (this.#keys.size > PENDING_MAX) this.#keys.delete(oldest);
+    this.#timer ??= setTimeout(() => void this.#retry(), RETRY_MS).unref();
+  }
+
+  /** One at a time, so that an outage costs one request per round. */
+  async #retry(): Promise<void> {
+    for (const key of this.#keys) {
+      if (this.#isClosed) return;
+      try {
+        await this.#delete(key);
+        this.#keys.delete(key);
+      } catch {
+        this.#timer = undefined;
+        return this.#retryLater(key);
+      }
+    }
+    this.#timer = undefined;
+  }
+}
