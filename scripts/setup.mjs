@@ -64,7 +64,9 @@ const fingerprint = installFingerprint();
 const installed = existsSync(stampFile) ? readFileSync(stampFile, 'utf8') : '';
 if (installed !== fingerprint) {
   console.error('Installing dependencies …');
-  run('npx', ['--yes', `pnpm@${pnpmVersion}`, 'install', '--frozen-lockfile'], { quiet: true });
+  // On Windows, npx is a batch file, which only the command interpreter can run.
+  const [command, ...args] = process.platform === 'win32' ? ['cmd.exe', '/d', '/c', 'npx'] : ['npx'];
+  run(command, [...args, '--yes', `pnpm@${pnpmVersion}`, 'install', '--frozen-lockfile'], { quiet: true });
   // The root cannot depend on itself, but the examples in the READMEs import it.
   const self = join(modules, 'holdfast');
   if (!existsSync(self)) symlinkSync('..', self, 'junction');
@@ -72,5 +74,6 @@ if (installed !== fingerprint) {
 }
 
 // `tsc -b` looks at every file itself and does nothing when all is up to date (about 0.2 s).
-run(join(root, 'node_modules', '.bin', 'tsc'), ['-b', ...(process.argv.includes('--build') ? ['--force'] : [])]);
+const tsc = join(modules, 'typescript', 'bin', 'tsc');
+run(process.execPath, [tsc, '-b', ...(process.argv.includes('--build') ? ['--force'] : [])]);
 run(process.execPath, [join(root, 'scripts', 'bundle.mjs')]);

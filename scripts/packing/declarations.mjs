@@ -1,6 +1,6 @@
 // Makes the types of the programs in `library.mjs`: what an application may use, and nothing of the packages within.
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { rollup } from 'rollup';
 import { dts } from 'rollup-plugin-dts';
 
@@ -17,7 +17,7 @@ export async function buildDeclarations(root, entries, directory) {
   const bundle = await rollup({
     input: Object.fromEntries(Object.entries(entries).map(([name, source]) => [name, compiled(source)])),
     plugins: [inner, dts({ compilerOptions: { customConditions: [], allowImportingTsExtensions: true } })],
-    external: (id) => !/^[./]|^@holdfast\//.test(id),
+    external: (id) => !isAbsolute(id) && !/^\.|^@holdfast\//.test(id),
     onwarn(warning) {
       // Types that are used and have no name of their own in the entry: they are found in the shared part.
       if (!warning.message.includes('no public re-export')) throw new Error(warning.message);
@@ -35,7 +35,7 @@ export async function buildDeclarations(root, entries, directory) {
 
 /** Where `tsc` puts the declarations of a source file. */
 function compiled(source) {
-  return source.replace('/src/', '/dist/').replace(/\.ts$/, '.d.ts');
+  return source.replace(/^(.*[\\/])src(?=[\\/])/, '$1dist').replace(/\.ts$/, '.d.ts');
 }
 
 /** @param {string} id such as `@holdfast/storage/key-file` */
