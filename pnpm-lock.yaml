@@ -26,6 +26,9 @@ importers:
       koa-session:
         specifier: '>=5'
         version: 7.0.2
+      react-router:
+        specifier: '*'
+        version: 7.18.8(react@19.3.1)
       unstorage:
         specifier: '>=1.10'
         version: 1.17.6(ioredis@5.11.1(supports-color@8.1.1))
@@ -228,7 +231,7 @@ importers:
         version: link:../client
       better-auth:
         specifier: 1.7.25
-        version: 1.7.25(@opentelemetry/api@1.10.0)(vitest@4.1.12)
+        version: 1.7.25(@opentelemetry/api@1.10.0)(react@19.3.1)(vitest@4.1.12)
 
   packages/cli:
     dependencies:
@@ -404,7 +407,7 @@ importers:
         version: 1.65.1
       swagger-typescript-api:
         specifier: 13.14.0
-        version: 13.14.0(encoding@0.1.14)(magicast@0.5.5)
+        version: 13.14.0(encoding@0.1.14)(magicast@0.5.5)(react@19.3.1)
 
   packages/key-store:
     dependencies:
@@ -528,6 +531,22 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+
+  packages/react-router:
+    dependencies:
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/session-store':
+        specifier: workspace:*
+        version: link:../session-store
+    devDependencies:
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      react-router:
+        specifier: 7.18.8
+        version: 7.18.8(react@19.3.1)
 
   packages/redis:
     dependencies:
@@ -2767,6 +2786,10 @@ packages:
     resolution: {integrity: sha512-yki5XnKuf750l50uGTllt6kKILY4nQ1eNIQatoXEByZ5dWgnKqbnqmTrBE5B4N7lrMJKQ2ytWMiTO2o0v6Ew/w==}
     engines: {node: '>= 0.6'}
 
+  cookie@1.1.1:
+    resolution: {integrity: sha512-ei8Aos7ja0weRpFzJnEA9UHJ/7XQmqglbRwnf2ATjcB9Wq874VKH9kfjjirM6UhU2/E5fFYadylyhFldcqSidQ==}
+    engines: {node: '>=18'}
+
   cookie@2.0.2:
     resolution: {integrity: sha512-SL0cVuEdETEp7pN0FuZb01toc3vnODEfVUCooxG1SJN0yIirh7JMb9X9bvfCFf0vzzbT68RdbKDHYTiWy7a7iw==}
     engines: {node: '>=22'}
@@ -4046,6 +4069,23 @@ packages:
     resolution: {integrity: sha512-y3bGgqKj3QBdxLbLkomlohkvsA8gdAiUQlSBJnBhfn+BPxg4bc62d8TcBW15wavDfgexCgccckhcZvywyQYPOw==}
     hasBin: true
 
+  react-router@7.18.8:
+    resolution: {integrity: sha512-LnPnMZTy6gMR7HWjFAC30coppvwdLOfLgjG0qCkagWg5lc6mwlZngf1UxIW4iONj/DM91q+uttSr4w298Jytsw==}
+    engines: {node: '>=20.0.0'}
+    peerDependencies:
+      '@types/react': '>=18'
+      react: '>=18'
+      react-dom: '>=18'
+    peerDependenciesMeta:
+      '@types/react':
+        optional: true
+      react-dom:
+        optional: true
+
+  react@19.3.1:
+    resolution: {integrity: sha512-QNhWdt7nrgVWWQG58QuGsAR3jv3Hbe4mb4vz7w2csnHavciZJgda1CPNaldF6eVxv90ud3jUXpKlHL69gO38yw==}
+    engines: {node: '>=0.10.0'}
+
   readable-stream@3.6.2:
     resolution: {integrity: sha512-9u/sniCrY3D5WdsERHzHE4G2YCXqoG5FTHUiCC4SIbr6XcLZBY05ya9EKjYek9O5xOAwjGq+1JdGBAS7Q9ScoA==}
     engines: {node: '>= 6'}
@@ -4180,6 +4220,9 @@ packages:
 
   set-blocking@2.0.0:
     resolution: {integrity: sha512-KiKBS8AnWGEyLzofFfmvKwpdPzqiy16LvQfK3yv/fVH7Bj13/wl3JSR1J+rfgRE9q7xUJK4qvgS8raSOeLUehw==}
+
+  set-cookie-parser@2.7.3:
+    resolution: {integrity: sha512-irZHtTqurLna57KQG/s+fzOwv/J6XSH4cs8M/vsrY3uCaQ3S6+QJguAH0WdN47SXlk82voMZ4naWMQf8fdEoIg==}
 
   set-cookie-parser@3.2.3:
     resolution: {integrity: sha512-bDO7NdAkLprNt3BNl3LAh0oVnOS5+WspzxOxiboo7vRIyTqj2pvFmNWYEFynSGQgpJ+7yG/9nc/aSG20UDBUpg==}
@@ -6293,7 +6336,7 @@ snapshots:
 
   base64-js@1.5.1: {}
 
-  better-auth@1.7.25(@opentelemetry/api@1.10.0)(vitest@4.1.12):
+  better-auth@1.7.25(@opentelemetry/api@1.10.0)(react@19.3.1)(vitest@4.1.12):
     dependencies:
       '@better-auth/core': 1.7.25(@better-auth/utils@0.5.1)(@better-fetch/fetch@1.3.3)(@opentelemetry/api@1.10.0)(better-call@1.4.5(zod@4.6.7))(jose@6.2.18)(kysely@0.29.9)(nanostores@1.5.5)
       '@better-auth/drizzle-adapter': 1.7.25(@better-auth/core@1.7.25(@better-auth/utils@0.5.1)(@better-fetch/fetch@1.3.3)(@opentelemetry/api@1.10.0)(better-call@1.4.5(zod@4.6.7))(jose@6.2.18)(kysely@0.29.9)(nanostores@1.5.5))(@better-auth/utils@0.5.1)
@@ -6313,6 +6356,7 @@ snapshots:
       nanostores: 1.5.5
       zod: 4.6.7
     optionalDependencies:
+      react: 19.3.1
       vitest: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(tsx@4.23.15)(yaml@2.9.1))
     transitivePeerDependencies:
       - '@opentelemetry/api'
@@ -6556,6 +6600,8 @@ snapshots:
   cookie-signature@1.2.2: {}
 
   cookie@0.7.2: {}
+
+  cookie@1.1.1: {}
 
   cookie@2.0.2: {}
 
@@ -8076,6 +8122,14 @@ snapshots:
       minimist: 1.2.8
       strip-json-comments: 2.0.1
 
+  react-router@7.18.8(react@19.3.1):
+    dependencies:
+      cookie: 1.1.1
+      react: 19.3.1
+      set-cookie-parser: 2.7.3
+
+  react@19.3.1: {}
+
   readable-stream@3.6.2:
     dependencies:
       inherits: 2.0.4
@@ -8268,6 +8322,8 @@ snapshots:
   set-blocking@2.0.0:
     optional: true
 
+  set-cookie-parser@2.7.3: {}
+
   set-cookie-parser@3.2.3: {}
 
   setprototypeof@1.2.0: {}
@@ -8449,7 +8505,7 @@ snapshots:
 
   swagger-schema-official@2.0.0-bab6bed: {}
 
-  swagger-typescript-api@13.14.0(encoding@0.1.14)(magicast@0.5.5):
+  swagger-typescript-api@13.14.0(encoding@0.1.14)(magicast@0.5.5)(react@19.3.1):
     dependencies:
       '@apidevtools/swagger-parser': 12.1.0(openapi-types@12.1.3)
       '@biomejs/js-api': 6.0.0(@biomejs/wasm-nodejs@2.5.2)
@@ -8467,7 +8523,7 @@ snapshots:
       type-fest: 5.10.0
       typescript: 6.0.3
       yaml: 2.9.1
-      yummies: 7.20.1
+      yummies: 7.20.1(react@19.3.1)
     transitivePeerDependencies:
       - '@biomejs/wasm-bundler'
       - '@biomejs/wasm-web'
@@ -8844,7 +8900,7 @@ snapshots:
 
   yocto-queue@0.1.0: {}
 
-  yummies@7.20.1:
+  yummies@7.20.1(react@19.3.1):
     dependencies:
       class-variance-authority: 0.7.1
       clsx: 2.1.1
@@ -8852,6 +8908,8 @@ snapshots:
       dompurify: 3.5.1
       nanoid: 5.1.16
       tailwind-merge: 3.7.3
+    optionalDependencies:
+      react: 19.3.1
 
   zod@3.25.76: {}
 

@@ -95,7 +95,7 @@ describe('the package of a clone', function () {
 
   it('has types for the module settings node10, node16 and bundler', async () => {
     // The frameworks' own types are not installed beside the package here.
-    const ofFrameworks = /express|fastify|hono|unstorage/;
+    const ofFrameworks = /express|fastify|hono|react-router|unstorage/;
     const names = modules.filter((name) => !ofFrameworks.test(name));
     const imports = names.map((name, index) => `import * as m${index} from '${name}';\nexport { m${index} };`);
     const use = `import { Client } from 'holdfast';

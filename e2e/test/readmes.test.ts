@@ -51,6 +51,15 @@ const pages: readonly Page[] = [
     `,
     says: /visit 1 then visit 2/,
   },
+  {
+    name: 'react-router',
+    after: `
+      const first = await loader({ request: new Request('http://localhost') });
+      const headers = { cookie: first.headers.getSetCookie()[0].split(';')[0] };
+      console.log(await (await loader({ request: new Request('http://localhost', { headers }) })).json());
+    `,
+    says: /visits: 2/,
+  },
   { name: 'session-store', after: '', says: /\[ 'book' \]/ },
   { name: 'keyv', after: '', says: /^hello$/m },
   { name: 'unstorage', after: '', says: /\{ user: 'ada' \}/ },

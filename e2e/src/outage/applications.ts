@@ -7,6 +7,8 @@ import { serveFastify } from '../../../packages/fastify-session/test/application
 import { serveHono } from '../../../packages/hono-session/test/application.ts';
 import { serveKeyv5, serveKeyv6 } from '../../../packages/keyv/test/application.ts';
 import { serveKoa } from '../../../packages/koa-session/test/application.ts';
+import { createHoldfastSessionStorage } from '../../../packages/react-router/src/index.ts';
+import { serveReactRouter } from '../../../packages/react-router/test/application.ts';
 import { serveUnstorage } from '../../../packages/unstorage/test/application.ts';
 import { listenerOf } from './fetch-listener.ts';
 
@@ -27,6 +29,7 @@ export const applications: Readonly<Record<string, Serve>> = {
   fastify: serveFastify,
   koa: serveKoa,
   hono: (options) => listenerOf(serveHono(options)),
+  'react-router': (options) => listenerOf(serveReactRouter(createHoldfastSessionStorage(options))),
   'keyv 5': serveKeyv5,
   'keyv 6': serveKeyv6,
   unstorage: serveUnstorage,

@@ -203,6 +203,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 10,
     load: async () => (await import('./adoption.ts')).proveAdoption,
   },
+  'react-router': {
+    does: 'Installs the packed file in a React Router application, and races requests of one session SIZE times.',
+    passesIf: 'concurrent changes both survive, no slow request undoes a logout, and the server exits on SIGTERM',
+    minutes: 2,
+    size: 50,
+    load: async () => (await import('./react-router.ts')).proveReactRouter,
+  },
   'bot-flood': {
     does: 'Sends SIZE anonymous sessions through two followers, against a quota of a tenth of that with eviction.',
     passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',

@@ -12,6 +12,7 @@ import { RequestStorage } from '../../hono-session/src/request-storage.ts';
 import { Keyv5Holdfast } from '../../keyv/src/index.ts';
 import { HoldfastStore as KoaStore } from '../../koa-session/src/index.ts';
 import { useLocalCluster } from '../../node/test/local-cluster.ts';
+import { createHoldfastSessionStorage } from '../../react-router/src/index.ts';
 import { SessionStore } from '../../session-store/src/index.ts';
 import { holdfastDriver } from '../../unstorage/src/index.ts';
 
@@ -57,6 +58,12 @@ describe('values in sessions', () => {
         writing.set(id, data);
         await writing.settle();
         return request().get(id);
+      },
+      async 'React Router'(_id, data) {
+        const { getSession, commitSession } = createHoldfastSessionStorage({ client, prefix: 'react-router:' });
+        const session = await getSession();
+        for (const [field, value] of Object.entries(data)) session.set(field, value);
+        return (await getSession(await commitSession(session))).data;
       },
       async 'Better Auth'(id, data) {
         const storage = secondaryStorage({ client });

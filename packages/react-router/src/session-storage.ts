@@ -1,0 +1,127 @@
+import { randomBytes } from 'node:crypto';
+import { RequestError } from '@holdfast/protocol';
+import {
+  checkSwitch,
+  type Duration,
+  SaveChain,
+  SessionStore,
+  type SessionStoreOptions,
+  ttlMsOption,
+  type UserName,
+} from '@holdfast/session-store';
+import {
+  createCookie,
+  createSession,
+  isCookie,
+  type Session,
+  type SessionData,
+  type SessionIdStorageStrategy,
+  type SessionStorage,
+} from 'react-router';
+
+export interface HoldfastSessionStorageOptions extends SessionStoreOptions {
+  /** The cookie that holds the session ID, or its options, as in React Router's other storages. */
+  readonly cookie?: SessionIdStorageStrategy['cookie'];
+  /** Idle time after which a session expires if its cookie has no expiry. Default one day. */
+  readonly ttlMs?: Duration;
+  /** Reset that idle time only on commits, not on reads. Default false. */
+  readonly disableTouch?: boolean;
+}
+
+/** The functions can be destructured. They reject with a `RequestError` on failure or timeout. */
+export interface HoldfastSessionStorage<Data = SessionData, FlashData = Data> extends SessionStorage<Data, FlashData> {
+  /** Destroys a session and returns a copy of it, which gets a new ID when it is committed. Call it at login. */
+  regenerateSession(session: Session<Data, FlashData>): Promise<Session<Data, FlashData>>;
+  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
+  destroyByUser(user: UserName): Promise<number>;
+  /** Stops the storage's background availability checks. The client stays open. */
+  close(): void;
+}
+
+const ID_BYTES = 24;
+
+/**
+ * The `Set-Cookie` value for a session that has ended. It leaves the session cookie alone, because the browser may have
+ * received a new one from a login while this request was running.
+ */
+const UNCHANGED_COOKIE = 'holdfast-ended=; Max-Age=0';
+
+/**
+ * Creates a session storage for React Router. Concurrent requests that change different fields of a session both keep
+ * their changes, and a request still in flight cannot recreate a destroyed session.
+ * @throws {RequestError} VALIDATION
+ */
+export function createHoldfastSessionStorage<Data = SessionData, FlashData = Data>(
+  options: HoldfastSessionStorageOptions,
+): HoldfastSessionStorage<Data, FlashData> {
+  const store = new SessionStore(options);
+  const { cookie: given, disableTouch = false } = options;
+  checkSwitch('disableTouch', disableTouch);
+  const idleMs = Math.ceil(ttlMsOption(options));
+  const cookie = isCookie(given) ? given : createCookie(given?.name || '__session', given);
+  const chains = new WeakMap<object, SaveChain>();
+
+  function chainOf(session: Session<Data, FlashData>): SaveChain {
+    const known = chains.get(session);
+    if (known !== undefined) return known;
+    // Without the state that was read, a commit could only replace the session, and might undo a logout.
+    if (session.id !== '') {
+      throw new RequestError({
+        code: 'VALIDATION',
+        problem: 'the session has an ID but was not read from this storage',
+        hint: 'commit the object that getSession returned, not a copy',
+      });
+    }
+    const chain = new SaveChain(randomBytes(ID_BYTES).toString('base64url'));
+    chains.set(session, chain);
+    return chain;
+  }
+
+  async function destroy(session: Session<Data, FlashData>): Promise<void> {
+    // React Router leaves `id` empty for a new session, even after a commit.
+    const id = chains.get(session)?.sessionId ?? session.id;
+    if (id !== '') await store.destroy(id);
+  }
+
+  return {
+    async getSession(cookieHeader, parseOptions) {
+      const id: unknown = await cookie.parse(cookieHeader ?? null, parseOptions);
+      const found = typeof id === 'string' && id !== '' ? await store.read(id) : undefined;
+      // The ID of a session that has ended is never used again.
+      if (found === undefined) return createSession<Data, FlashData>();
+      const { fields, baseline } = found;
+      const session = createSession<Data, FlashData>(fields as Data, baseline.id);
+      const chain = new SaveChain(baseline.id, baseline);
+      chains.set(session, chain);
+      // A read does not renew the cookie, so it must not extend a session that expires with its cookie.
+      const expiresWhenIdle = cookie.expires === undefined && baseline.ttlMs === idleMs;
+      if (expiresWhenIdle && !disableTouch) await store.touch(baseline.id, idleMs, chain);
+      return session;
+    },
+
+    async commitSession(session, serializeOptions) {
+      const chain = chainOf(session);
+      const { maxAge, expires = cookie.expires } = serializeOptions ?? {};
+      const ttlMs = typeof maxAge === 'number' ? maxAge * 1_000 : expires ? expires.getTime() - Date.now() : idleMs;
+      // First, so that invalid cookie options change nothing.
+      const header = await cookie.serialize(chain.sessionId, serializeOptions);
+      if (ttlMs <= 0) return destroy(session).then(() => header);
+      const saved = await store.save(chain.sessionId, session.data, ttlMs, chain);
+      return saved === undefined ? UNCHANGED_COOKIE : header;
+    },
+
+    async destroySession(session, serializeOptions) {
+      await destroy(session);
+      // The cookie's own `maxAge` would take precedence over `expires`.
+      return cookie.serialize('', { ...serializeOptions, maxAge: 0, expires: new Date(0) });
+    },
+
+    async regenerateSession(session) {
+      await destroy(session);
+      return createSession<Data, FlashData>(session.data as Data);
+    },
+
+    destroyByUser: (user) => store.destroyByUser(user),
+    close: () => store.close(),
+  };
+}
