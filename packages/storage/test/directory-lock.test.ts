@@ -98,7 +98,7 @@ describe('directory lock', () => {
   it('refuses other threads of its process, and stays locked for others', async () => {
     const lock = await acquireLock(directory);
     // A thread begins without what lets the main one read sources.
-    const source = `require('tsx/cjs/api').register(); require(${JSON.stringify(main)});`;
+    const source = `import('tsx/esm/api').then(({ register }) => (register(), import(${JSON.stringify(main)})));`;
     const worker = new Worker(source, { eval: true, argv: [directory], stdout: true });
     const [answer] = await once(worker.stdout, 'data');
     await worker.terminate();
