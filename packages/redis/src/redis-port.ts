@@ -6,6 +6,7 @@ import { createServer as createTlsServer, type Server as TlsServer } from 'node:
 import { listenAt, localPrincipal, OpenSockets, Requester, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
+import { Waiters } from './blocking/waiters.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
@@ -13,6 +14,7 @@ import { tooManyClients } from './connection/reserved-commands.ts';
 import { Dispatcher } from './execution/dispatcher.ts';
 import type { Publication } from './execution/keyspace.ts';
 import { valueBytesWithin } from './memory-limits.ts';
+import { ChangeFeed } from './messages/change-feed.ts';
 import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
@@ -32,6 +34,7 @@ export class RedisPort {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
   readonly #dispatcher: Dispatcher;
+  readonly #waiters: Waiters;
   readonly #connections = new Map<number, Connection>();
   readonly #writer = new ReplyWriter();
   readonly #backend: RedisBackend;
@@ -56,6 +59,7 @@ export class RedisPort {
       subscriberCount: (channel, database) => backend.shared.counts.receivers(channel, database),
     });
     this.#facts = this.#makeFacts(statistics);
+    this.#waiters = new Waiters(backend.requests, this.#facts.changes);
   }
 
   /** @throws {RequestError} VALIDATION */
@@ -142,6 +146,7 @@ export class RedisPort {
       facts: this.#facts,
       authenticator: this.#backend.authenticator,
       dispatcher: this.#dispatcher,
+      waiters: this.#waiters,
       publish: this.#publish,
       requests: this.#backend.requests,
       flushSoon: this.#flushSoon,
@@ -186,6 +191,7 @@ export class RedisPort {
     return {
       shared,
       channels,
+      changes: new ChangeFeed(requests),
       keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
       publishElsewhere: this.#backend.publishElsewhere,
       health: this.#backend.health,

@@ -11,6 +11,17 @@ interface PlainSet {
   readonly ttlMs: number | undefined;
 }
 
+/** What a blocking command waits for. */
+export interface BlockingPop {
+  readonly type: 'list' | 'zset';
+  /** It pops from the first of these keys that has an element. */
+  readonly ids: readonly string[];
+  /** The number of elements that it takes at most. */
+  readonly count: number;
+  /** May be infinite. */
+  readonly timeoutMs: number;
+}
+
 export interface Named {
   /** In small letters. */
   readonly name: string;
@@ -35,6 +46,8 @@ export interface KeyCommand extends Named {
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
   /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
   readonly plainSet?: (call: Call) => PlainSet | undefined;
+  /** Outside transactions and scripts, the command waits until `run` has a result other than null. @throws {ReplyError} */
+  readonly blocking?: (call: Call) => BlockingPop;
   /** Runs it in steps, for more keys than one atomic write holds. */
   readonly inParts?: (call: Call) => Promise<Reply>;
 }

@@ -1,11 +1,11 @@
 /** CLIENT: what connections tell of themselves and of each other. */
 
 import type { ClientSession } from '../connection/client-session.ts';
-import { ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
+import { nullList, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
 import { nameIn } from './connection.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
-import { integerIn } from './numbers-in-text.ts';
+import { integerIn, notInteger } from './numbers-in-text.ts';
 import { audit, maySeeClient } from './permissions.ts';
 import { unknownSubcommand } from './server.ts';
 
@@ -19,6 +19,7 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   info: [2, (session) => new VerbatimText(`${lineOf(session)}\n`)],
   list: [-2, list],
   kill: [-3, kill],
+  unblock: [-3, unblock],
   maint_notifications: [-3, askForMoving],
   // Nothing is evicted, and reading a key never makes it live longer.
   'no-evict': [3, () => ok],
@@ -85,7 +86,9 @@ function lineOf(session: ClientSession): string {
     name: session.name,
     age: Math.floor((Date.now() - session.bornMs) / 1_000),
     idle: Math.floor(session.idleMs / 1_000),
-    flags: `${session.subscriptions > 0 ? 'P' : ''}${session.transaction === undefined ? '' : 'x'}` || 'N',
+    flags:
+      `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}` ||
+      'N',
     db: session.database,
     sub: session.port.channels.named.of(session).size,
     psub: session.port.channels.patterns.of(session).size,
@@ -139,12 +142,32 @@ function end(ended: ClientSession, session: ClientSession): void {
   else ended.destroy();
 }
 
+function unblock({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
+  if (args.length > 4) throw new ReplyError(syntaxError);
+  const reason = String(args[3] ?? 'timeout').toLowerCase();
+  if (reason !== 'timeout' && reason !== 'error') {
+    throw new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
+  }
+  const id = integerIn(args[2] ?? Buffer.alloc(0));
+  if (id === undefined) throw new ReplyError(notInteger);
+  const blocked = port.sessions.get(Number(id));
+  if (blocked?.waiter?.isBlocked !== true) return 0;
+  audit(requester, 'client|unblock', `client=${blocked.address}`);
+  blocked.waiter.unblock(
+    reason === 'error' ? new ReplyError('UNBLOCKED client unblocked via CLIENT UNBLOCK') : nullList,
+  );
+  return 1;
+}
+
 export const clients: readonly ConnectionCommand[] = [
   {
     kind: 'connection',
     name: 'client',
     access: 'monitor',
-    subcommandAccess: new Map([['kill', 'admin']]),
+    subcommandAccess: new Map([
+      ['kill', 'admin'],
+      ['unblock', 'admin'],
+    ]),
     arity: -2,
     run: client,
   },

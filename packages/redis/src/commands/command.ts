@@ -7,6 +7,7 @@ import { unknownSubcommand } from './server.ts';
 function describe(command: Command): Reply {
   const isRead = command.kind === 'keys' && command.access === 'read';
   const flags = command.kind === 'keys' ? [new Status(isRead ? 'readonly' : 'write')] : [];
+  if (command.kind === 'keys' && command.blocking !== undefined) flags.push(new Status('blocking'));
   if (command.kind === 'keys' && command.movableKeys !== undefined) flags.push(new Status('movablekeys'));
   const places = command.kind !== 'keys' || command.keys[1] === 0 ? [0, 0, 0] : command.keys;
   return [command.name, command.arity, flags, ...places, [], [], [], []];

@@ -64,7 +64,7 @@ function clientFields({ sessions, meters }: PortFacts): Fields {
     client_recent_max_output_buffer: largest('outputBytes'),
     pubsub_clients: all.filter(({ subscriptions }) => subscriptions > 0).length,
     watching_clients: all.filter(({ watched }) => watched.size > 0).length,
-    blocked_clients: 0,
+    blocked_clients: all.filter(({ waiter }) => waiter?.isBlocked).length,
   };
 }
 

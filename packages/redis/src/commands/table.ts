@@ -5,6 +5,7 @@ import { ReplyError } from '../protocol/reply.ts';
 import { atomicCommands } from './atomic-commands.ts';
 import type { KeyCommand } from './call.ts';
 import { clients } from './clients.ts';
+import { blockingListPops, blockingSortedSetPops } from './collections/blocking-pops.ts';
 import { hashes } from './collections/hashes.ts';
 import { listSearch } from './collections/list-search.ts';
 import { lists } from './collections/lists.ts';
@@ -35,9 +36,9 @@ const commands = new Map<string, Command>();
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Strings: [...strings, ...counters],
   Hashes: hashes,
-  Lists: [...lists, ...listSearch],
+  Lists: [...lists, ...listSearch, ...blockingListPops],
   Sets: [...sets, ...setAlgebra],
-  'Sorted sets': [...sortedSets, ...sortedSetRanges, ...sortedSetAlgebra],
+  'Sorted sets': [...sortedSets, ...sortedSetRanges, ...sortedSetAlgebra, ...blockingSortedSetPops],
   Keys: [...keys, ...sort],
   Expiry: expiry,
   Databases: databases,

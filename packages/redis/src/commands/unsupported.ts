@@ -2,10 +2,6 @@
 
 const families: readonly (readonly [names: RegExp, hint: string])[] = [
   [
-    /^b([lr]pop|rpoplpush|lmove|[lz]mpop|zpopmin|zpopmax)$/,
-    'blocking commands: poll with the non-blocking form, or keep job queues in Redis',
-  ],
-  [
     /^x(ack|add|autoclaim|claim|del|group|info|len|pending|range|read|readgroup|revrange|setid|trim)$/,
     'streams: keep them in Redis',
   ],

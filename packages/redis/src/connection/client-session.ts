@@ -1,6 +1,8 @@
 import type { Principal, Requester } from '@holdfast/frontend';
 import type { RedisBackend } from '../backend.ts';
+import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
+import type { ChangeFeed } from '../messages/change-feed.ts';
 import type { Channels, Subscriber } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
@@ -41,6 +43,8 @@ export interface ClientSession extends Subscriber {
   /** Between MULTI and EXEC. */
   transaction: Transaction | undefined;
   readonly watched: Map<string, WatchedKey>;
+  /** The blocking command in progress. */
+  readonly waiter: Waiter | undefined;
   /** The client or the node is closing it. */
   readonly isEnding: boolean;
   /** Channels and patterns that it listens to. */
@@ -58,6 +62,7 @@ export interface ClientSession extends Subscriber {
 /** What commands are told of the port. */
 export interface PortFacts extends Pick<RedisBackend, 'health' | 'publishElsewhere' | 'shared'>, Statistics {
   readonly channels: Channels;
+  readonly changes: ChangeFeed;
   readonly keyEvents: KeyEvents;
   readonly sessions: ReadonlyMap<number, ClientSession>;
   /** Random, of 40 hexadecimal digits: it changes with each start. */

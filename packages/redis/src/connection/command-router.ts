@@ -1,5 +1,7 @@
 import type { RequestService } from '@holdfast/frontend';
-import { Call } from '../commands/call.ts';
+import type { Waiter } from '../blocking/waiter.ts';
+import type { Waiters } from '../blocking/waiters.ts';
+import { type BlockingPop, Call } from '../commands/call.ts';
 import type { Command, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
@@ -7,7 +9,7 @@ import type { Dispatcher } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
 import type { Publication } from '../execution/keyspace.ts';
 import { Pipeline } from '../execution/pipeline.ts';
-import { OutcomeUnknown, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
+import { OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
@@ -20,6 +22,7 @@ import { Transaction } from './transaction.ts';
 export interface CommandRouterPorts {
   readonly requests: RequestService;
   readonly dispatcher: Dispatcher;
+  readonly waiters: Waiters;
   readonly publish: (publication: Publication) => void;
   /** Schedules a flush of the connection, which also resumes reading. */
   readonly wake: () => void;
@@ -29,6 +32,8 @@ export interface CommandRouterPorts {
 
 /** Decides how each command of one connection runs: at once, in the pipeline, in a transaction, or alone. */
 export class CommandRouter {
+  /** The blocking command in progress. */
+  waiter: Waiter | undefined;
   readonly #session: ClientSession;
   readonly #reader: RequestReader;
   readonly #replies: ReplyQueue;
@@ -50,11 +55,11 @@ export class CommandRouter {
 
   /** No further request may be taken for now. */
   get isBlocked(): boolean {
-    return this.#next !== undefined || this.#isBinding;
+    return this.#next !== undefined || this.#isBinding || this.waiter !== undefined;
   }
 
   get isIdle(): boolean {
-    return this.#replies.length === 0 && this.#next === undefined;
+    return this.#replies.length === 0 && this.#next === undefined && this.waiter === undefined;
   }
 
   /** Starts the pipeline's next run. */
@@ -68,15 +73,18 @@ export class CommandRouter {
   onFlushed(): void {
     this.#meter.endBatch();
     const next = this.#next;
-    if (next === undefined || this.#replies.length > 0) return;
-    this.#next = undefined;
-    next();
+    if (next !== undefined && this.#replies.length === 0) {
+      this.#next = undefined;
+      next();
+    }
+    if (this.#session.isEnding) this.waiter?.cancel();
   }
 
   /** Drops the commands that have not started. */
   discard(): void {
     this.#next = undefined;
     this.#pipeline.discard();
+    this.waiter?.cancel();
   }
 
   /** Handles the request that the reader returned last. */
@@ -161,17 +169,47 @@ export class CommandRouter {
   }
 
   #call(call: Call): void {
-    const { inParts } = call.command;
+    const { inParts, blocking } = call.command;
     const { requestBytes } = this.#reader;
     if (this.#session.transaction !== undefined) {
       this.#session.transaction.add(call, requestBytes);
       this.#answer(queued);
+    } else if (blocking !== undefined) {
+      this.#block(call, blocking(call));
     } else if (inParts !== undefined && call.hasTooManyKeys) {
       this.#alone(async () => inParts(call), [call]);
     } else {
       const calls = [call];
       this.#enter(calls, undefined, requestBytes, this.#open(requestBytes, calls));
     }
+  }
+
+  /** Runs alone. It reserves no reply position while it waits, so that pushes still reach the client. */
+  #block(call: Call, pop: BlockingPop): void {
+    if (call.hasTooManyKeys) throw pastKeyLimit();
+    const { requestBytes: sizeBytes } = this.#reader;
+    let { arrival } = this.#meter;
+    const onWake = (): void => {
+      this.#meter.endBatch();
+      arrival = this.#meter.arrival;
+    };
+    const onDone = (reply: Reply | undefined): void => {
+      this.waiter = undefined;
+      this.#meter.endBatch();
+      if (reply === undefined) this.#session.close();
+      else this.#open(sizeBytes, [call], false, arrival)(reply);
+    };
+    this.#next = () => {
+      this.waiter = this.#ports.waiters.add({
+        ...pop,
+        call,
+        version: this.#session.version,
+        sizeBytes,
+        onWake,
+        onDone,
+      });
+    };
+    if (this.#replies.length === 0) this.#ports.wake();
   }
 
   #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
@@ -248,9 +286,14 @@ export class CommandRouter {
    * Reserves the position of the current command's reply, and returns the function that fills it.
    * @param calls for the slow log, which leaves out commands without them
    */
-  #open(sizeBytes: number, calls: Unit['calls'] | undefined, isAlone = false): (reply: Reply) => void {
+  #open(
+    sizeBytes: number,
+    calls: Unit['calls'] | undefined,
+    isAlone = false,
+    arrival = this.#meter.arrival,
+  ): (reply: Reply) => void {
     const slot = this.#replies.open(this.#session.version, sizeBytes);
-    const { current, arrival } = this.#meter;
+    const { current } = this.#meter;
     return (reply) => {
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;

@@ -10,6 +10,8 @@ import {
   Requester,
   type RequestService,
 } from '@holdfast/frontend';
+import type { Waiter } from '../blocking/waiter.ts';
+import type { Waiters } from '../blocking/waiters.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
 import type { Publication, WatchedKey } from '../execution/keyspace.ts';
 import { timeoutMs } from '../execution/requests.ts';
@@ -48,6 +50,7 @@ export interface ConnectionPorts {
   readonly authenticator: Authenticator;
   readonly requests: RequestService;
   readonly dispatcher: Dispatcher;
+  readonly waiters: Waiters;
   readonly publish: (publication: Publication) => void;
   /** Calls `flush` when all that is ready now has been handled. */
   readonly flushSoon: (connection: Connection) => void;
@@ -110,13 +113,18 @@ export class Connection implements ClientSession, BufferHolder {
     return this.#isEnding || this.#socket.hasEnded;
   }
 
+  get waiter(): Waiter | undefined {
+    return this.#router.waiter;
+  }
+
   get idleMs(): number {
     return this.#ports.requests.clock.monotonicMs() - this.#receivedAtMs;
   }
 
   get inputBytes(): number {
     const queuedBytes = this.#replies.requestBytes + Math.min(this.transaction?.sizeBytes ?? 0, requestBytesMax);
-    return this.#socket.reader.heldBytes + queuedBytes + Math.floor(this.#commandOverheadBytes);
+    const otherBytes = Math.floor(this.#commandOverheadBytes) + (this.waiter?.heldBytes ?? 0);
+    return this.#socket.reader.heldBytes + queuedBytes + otherBytes;
   }
 
   get outputBytes(): number {

@@ -8,7 +8,7 @@ import { isSecondOf, multiPopOptions, popCount, rangeOfIndexes, wrongArity } fro
 import { popRange, readRange } from './ranges.ts';
 import { workOf } from './work-limit.ts';
 
-const ends = ['LEFT', 'RIGHT'] as const;
+export const ends = ['LEFT', 'RIGHT'] as const;
 type End = (typeof ends)[number];
 
 function pushing(end: End, { mustExist = false } = {}): KeyCommand['run'] {
@@ -31,7 +31,7 @@ function popping(end: End): KeyCommand['run'] {
   };
 }
 
-function lmpop(keyspace: Keyspace, call: Call): Reply {
+export function lmpop(keyspace: Keyspace, call: Call): Reply {
   const { isLast, count } = multiPopOptions(call, ends);
   for (const [i, id] of call.keys.entries()) {
     const list = keyspace.listAt(id);
@@ -89,9 +89,9 @@ function ltrim(keyspace: Keyspace, call: Call): Reply {
   return ok;
 }
 
-const lmove: KeyCommand['run'] = (keyspace, call) =>
+export const lmove: KeyCommand['run'] = (keyspace, call) =>
   move(keyspace, call, isSecondOf(call, 3, ends), isSecondOf(call, 4, ends));
-const rpoplpush: KeyCommand['run'] = (keyspace, call) => move(keyspace, call, true, false);
+export const rpoplpush: KeyCommand['run'] = (keyspace, call) => move(keyspace, call, true, false);
 
 export const lists: readonly KeyCommand[] = [
   { ...writesKey, name: 'lpush', arity: -3, run: pushing('LEFT') },

@@ -13,6 +13,7 @@ import { sample, sampleOptions } from './sampling.ts';
 import { membersReply, pairOf, scoreIn, scoreReply, setScore } from './scores.ts';
 import { type WorkLimit, workOf } from './work-limit.ts';
 
+export const extremes = ['MIN', 'MAX'] as const;
 const addFlags = new Set(['NX', 'XX', 'GT', 'LT', 'CH', 'INCR']);
 
 function parseAdd(work: WorkLimit, call: Call): { flags: ReadonlySet<string>; items: ScoredMember[] } {
@@ -90,8 +91,8 @@ function popping(isLast: boolean): KeyCommand['run'] {
   };
 }
 
-function zmpop(keyspace: Keyspace, call: Call): Reply {
-  const { isLast, count } = multiPopOptions(call, ['MIN', 'MAX']);
+export function zmpop(keyspace: Keyspace, call: Call): Reply {
+  const { isLast, count } = multiPopOptions(call, extremes);
   for (const [i, id] of call.keys.entries()) {
     const set = keyspace.sortedSetAt(id);
     if (set.size > 0) return [call.bytes(2 + i), popRange(workOf(keyspace, call), set, count, isLast).map(pairOf)];

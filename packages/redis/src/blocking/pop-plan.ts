@@ -1,0 +1,61 @@
+/** Chooses the waiters that attempt a pop: no more than there are elements, in the order of their arrival. */
+import { runBytes, runUnits } from '../execution/dispatcher.ts';
+import { otherType } from './queue-sizes.ts';
+import type { Waiter, WaitQueue } from './waiter.ts';
+
+export interface PopPlan {
+  /** Each is one request, of one token. No two have a key in common, so they may be executed in any order. */
+  readonly batches: readonly (readonly Waiter[])[];
+  /** They get an element only after those in the batches. */
+  readonly deferred: readonly Waiter[];
+}
+
+/** @param newcomers the waiters that are not blocked yet, and whose keys are all in `sizes` */
+export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: readonly Waiter[]): PopPlan {
+  const left = new Map(sizes);
+  const batches = new Map<string, { readonly waiters: Waiter[]; sizeBytes: number }>();
+  const deferred: Waiter[] = [];
+  /** The token whose batch may use a queue. Null: none, because one of its waiters is deferred. */
+  const owners = new Map<WaitQueue, string | null>();
+  for (const waiter of candidatesOf(sizes, newcomers)) {
+    const { call, count, sizeBytes } = waiter.request;
+    const source = waiter.queues.find((queue) => {
+      const size = left.get(queue) ?? 0;
+      // As in Redis, another type fails a new command but does not wake a blocked one.
+      return size > 0 || (size === otherType && !waiter.isBlocked);
+    });
+    if (source === undefined) continue;
+    const size = left.get(source) ?? 0;
+    if (size > 0) left.set(source, Math.max(0, size - count));
+    const { name, role, scope } = call.requester.principal;
+    const token = JSON.stringify([name, role, scope]);
+    const batch = batches.get(token) ?? { waiters: [], sizeBytes: 0 };
+    const isFull =
+      batch.waiters.length > 0 &&
+      (runUnits.isReachedBy(batch.waiters.length) || runBytes.isExceededBy(batch.sizeBytes + sizeBytes));
+    const isDeferred = isFull || waiter.queues.some((queue) => owners.has(queue) && owners.get(queue) !== token);
+    for (const queue of waiter.queues) owners.set(queue, isDeferred ? null : token);
+    if (isDeferred) deferred.push(waiter);
+    else {
+      batch.waiters.push(waiter);
+      batch.sizeBytes += sizeBytes;
+      batches.set(token, batch);
+    }
+  }
+  return { batches: Array.from(batches.values(), ({ waiters }) => waiters), deferred };
+}
+
+/** The newcomers, and from the head of each queue as many waiters as one batch could serve. */
+function candidatesOf(sizes: ReadonlyMap<WaitQueue, number>, newcomers: readonly Waiter[]): Waiter[] {
+  let elements = 0;
+  for (const size of sizes.values()) elements += Math.max(0, size);
+  const candidates = new Set(newcomers.filter(({ isDone }) => !isDone));
+  for (const [{ waiters }, size] of sizes) {
+    let wanted = size > 0 ? Math.min(elements, runUnits.value) : 0;
+    for (const waiter of waiters) {
+      if (wanted-- === 0) break;
+      if (waiter.isBlocked) candidates.add(waiter);
+    }
+  }
+  return [...candidates].sort((a, b) => a.number - b.number);
+}

@@ -1,0 +1,47 @@
+/** Reads how many elements the keys of waiters have. It writes nothing to the log, unless the node is forwarding. */
+import type { Requester } from '@holdfast/frontend';
+import type { StateView } from '@holdfast/protocol';
+import { Call } from '../commands/call.ts';
+import { executableOf } from '../commands/table.ts';
+import { executeOnLeader } from '../execution/dispatcher.ts';
+import { readView } from '../execution/requests.ts';
+import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
+import { databaseOf, keyOf } from '../values/ids.ts';
+import type { WaitQueue } from './waiter.ts';
+
+/** The size of a key that holds another type. */
+export const otherType = -1;
+
+const sizeCommands = { list: Buffer.from('llen'), zset: Buffer.from('zcard') };
+
+/** One linearizable read. */
+export async function readSizes(requester: Requester, queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
+  const isForwarding = (): boolean => requester.service.state.isForwarding?.() === true;
+  if (!isForwarding()) {
+    try {
+      return await readView(requester, (view) => new Map(queues.map((queue) => [queue, sizeIn(view, queue)])));
+    } catch (error) {
+      if (!isForwarding()) throw error;
+    }
+  }
+  const calls = queues.map(({ id, type }) => {
+    const database = databaseOf(id);
+    const name = sizeCommands[type];
+    return new Call(requester, executableOf(name), [name, keyOf(database, id) ?? Buffer.alloc(0)], [id], database);
+  });
+  const [outcome] = await executeOnLeader(requester, [{ calls, watched: [], version: 2 }]);
+  const replies = outcome?.reply;
+  if (!Array.isArray(replies)) throw replies;
+  return new Map(queues.map((queue, at) => [queue, sizeOfReply(replies[at])]));
+}
+
+function sizeIn(view: StateView, { id, type }: WaitQueue): number {
+  const found = view.read(id, false);
+  if (found === null) return 0;
+  return found.collectionKind === type ? (view.read(id, true)?.collection?.size ?? 0) : otherType;
+}
+
+function sizeOfReply(reply: Reply): number {
+  if (!(reply instanceof EncodedReply) || isError(reply)) return otherType;
+  return Number(Buffer.from(reply.bytes).toString('latin1', 1));
+}

@@ -1,0 +1,100 @@
+import type { Clock, Timer } from '@holdfast/base';
+import type { BlockingPop, Call } from '../commands/call.ts';
+import { nullList, type Reply } from '../protocol/reply.ts';
+import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import type { KeyQueue } from './key-queues.ts';
+
+/** Timers overflow after 24 days. */
+const timerMsMax = 86_400_000;
+/** The memory of a waiter, and of its entry in the queue of each key, about. */
+const overheadBytes = 512;
+
+export type WaitQueue = KeyQueue<Waiter>;
+
+/** A blocking command, as its connection hands it over. */
+export interface PopRequest extends BlockingPop {
+  readonly call: Call;
+  readonly version: ProtocolVersion;
+  readonly sizeBytes: number;
+  /** The time until now was spent blocked. */
+  readonly onWake: () => void;
+  /** Called once. Undefined: it was cancelled, and has popped nothing. */
+  readonly onDone: (reply: Reply | undefined) => void;
+}
+
+/** A blocking command that has no reply yet. Nothing ends it while its pop is in flight, or the element would be lost. */
+export class Waiter {
+  readonly request: PopRequest;
+  /** Grows in the order of arrival. */
+  readonly number: number;
+  /** In the order in which the command names their keys. */
+  readonly queues: readonly WaitQueue[];
+  /** Its keys were found to have no element for it. Until then it cannot time out. */
+  isBlocked = false;
+  isDone = false;
+  #isPopping = false;
+  /** A timeout or cancellation that could not take effect yet. */
+  #ending: { readonly reply: Reply | undefined } | undefined;
+  #timer: Timer | undefined;
+
+  constructor(request: PopRequest, number: number, queues: readonly WaitQueue[], clock: Clock) {
+    this.request = request;
+    this.number = number;
+    this.queues = queues;
+    if (Number.isFinite(request.timeoutMs)) this.#timeOutAt(clock, clock.monotonicMs() + request.timeoutMs);
+  }
+
+  get heldBytes(): number {
+    return 2 * this.request.sizeBytes + overheadBytes * (1 + this.queues.length);
+  }
+
+  /** Ends the wait with this reply, unless it gets an element first. */
+  unblock(reply: Reply): void {
+    this.#ending ??= { reply };
+    this.#endIfPossible();
+  }
+
+  /** Ends the wait without a reply, unless a pop in flight succeeds. */
+  cancel(): void {
+    this.#ending = { reply: undefined };
+    this.#endIfPossible();
+  }
+
+  /** Its keys have no element for it. */
+  block(): void {
+    this.isBlocked = true;
+    this.#endIfPossible();
+  }
+
+  beginPop(): void {
+    this.#isPopping = true;
+    if (this.isBlocked) this.request.onWake();
+  }
+
+  /** If the pop took an element, or may have, `finish` comes first. */
+  endPop(): void {
+    this.#isPopping = false;
+    this.#endIfPossible();
+  }
+
+  finish(reply: Reply | undefined): void {
+    if (this.isDone) return;
+    this.isDone = true;
+    this.#timer?.cancel();
+    if (this.isBlocked && !this.#isPopping) this.request.onWake();
+    this.request.onDone(reply);
+  }
+
+  #endIfPossible(): void {
+    if (this.#ending === undefined || this.#isPopping) return;
+    const { reply } = this.#ending;
+    if (this.isBlocked || reply === undefined) this.finish(reply);
+  }
+
+  #timeOutAt(clock: Clock, untilMs: number): void {
+    this.#timer = clock.after(Math.min(untilMs - clock.monotonicMs(), timerMsMax), () => {
+      if (clock.monotonicMs() < untilMs - 1) this.#timeOutAt(clock, untilMs);
+      else this.unblock(nullList);
+    });
+  }
+}

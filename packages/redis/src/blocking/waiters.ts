@@ -1,0 +1,163 @@
+import { localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
+import { isRequestError, type SessionChange } from '@holdfast/protocol';
+import { executeOnLeader, runUnits } from '../execution/dispatcher.ts';
+import { replyErrorOf } from '../execution/problems.ts';
+import { timeoutMs } from '../execution/requests.ts';
+import type { ChangeFeed, ChangeListener } from '../messages/change-feed.ts';
+import { EncodedReply, isError, type Reply } from '../protocol/reply.ts';
+import { KeyQueues } from './key-queues.ts';
+import { planPops } from './pop-plan.ts';
+import { readSizes } from './queue-sizes.ts';
+import { type PopRequest, Waiter, type WaitQueue } from './waiter.ts';
+
+const overloadPauseMs = 100;
+
+/**
+ * The blocking commands of one node. Waiting is local: the cluster sees only ordinary pops, which take effect at most once.
+ *
+ * They are served in rounds, one at a time. A round reads the sizes of the keys that have changed or have a new waiter,
+ * and sends pops for the elements found. A pop that loses to another node takes nothing, and its waiter keeps its position.
+ */
+export class Waiters implements ChangeListener {
+  readonly #reader: Requester;
+  readonly #changes: ChangeFeed;
+  readonly #queues = new KeyQueues<Waiter>();
+  /** Not blocked yet, in the order of arrival. */
+  readonly #newcomers = new Set<Waiter>();
+  #arrivals = 0;
+  #isServing = false;
+  #isOverloaded = false;
+
+  constructor(requests: RequestService, changes: ChangeFeed) {
+    this.#reader = new Requester(requests, { ...localPrincipal('blocking pops'), role: 'read' }, timeoutMs);
+    this.#changes = changes;
+  }
+
+  /** The request is never done before this returns. */
+  add(request: PopRequest): Waiter {
+    if (this.#queues.isEmpty) this.#changes.subscribe(this);
+    const onDone = (reply: Reply | undefined): void => {
+      this.#newcomers.delete(waiter);
+      this.#queues.leave(waiter, waiter.queues);
+      if (this.#queues.isEmpty) this.#changes.unsubscribe(this);
+      request.onDone(reply);
+    };
+    const queues = this.#queues.of(request);
+    const waiter = new Waiter({ ...request, onDone }, this.#arrivals++, queues, this.#reader.service.clock);
+    for (const { waiters } of queues) waiters.add(waiter);
+    this.#newcomers.add(waiter);
+    this.#wake();
+    return waiter;
+  }
+
+  onChanges(changes: readonly SessionChange[]): void {
+    for (const { id } of changes) this.#queues.markKeyChanged(id);
+    this.#wake();
+  }
+
+  onGap(): void {
+    this.#queues.markAllChanged();
+    this.#wake();
+  }
+
+  get #hasWork(): boolean {
+    return this.#newcomers.size + this.#queues.changed.size > 0;
+  }
+
+  #wake(): void {
+    if (this.#isServing || !this.#hasWork) return;
+    this.#isServing = true;
+    queueMicrotask(() => void this.#serve());
+  }
+
+  async #serve(): Promise<void> {
+    while (this.#hasWork) {
+      this.#isOverloaded = false;
+      await this.#runRound();
+      if (this.#isOverloaded)
+        await new Promise<void>((resolve) => this.#reader.service.clock.after(overloadPauseMs, resolve));
+    }
+    this.#isServing = false;
+  }
+
+  async #runRound(): Promise<void> {
+    const { newcomers, queues } = this.#takeWork();
+    let sizes: Map<WaitQueue, number>;
+    try {
+      sizes = await readSizes(this.#reader, queues);
+    } catch (error) {
+      // A node that cannot read would leave its waiters blocked while other nodes have elements for them.
+      const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
+      this.#fail(newcomers.concat(blocked), error, true);
+      for (const queue of queues) this.#queues.markChanged(queue);
+      return;
+    }
+    const { batches, deferred } = planPops(sizes, newcomers);
+    const chosen = new Set(batches.flat().concat(deferred));
+    const unserved = newcomers.filter((waiter) => !chosen.has(waiter));
+    for (const waiter of unserved) if (waiter.queues.every((queue) => sizes.get(queue) === 0)) this.#block(waiter);
+    const results = await Promise.all(batches.map((batch) => this.#pop(batch)));
+    // The elements that the other newcomers saw have gone to earlier waiters.
+    if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.#block(waiter);
+    // A pop that failed or was not sent leaves its element, and causes no change.
+    for (const [queue, size] of sizes) if (size > 0) this.#queues.markChanged(queue);
+  }
+
+  /** Limits each kind of work, so that neither starves. All keys of a newcomer are read together. */
+  #takeWork(): { newcomers: Waiter[]; queues: WaitQueue[] } {
+    const newcomers: Waiter[] = [];
+    const queues = new Set<WaitQueue>();
+    const { changed } = this.#queues;
+    for (const queue of changed) if (runUnits.isReachedBy(queues.add(queue).size)) break;
+    const changedCount = queues.size;
+    for (const waiter of this.#newcomers) {
+      newcomers.push(waiter);
+      for (const queue of waiter.queues) queues.add(queue);
+      if (runUnits.isReachedBy(Math.max(newcomers.length, queues.size - changedCount))) break;
+    }
+    for (const queue of queues) changed.delete(queue);
+    return { newcomers, queues: [...queues] };
+  }
+
+  /** Resolves to whether every pop was executed without an error. */
+  async #pop(batch: readonly Waiter[]): Promise<boolean> {
+    const waiters = batch.filter(({ isDone }) => !isDone);
+    const requester = waiters[0]?.request.call.requester;
+    if (requester === undefined) return false;
+    const units = waiters.map(({ request: { call, version } }) => ({ calls: [call], watched: undefined, version }));
+    for (const waiter of waiters) waiter.beginPop();
+    try {
+      const outcomes = await executeOnLeader(requester, units);
+      for (const [at, waiter] of waiters.entries()) {
+        const reply = outcomes[at]?.reply;
+        if (reply === undefined) continue;
+        if (isNull(reply)) this.#block(waiter);
+        else waiter.finish(reply);
+      }
+      return outcomes.length === batch.length && !outcomes.some(({ reply }) => isError(reply));
+    } catch (error) {
+      this.#fail(waiters, error, false);
+      return false;
+    } finally {
+      for (const waiter of waiters) waiter.endPop();
+    }
+  }
+
+  #block(waiter: Waiter): void {
+    this.#newcomers.delete(waiter);
+    waiter.block();
+  }
+
+  /** Overload refuses only new commands. */
+  #fail(waiters: readonly Waiter[], error: unknown, isRead: boolean): void {
+    const isOverload = isRequestError(error) && error.code === 'OVERLOADED';
+    this.#isOverloaded ||= isOverload;
+    const reply = replyErrorOf(error, isRead);
+    for (const waiter of waiters) if (!isOverload || !waiter.isBlocked) waiter.finish(reply);
+  }
+}
+
+/** `_` in RESP3, `$-1` or `*-1` in RESP2. */
+function isNull(reply: Reply): boolean {
+  return reply instanceof EncodedReply && /^(_|[$*]-)/.test(String.fromCharCode(...reply.bytes.subarray(0, 2)));
+}
