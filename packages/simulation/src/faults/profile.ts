@@ -60,6 +60,7 @@ export const workloadKinds = [
   'quotas',
   'strings',
   'collections',
+  'queues',
   'tokens',
   'reads',
 ] as const;
@@ -162,6 +163,7 @@ const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
   restores: [0],
   strings: [1, 2],
   collections: [1],
+  queues: [0, 1],
   tokens: [0, 1],
   reads: [0, 1],
 };
@@ -174,6 +176,7 @@ const REDIS_WORKLOADS: readonly WorkloadKind[] = [
   'collections',
   'boundaries',
   'counters',
+  'queues',
 ];
 const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
   ...(['sessions', 'sessions', 'sessions', 'reads', 'crowd', 'population', 'restores'] as const),

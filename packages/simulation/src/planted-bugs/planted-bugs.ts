@@ -1,3 +1,4 @@
+import { blockingPopBugs } from './blocking-pops.ts';
 import { blockBugs } from './blocks.ts';
 import { collectionBugs } from './collections.ts';
 import { edgeBugs } from './edges.ts';
@@ -32,6 +33,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...redisBugs,
   ...requestBugs,
   ...collectionBugs,
+  ...blockingPopBugs,
   ...quotaBugs,
   ...edgeBugs,
 ];

@@ -4,15 +4,26 @@ export type Resp = string | number | null | Error | undefined | readonly Resp[];
 /** A minimal RESP2 client over any transport. Unlike client libraries, it never sends a command again. */
 export class RespClient {
   isClosed = false;
+  /** The connection ended other than by an orderly close, so replies may be lost. */
+  isBroken = false;
+  hasEnded = false;
+  readonly #end: () => void;
   readonly #write: (text: string) => void;
   readonly #waiting: ((reply: Resp) => void)[] = [];
   #unsent = '';
   #received = '';
   #at = 0;
 
-  constructor(write: (text: string) => void) {
+  constructor(write: (text: string) => void, end = (): void => {}) {
     this.#write = write;
+    this.#end = end;
   }
+
+  /** Closes the sending half. Replies still arrive. */
+  readonly end = (): void => {
+    if (!this.isClosed && !this.hasEnded) this.#end();
+    this.hasEnded = true;
+  };
 
   /** The commands of one turn leave in one write. Arguments have one character for each byte. */
   send(...args: readonly string[]): Promise<Resp> {
@@ -38,7 +49,8 @@ export class RespClient {
     }
   }
 
-  onClose(): void {
+  onClose(isOrderly = false): void {
+    if (!this.isClosed) this.isBroken = !isOrderly;
     this.isClosed = true;
     for (const resolve of this.#waiting.splice(0)) resolve(undefined);
   }

@@ -15,12 +15,17 @@ export function connectRedis(machine: Machine): RespClient {
     inbound = '';
     if (!client.isClosed && bytes.length > 0) socket.emit('data', bytes);
   };
-  const client = new RespClient((text) => {
+  const send = (text: string): void => {
     inbound += text;
     life?.after(latencyMs, deliver);
-  });
-  const close = (): void => {
-    client.onClose();
+  };
+  const end = (): void => {
+    deliver();
+    if (!client.isClosed) socket.emit('end');
+  };
+  const client = new RespClient(send, () => life?.after(latencyMs, end));
+  const close = (isOrderly: boolean): void => {
+    client.onClose(isOrderly);
     life?.after(0, () => socket.emit('close'));
   };
   const socket = Object.assign(new EventEmitter(), {
@@ -29,8 +34,8 @@ export function connectRedis(machine: Machine): RespClient {
     write: (bytes: Buffer) => life?.effect() && client.onData(bytes.toString('latin1')),
     pause: () => {},
     resume: () => {},
-    destroy: close,
-    destroySoon: close,
+    destroy: () => close(false),
+    destroySoon: () => close(true),
   });
   if (redisPort === undefined) client.onClose();
   else {

@@ -5,6 +5,7 @@ import { checkForOrphanPages } from '../invariants/orphan-pages.ts';
 import { Violation } from '../invariants/violation.ts';
 import { CollectionWorkload } from '../redis/collection-workload.ts';
 import { CounterWorkload } from '../redis/counter-workload.ts';
+import { QueueWorkload } from '../redis/queue-workload.ts';
 import { RedisWorkload } from '../redis/redis-workload.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { World } from '../world/world.ts';
@@ -227,6 +228,8 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
       return new RedisWorkload(simulatedTarget(world, machines, random), random);
     case 'collections':
       return new CollectionWorkload(world, machines, random);
+    case 'queues':
+      return new QueueWorkload(world, machines, random);
     case 'counters':
       return new CounterWorkload(world, machines, random);
     case 'boundaries':

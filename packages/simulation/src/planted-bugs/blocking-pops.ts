@@ -1,0 +1,36 @@
+import type { PlantedBug } from './planted-bug.ts';
+import { aimedAt } from './settings.ts';
+
+const waiters = 'packages/redis/src/blocking/waiters.ts';
+
+/** Bugs in blocking pops. */
+export const blockingPopBugs: readonly PlantedBug[] = [
+  {
+    name: 'blocking pop times out in flight',
+    source: 'a null reply promises that nothing was popped',
+    breaks: 'the timeout replies at once, and the element that the pop then takes reaches nobody',
+    patches: [
+      { file: 'packages/redis/src/blocking/waiter.ts', find: ' || this.#isPopping) return;', replace: ') return;' },
+    ],
+    options: { workload: 'queues', faults: [] },
+    foundBy: ['no element is lost'],
+  },
+  {
+    name: 'blocking pop hides an unknown outcome',
+    source: 'Jepsen: an indefinite error must not be reported as a definite one',
+    breaks: 'a pop without a response in time fails with LOADING, although it may have taken an element',
+    patches: [
+      { file: waiters, find: 'this.#fail(waiters, error, false);', replace: 'this.#fail(waiters, error, true);' },
+    ],
+    options: { ...aimedAt(['isolation', 'partition'], 3), workload: 'queues' },
+    foundBy: ['no element is lost'],
+  },
+  {
+    name: 'blocked client sleeps through a snapshot',
+    source: 'a lost wake-up: a snapshot changes keys without an event for each',
+    breaks: 'a node that may have missed changes does not read the keys of its blocked clients again',
+    patches: [{ file: waiters, find: '    this.#queues.markAllChanged();\n', replace: '' }],
+    options: { ...aimedAt(['isolation'], 3), workload: 'queues' },
+    foundBy: ['blocked clients are woken'],
+  },
+];
