@@ -1,3 +1,5 @@
+const { pathToFileURL } = require('node:url');
+
 const everything = [
   'packages/*/test/**/*.test.ts',
   'bench/test/**/*.test.ts',
@@ -6,7 +8,14 @@ const everything = [
 ];
 
 module.exports = {
-  'node-option': ['import=tsx', 'conditions=@holdfast/source'],
+  'node-option': [
+    `import=${pathToFileURL(require.resolve('./scripts/typescript/register.mjs'))}`,
+    'conditions=@holdfast/source',
+    // Tests are too short to repay eager optimization, and share their cores with other tests.
+    'no-turbo-inlining',
+    'no-parallel-scavenge',
+    'max-semi-space-size=32',
+  ],
   // Mocha runs what is named here besides the files on its command line, not instead of none.
   spec: process.argv.slice(2).some((word) => word.includes('.test.ts')) ? [] : everything,
   reporter: './scripts/reporter.mjs',

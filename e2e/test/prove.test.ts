@@ -6,7 +6,7 @@ import { catalog } from '../src/proofs/catalog.ts';
 
 const main = fileURLToPath(new URL('../src/prove.ts', import.meta.url));
 const prove = (...args: string[]) =>
-  spawnSync(process.execPath, ['--import', 'tsx', '--conditions=@holdfast/source', main, ...args], {
+  spawnSync(process.execPath, [...process.execArgv, main, ...args], {
     encoding: 'utf8',
   });
 

@@ -10,8 +10,7 @@ export async function startApplication(
   timeoutMs: number,
   nodes: readonly string[],
 ): Promise<RunningApplication & Program> {
-  const loader = ['--import', 'tsx', '--conditions=@holdfast/source'];
-  const program = new Program([process.execPath, ...loader, main, name, String(timeoutMs), ...nodes]);
+  const program = new Program([process.execPath, ...process.execArgv, main, name, String(timeoutMs), ...nodes]);
   program.child.stderr.pipe(process.stderr);
   const [, origin = ''] = await program.printed(/^(http:\S+)\n/m);
   return Object.assign(program, { name, origin });

@@ -24,7 +24,7 @@ const pythonWith = (modules: string) => {
 const express: readonly Application[] = Object.keys(expressStores).map((name) => ({
   name: `Express, ${name}`,
   needs: [process.execPath, '--version'],
-  command: () => [process.execPath, '--import', 'tsx', program('express-main.ts'), name],
+  command: () => [process.execPath, ...process.execArgv, program('express-main.ts'), name],
 }));
 
 function python(name: string, modules: string, file: string): Application {

@@ -17,7 +17,7 @@ export interface ExampleResult {
 export async function runReadme(packageDirectory: string, adapt: (program: string) => string): Promise<ExampleResult> {
   const program = codeOf(await readFile(join(packageDirectory, 'README.md'), 'utf8'));
   const { code } = await transform(adapt(program), { loader: 'ts', format: 'esm', target: 'es2022' });
-  const flags = ['--import', 'tsx', '--conditions=@holdfast/source', '--input-type=module', '-e', code];
+  const flags = [...process.execArgv, '--input-type=module', '-e', code];
   const child = spawn(process.execPath, flags, { cwd: packageDirectory, stdio: ['ignore', 'pipe', 'pipe'] });
   const stdout: Buffer[] = [];
   const stderr: Buffer[] = [];

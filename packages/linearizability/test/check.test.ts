@@ -209,7 +209,7 @@ describe('npm run check-history', () => {
     const file = join(directory, 'history.jsonl');
     writeFileSync(file, text);
     const script = fileURLToPath(new URL('../../../scripts/check-history.mjs', import.meta.url));
-    const options = ['--import', 'tsx', '--conditions=@holdfast/source', script, file];
+    const options = [...process.execArgv, script, file];
     const { status, stdout, stderr } = spawnSync(process.execPath, options, { encoding: 'utf8' });
     return { status, stdout, stderr };
   };

@@ -3,7 +3,8 @@ import type { Command } from '../src/commands/definition.ts';
 import { commandGroups } from '../src/commands/table.ts';
 
 export const commandPageUrl = new URL('../../../docs/reference/redis-commands.md', import.meta.url);
-export const generateCommand = 'npx tsx --conditions=@holdfast/source scripts/redis-commands.mjs';
+export const generateCommand =
+  'node --import ./scripts/typescript/register.mjs --conditions=@holdfast/source scripts/redis-commands.mjs';
 
 const introduction = `# Redis commands
 

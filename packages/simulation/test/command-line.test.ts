@@ -47,7 +47,7 @@ describe('the options of a command of the simulation', () => {
     this.timeout(60_000);
     const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
     const path = join(tmpdir(), 'no such directory', 'run.jsonl');
-    const args = ['--import', 'tsx', '--conditions=@holdfast/source', main, '--seed', '1', '--history', path];
+    const args = [...process.execArgv, main, '--seed', '1', '--history', path];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     assert.equal(status, 2);
     assert.equal(stdout, '');
@@ -58,7 +58,7 @@ describe('the options of a command of the simulation', () => {
   it('that an exploration would not heed are refused', function () {
     this.timeout(60_000);
     const main = fileURLToPath(new URL('../src/exploration/main.ts', import.meta.url));
-    const args = ['--import', 'tsx', '--conditions=@holdfast/source', main, '--seed', '5'];
+    const args = [...process.execArgv, main, '--seed', '5'];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     assert.equal(status, 2);
     assert.equal(stdout, '');

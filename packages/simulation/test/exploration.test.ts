@@ -19,7 +19,7 @@ function exploreWith(name: string, options: readonly string[]) {
   const bug = plantedBugs.find((planted) => planted.name === name);
   assert.ok(bug !== undefined, name);
   const main = fileURLToPath(new URL('../src/exploration/main.ts', import.meta.url));
-  return spawnSync(process.execPath, ['--import', 'tsx', '--conditions=@holdfast/source', main, ...options], {
+  return spawnSync(process.execPath, [...process.execArgv, main, ...options], {
     encoding: 'utf8',
     env: patchedEnvironment(bug.patches),
   });

@@ -12,7 +12,7 @@ const SMALL_FLAGS = Object.entries(SMALL).flatMap(([name, value]) => [`--${name}
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
 
 async function traceHashInAnotherProcess(seed: number): Promise<string | undefined> {
-  const args = ['--import', 'tsx', '--conditions=@holdfast/source', main, '--seed', String(seed), ...SMALL_FLAGS];
+  const args = [...process.execArgv, main, '--seed', String(seed), ...SMALL_FLAGS];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   return /trace hash (\w+)/.exec(stdout)?.[1];
 }

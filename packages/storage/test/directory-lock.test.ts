@@ -12,7 +12,6 @@ import { isHeldElsewhere } from '../src/engine/level-failures.ts';
 import { acquireLock, StorageError } from '../src/index.ts';
 
 const main = fileURLToPath(new URL('lock-holder-main.ts', import.meta.url));
-const sources = ['--import', 'tsx', '--conditions=@holdfast/source'];
 /** As in another container: its process ids are its own. */
 const otherNamespace = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'];
 const isRefused = { name: 'StorageError', code: 'DIRECTORY_LOCKED' };
@@ -31,7 +30,7 @@ describe('directory lock', () => {
 
   /** Another process that asks for it, and what it says of that. */
   async function asked(...prefix: string[]): Promise<{ child: ChildProcess; answer: string }> {
-    const [command = '', ...args] = [...prefix, process.execPath, ...sources, main, directory];
+    const [command = '', ...args] = [...prefix, process.execPath, ...process.execArgv, main, directory];
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     children.push(child);
     const [answer] = await once(child.stdout, 'data');
@@ -97,9 +96,7 @@ describe('directory lock', () => {
 
   it('refuses other threads of its process, and stays locked for others', async () => {
     const lock = await acquireLock(directory);
-    // A thread begins without what lets the main one read sources.
-    const source = `import('tsx/esm/api').then(({ register }) => (register(), import(${JSON.stringify(main)})));`;
-    const worker = new Worker(source, { eval: true, argv: [directory], stdout: true });
+    const worker = new Worker(main, { argv: [directory], stdout: true });
     const [answer] = await once(worker.stdout, 'data');
     await worker.terminate();
     assert.match(String(answer), new RegExp(`in use by process ${process.pid} `));

@@ -23,7 +23,8 @@ const HEAP_MIB_MAX = 1_024;
 export function runTests(spec: string, patch: SourcePatch | undefined, timeoutMs: number): Promise<TestRun> {
   const startMs = performance.now();
   const mocha = fileURLToPath(new URL('node_modules/mocha/bin/mocha.js', root));
-  const flags = ['--import=tsx', '--conditions=@holdfast/source', `--max-old-space-size=${HEAP_MIB_MAX}`];
+  const loader = new URL('scripts/typescript/register.mjs', root);
+  const flags = [`--import=${loader}`, '--conditions=@holdfast/source', `--max-old-space-size=${HEAP_MIB_MAX}`];
   const child = spawn(process.execPath, [...flags, mocha, ...MOCHA, spec], {
     cwd: fileURLToPath(root),
     env: patch === undefined ? process.env : patchedEnvironment(patch),

@@ -1,4 +1,4 @@
-/** Compiles the simulator and the product into one file, which loads and runs much faster than sources under tsx. */
+/** Compiles the simulator and the product into one file, which loads and runs much faster than the sources. */
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';

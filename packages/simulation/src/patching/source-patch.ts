@@ -1,7 +1,6 @@
 /**
  * Runs the product with a few places changed, without a switch in the product: a process that starts with
- * {@link patchedEnvironment} changes the source files while it loads them. For processes that load the sources through
- * tsx.
+ * {@link patchedEnvironment} changes the source files while it loads them.
  */
 
 /** One change. Applied as plain text; `find` must occur exactly once, else loading the file fails. */
@@ -17,7 +16,7 @@ export function patchedEnvironment(
   patches: SourcePatch | readonly SourcePatch[],
   environment: Readonly<NodeJS.ProcessEnv> = process.env,
 ): NodeJS.ProcessEnv {
-  // NODE_OPTIONS come before the command line: the change is made before tsx compiles the file.
+  // NODE_OPTIONS come before the command line: the change is made before the file is compiled.
   const hook = `--import=${new URL('./register.mjs', import.meta.url).href}`;
   return {
     ...environment,
