@@ -18,8 +18,7 @@ describe('a disk that hangs', () => {
     // The others commit it alone; the node itself applies only what is on its own disk.
     const written = client.beginWrite(old, store('s', 'kept'), 20_000);
     const leader = await cluster.elect(old, 4_000);
-    // The watchdog counts from the last tick.
-    assert.ok(cluster.nowMs - atMs >= 2_000 - cluster.world.profile.tickMs, 'not before the disk is taken for hung');
+    assert.ok(cluster.nowMs - atMs >= 2_000, 'not before the disk is taken for hung');
     assert.match(old.log.join(), /the log disk is unresponsive/);
     await client.store(leader, 't', 'new');
     assert.equal(await client.read(leader, 's'), 'kept');

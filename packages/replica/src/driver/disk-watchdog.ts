@@ -48,7 +48,7 @@ export class DiskWatchdog {
 
   /** A write was handed to the log. Writes end in their order. */
   onAppend(): void {
-    this.#startedAtMs.push(this.#runMs);
+    this.#startedAtMs.push(this.#runMsAt(this.#ports.clock.monotonicMs()));
   }
 
   onAppended(): void {
@@ -59,11 +59,15 @@ export class DiskWatchdog {
   /** Called several times a second. */
   onTick(): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    this.#runMs += Math.min(nowMs - this.#lookedAtMs, LOOK_MAX_MS);
+    this.#runMs = this.#runMsAt(nowMs);
     this.#lookedAtMs = nowMs;
     this.#look();
     if (this.#isHung && this.#ports.raft.isLeader) this.#letOthersLead();
     else this.#handOverUntilMs = undefined;
+  }
+
+  #runMsAt(nowMs: number): number {
+    return this.#runMs + Math.min(nowMs - this.#lookedAtMs, LOOK_MAX_MS);
   }
 
   #look(): void {
