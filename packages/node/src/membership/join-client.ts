@@ -19,7 +19,7 @@ import {
   joinProofParts,
   joinProtocol,
 } from './join-protocol.ts';
-import { requirePreviousRelease } from './outdated-cluster.ts';
+import { refuseJoiningOutdated, requirePreviousRelease } from './outdated-cluster.ts';
 
 const pauseMs = 200;
 
@@ -118,7 +118,7 @@ async function converse(
   host: Host,
   address: string,
   stream: RpcStream,
-  { token, nextToken, name, advertise, nonce, formerNodeId, clusterId, randomBytes }: JoinOptions,
+  { token, nextToken, name, advertise, nonce, formerNodeId, clusterId, clock, randomBytes }: JoinOptions,
   useNextSecret: boolean,
 ): Promise<JoinReply> {
   const own = randomBytes(challengeBytes);
@@ -130,11 +130,12 @@ async function converse(
   const peers = { joiner: host.peerId, member: stream.channel.remote.peerId };
   const challenges = { joiner: own, member: answer.challenge };
   let ownProof: Uint8Array | null = null;
+  let shared: Uint8Array | undefined;
   if (token !== undefined) {
     // Theirs first: a node that does not know the token is not the cluster we look for, and learns nothing of ours.
     const theirs = answer.proof ?? new Uint8Array(0);
     const parts = joinProofParts('member', peers, answer.clusterId, challenges);
-    const shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
+    shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
     if (shared === undefined) {
       throw new OtherSecretError({
         code: 'NOT_AUTHORISED',
@@ -144,6 +145,7 @@ async function converse(
     }
     ownProof = proof(shared, ...joinProofParts('joiner', peers, answer.clusterId, challenges));
   }
+  if (stream.isLegacy) await refuseJoiningOutdated({ host, clock, randomBytes }, address, shared);
   const reply = await stream.call(joinAdmission, {
     proof: ownProof,
     nonce,

@@ -1,7 +1,9 @@
 /** Keeps a node out of a running cluster below the previous release's state machine version. */
 import type { Clock } from '@holdfast/base';
+import { Client } from '@holdfast/client';
+import { type Environment, environmentOption } from '@holdfast/client/internal';
 import { parseFacts } from '@holdfast/monitoring';
-import { invalid, isRequestError, RequestError } from '@holdfast/protocol';
+import { invalid, isRequestError, legacyLimits, RequestError } from '@holdfast/protocol';
 import { previousVersion } from '@holdfast/sessions';
 import type { KnownMember, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
@@ -10,7 +12,12 @@ import { forwardingProtocol } from '../requests/forwarding-protocol.ts';
 import { isUnsupported, type Target, withStream } from '../rpc/client.ts';
 import { peerQueryProtocol, queryMethods } from '../rpc/peer-query.ts';
 import type { Endpoint } from '../rpc/protocol.ts';
+import { sleep } from '../rpc/timeout.ts';
 import { joinProtocol } from './join-protocol.ts';
+
+/** A cluster that version 0.2.0 has just bootstrapped switches within this time. The member waits 5 s for the joiner. */
+const SWITCH_WITHIN_MS = 2_000;
+const POLL_MS = 200;
 
 interface Ports {
   readonly host: Host;
@@ -50,6 +57,37 @@ export async function requirePreviousRelease(ports: Ports, target: Target): Prom
     throw new RequestError({ code: 'NOT_READY', problem: `the node at ${target.address} is starting` });
   if ((await serves(ports, forwardingProtocol, target)) === false)
     throw outdated(`the node at ${target.address} runs version 0.1.0`);
+}
+
+/**
+ * Asks before the join, so that no learner stays behind. Only members may ask for the version, but a client sees its limits.
+ * Without an answer the join goes on, and `refuseOutdatedCluster` decides.
+ * @param address of a member of version 0.2.0 that has proved that it knows `secret`
+ * @throws {RequestError} VALIDATION
+ */
+export async function refuseJoiningOutdated(
+  { host, clock, randomBytes }: Ports & Pick<Environment, 'randomBytes'>,
+  address: string,
+  secret: Uint8Array | undefined,
+): Promise<void> {
+  const steadyMs = (): number => clock.monotonicMs();
+  const environment: Environment = { clock, steadyMs, random: () => 0, randomBytes, soon: queueMicrotask };
+  const options = { nodes: [address], host, ...(secret && { token: secret }), [environmentOption]: environment };
+  const client = new Client(options);
+  const query = { type: 'meta', id: 'x'.repeat(legacyLimits.idBytesMax + 1), stale: true } as const;
+  const hasLegacyLimits = (): Promise<boolean> =>
+    client.execute(query, { timeoutMs: SWITCH_WITHIN_MS }).then(
+      () => false,
+      (error: unknown) => isRequestError(error) && error.code === 'TOO_LARGE',
+    );
+  try {
+    for (const untilMs = steadyMs() + SWITCH_WITHIN_MS; await hasLegacyLimits(); await sleep(clock, POLL_MS)) {
+      if (steadyMs() < untilMs) continue;
+      throw outdated(`the node at ${address} runs a cluster below state machine version ${previousVersion}`);
+    }
+  } finally {
+    await client.close();
+  }
 }
 
 function evidenceFrom(ports: Ports, member: KnownMember, clusterId: string): Promise<Evidence> {
