@@ -271,7 +271,7 @@ describe('the version of a joining node', () => {
         raft: { isLeader, lead: 1 },
         machine: () => ({ version, members: [] }),
         directory: { members: () => [], byPeerId: () => undefined },
-        commands: { run: async () => ({ nodeId: 2 }) },
+        commands: { passTime: async () => {}, run: async () => ({ nodeId: 2 }) },
         membership: { addLearner: async () => {} },
         queries: {
           handle: (_kind: string, handler: (typeof handlers)[0]) => handlers.push(handler),

@@ -51,6 +51,10 @@ export class Admission {
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
+    // Before the barrier too, so that a copy learns of its original without a quorum.
+    this.#refuseConflicts(request);
+    // A new leader may not have applied a committed removal or version switch yet.
+    await commands.passTime(TIMEOUT_MS);
     this.#refuseOutdated(request);
     this.#refuseConflicts(request);
     this.#refuseRemoved(request);

@@ -9,26 +9,28 @@ const lagging: Failure = { code: 'NOT_READY', problem: 'this node lags too far b
 
 /** The token table of a member's replica, confirmed by a linearizable read. A peer answers that while the replica lags. */
 export function tokenSourceOf({ replica }: MemberContext, failover: Failover): TokenSource {
-  /** Revocations that the replica has not applied yet. */
-  const revoked = new Set<string>();
+  /** What the latest confirmation listed, and what the replica had before it. */
+  let confirmed: { readonly number: number; readonly valid: Set<string>; readonly before: Set<string> } | undefined;
+  let started = 0;
   const localIds = (): Set<string> => new Set(replica.machine.tokens.list().map(idOf));
   return {
     find(name) {
       const token = replica.machine.tokens.get(name);
-      return token !== undefined && revoked.size > 0 && revoked.has(idOf(token)) ? undefined : token;
+      if (token === undefined || confirmed === undefined || confirmed.valid.has(idOf(token))) return token;
+      // It is new or revoked, which takes another confirmation to tell. A monitor token must work without one.
+      return token.role === 'monitor' && !confirmed.before.has(idOf(token)) ? token : undefined;
     },
     nowMs: () => replica.clusterClock.nowMs(),
     async sync() {
-      const before = localIds();
-      const current = await listIds(failover).catch((error: RequestError) => {
+      const [number, before] = [++started, localIds()];
+      const valid = await listIds(failover).catch((error: RequestError) => {
         if (error.code === 'NOT_READY' && failover.isForwarding) return listIds(failover);
         throw error;
       });
+      if (number > (confirmed?.number ?? 0)) confirmed = { number, valid, before };
       const after = localIds();
-      for (const id of before) if (!current.has(id)) revoked.add(id);
-      for (const id of revoked) if (!after.has(id)) revoked.delete(id);
       // A valid token that this node does not know yet must not be refused as invalid.
-      for (const id of current) if (!before.has(id) && !after.has(id)) throw new RequestError(lagging);
+      for (const id of valid) if (!before.has(id) && !after.has(id)) throw new RequestError(lagging);
     },
   };
 }

@@ -68,7 +68,7 @@ export const recoveryBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/node/src/requests/token-source.ts',
-        find: '      for (const id of before) if (!current.has(id)) revoked.add(id);\n',
+        find: '      if (number > (confirmed?.number ?? 0)) confirmed = { number, valid, before };\n',
         replace: '',
       },
     ],
