@@ -25,6 +25,14 @@ return {(pcall(struct.unpack, 'l', 'abcd')), (pcall(struct.pack, 'y', 1)), (pcal
 return cmsgpack.pack({1700000000123, 2^31, 2^32, -2^31 - 1, 2^63, {k = -1e30}, 1/0, 0.5, 0.1, -1, 300, '\203', ('\202'):rep(300)}, {a = 2^40})
 return cmsgpack.unpack(cmsgpack.pack({1700000000123, 2^31, 2^32 - 1, -2^40, -7}))
 return {cjson.encode({1700000000123, 0.1 + 0.2, '\200/\0', cjson.null, {}}), cjson.decode('[1700000000123,null,"\\u00fc"]')}
+cjson.encode = nil
+return {pcall(string.format, '%d', 'x')}
+return {pcall(function() return string.format('%d %d', 2^40) end)}
+return {xpcall(function() local s = string.format('%y', 1) end, tostring)}
+return {coroutine.resume(coroutine.create(function() local s = string.format() end))}
+return string.format('%d', {})
+return {select(2, pcall(function() math.random(5, 1) end)), select(2, pcall(function() tonumber('1', 99) end)), pcall(tonumber)}
+return {select(2, pcall(function() struct.unpack('l', 'abcd') end)), pcall(function() math.randomseed('x') end)}
 return #cjson.encode(cjson.decode(('['):rep(990) .. (']'):rep(990)))
 local function f(n) return n == 0 and 'x' or (('a'):gsub('a', function() return f(n - 1) end)) end return f(150)
 redis.call('set', '\255\0', '\0\254') return {redis.call('get', '\255\0'), redis.sha1hex('\255')}
@@ -48,6 +56,17 @@ getmetatable(_G).__index = nil
 return loadstring(string.dump(function() return 1 end)) == nil
 return io
 return setfenv
+`
+  .trim()
+  .split('\n');
+
+/** Their result depends on how the processor converts a large double to an int. */
+export const wideKeySamples = `
+return cjson.encode({[1798243200123] = 'a'})
+return cjson.encode({{[2^31] = 1, [1798243200123] = {[2^40] = {}}, [1798243200999] = {1, nil, 3}}, {k = {'x', [2^33] = true}}, 'z'})
+return {pcall(function() return cjson.encode({{[2^40] = 1}, {[1000] = 1}}) end)}
+local t = {} t[2^40] = t return {pcall(cjson.encode, t)}
+return {select(2, pcall(cjson.encode, {[2^31 - 1] = 1})), select(2, pcall(cjson.encode, {[2^40] = type})), pcall(cjson.encode)}
 `
   .trim()
   .split('\n');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { skip } from '../../base/test/skip.ts';
-import { luaSamples } from './lua-samples.ts';
+import { luaSamples, wideKeySamples } from './lua-samples.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
 import { Wire } from './wire.ts';
@@ -35,6 +35,8 @@ describe('scripts and floats, compared with redis-server', () => {
     ...luaSamples,
     "local a = 1\nredis.call('nothing')\nreturn a",
     "local a = 1\n\nreturn redis.call('get')",
+    "local function f()\nlocal s = string.format('%d', 'x')\nend\nreturn {pcall(f)}",
+    "local function f()\nreturn string.format('%d', 'x')\nend\nreturn select(2, pcall(f))",
     "#!lua flags=no-writes,allow-stale\nredis.call('set', 'a', 1)",
     '#!lua\nreturn 1',
     '#!lua flags=other\nreturn 1',
@@ -44,6 +46,11 @@ describe('scripts and floats, compared with redis-server', () => {
   ]) {
     it(source.slice(0, 100).replaceAll('\n', ' '), () => compare(['EVAL', source, '0']));
   }
+
+  it('encodes tables with very large keys as cjson does on x86-64', async function () {
+    if (process.arch !== 'x64') skip(this, 'requires x86-64');
+    await compare(...wideKeySamples.map((source) => ['EVAL', source, '0']));
+  });
 
   it('adds floats with the precision of Redis on x86-64', async function () {
     if (process.arch !== 'x64') skip(this, 'requires x86-64');

@@ -10,7 +10,7 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { redisVersion } from '../protocol/version.ts';
 import { exceed, type Host, type Image, Machine } from './machine.ts';
 import { prelude } from './prelude.ts';
-import { errorOf, replyOf } from './results.ts';
+import { errorOf, replyOf, tailCallLine } from './results.ts';
 import { TimeLimit } from './time-limit.ts';
 import { formatInteger, parseUnsigned } from './wide-integers.ts';
 
@@ -26,6 +26,10 @@ export interface ScriptEnvironment {
   readonly permits: (args: Buffer[]) => boolean | undefined;
   /** In [0, 1). Seeds `math.random`. */
   readonly random: () => number;
+}
+
+interface RunningScript extends ScriptEnvironment {
+  readonly source: Buffer;
 }
 
 export function shaOf(source: Uint8Array): string {
@@ -66,7 +70,7 @@ class LuaEngine {
     try {
       machine.restore(this.compile(source, limit));
       limit.check();
-      const host = this.#host(limit, environment);
+      const host = this.#host(limit, { ...environment, source });
       const items = machine.evaluate('return _G()', args, keyCount, host);
       const [first, line] = items;
       const reply = Buffer.isBuffer(first)
@@ -91,7 +95,7 @@ class LuaEngine {
     return this.#machine.save();
   }
 
-  #host(limit: TimeLimit, environment?: ScriptEnvironment): Host {
+  #host(limit: TimeLimit, environment?: RunningScript): Host {
     return {
       elapsedMs: limit.elapsedMs,
       interrupt: limit.check,
@@ -108,7 +112,7 @@ class LuaEngine {
     };
   }
 
-  #help(name: string, args: Buffer[], environment: ScriptEnvironment | undefined): Reply {
+  #help(name: string, args: Buffer[], environment: RunningScript | undefined): Reply {
     const [first = Buffer.alloc(0), second] = args;
     switch (name) {
       case 'format':
@@ -123,6 +127,8 @@ class LuaEngine {
         const isPermitted = environment?.permits(args);
         return isPermitted === undefined ? 'Invalid command passed to redis.acl_check_cmd()' : Number(isPermitted);
       }
+      case 'tail-call':
+        return `user_script:${environment === undefined ? '?' : tailCallLine(environment.source, String(first))}: `;
       case 'readonly':
         this.#machine.setReadonly(Number(first), Number(second) === 1);
         return null;

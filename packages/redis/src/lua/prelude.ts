@@ -1,13 +1,14 @@
 /** Lua code that runs once per process. It completes the scripting API of Redis 7, then locks the globals again. */
+import { builtinErrors } from './builtin-errors.ts';
 import { wideIntegers } from './wide-integers.ts';
 
 const unlock = `
-local helper, command, native_pcall, native_setresp, native_sha1hex =
-  redis.call, redis.pcall, pcall, redis.setresp, redis.sha1hex
+local helper, command, native_pcall, native_setresp, native_sha1hex, native_tonumber =
+  redis.call, redis.pcall, pcall, redis.setresp, redis.sha1hex, tonumber
 local type, select, unpack, rawget, error, format, floor = type, select, unpack, rawget, error, string.format, math.floor
 local globals = getmetatable(_G)
 local function set_readonly(flag)
-  for _, t in ipairs({_G, globals, redis, string, math, struct, cmsgpack}) do helper('readonly', tostring(t):sub(8), flag) end
+  for _, t in ipairs({_G, globals, redis, string, math, struct, cmsgpack, cjson}) do helper('readonly', tostring(t):sub(8), flag) end
 end
 set_readonly(0)
 `;
@@ -194,4 +195,6 @@ set_readonly(1)
 return {}
 `;
 
-export const prelude = [unlock, `do ${wideIntegers} end do ${random} end`, redisApi, results, entry].join('');
+const libraries = [wideIntegers, random, builtinErrors].map((code) => `do ${code} end `);
+
+export const prelude = [unlock, ...libraries, redisApi, results, entry].join('');

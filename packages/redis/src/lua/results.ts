@@ -42,8 +42,11 @@ export function errorOf(message: Buffer, line: string, source: Buffer, sha: stri
   );
 }
 
-function tailCallLine(source: Buffer): string {
+/** The line of the script's only tail call, or `?`. @param name narrows the search to calls of this function */
+export function tailCallLine(source: Buffer, name = ''): string {
   const lines = source.toString('latin1').split('\n');
-  const candidates = lines.flatMap((text, index) => (/\breturn\s+[\w.:]+\s*\(/.test(text) ? [index + 1] : []));
+  const calls = lines.flatMap((text, index) => (/\breturn\s+[\w.:]+\s*\(/.test(text) ? [index + 1] : []));
+  const named = calls.filter((line) => lines[line - 1]?.includes(`${name}(`));
+  const candidates = named.length > 0 ? named : calls;
   return candidates.length === 1 ? String(candidates[0]) : '?';
 }

@@ -1,19 +1,19 @@
 /**
  * A C `long` has 32 bits in WebAssembly and 64 where Redis runs. Without these corrections, `string.format('%d')`,
- * `tonumber` with a base and `struct` would give other results for a time in milliseconds.
+ * `tonumber` with a base, `struct` and the keys in `cjson.encode` would give other results for a time in milliseconds.
  */
 
 /** Part of the prelude. */
 export const wideIntegers = String.raw`
-function string.format(pattern, ...)
+function string.format(...)
   local args, count, is_wide = {...}, select('#', ...), false
-  for i = 1, count do
+  for i = 2, count do
     local n = tonumber(args[i])
     is_wide = is_wide or n and not (n >= 0 and n < 2^31)
   end
   if is_wide then
-    local i = 0
-    pattern = string.gsub(pattern, '%%([-+ #0]*)(%d?%d?)(%.?%d?%d?)(.)', function(flags, width, precision, conversion)
+    local i = 1
+    args[1] = string.gsub(args[1], '%%([-+ #0]*)(%d?%d?)(%.?%d?%d?)(.)', function(flags, width, precision, conversion)
       if conversion == '%' then return end
       i = i + 1
       if not (conversion:find('[diouxX]') and tonumber(args[i])) then return end
@@ -21,12 +21,12 @@ function string.format(pattern, ...)
       return '%s'
     end)
   end
-  return (format(pattern, unpack(args, 1, count)))
+  return (format(unpack(args, 1, count)))
 end
 
 local tonumber = tonumber
-function _G.tonumber(value, base)
-  local n = tonumber(value, base)
+function _G.tonumber(...)
+  local n, value, base = tonumber(...), ...
   if not base or not n or n < 2^31 and not string.find(value, '-', 1, true) or tonumber(base) == 10 then return n end
   return tonumber(helper('parse', value, floor(base)))
 end
@@ -56,6 +56,40 @@ do
     for i = 1, select('#', ...) do parts[i] = repack(parts[i], 0) end
     return table.concat(parts)
   end
+end
+
+-- cjson keeps the highest index of a table in an int. On x86-64, an index from 2^31 on makes it negative, so that the
+-- table becomes an object. The VM clamps the index instead, and finds an excessively sparse array.
+do
+  local encode, sparse_settings = cjson.encode, cjson.encode_sparse_array
+  local too_sparse = 'Cannot serialise table: excessively sparse array'
+  local function array_length(t)
+    local length, count = 0, 0
+    for key in next, t do
+      if type(key) ~= 'number' or key < 1 or floor(key) ~= key then return 0 end
+      if key > length then length = key < 2^31 and key or -2^31 end
+      count = count + 1
+    end
+    local _, ratio, safe = sparse_settings()
+    if length > count * ratio and length > safe then error(too_sparse) end
+    return length
+  end
+  local function encode_wide(depth, ...)
+    local ok, text = native_pcall(encode, ...)
+    if ok then return text end
+    if text ~= too_sparse then error(text) end
+    if depth > 1000 then error('Cannot serialise, excessive nesting (1001)') end
+    local t, parts = ..., {}
+    local length = array_length(t)
+    for i = 1, length do parts[i] = encode_wide(depth + 1, rawget(t, i)) end
+    if length > 0 then return '[' .. table.concat(parts, ',') .. ']' end
+    for key, item in next, t do
+      local name = type(key) == 'number' and '"' .. encode(key) .. '":' or encode({[key] = 0}):sub(2, -3)
+      parts[#parts + 1] = name .. encode_wide(depth + 1, item)
+    end
+    return '{' .. table.concat(parts, ',') .. '}'
+  end
+  function cjson.encode(...) return (encode_wide(1, ...)) end
 end
 
 local integer_sizes = {b = 1, B = 1, h = 2, H = 2, i = 4, I = 4, l = 8, L = 8, T = 8}
