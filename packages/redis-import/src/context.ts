@@ -1,20 +1,21 @@
 import type { SecureContext } from 'node:tls';
-import type { ImportOptions } from './options.ts';
+import type { ClusterClient } from './cluster-client.ts';
+import type { KeyNotes } from './key-notes.ts';
+import type { ImportOptions, Outcome } from './options.ts';
 import type { Scope } from './scope.ts';
-import type { Tally } from './tally.ts';
 import type { ApplicationWrites } from './target/application-writes.ts';
-import type { ImportClient } from './target/client.ts';
 import type { ImportLock } from './target/import-lock.ts';
 
 /** The state of an import that survives reconnections. */
 export interface ImportContext {
-  readonly client: ImportClient;
+  readonly client: ClusterClient;
   readonly options: ImportOptions;
   readonly scope: Scope;
   readonly tls: SecureContext | undefined;
   readonly lock: ImportLock;
   readonly applicationWrites: ApplicationWrites;
-  readonly tally: Tally;
+  readonly outcomes: Record<Outcome, number>;
+  readonly skipped: KeyNotes;
   /** Reports each distinct message once. */
   readonly warn: (message: string) => void;
 }

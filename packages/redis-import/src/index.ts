@@ -1,5 +1,11 @@
-/** Copies a running Redis into a cluster. */
-export type { ImportOptions, ImportProgress, ImportReport } from './options.ts';
+/** Copies a running Redis into a cluster, and back. */
+export type { ClusterClient } from './cluster-client.ts';
+export type { ExportOptions, ExportReport } from './export/options.ts';
+export { runExport } from './export/redis-export.ts';
+export { type MemberPage, SessionReader } from './export/session-reader.ts';
+export type { NotedKeys } from './key-notes.ts';
+export type { MigrationOptions, MigrationProgress } from './migration.ts';
+export type { ImportOptions, ImportReport } from './options.ts';
+export { parseRedisUrl } from './redis/address.ts';
 export { runImport } from './redis-import.ts';
-export { parseSourceUrl } from './source/address.ts';
-export type { ImportClient } from './target/client.ts';
+export { scopeOf } from './scope.ts';

@@ -2,17 +2,18 @@
 
 import { isRequestError } from '@holdfast/protocol';
 import { idOf, ReplyError } from '@holdfast/redis/values';
+import { ignoring } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
+import { pageSize } from './migration.ts';
+import { scanKeys } from './redis/scan.ts';
 import { SourceCollection } from './source/collection.ts';
 import { collectionTooLarge, type SourceKey } from './source/key-reader.ts';
 import type { Source } from './source/source.ts';
-import { ignoring } from './target/client.ts';
 import type { SessionWriter, WriteResult } from './target/session-writer.ts';
 import { forEachConcurrently } from './task-pool.ts';
 
 type Pages = AsyncIterable<readonly Buffer[]> | Iterable<readonly Buffer[]>;
 
-export const pageSize = 1_000;
 const concurrentGroups = 8;
 const groupSize = 64;
 const largeBytes = 1_048_576;
@@ -32,7 +33,7 @@ export class KeyCopier {
 
   /** Copies all keys of a database that have the prefix. */
   copyDatabase(database: number, isFirstCopy: boolean): Promise<void> {
-    return this.#copy(database, this.#scan(), isFirstCopy, false);
+    return this.#copy(database, scanKeys(this.#source.connection, this.#context.scope.prefix), isFirstCopy, false);
   }
 
   /** Copies changed keys, and deletes the copies of those that are gone. */
@@ -62,24 +63,6 @@ export class KeyCopier {
     return forEachConcurrently(smallGroups(this.#read(database, pages, isPlanned)), concurrentGroups, write);
   }
 
-  async *#scan(): AsyncGenerator<readonly Buffer[]> {
-    const escaped = this.#context.scope.prefix.toString('latin1').replace(/[*?[\]\\]/g, '\\$&');
-    const pattern = Buffer.from(`${escaped}*`, 'latin1');
-    let cursor = '0';
-    do {
-      const [next, keys] = (await this.#source.connection.call([
-        'SCAN',
-        cursor,
-        'MATCH',
-        pattern,
-        'COUNT',
-        pageSize,
-      ])) as [Buffer, Buffer[]];
-      yield keys;
-      cursor = String(next);
-    } while (cursor !== '0');
-  }
-
   async *#read(database: number, pages: Pages, isPlanned: boolean): AsyncGenerator<SourceKey[]> {
     const { connection, reader, tracker } = this.#source;
     const exists = await connection.select(database);
@@ -98,24 +81,24 @@ export class KeyCopier {
 
   /** A skipped key is written like a missing one, so that no stale copy remains. */
   async #write(database: number, found: SourceKey, isFirstCopy: boolean): Promise<void> {
-    const { applicationWrites, tally } = this.#context;
+    const { applicationWrites, outcomes, skipped } = this.#context;
     const { key, skipReason } = found;
     let id: string;
     try {
       id = idOf(database, key);
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
-      return tally.setSkipped(database, key, isPresent(found) ? 'with a name of more than 32 KiB' : undefined);
+      return skipped.set(database, key, isPresent(found) ? 'with a name of more than 32 KiB' : undefined);
     }
     const result = applicationWrites.has(id)
       ? 'kept'
       : await this.#writeInAnyForm(id, found, isFirstCopy).catch((error) => refusalOf(error, found));
     if (typeof result === 'object') {
       await ignoring('TOO_LARGE', this.#writer.write(id, { key, expiresAt: null }, false));
-      return tally.setSkipped(database, key, isPresent(found) ? result.reason : undefined);
+      return skipped.set(database, key, isPresent(found) ? result.reason : undefined);
     }
-    tally.setSkipped(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
-    if (result !== 'foreign' && result !== 'absent') tally.outcomes[result] += 1;
+    skipped.set(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
+    if (result !== 'foreign' && result !== 'absent') outcomes[result] += 1;
   }
 
   /** Until the cluster upgrade is complete, a hash or set can be stored only as one value. */

@@ -1,7 +1,7 @@
 /** Decides which source a server is, and which imported sessions belong to it. */
 import { invalid } from '@holdfast/protocol';
+import type { ServerState } from './redis/server.ts';
 import { keyWithin } from './scope.ts';
-import type { ServerState } from './source/server.ts';
 import { type Checkpoint, type SourceIdentity, sourceNameOf } from './target/checkpoints.ts';
 import { type Marker, sourceIdOf } from './target/marker.ts';
 

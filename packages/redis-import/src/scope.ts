@@ -1,6 +1,7 @@
-import { databaseOf, keyOf } from '@holdfast/redis/values';
+import { invalid } from '@holdfast/protocol';
+import { databaseOf, databasesMax, keyOf } from '@holdfast/redis/values';
 
-/** The keys that an import selects. */
+/** The keys that an import or export selects. */
 export interface Scope {
   /** Undefined: all databases. */
   readonly database: number | undefined;
@@ -11,6 +12,22 @@ export interface Scope {
 export interface StoredScope {
   readonly database: number | null;
   readonly prefix: Uint8Array;
+}
+
+/** @throws {RequestError} VALIDATION */
+export function scopeOf(database: number | undefined, prefix = ''): Scope {
+  if (database !== undefined && database >= databasesMax) {
+    throw invalid(`Holdfast has no database ${database}`, `choose a database from 0 to ${databasesMax - 1}`);
+  }
+  return { database, prefix: Buffer.from(prefix) };
+}
+
+export function isEverything({ database, prefix }: Scope): boolean {
+  return database === undefined && prefix.length === 0;
+}
+
+export function databasesIn({ database }: Scope): number[] {
+  return database === undefined ? Array.from({ length: databasesMax }, (_, number) => number) : [database];
 }
 
 export function encodeScope({ database, prefix }: Scope): StoredScope {

@@ -1,12 +1,13 @@
 /** Compares the imported sessions with the source before a full sync writes anything, and refuses likely mistakes. */
 import { invalid, type ListItem } from '@holdfast/protocol';
 import { databaseOf } from '@holdfast/redis/values';
+import { listSessions } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
+import { pageSize } from './migration.ts';
 import type { Ownership } from './ownership.ts';
+import type { RedisConnection } from './redis/connection.ts';
 import { keyWithin } from './scope.ts';
-import type { SourceConnection } from './source/connection.ts';
 import type { SourceClock } from './source/key-reader.ts';
-import { listSessions } from './target/client.ts';
 import { markerOf } from './target/marker.ts';
 
 /** The imported sessions of one source in one database. */
@@ -21,15 +22,14 @@ interface Group {
 
 /** Fewer deletions than this on a verified source are taken for ordinary logouts. */
 const massDeletionMin = 10;
-const pageSize = 1_000;
 
 export class SyncPlanner {
   readonly #context: ImportContext;
-  readonly #connection: SourceConnection;
+  readonly #connection: RedisConnection;
   readonly #clock: SourceClock;
   readonly #ownership: Ownership;
 
-  constructor(context: ImportContext, connection: SourceConnection, clock: SourceClock, ownership: Ownership) {
+  constructor(context: ImportContext, connection: RedisConnection, clock: SourceClock, ownership: Ownership) {
     this.#context = context;
     this.#connection = connection;
     this.#clock = clock;

@@ -2,18 +2,16 @@
 import { invalid } from '@holdfast/protocol';
 import { databasesMax } from '@holdfast/redis/values';
 import type { ImportContext } from './context.ts';
-import { KeyCopier, pageSize } from './key-copier.ts';
-import type { ImportProgress } from './options.ts';
+import { KeyCopier } from './key-copier.ts';
+import { type MigrationProgress, pageSize, passesMax } from './migration.ts';
 import type { Ownership } from './ownership.ts';
-import { countKeys, inspectServer, type ServerState } from './source/server.ts';
+import { countKeys, inspectServer, type ServerState } from './redis/server.ts';
 import type { Source } from './source/source.ts';
 import { SyncPlanner } from './sync-plan.ts';
 import { writeCheckpoint } from './target/checkpoints.ts';
 import { SessionWriter } from './target/session-writer.ts';
 
 const checkpointIntervalMs = 10_000;
-/** A source that is flushed or swapped continually must not keep the import from finishing. */
-const passesMax = 3;
 
 export class Synchronizer {
   readonly #context: ImportContext;
@@ -23,7 +21,7 @@ export class Synchronizer {
   /** The databases in which to look for a changed key: invalidations do not name one. */
   readonly #databases = new Set<number>();
   #server: ServerState;
-  #phase: ImportProgress['phase'] = 'copying';
+  #phase: MigrationProgress['phase'] = 'copying';
   #done = 0;
   #total: number | undefined;
   #saved: { readonly atMs: number; readonly state: string } | undefined;
@@ -63,11 +61,11 @@ export class Synchronizer {
   }
 
   async #fullSync(): Promise<void> {
-    const { scope, tally } = this.#context;
+    const { scope, skipped } = this.#context;
     const { connection, reader, tracker } = this.#source;
     const startedMs = Date.now();
     tracker.reset();
-    tally.resetSkipped();
+    skipped.reset();
     const counts = await this.#refreshDatabases();
     const selected = [...counts].filter(([database]) => this.#databases.has(database));
     this.#phase = 'copying';
@@ -79,6 +77,7 @@ export class Synchronizer {
     for (const { database, missing } of imported) await this.#copier.deleteMissing(database, missing);
     for (const [database] of selected) await this.#copier.copyDatabase(database, imported.length === 0);
     if (this.#done === 0 && this.upToDateAtMs === undefined) this.#reportNoMatch([...counts.keys()]);
+    skipped.mayRepeat = true;
     this.upToDateAtMs = startedMs;
     this.#phase = 'following';
   }
@@ -103,12 +102,12 @@ export class Synchronizer {
   }
 
   async #refreshDatabases(): Promise<Map<number, number>> {
-    const { scope, tally } = this.#context;
+    const { scope, skipped } = this.#context;
     const counts = await countKeys(this.#source.connection, scope.database);
     for (const database of counts.keys()) {
       if (scope.database !== undefined && database !== scope.database) continue;
       if (database < databasesMax) this.#databases.add(database);
-      else tally.setSkipped(database, 'all keys', `in databases beyond ${databasesMax - 1}`);
+      else skipped.set(database, 'all keys', `in databases beyond ${databasesMax - 1}`);
     }
     return counts;
   }

@@ -5,9 +5,22 @@ import { Redis } from 'ioredis';
 import { skip } from '../../base/test/skip.ts';
 import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from '../../redis/test/redis-server.ts';
-import { type ImportClient, type ImportOptions, type ImportReport, parseSourceUrl, runImport } from '../src/index.ts';
+import {
+  type ClusterClient,
+  type ExportOptions,
+  type ExportReport,
+  type ImportOptions,
+  type ImportReport,
+  type MigrationOptions,
+  parseRedisUrl,
+  runExport,
+  runImport,
+} from '../src/index.ts';
 
-type Options = Partial<ImportOptions> & { readonly client?: ImportClient };
+type Options = Partial<ImportOptions> & { readonly client?: ClusterClient };
+type ExportOverrides = Partial<ExportOptions> & { readonly client?: ClusterClient };
+
+const callbacks = { onProgress: () => {}, onWait: () => {}, onWarning: () => {} };
 
 /** Create it inside `describe`: it registers hooks. */
 export class Fixture {
@@ -35,27 +48,28 @@ export class Fixture {
   }
 
   run({ client = this.client, ...options }: Options = {}): Promise<ImportReport> {
-    const callbacks = { onProgress: () => {}, onWait: () => {}, onWarning: () => {} };
     return runImport(client, { ...from(this.server), signal: new AbortController().signal, ...callbacks, ...options });
   }
 
   /** Runs `action` after the initial copy, then stops the import. */
-  async follow(action: () => Promise<unknown>, options: Options = {}): Promise<ImportReport> {
-    const stop = new AbortController();
-    let acting: Promise<unknown> | undefined;
-    const onProgress: ImportOptions['onProgress'] = ({ phase }) => {
-      if (phase !== 'following' || acting !== undefined) return;
-      acting = action();
-      acting.catch(() => {}).then(() => stop.abort());
-    };
-    const report = await this.run({ follow: true, signal: stop.signal, onProgress, ...options });
-    await acting;
-    return report;
+  follow(action: () => Promise<unknown>, options: Options = {}): Promise<ImportReport> {
+    return following(action, (hooks) => this.run({ ...hooks, ...options }));
+  }
+
+  /** Exports from `target` to `source`. */
+  export({ client = this.client, ...options }: ExportOverrides = {}): Promise<ExportReport> {
+    const { signal } = new AbortController();
+    return runExport(client, { ...to(this.server), signal, quietMs: 0, ...callbacks, ...options });
+  }
+
+  /** Runs `action` after the initial copy, then stops the export. */
+  followExport(action: () => Promise<unknown>, options: ExportOverrides = {}): Promise<ExportReport> {
+    return following(action, (hooks) => this.export({ ...hooks, ...options }));
   }
 
   /** A client that passes each request through `hook`, which may delay, replace or fail it. */
-  intercept(hook: (request: Request) => Promise<Request>): Options {
-    const execute: ImportClient['execute'] = async (request, options) =>
+  intercept(hook: (request: Request) => Promise<Request>): { readonly client: ClusterClient } {
+    const execute: ClusterClient['execute'] = async (request, options) =>
       this.client.execute((await hook(request)) as typeof request, options);
     return { client: { execute, clusterNowMs: () => this.client.clusterNowMs() } };
   }
@@ -65,12 +79,32 @@ export class Fixture {
   }
 }
 
+async function following<Report>(
+  action: () => Promise<unknown>,
+  run: (hooks: Pick<MigrationOptions, 'follow' | 'signal' | 'onProgress'>) => Promise<Report>,
+): Promise<Report> {
+  const stop = new AbortController();
+  let acting: Promise<unknown> | undefined;
+  const onProgress: MigrationOptions['onProgress'] = ({ phase }) => {
+    if (phase !== 'following' || acting !== undefined) return;
+    acting = action();
+    acting.catch(() => {}).then(() => stop.abort());
+  };
+  const report = await run({ follow: true, signal: stop.signal, onProgress });
+  await acting;
+  return report;
+}
+
+export function to(...address: Parameters<typeof from>): Pick<ExportOptions, 'target'> {
+  return { target: from(...address).source };
+}
+
 export function from(
   { port }: { readonly port: number },
   path = '',
   host = '127.0.0.1',
 ): Pick<ImportOptions, 'source'> {
-  return { source: parseSourceUrl(`redis://${host}:${port}${path}`) };
+  return { source: parseRedisUrl(`redis://${host}:${port}${path}`) };
 }
 
 export async function fill(redis: Redis, prefix: string, count: number): Promise<void> {

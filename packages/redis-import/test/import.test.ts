@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { startRedisServer } from '../../redis/test/redis-server.ts';
-import { parseSourceUrl } from '../src/index.ts';
+import { parseRedisUrl } from '../src/index.ts';
 import { Fixture, fill, from, saying } from './fixture.ts';
 
 describe('import: copying', () => {
@@ -192,7 +192,7 @@ describe('import: copying', () => {
 
 describe('import: source URL', () => {
   it('yields the address and credentials', () => {
-    assert.deepEqual(parseSourceUrl('rediss://ann:p%40ss@cache.example:7000/2'), {
+    assert.deepEqual(parseRedisUrl('rediss://ann:p%40ss@cache.example:7000/2'), {
       host: 'cache.example',
       port: 7_000,
       isEncrypted: true,
@@ -200,14 +200,14 @@ describe('import: source URL', () => {
       password: 'p@ss',
       database: 2,
     });
-    const { host, port, database } = parseSourceUrl('redis://[::1]');
+    const { host, port, database } = parseRedisUrl('redis://[::1]');
     assert.deepEqual([host, port, database], ['::1', 6_379, undefined]);
   });
 
   for (const url of ['cache:6379', 'http://cache', 'redis://', 'redis://:secret@cache/x', 'redis://:se%cret@cache']) {
     it(`is refused as ${url}, without revealing the password`, () => {
       assert.throws(
-        () => parseSourceUrl(url),
+        () => parseRedisUrl(url),
         (error: Error) => !error.message.includes('cret') && /redis:|%25/.test(JSON.stringify(error)),
       );
     });

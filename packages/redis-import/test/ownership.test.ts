@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { mock } from 'node:test';
 import { RequestError } from '@holdfast/protocol';
 import { startRedisServer } from '../../redis/test/redis-server.ts';
-import type { ImportClient } from '../src/index.ts';
+import type { ClusterClient } from '../src/index.ts';
 import { KeyReader } from '../src/source/key-reader.ts';
 import { readCheckpoints, writeCheckpoint } from '../src/target/checkpoints.ts';
 import { Fixture, fill, from, saying, startReplicaOf, until } from './fixture.ts';
@@ -202,7 +202,7 @@ describe('import: ownership of keys', () => {
   it('copies keys again that a recovery lost while it was following', async () => {
     await t.source.set('k', '1');
     let recovery: Promise<unknown> | undefined;
-    const execute: ImportClient['execute'] = async (request, options) => {
+    const execute: ClusterClient['execute'] = async (request, options) => {
       const answer = await t.client.execute(request, options);
       if (request.type !== 'watch' || recovery === undefined) return answer;
       await recovery;

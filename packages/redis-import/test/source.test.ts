@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../../bench/src/free-port.ts';
 import { startRedisServer } from '../../redis/test/redis-server.ts';
-import { type ImportOptions, parseSourceUrl } from '../src/index.ts';
+import { type ImportOptions, parseRedisUrl } from '../src/index.ts';
 import { Fixture, fill, from, saying, startReplicaOf, until } from './fixture.ts';
 
 describe('import: the source server', () => {
@@ -162,11 +162,13 @@ describe('import: the source server', () => {
       certFile,
     );
     await server.redis.set('k', '1');
-    const options = { source: parseSourceUrl(`rediss://127.0.0.1:${port}`), caFile: certFile };
+    const options = { source: parseRedisUrl(`rediss://127.0.0.1:${port}`), caFile: certFile };
     await assert.rejects(t.run(options), saying(/--redis-cert|TLS options/));
     await assert.rejects(t.run({ ...options, certFile }), /needs both/);
     await assert.rejects(t.run({ ...options, certFile, keyFile: certFile }), /cannot load the TLS files/);
     await assert.rejects(t.run({ certFile, keyFile }), /plaintext URL/);
     assert.equal((await t.run({ ...options, certFile, keyFile })).outcomes.created, 1);
+    const back = { target: options.source, caFile: certFile, certFile, keyFile, replace: true };
+    assert.equal((await t.export(back)).copied, 1);
   });
 });

@@ -12,7 +12,10 @@ export interface RedisServer extends AsyncDisposable {
 }
 
 export async function startRedisServer(...flags: readonly string[]): Promise<RedisServer> {
-  const port = await freePort();
+  return startRedisServerAt(await freePort(), ...flags);
+}
+
+export async function startRedisServerAt(port: number, ...flags: readonly string[]): Promise<RedisServer> {
   const all = ['--port', String(port), '--save', '', '--bind', '127.0.0.1', ...flags];
   const server: ChildProcess = spawn('redis-server', all, { stdio: 'ignore', env: { ...process.env, LC_ALL: 'C' } });
   // It is waited for as long as it lives, however slowly it starts.

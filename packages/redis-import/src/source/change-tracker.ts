@@ -1,20 +1,18 @@
 /** Collects changed keys through CLIENT TRACKING (Redis 6 and later). None is missed while the connection stays open. */
 import { ReplyError } from '@holdfast/redis/values';
-import type { SourceConnection } from './connection.ts';
-import type { SourceReply } from './reply-reader.ts';
-
-/** Beyond this backlog, a full sync replaces the list of keys. */
-const pendingMax = 1_000_000;
+import { pendingMax } from '../migration.ts';
+import type { RedisConnection } from '../redis/connection.ts';
+import type { RedisReply } from '../redis/reply-reader.ts';
 
 export class ChangeTracker {
   /** Key names in latin1, oldest change first. */
   readonly #pending = new Set<string>();
-  #connection: SourceConnection | undefined;
+  #connection: RedisConnection | undefined;
   /** Some changes are not known by key. */
   needsFullSync = true;
 
   /** @param connection a dedicated connection that delivers its push messages to `onPush` */
-  async start(connection: SourceConnection, prefix: Buffer): Promise<void> {
+  async start(connection: RedisConnection, prefix: Buffer): Promise<void> {
     for (const command of [
       ['HELLO', 3],
       ['CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', prefix],
@@ -59,7 +57,7 @@ export class ChangeTracker {
     this.needsFullSync = false;
   }
 
-  readonly onPush = ([kind, keys]: readonly SourceReply[]): void => {
+  readonly onPush = ([kind, keys]: readonly RedisReply[]): void => {
     if (String(kind) !== 'invalidate' || this.needsFullSync) return;
     // FLUSHDB and FLUSHALL send no keys.
     if (!Array.isArray(keys) || this.#pending.size + keys.length > pendingMax) {

@@ -4,11 +4,11 @@
  */
 import { limits } from '@holdfast/protocol';
 import { encodeText, ReplyError } from '@holdfast/redis/values';
+import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
+import { RedisUnavailable } from '../redis/errors.ts';
+import type { RedisReply } from '../redis/reply-reader.ts';
 import { SourceCollection } from './collection.ts';
-import type { SourceCommand, SourceConnection } from './connection.ts';
-import { SourceUnavailable } from './errors.ts';
 import { isCollection, measureKeys, type SizedKey } from './key-sizes.ts';
-import type { SourceReply } from './reply-reader.ts';
 
 export interface SourceKey {
   readonly key: Buffer;
@@ -37,12 +37,12 @@ const noSuchKey = -2;
 
 export class KeyReader implements SourceClock {
   readonly hasExactExpiry: boolean;
-  readonly #connection: SourceConnection;
+  readonly #connection: RedisConnection;
   readonly #hasFieldExpiry: boolean;
   /** The source's clock minus this process's monotonic clock. */
   readonly #offsetMs: number;
 
-  private constructor(connection: SourceConnection, [time, expiry, fieldExpiry]: readonly SourceReply[]) {
+  private constructor(connection: RedisConnection, [time, expiry, fieldExpiry]: readonly RedisReply[]) {
     const [seconds = 0, microseconds = 0] = Array.isArray(time) ? time.map(Number) : [Date.now() / 1_000];
     this.#connection = connection;
     this.#offsetMs = seconds * 1_000 + microseconds / 1_000 - performance.now();
@@ -51,7 +51,7 @@ export class KeyReader implements SourceClock {
   }
 
   /** @param probeKey a key name that the user may read; it need not exist */
-  static async open(connection: SourceConnection, probeKey: Buffer): Promise<KeyReader> {
+  static async open(connection: RedisConnection, probeKey: Buffer): Promise<KeyReader> {
     const probes = [['TIME'], ['PEXPIRETIME', probeKey], ['HPTTL', probeKey, 'FIELDS', 1, '']];
     return new KeyReader(connection, await connection.pipeline(probes));
   }
@@ -65,7 +65,7 @@ export class KeyReader implements SourceClock {
     let remaining = keys;
     for (let attempt = 0; remaining.length > 0; attempt += 1) {
       if (attempt === attemptsMax)
-        throw new SourceUnavailable(this.#connection.address, `${remaining[0]} keeps changing type`);
+        throw new RedisUnavailable(this.#connection.address, `${remaining[0]} keeps changing type`);
       const sized = await measureKeys(this.#connection, remaining);
       // A string that keeps growing would always exceed its measured length.
       if (attempt > 0) for (const entry of sized) entry.bytes = Math.max(entry.bytes, limits.valueBytesMax);
@@ -95,11 +95,11 @@ export class KeyReader implements SourceClock {
   }
 
   /** Undefined if the key no longer matches its measurement. */
-  async #content(entry: SizedKey, reply: SourceReply): Promise<Content | undefined> {
+  async #content(entry: SizedKey, reply: RedisReply): Promise<Content | undefined> {
     if (Buffer.isBuffer(reply)) return reply.length > entry.bytes ? undefined : { data: encodeText(reply) };
     if (!isCollection(entry)) return undefined;
     const collection = new SourceCollection(entry.type);
-    for (let page: SourceReply = reply; ; ) {
+    for (let page: RedisReply = reply; ; ) {
       if (!Array.isArray(page)) return undefined;
       const [cursor, items] = splitPage(entry, page, collection.size);
       if (items.some(({ length }) => length > limits.valueBytesMax)) return tooLarge;
@@ -150,7 +150,7 @@ function needsScan({ bytes }: SizedKey): boolean {
   return bytes > batchBytesMax;
 }
 
-function readCommand(entry: SizedKey, cursor = '0'): SourceCommand {
+function readCommand(entry: SizedKey, cursor = '0'): RedisCommand {
   const { key, type, bytes } = entry;
   // The range is inclusive: one extra byte reveals that the string has grown.
   if (type === 'string') return ['GETRANGE', key, 0, bytes];
@@ -169,7 +169,7 @@ function pageLength({ bytes, elements }: SizedKey): number {
 }
 
 /** Returns the next cursor, which is an index in a list and '0' at the end, and the items. */
-function splitPage(entry: SizedKey, page: readonly SourceReply[], offset: number): [string, readonly Buffer[]] {
+function splitPage(entry: SizedKey, page: readonly RedisReply[], offset: number): [string, readonly Buffer[]] {
   if (!needsScan(entry)) return ['0', page as Buffer[]];
   if (entry.type !== 'list') return [String(page[0]), page[1] as Buffer[]];
   return [page.length < pageLength(entry) ? '0' : String(offset + page.length), page as Buffer[]];

@@ -1,6 +1,6 @@
 /** Measures keys before their values are requested. */
 import { type CollectionKind, limits } from '@holdfast/protocol';
-import type { SourceConnection } from './connection.ts';
+import type { RedisConnection } from '../redis/connection.ts';
 
 export interface SizedKey {
   readonly key: Buffer;
@@ -25,7 +25,7 @@ export function isCollection(entry: SizedKey): entry is SizedKey & { readonly ty
   return Object.hasOwn(countCommands, entry.type);
 }
 
-export async function measureKeys(connection: SourceConnection, keys: readonly Buffer[]): Promise<SizedKey[]> {
+export async function measureKeys(connection: RedisConnection, keys: readonly Buffer[]): Promise<SizedKey[]> {
   const lengths = await connection.callAll(keys.map((key) => ['STRLEN', key]));
   const sized = keys.map((key, i): SizedKey => {
     const bytes = Number(lengths[i]) || 0;

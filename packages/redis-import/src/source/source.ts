@@ -1,28 +1,28 @@
 import type { SecureContext } from 'node:tls';
 import { invalid } from '@holdfast/protocol';
-import type { SourceAddress } from './address.ts';
+import type { RedisAddress } from '../redis/address.ts';
+import { RedisConnection } from '../redis/connection.ts';
+import { inspectServer, type ServerState } from '../redis/server.ts';
 import { ChangeTracker } from './change-tracker.ts';
-import { SourceConnection } from './connection.ts';
 import { KeyReader } from './key-reader.ts';
-import { inspectServer, type ServerState } from './server.ts';
 
 /** A connected source: one connection for reads and one for change tracking. */
 export interface Source {
-  readonly connection: SourceConnection;
+  readonly connection: RedisConnection;
   readonly server: ServerState;
   readonly reader: KeyReader;
   readonly tracker: ChangeTracker;
   close(): void;
 }
 
-/** @throws {RequestError | SourceUnavailable} */
+/** @throws {RequestError | RedisUnavailable} */
 export async function openSource(
-  address: SourceAddress,
+  address: RedisAddress,
   prefix: Buffer,
   tls: SecureContext | undefined,
 ): Promise<Source> {
-  const connection = await SourceConnection.open(address, { tls });
-  let tracking: SourceConnection | undefined;
+  const connection = await RedisConnection.open(address, { tls });
+  let tracking: RedisConnection | undefined;
   const close = () => {
     connection.close();
     tracking?.close();
@@ -38,7 +38,7 @@ export async function openSource(
     // From Redis 7.2 on, this keeps the import's reads from changing the eviction order.
     await connection.tryCall(['CLIENT', 'NO-TOUCH', 'ON']);
     const tracker = new ChangeTracker();
-    tracking = await SourceConnection.open(address, { tls, onPush: tracker.onPush });
+    tracking = await RedisConnection.open(address, { tls, onPush: tracker.onPush });
     await tracker.start(tracking, prefix);
     return { connection, server, tracker, reader: await KeyReader.open(connection, prefix), close };
   } catch (error) {

@@ -11,9 +11,9 @@ import {
   recoveryRevisionGap,
   type SessionEvent,
 } from '@holdfast/protocol';
+import { type ClusterClient, currentPosition, ignoring, listSessions, requestOptions } from '../cluster-client.ts';
 import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
-import { type ImportClient, ignoring, listSessions, requestOptions } from './client.ts';
 import { deletionTag, hasImportedExpiry, isUnmodified, isUnmodifiedCollection, markerOf } from './marker.ts';
 
 const writtenMax = 100_000;
@@ -27,7 +27,7 @@ interface Replay {
 }
 
 export class ApplicationWrites {
-  readonly #client: ImportClient;
+  readonly #client: ClusterClient;
   readonly #scope: Scope;
   readonly #warn: (message: string) => void;
   readonly #written = new Set<string>();
@@ -35,14 +35,14 @@ export class ApplicationWrites {
   /** Describes the first application write during this run. */
   change: string | undefined;
 
-  private constructor(client: ImportClient, scope: Scope, warn: (message: string) => void, position: EventPlace) {
+  private constructor(client: ClusterClient, scope: Scope, warn: (message: string) => void, position: EventPlace) {
     this.#client = client;
     this.#scope = scope;
     this.#warn = warn;
     this.position = position;
   }
 
-  static async watch(client: ImportClient, scope: Scope, warn: (message: string) => void): Promise<ApplicationWrites> {
+  static async watch(client: ClusterClient, scope: Scope, warn: (message: string) => void): Promise<ApplicationWrites> {
     return new ApplicationWrites(client, scope, warn, await currentPosition(client));
   }
 
@@ -133,10 +133,6 @@ export class ApplicationWrites {
 function isApplicationWrite({ type, metadata }: SessionEvent): boolean {
   if ((type === 'create' || type === 'update') && isUnmodifiedCollection(metadata)) return false;
   return type === 'create' ? !hasImportedExpiry(metadata) : type !== 'expire' && !metadata.tags.includes(deletionTag);
-}
-
-async function currentPosition(client: ImportClient): Promise<EventPlace> {
-  return (await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 }, requestOptions)).next;
 }
 
 function alreadyInUse(change: string): Error {

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { decodeStored, type EventPlace, encodeValue, formatPlace, parsePlace, storeCommand } from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
+import { type ClusterClient, listSessions, requestOptions } from '../cluster-client.ts';
 import { decodeScope, encodeScope, type Scope, type StoredScope } from '../scope.ts';
-import { type ImportClient, listSessions, requestOptions } from './client.ts';
 
 /** How a source was last seen; see `ServerState`. */
 export interface SourceIdentity {
@@ -36,7 +36,7 @@ const idPrefix = `${databaseSign}import:`;
 const tag = 'redis-import-record';
 
 /** Newest first. */
-export async function readCheckpoints(client: ImportClient): Promise<Checkpoint[]> {
+export async function readCheckpoints(client: ClusterClient): Promise<Checkpoint[]> {
   const checkpoints: Checkpoint[] = [];
   for await (const items of listSessions(client, { tag }, true)) {
     for (const { id, data } of items) {
@@ -54,7 +54,7 @@ export async function readCheckpoints(client: ImportClient): Promise<Checkpoint[
   return checkpoints.sort((left, right) => right.position.revision - left.position.revision);
 }
 
-export async function writeCheckpoint(client: ImportClient, checkpoint: Checkpoint): Promise<void> {
+export async function writeCheckpoint(client: ClusterClient, checkpoint: Checkpoint): Promise<void> {
   const { scope, source = null, position, isOpen, change = null } = checkpoint;
   const id = idPrefix + hashOf(scope) + (source === null ? '' : `:${source.name}`);
   const stored: Stored = { ...encodeScope(scope), source, place: formatPlace(position), isOpen, change };

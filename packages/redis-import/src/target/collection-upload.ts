@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { type CollectionMember, isRequestError, RequestError, type RequestOf } from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
+import { type ClusterClient, requestOptions } from '../cluster-client.ts';
 import type { SourceCollection } from '../source/collection.ts';
-import { type ImportClient, requestOptions } from './client.ts';
 
 type Load = RequestOf<'load-members'>;
 type Destination = Pick<Load, 'id' | 'ifRevision' | 'ttlMs' | 'tags'>;
@@ -18,7 +18,7 @@ const stagingTtlMs = 120_000;
  * @throws {RequestError} CONFLICT if the destination is not at the expected revision
  */
 export async function uploadCollection(
-  client: ImportClient,
+  client: ClusterClient,
   collection: SourceCollection,
   destination: () => Destination,
 ): Promise<void> {

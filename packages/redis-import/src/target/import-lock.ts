@@ -7,8 +7,8 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeStored, encodeValue, invalid, isRequestError, storeCommand } from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
+import { type ClusterClient, listSessions, requestOptions } from '../cluster-client.ts';
 import { decodeScope, encodeScope, overlap, type Scope, type StoredScope } from '../scope.ts';
-import { type ImportClient, listSessions, requestOptions } from './client.ts';
 
 interface Stored extends StoredScope {
   readonly source: string;
@@ -29,13 +29,13 @@ export class LockExpired extends Error {
 }
 
 export class ImportLock {
-  readonly #client: ImportClient;
+  readonly #client: ClusterClient;
   readonly #id = idPrefix + randomUUID();
   #timer: NodeJS.Timeout | undefined;
   /** On the monotonic clock, counted from when the last successful renewal was sent. */
   #heldUntilMs = 0;
 
-  constructor(client: ImportClient) {
+  constructor(client: ClusterClient) {
     this.#client = client;
   }
 

@@ -7,11 +7,11 @@ import {
   storeCommand,
   type TxnOperation,
 } from '@holdfast/protocol';
+import { type ClusterClient, ignoring, requestOptions } from '../cluster-client.ts';
+import type { Outcome } from '../options.ts';
 import type { Ownership } from '../ownership.ts';
 import { SourceCollection } from '../source/collection.ts';
 import type { SourceClock, SourceKey } from '../source/key-reader.ts';
-import type { Outcome } from '../tally.ts';
-import { type ImportClient, ignoring, requestOptions } from './client.ts';
 import { uploadCollection } from './collection-upload.ts';
 import type { ImportLock } from './import-lock.ts';
 import { deletionTag, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
@@ -25,12 +25,12 @@ type CollectionKey = SourceKey & { readonly data: SourceCollection };
 const expiryLagMsMax = 3_000;
 
 export class SessionWriter {
-  readonly #client: ImportClient;
+  readonly #client: ClusterClient;
   readonly #clock: SourceClock;
   readonly #lock: ImportLock;
   readonly #ownership: Ownership;
 
-  constructor(client: ImportClient, clock: SourceClock, lock: ImportLock, ownership: Ownership) {
+  constructor(client: ClusterClient, clock: SourceClock, lock: ImportLock, ownership: Ownership) {
     this.#client = client;
     this.#clock = clock;
     this.#lock = lock;

@@ -1,5 +1,6 @@
-/** How Redis keys and values are stored as sessions, for tools that write them without the Redis port. */
+/** How Redis keys and values are stored as sessions, for tools that read or write them without the Redis port. */
+export { formatDouble } from '../protocol/doubles.ts';
 export { ReplyError } from '../protocol/reply.ts';
-export { databaseOf, databaseSign, databasesMax, fieldNameOf, idOf, keyOf } from './ids.ts';
-export { encodeText } from './text-value.ts';
-export { encodeField, encodeMember } from './value.ts';
+export { databaseOf, databaseSign, databasesMax, fieldNameOf, fieldOf, idOf, keyOf, prefixesOf } from './ids.ts';
+export { decodeText, encodeText, textIn } from './text-value.ts';
+export { decodeField, decodeValue, encodeField, encodeMember, typeOf } from './value.ts';

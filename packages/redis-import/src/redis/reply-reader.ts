@@ -2,12 +2,12 @@
 import { ReplyError } from '@holdfast/redis/values';
 
 /** Bulk strings are buffers, simple strings are strings; maps and sets are flat arrays. */
-export type SourceReply = Buffer | string | number | null | ReplyError | Pushed | readonly SourceReply[];
+export type RedisReply = Buffer | string | number | null | ReplyError | Pushed | readonly RedisReply[];
 
 /** A RESP3 push message. */
 export class Pushed {
-  readonly items: readonly SourceReply[];
-  constructor(items: readonly SourceReply[]) {
+  readonly items: readonly RedisReply[];
+  constructor(items: readonly RedisReply[]) {
     this.items = items;
   }
 }
@@ -17,7 +17,7 @@ const lineEndBytes = 2;
 /** Thrown internally when a reply extends beyond the buffered bytes. */
 const unfinished = new Error('incomplete reply');
 
-export class SourceReplyReader {
+export class ReplyReader {
   #chunks: Buffer[] = [];
   #bytes = Buffer.alloc(0);
   #waitingBytes = 0;
@@ -32,7 +32,7 @@ export class SourceReplyReader {
   }
 
   /** The next reply, or undefined if it is incomplete. */
-  next(): SourceReply | undefined {
+  next(): RedisReply | undefined {
     if (this.#bytes.length - this.#at + this.#waitingBytes < this.#neededBytes) return undefined;
     if (this.#chunks.length > 0) {
       this.#bytes = Buffer.concat([this.#bytes.subarray(this.#at), ...this.#chunks]);
@@ -54,7 +54,7 @@ export class SourceReplyReader {
     }
   }
 
-  #read(): SourceReply {
+  #read(): RedisReply {
     const type = String.fromCharCode(this.#bytes[this.#at] ?? 0);
     const line = this.#line();
     switch (type) {
@@ -105,7 +105,7 @@ export class SourceReplyReader {
     return data;
   }
 
-  #items(count: number): readonly SourceReply[] {
+  #items(count: number): readonly RedisReply[] {
     return Array.from({ length: count }, () => this.#read());
   }
 }

@@ -1,7 +1,7 @@
-/** What kind of server the source is. ACLs often deny INFO, so HELLO and DBSIZE serve as fallbacks. */
+/** What kind of server a Redis is. ACLs often deny INFO, so HELLO and DBSIZE serve as fallbacks. */
 import { invalid } from '@holdfast/protocol';
-import type { SourceConnection } from './connection.ts';
-import { SourceUnavailable } from './errors.ts';
+import type { RedisConnection } from './connection.ts';
+import { RedisUnavailable } from './errors.ts';
 
 export interface ServerState {
   readonly address: string;
@@ -18,8 +18,8 @@ export interface ServerState {
 /** Bounds the probing of a proxy that accepts any database number. */
 const probedDatabasesMax = 1_024;
 
-/** @throws {RequestError | SourceUnavailable} if the server does not hold a complete and current data set */
-export async function inspectServer(connection: SourceConnection): Promise<ServerState> {
+/** @throws {RequestError | RedisUnavailable} if the server does not hold a complete and current data set */
+export async function inspectServer(connection: RedisConnection): Promise<ServerState> {
   const { address } = connection;
   const info = await readInfo(connection, 'server', 'replication', 'commandstats');
   const fields = info ?? (await readHello(connection));
@@ -31,26 +31,23 @@ export async function inspectServer(connection: SourceConnection): Promise<Serve
     );
   }
   if (mode === 'cluster')
-    throw invalid(`${address} is part of a Redis Cluster`, 'only a standalone Redis can be imported');
+    throw invalid(`${address} is part of a Redis Cluster`, 'only a standalone Redis is supported');
   if (mode === 'sentinel') {
     const monitored = [...((await readInfo(connection, 'sentinel'))?.values() ?? [])];
     const primaries = monitored.flatMap((line) => /address=([^,]+)/.exec(line)?.[1] ?? []);
     const list = primaries.length > 0 ? `: ${primaries.join(', ')}` : '';
-    throw invalid(`${address} is a Sentinel and holds no keys`, `import from the primary${list}`);
+    throw invalid(`${address} is a Sentinel and holds no keys`, `use the primary${list}`);
   }
   const isReplica = fields.get('role') === 'slave' || fields.get('role') === 'replica';
   if (isReplica && info === undefined) {
-    throw invalid(
-      `${address} is a replica in an unknown state`,
-      'import from the primary, or grant the Redis user +info',
-    );
+    throw invalid(`${address} is a replica in an unknown state`, 'use the primary, or grant the Redis user +info');
   }
   if (isReplica && fields.get('master_link_status') !== 'up') {
     const primary = `${fields.get('master_host')}:${fields.get('master_port')}`;
-    throw new SourceUnavailable(
+    throw new RedisUnavailable(
       address,
       'it is a replica that is disconnected from its primary',
-      `import from the primary: ${primary}`,
+      `use the primary: ${primary}`,
     );
   }
   const id = (name: string) => (/[^0]/.test(fields.get(name) ?? '') ? fields.get(name) : undefined);
@@ -66,7 +63,7 @@ export async function inspectServer(connection: SourceConnection): Promise<Serve
 
 /** Key counts of the non-empty databases. Without INFO, only `selected` is probed if it is given. */
 export async function countKeys(
-  connection: SourceConnection,
+  connection: RedisConnection,
   selected: number | undefined,
 ): Promise<Map<number, number>> {
   const counts = new Map<number, number>();
@@ -85,7 +82,11 @@ export async function countKeys(
   return counts;
 }
 
-async function readInfo(connection: SourceConnection, ...sections: string[]): Promise<Map<string, string> | undefined> {
+/** Undefined if INFO is denied. */
+export async function readInfo(
+  connection: RedisConnection,
+  ...sections: string[]
+): Promise<Map<string, string> | undefined> {
   const replies = await connection.pipeline(sections.map((section) => ['INFO', section]));
   if (!Buffer.isBuffer(replies[0])) return undefined;
   return new Map(
@@ -93,10 +94,10 @@ async function readInfo(connection: SourceConnection, ...sections: string[]): Pr
   );
 }
 
-async function readHello(connection: SourceConnection): Promise<Map<string, string>> {
+async function readHello(connection: RedisConnection): Promise<Map<string, string>> {
   const reply = await connection.tryCall(['HELLO', 2]);
   if (!Array.isArray(reply))
-    throw invalid(`${connection.address} supports neither INFO nor HELLO`, 'enable INFO on the source');
+    throw invalid(`${connection.address} supports neither INFO nor HELLO`, 'enable INFO in Redis');
   const fields = new Map<string, string>();
   for (let i = 0; i < reply.length; i += 2) fields.set(String(reply[i]), String(reply[i + 1]));
   return fields;

@@ -1,14 +1,16 @@
 import {
   type Answers,
+  type EventPlace,
   type FailureCode,
   isRequestError,
+  type ListFilter,
   type ListItem,
   type Operation,
   type Request,
 } from '@holdfast/protocol';
 
-/** The part of the cluster's client that an import uses. */
-export interface ImportClient {
+/** The part of the cluster's client that an import or export uses. */
+export interface ClusterClient {
   /** @throws {RequestError} */
   execute<O extends Operation>(
     request: Extract<Request, { type: O }>,
@@ -20,13 +22,10 @@ export interface ImportClient {
 /** Long enough to outlast an election or a load spike. */
 export const requestOptions = { timeoutMs: 30_000 } as const;
 
-/**
- * Lists sessions page by page. There is deliberately no prefix filter: prefixes have no index, so a node might scan all
- * sessions to fill a single page.
- */
+/** Lists sessions page by page. */
 export async function* listSessions(
-  client: ImportClient,
-  filter: { readonly tag?: string } = {},
+  client: ClusterClient,
+  filter: ListFilter = {},
   withData = false,
 ): AsyncGenerator<readonly ListItem[]> {
   let cursor: string | null = null;
@@ -38,6 +37,11 @@ export async function* listSessions(
     yield page.items;
     cursor = page.cursor;
   } while (cursor !== null);
+}
+
+/** Where the next event will be. */
+export async function currentPosition(client: ClusterClient): Promise<EventPlace> {
+  return (await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 }, requestOptions)).next;
 }
 
 /** Resolves to undefined if the request fails with this code. */

@@ -1,7 +1,7 @@
 import { invalid } from '@holdfast/protocol';
 
-/** Address and credentials of the source. */
-export interface SourceAddress {
+/** Address and credentials of a Redis server. */
+export interface RedisAddress {
   readonly host: string;
   readonly port: number;
   readonly isEncrypted: boolean;
@@ -15,7 +15,7 @@ const defaultPort = 6_379;
 const example = 'write it as redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE or rediss://…';
 
 /** @throws {RequestError} VALIDATION; it does not repeat the URL, which may hold a password */
-export function parseSourceUrl(text: string): SourceAddress {
+export function parseRedisUrl(text: string): RedisAddress {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^rediss?:$/.test(url.protocol) || url.hostname === '') {
     throw invalid('invalid Redis URL', example);

@@ -1,19 +1,19 @@
-/** A pipelined connection to the source. It never reconnects, because that would silently lose tracked changes. */
+/** A pipelined connection to Redis. It never reconnects, because that would silently lose tracked changes. */
 
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls, type SecureContext } from 'node:tls';
 import { invalid, problemOf } from '@holdfast/protocol';
 import { ReplyError } from '@holdfast/redis/values';
-import type { SourceAddress } from './address.ts';
-import { commandError, SourceUnavailable } from './errors.ts';
-import { Pushed, type SourceReply, SourceReplyReader } from './reply-reader.ts';
+import type { RedisAddress } from './address.ts';
+import { commandError, RedisUnavailable } from './errors.ts';
+import { Pushed, type RedisReply, ReplyReader } from './reply-reader.ts';
 
-type Argument = string | number | Buffer;
-export type SourceCommand = readonly Argument[];
+export type Argument = string | number | Buffer;
+export type RedisCommand = readonly Argument[];
 
 interface Waiting {
-  readonly resolve: (reply: SourceReply) => void;
+  readonly resolve: (reply: RedisReply) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -22,27 +22,31 @@ const replyTimeoutMs = 60_000;
 /** Below the shortest idle `timeout` that Redis can be configured with. */
 const keepAliveMs = 500;
 const busyRetryMs = 100;
+/** Short arguments are joined as text, which is faster than three buffers for each. */
+const inlinedBytesMax = 1_024;
 
 interface ConnectionOptions {
   readonly tls: SecureContext | undefined;
-  readonly onPush?: (items: readonly SourceReply[]) => void;
+  readonly onPush?: (items: readonly RedisReply[]) => void;
+  /** Called with all commands that are sent, including repeated ones. */
+  readonly onSend?: (commands: readonly RedisCommand[]) => void;
 }
 
-export class SourceConnection {
+export class RedisConnection {
   readonly address: string;
   readonly #socket: Socket;
-  readonly #reader = new SourceReplyReader();
+  readonly #reader = new ReplyReader();
   readonly #waiting: Waiting[] = [];
-  readonly #onPush: ConnectionOptions['onPush'];
+  readonly #options: ConnectionOptions;
   readonly #keepAlive: NodeJS.Timeout;
   #failure: Error | undefined;
   #resolved = 0;
   #database = 0;
 
-  private constructor(socket: Socket, address: string, onPush: ConnectionOptions['onPush']) {
+  private constructor(socket: Socket, address: string, options: ConnectionOptions) {
     this.#socket = socket;
     this.address = address;
-    this.#onPush = onPush;
+    this.#options = options;
     this.#keepAlive = setInterval(() => {
       // A failure surfaces with the next command. Even a denied PING resets the idle timer.
       if (this.#waiting.length === 0) this.#send([['PING']]).catch(() => {});
@@ -55,15 +59,15 @@ export class SourceConnection {
     });
   }
 
-  static async open(source: SourceAddress, { tls, onPush }: ConnectionOptions): Promise<SourceConnection> {
-    const { host, port, user, password } = source;
+  static async open(server: RedisAddress, options: ConnectionOptions): Promise<RedisConnection> {
+    const { host, port, user, password } = server;
     const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-    const connection = new SourceConnection(await dial(source, address, tls), address, onPush);
+    const connection = new RedisConnection(await dial(server, address, options.tls), address, options);
     try {
       const login = password === undefined ? ['PING'] : ['AUTH', ...(user === undefined ? [] : [user]), password];
       const reply = await connection.tryCall(login);
       if (!(reply instanceof ReplyError) || reply.message.startsWith('NOPERM')) return connection;
-      if (!/AUTH|WRONGPASS|invalid password/.test(reply.message)) throw new SourceUnavailable(address, reply.message);
+      if (!/AUTH|WRONGPASS|invalid password/.test(reply.message)) throw new RedisUnavailable(address, reply.message);
       throw invalid(
         // An "unknown command" error echoes the arguments.
         `authentication to Redis at ${address} failed: ${reply.message.replace(/, with args.*/, '')}`,
@@ -76,7 +80,7 @@ export class SourceConnection {
   }
 
   /** Sends idempotent commands, and repeats them while the server is busy. Other errors are returned as replies. */
-  async pipeline(commands: readonly SourceCommand[]): Promise<SourceReply[]> {
+  async pipeline(commands: readonly RedisCommand[]): Promise<RedisReply[]> {
     for (let waitedMs = 0; ; waitedMs += busyRetryMs) {
       const replies = await this.#send(commands);
       const busy = replies.find(
@@ -84,13 +88,13 @@ export class SourceConnection {
       );
       if (!(busy instanceof ReplyError)) return replies;
       if (waitedMs >= replyTimeoutMs || busy.message.startsWith('MASTERDOWN'))
-        throw new SourceUnavailable(this.address, busy.message);
+        throw new RedisUnavailable(this.address, busy.message);
       await sleep(busyRetryMs);
     }
   }
 
   /** Like `pipeline`, but throws on every error except WRONGTYPE, which a concurrent write can cause. */
-  async callAll(commands: readonly SourceCommand[]): Promise<SourceReply[]> {
+  async callAll(commands: readonly RedisCommand[]): Promise<RedisReply[]> {
     const replies = await this.pipeline(commands);
     for (const [i, reply] of replies.entries()) {
       if (reply instanceof ReplyError && !reply.message.startsWith('WRONGTYPE'))
@@ -99,12 +103,21 @@ export class SourceConnection {
     return replies;
   }
 
-  async call(command: SourceCommand): Promise<SourceReply> {
+  async call(command: RedisCommand): Promise<RedisReply> {
     return (await this.callAll([command]))[0] ?? null;
   }
 
+  /** Runs commands atomically. If Redis rejects one while it queues them, none takes effect. */
+  async transaction(commands: readonly RedisCommand[]): Promise<readonly RedisReply[]> {
+    const results = (await this.callAll([['MULTI'], ...commands, ['EXEC']])).at(-1) as readonly RedisReply[];
+    for (const [i, reply] of results.entries()) {
+      if (reply instanceof ReplyError) throw commandError(this.address, String(commands[i]?.[0]), reply);
+    }
+    return results;
+  }
+
   /** For optional commands: an error is returned, not thrown. */
-  async tryCall(command: SourceCommand): Promise<SourceReply> {
+  async tryCall(command: RedisCommand): Promise<RedisReply> {
     return (await this.pipeline([command]))[0] ?? null;
   }
 
@@ -124,12 +137,13 @@ export class SourceConnection {
     this.#fail('the connection was closed');
   }
 
-  #send(commands: readonly SourceCommand[]): Promise<SourceReply[]> {
+  #send(commands: readonly RedisCommand[]): Promise<RedisReply[]> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const replies = commands.map(
-      () => new Promise<SourceReply>((resolve, reject) => this.#waiting.push({ resolve, reject })),
+      () => new Promise<RedisReply>((resolve, reject) => this.#waiting.push({ resolve, reject })),
     );
-    this.#socket.write(Buffer.concat(commands.flatMap(encode)));
+    this.#options.onSend?.(commands);
+    this.#socket.write(encode(commands));
     return Promise.all(replies);
   }
 
@@ -137,7 +151,7 @@ export class SourceConnection {
     this.#reader.add(chunk);
     try {
       for (let reply = this.#reader.next(); reply !== undefined; reply = this.#reader.next()) {
-        if (reply instanceof Pushed) this.#onPush?.(reply.items);
+        if (reply instanceof Pushed) this.#options.onPush?.(reply.items);
         else this.#waiting[this.#resolved++]?.resolve(reply);
       }
     } catch (error) {
@@ -148,7 +162,7 @@ export class SourceConnection {
   }
 
   #fail(problem: string): void {
-    this.#failure ??= new SourceUnavailable(this.address, problem);
+    this.#failure ??= new RedisUnavailable(this.address, problem);
     for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);
     this.#resolved = 0;
     clearInterval(this.#keepAlive);
@@ -157,7 +171,7 @@ export class SourceConnection {
 }
 
 function dial(
-  { host, port, isEncrypted }: SourceAddress,
+  { host, port, isEncrypted }: RedisAddress,
   address: string,
   tls: SecureContext | undefined,
 ): Promise<Socket> {
@@ -168,7 +182,7 @@ function dial(
       : connect({ host, port, noDelay: true });
     const fail = (problem: string) => {
       socket.destroy();
-      reject(new SourceUnavailable(address, problem));
+      reject(new RedisUnavailable(address, problem));
     };
     const timer = setTimeout(() => fail('connection timed out'), connectTimeoutMs);
     socket.once('error', (error) => {
@@ -184,11 +198,20 @@ function dial(
   });
 }
 
-function encode(command: SourceCommand): Buffer[] {
-  const parts: Buffer[] = [Buffer.from(`*${command.length}\r\n`)];
-  for (const argument of command) {
-    const bytes = Buffer.isBuffer(argument) ? argument : Buffer.from(String(argument));
-    parts.push(Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from('\r\n'));
+function encode(commands: readonly RedisCommand[]): Buffer {
+  const parts: Buffer[] = [];
+  let text = '';
+  for (const command of commands) {
+    text += `*${command.length}\r\n`;
+    for (const argument of command) {
+      const bytes = Buffer.isBuffer(argument) ? argument : Buffer.from(String(argument));
+      text += `$${bytes.length}\r\n`;
+      if (bytes.length <= inlinedBytesMax) text += `${bytes.toString('latin1')}\r\n`;
+      else {
+        parts.push(Buffer.from(text, 'latin1'), bytes);
+        text = '\r\n';
+      }
+    }
   }
-  return parts;
+  return Buffer.concat([...parts, Buffer.from(text, 'latin1')]);
 }

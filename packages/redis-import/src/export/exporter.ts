@@ -1,0 +1,154 @@
+/** Keeps one connected target in sync with the cluster: a full sync first, then the changes. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { invalid } from '@holdfast/protocol';
+import { follow, type MigrationProgress, pageSize, passesMax } from '../migration.ts';
+import type { RedisConnection } from '../redis/connection.ts';
+import { scanKeys } from '../redis/scan.ts';
+import { countKeys } from '../redis/server.ts';
+import { databasesIn, isEverything } from '../scope.ts';
+import { ChangeFeed } from './change-feed.ts';
+import type { ExportContext } from './context.ts';
+import type { KeyWriter } from './key-writer.ts';
+import { SessionCopier } from './session-copier.ts';
+
+export interface SyncResult {
+  readonly upToDateAtMs: number;
+  /** The cluster saw no write at the end, and all earlier ones are copied. */
+  readonly isQuiet: boolean;
+}
+
+const defaultQuietMs = 1_000;
+
+export class Exporter {
+  readonly #context: ExportContext;
+  readonly #connection: RedisConnection;
+  readonly #copier: SessionCopier;
+  readonly #feed: ChangeFeed;
+  #phase: MigrationProgress['phase'] = 'copying';
+  #done = 0;
+  #total: number | undefined;
+  #upToDateAtMs: number | undefined;
+
+  constructor(context: ExportContext, connection: RedisConnection, writer: KeyWriter) {
+    const { client, reader, scope } = context;
+    this.#context = context;
+    this.#connection = connection;
+    this.#copier = new SessionCopier(context, connection, writer, () => this.#step());
+    // Only a scope within one database can belong to a scoped token, which needs these filters.
+    const filters = scope.database === undefined ? [{}] : reader.filters();
+    this.#feed = new ChangeFeed(client, filters, (id) => reader.includes(id));
+  }
+
+  async run(): Promise<SyncResult> {
+    const { options } = this.#context;
+    const feed = this.#feed;
+    try {
+      await follow(options, () => this.#sync());
+      await this.#sync();
+      await feed.poll();
+      const { writes } = feed;
+      await sleep(options.quietMs ?? defaultQuietMs);
+      await this.#sync();
+      await feed.poll();
+      return { upToDateAtMs: this.#upToDateAtMs ?? 0, isQuiet: feed.writes === writes && !feed.needsFullSync };
+    } finally {
+      feed.close();
+    }
+  }
+
+  /** Copies everything that the cluster acknowledged before this call. */
+  async #sync(): Promise<void> {
+    for (let pass = 0; pass < passesMax; pass += 1) {
+      if (this.#feed.needsFullSync) await this.#fullSync();
+      await this.#copyChanges();
+      if (!this.#feed.needsFullSync) break;
+    }
+  }
+
+  async #fullSync(): Promise<void> {
+    const { reader, scope, notes, options, warn } = this.#context;
+    const connection = this.#connection;
+    const startedMs = Date.now();
+    if (this.#upToDateAtMs !== undefined)
+      warn('changes were missed, as after a restore, a burst of writes or a flush of Redis: comparing all keys again');
+    await this.#feed.reset();
+    for (const each of Object.values(notes)) each.reset();
+
+    // Deletions come first, so that they make room.
+    const filled = [...(await countKeys(connection, scope.database))].filter(([database]) =>
+      databasesIn(scope).includes(database),
+    );
+    this.#begin('comparing', scope.prefix.length > 0 ? undefined : filled.reduce((sum, [, count]) => sum + count, 0));
+    for (const [database] of filled) {
+      await connection.select(database);
+      for await (const keys of scanKeys(connection, scope.prefix)) {
+        await this.#step();
+        await this.#copier.sweep(database, keys);
+        this.#done += keys.length;
+      }
+    }
+
+    this.#begin('copying', await reader.count());
+    for await (const sessions of reader.list()) {
+      await this.#step();
+      await this.#copier.copy(sessions);
+      this.#done += sessions.length;
+    }
+    if (this.#done === 0 && options.prefix?.includes('*'))
+      warn('no keys matched: --prefix is literal text, not a pattern');
+    else if (this.#done === 0 && !isEverything(scope)) warn('no keys matched: check the database and --prefix');
+    for (const each of Object.values(notes)) each.mayRepeat = true;
+    this.#upToDateAtMs = startedMs;
+    this.#phase = 'following';
+  }
+
+  async #copyChanges(): Promise<void> {
+    const feed = this.#feed;
+    const startedMs = Date.now();
+    await feed.poll();
+    for (let remaining = feed.size; remaining > 0 && !feed.needsFullSync; remaining -= pageSize) {
+      await this.#step();
+      await this.#copier.copyChanged(feed.take(Math.min(remaining, pageSize)));
+    }
+    await this.#checkTarget();
+    if (!feed.needsFullSync) this.#upToDateAtMs = startedMs;
+    this.#reportProgress();
+  }
+
+  #begin(phase: MigrationProgress['phase'], total: number | undefined): void {
+    [this.#phase, this.#done, this.#total] = [phase, 0, total];
+  }
+
+  /** Precedes each page of writes. */
+  async #step(): Promise<void> {
+    const { options } = this.#context;
+    if (options.follow !== true) options.signal.throwIfAborted();
+    await this.#checkTarget();
+    this.#reportProgress();
+  }
+
+  async #checkTarget(): Promise<void> {
+    const { guard, scope, options, warn } = this.#context;
+    if (await guard.check(this.#connection)) this.#feed.needsFullSync = true;
+    if (!guard.hasForeignWrites) return;
+    const problem = `another client has written to Redis at ${this.#connection.address} during the export`;
+    // The statistics do not name keys, so the write may be outside a scope.
+    if (options.replace === true || !isEverything(scope))
+      return warn(`${problem}: if the application has switched, stop the export`);
+    throw invalid(
+      problem,
+      'if the application has switched, do not export again; otherwise stop that client, and add --replace',
+    );
+  }
+
+  #reportProgress(): void {
+    this.#context.options.onProgress({
+      phase: this.#phase,
+      done: this.#done,
+      total: this.#total,
+      pending: this.#feed.size,
+      upToDateAtMs: this.#upToDateAtMs,
+      idleSinceMs: this.#feed.idleSinceMs,
+    });
+  }
+}

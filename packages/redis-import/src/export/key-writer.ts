@@ -1,0 +1,101 @@
+/** Writes keys to the selected database of the target. A reader never sees a partial value, or one without its expiry. */
+import { randomUUID } from 'node:crypto';
+import type { ClusterClient } from '../cluster-client.ts';
+import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
+import { RedisUnavailable } from '../redis/errors.ts';
+import type { RedisValue } from './redis-value.ts';
+
+export interface Expiring {
+  readonly key: Buffer;
+  /** By the cluster's clock. */
+  readonly expiresAt: number | null;
+}
+
+export type Entry = Expiring & { readonly value: RedisValue };
+
+const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD' } as const;
+/** Even, so that pairs stay together. */
+const argumentsMax = 2_000;
+/** Restarted by each page. The staging key of an export that is killed expires. */
+const stagingTtlMs = 120_000;
+
+export class KeyWriter {
+  readonly #connection: RedisConnection;
+  readonly #cluster: Pick<ClusterClient, 'clusterNowMs'>;
+  readonly #prefix: Buffer;
+  /** The target's clock minus this process's monotonic clock. */
+  readonly #offsetMs: number;
+
+  private constructor(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer, offsetMs: number) {
+    this.#connection = connection;
+    this.#cluster = cluster;
+    this.#prefix = prefix;
+    this.#offsetMs = offsetMs;
+  }
+
+  /** @param prefix of keys that the Redis user may write */
+  static async open(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer): Promise<KeyWriter> {
+    const [seconds = 0, microseconds = 0] = ((await connection.call(['TIME'])) as Buffer[]).map(Number);
+    return new KeyWriter(connection, cluster, prefix, seconds * 1_000 + microseconds / 1_000 - performance.now());
+  }
+
+  async write(entries: readonly Entry[]): Promise<void> {
+    if (entries.length === 0) return;
+    const skewMs = this.#skewMs;
+    const commands: RedisCommand[] = [];
+    for (const { key, value, expiresAt } of entries) {
+      if (value.type !== 'string') commands.push(['UNLINK', key]);
+      commands.push(...add(key, value));
+      if (expiresAt !== null) commands.push(['PEXPIREAT', key, expiresAt + skewMs]);
+    }
+    await this.#connection.transaction(commands);
+  }
+
+  /** Builds a collection under a staging key, and then moves it into place. @param fill adds at least one page */
+  async writeInPages<T>(
+    { key, expiresAt }: Expiring,
+    fill: (addPage: (page: RedisValue) => Promise<void>) => Promise<T>,
+  ): Promise<T> {
+    const connection = this.#connection;
+    const staging = Buffer.concat([this.#prefix, Buffer.from(`holdfast-export-staging:${randomUUID()}`)]);
+    let isFirst = true;
+    const send = async (commands: readonly RedisCommand[]) => {
+      const [isIntact] = await connection.transaction([['PEXPIRE', staging, stagingTtlMs], ...commands]);
+      if (!isFirst && isIntact !== 1) throw new RedisUnavailable(connection.address, 'it lost a partly copied key');
+      isFirst = false;
+    };
+    try {
+      const result = await fill((page) => send([...add(staging, page), ['PEXPIRE', staging, stagingTtlMs]]));
+      // Without this check, a lost staging key would let the next transaction delete the old copy and then fail.
+      await send([]);
+      const expiry = expiresAt === null ? ['PERSIST', key] : ['PEXPIREAT', key, expiresAt + this.#skewMs];
+      await connection.transaction([['UNLINK', key], ['RENAME', staging, key], expiry]);
+      return result;
+    } catch (error) {
+      await this.delete([staging]).catch(() => {});
+      throw error;
+    }
+  }
+
+  /** @returns for each key whether it exists and now has that expiry */
+  async setExpiry(keys: readonly (Expiring & { readonly expiresAt: number })[]): Promise<boolean[]> {
+    const skewMs = this.#skewMs;
+    const commands = keys.map(({ key, expiresAt }) => ['PEXPIREAT', key, expiresAt + skewMs]);
+    return (await this.#connection.callAll(commands)).map((reply) => reply === 1);
+  }
+
+  /** Not in a transaction, which Redis refuses when it is full. @returns how many keys existed */
+  async delete(keys: readonly Buffer[]): Promise<number> {
+    return keys.length === 0 ? 0 : Number(await this.#connection.call(['UNLINK', ...keys]));
+  }
+
+  /** The target's clock minus the cluster's. Absolute times stay right however long a write is delayed. */
+  get #skewMs(): number {
+    return Math.round(performance.now() + this.#offsetMs - (this.#cluster.clusterNowMs() ?? Date.now()));
+  }
+}
+
+function* add(key: Buffer, { type, args }: RedisValue): Generator<RedisCommand> {
+  for (let start = 0; start < args.length; start += argumentsMax)
+    yield [addCommands[type], key, ...args.slice(start, start + argumentsMax)];
+}

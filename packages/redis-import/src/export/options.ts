@@ -1,0 +1,25 @@
+import type { NotedKeys } from '../key-notes.ts';
+import type { MigrationOptions } from '../migration.ts';
+import type { RedisAddress } from '../redis/address.ts';
+
+export interface ExportOptions extends MigrationOptions {
+  readonly target: RedisAddress;
+  /** Overwrite and delete keys of the target that an export did not write. */
+  readonly replace?: boolean | undefined;
+  /** How long the cluster must see no write at the end for the cutover to count as safe. Default: one second. */
+  readonly quietMs?: number;
+}
+
+export interface ExportReport {
+  /** Writes and deletions in the target. A key counts each time that it changes. */
+  readonly copied: number;
+  readonly deleted: number;
+  /** Sessions that Redis cannot represent. */
+  readonly skipped: readonly NotedKeys[];
+  /** Sessions that were copied with a loss. */
+  readonly altered: readonly NotedKeys[];
+  readonly upToDateAtMs: number;
+  /** Why the application should not switch to the target. Empty if the cutover is safe. */
+  readonly obstacles: readonly string[];
+  readonly warnings: readonly string[];
+}

@@ -1,0 +1,94 @@
+/** Runs an export: checks the target, synchronizes until it is stopped, and reconnects after temporary failures. */
+import { invalid } from '@holdfast/protocol';
+import type { ClusterClient } from '../cluster-client.ts';
+import { KeyNotes } from '../key-notes.ts';
+import { collectWarnings, withRetries } from '../migration.ts';
+import { RedisConnection } from '../redis/connection.ts';
+import { RedisUnavailable } from '../redis/errors.ts';
+import { scanKeys } from '../redis/scan.ts';
+import { countKeys, inspectServer } from '../redis/server.ts';
+import { loadTls } from '../redis/tls.ts';
+import { databasesIn, isEverything, scopeOf } from '../scope.ts';
+import type { ExportContext } from './context.ts';
+import { Exporter, type SyncResult } from './exporter.ts';
+import { KeyWriter } from './key-writer.ts';
+import type { ExportOptions, ExportReport } from './options.ts';
+import { missingDatabase } from './session-copier.ts';
+import { SessionReader } from './session-reader.ts';
+import { TargetGuard } from './target-guard.ts';
+
+/**
+ * Without `follow`, an abort ends the export with the signal's reason.
+ * @throws {RequestError | RedisUnavailable | RedisFull} keys copied so far are kept
+ */
+export async function runExport(client: ClusterClient, options: ExportOptions): Promise<ExportReport> {
+  const scope = scopeOf(options.target.database, options.prefix);
+  const tls = await loadTls(options.target.isEncrypted, options);
+  const reader = await SessionReader.open(client, scope);
+  const { clusterId } = await client.execute<'status'>({ type: 'status' });
+  const guard = new TargetGuard(JSON.stringify([clusterId, scope.database, options.prefix ?? '']));
+  const { warnings, warn } = collectWarnings(options);
+  const outcomes = { copied: 0, deleted: 0 };
+  const notes = {
+    skipped: new KeyNotes(),
+    inexact: new KeyNotes(),
+    converted: new KeyNotes(),
+    unlabeled: new KeyNotes(),
+  };
+  const context = { client, options, scope, reader, guard, outcomes, notes, warn };
+
+  let hasStarted = false;
+  const attempt = async (): Promise<SyncResult> => {
+    const connection = await RedisConnection.open(options.target, { tls, onSend: guard.onSend });
+    try {
+      if ((await inspectServer(connection)).isReplica)
+        throw new RedisUnavailable(connection.address, 'it is a replica', 'export to the primary');
+      const writer = await KeyWriter.open(connection, client, scope.prefix);
+      await guard.check(connection);
+      if (!hasStarted) {
+        await checkTarget(context, connection);
+        await reader.learnClusterTime();
+        hasStarted = true;
+      }
+      return await new Exporter(context, connection, writer).run();
+    } finally {
+      // Without a receipt, the next export only needs --replace.
+      if (hasStarted) await guard.leaveReceipt(connection).catch(() => {});
+      connection.close();
+    }
+  };
+  const { upToDateAtMs, isQuiet } = await withRetries(options, () => hasStarted, attempt);
+
+  const [skipped, inexact] = [notes.skipped.list(), notes.inexact.list()];
+  const obstacles = [
+    ...(isQuiet && inexact.length === 0 ? [] : ['the cluster is still receiving writes']),
+    ...(skipped.length > 0 ? ['some sessions were skipped'] : []),
+    ...(guard.hasForeignWrites && isEverything(scope) ? ['another client has written to Redis'] : []),
+  ];
+  const altered = [...inexact, ...notes.converted.list(), ...notes.unlabeled.list()];
+  return { ...outcomes, skipped, altered, upToDateAtMs, obstacles, warnings: [...warnings] };
+}
+
+/** Runs before the first write. @throws {RequestError} VALIDATION */
+async function checkTarget(
+  { scope, reader, guard, options }: ExportContext,
+  connection: RedisConnection,
+): Promise<void> {
+  for (const database of databasesIn(scope).reverse()) {
+    if (await connection.select(database)) break;
+    for await (const sessions of reader.list([database]))
+      if (sessions.length > 0) throw missingDatabase(connection.address, database);
+  }
+  if (options.replace === true || (await guard.hasReceipt(connection))) return;
+  for (const database of (await countKeys(connection, scope.database)).keys()) {
+    if (!databasesIn(scope).includes(database)) continue;
+    await connection.select(database);
+    for await (const [key] of scanKeys(connection, scope.prefix)) {
+      if (key === undefined) continue;
+      throw invalid(
+        `Redis at ${connection.address} already holds data, such as ${key.toString('utf8', 0, 100)} in database ${database}`,
+        '--replace overwrites it, and deletes keys that Holdfast lacks; --prefix and --db limit the export to some keys',
+      );
+    }
+  }
+}

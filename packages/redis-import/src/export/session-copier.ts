@@ -1,0 +1,189 @@
+/** Makes keys of the target equal to their sessions, one page at a time. */
+import { invalid, type ListItem, type SessionMetadata } from '@holdfast/protocol';
+import { databaseSign } from '@holdfast/redis/values';
+import type { RedisConnection } from '../redis/connection.ts';
+import type { Change } from './change-feed.ts';
+import type { ExportContext } from './context.ts';
+import type { Entry, KeyWriter } from './key-writer.ts';
+import { type Content, contentOf, hasLabels, valueOfPage } from './redis-value.ts';
+import type { MemberPage, RedisKey } from './session-reader.ts';
+
+/** Without metadata, the session does not exist. */
+type Located = RedisKey & { readonly id: string; readonly metadata: SessionMetadata | undefined };
+type Read = Located & { readonly content: Content };
+
+/** A larger session is read on its own. */
+const batchBytesMax = 1_048_576;
+const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'none']);
+/** Checkpoints, locks and staging sessions. */
+const importRecord = new RegExp(`^${databaseSign}import(-lock|-staging)?:`);
+const conversion = 'native values converted to strings or sets';
+const absent: Content = { kind: 'absent' };
+
+export class SessionCopier {
+  readonly #context: ExportContext;
+  readonly #connection: RedisConnection;
+  readonly #writer: KeyWriter;
+  readonly #onStep: () => Promise<void>;
+
+  /** @param onStep called before each page of a large collection */
+  constructor(context: ExportContext, connection: RedisConnection, writer: KeyWriter, onStep: () => Promise<void>) {
+    this.#context = context;
+    this.#connection = connection;
+    this.#writer = writer;
+    this.#onStep = onStep;
+  }
+
+  /** Copies one page of a list. */
+  async copy(sessions: readonly ListItem[]): Promise<void> {
+    const { reader } = this.#context;
+    const reads = sessions.flatMap((session) => {
+      const { id, metadata } = session;
+      const key = this.#locate(id, metadata);
+      return key === undefined ? [] : contentOf(reader, session).then((content) => ({ ...key, content }));
+    });
+    await this.#write(await Promise.all(reads));
+  }
+
+  /** Copies changed sessions, and deletes the keys of those that are gone. */
+  async copyChanged(changes: readonly (readonly [string, Change])[]): Promise<void> {
+    const { reader } = this.#context;
+    const metadata = await Promise.all(changes.map(([id]) => reader.metadata(id)));
+    const touched: Located[] = [];
+    const written: Located[] = [];
+    for (const [i, [id, change]] of changes.entries()) {
+      const key = this.#locate(id, metadata[i]);
+      if (key !== undefined) (change === 'touch' ? touched : written).push(key);
+    }
+    // A copy may have expired before the touch reached it.
+    written.push(...(await this.#setExpiry(touched)));
+    for (const batch of batches(written)) await this.#write(await Promise.all(batch.map((key) => this.#read(key))));
+  }
+
+  /**
+   * Deletes those of the target's keys that have no session. The others get their session's expiry, because a session
+   * that expires before the copy reaches it would otherwise leave its old key behind.
+   */
+  async sweep(database: number, keys: readonly Buffer[]): Promise<void> {
+    const { reader, outcomes, warn } = this.#context;
+    const found = await Promise.all(
+      keys.map(async (key): Promise<Located> => {
+        const id = reader.idOf({ database, key });
+        return { database, key, id: id ?? '', metadata: id === undefined ? undefined : await reader.metadata(id) };
+      }),
+    );
+    const stale = found.flatMap(({ key, metadata }) => (metadata === undefined ? key : []));
+    const types = await this.#connection.callAll(stale.map((key) => ['TYPE', key]));
+    const isCopy = types.map((type) => copiedTypes.has(String(type)));
+    if (isCopy.includes(false)) warn('streams and module keys in Redis are left unchanged');
+    outcomes.deleted += await this.#writer.delete(stale.filter((_, i) => isCopy[i]));
+    await this.#setExpiry(found);
+  }
+
+  #locate(id: string, metadata: SessionMetadata | undefined): Located | undefined {
+    const { reader, notes } = this.#context;
+    const key = reader.keyOf(id);
+    if (key !== undefined) return { ...key, id, metadata };
+    if (!importRecord.test(id)) notes.skipped.set(0, id, metadata && 'ID that is not a valid key');
+    return undefined;
+  }
+
+  async #read(key: Located): Promise<Read> {
+    const { reader } = this.#context;
+    const session = key.metadata && (await reader.get(key.id, key.metadata));
+    return { ...key, metadata: session?.metadata, content: session ? await contentOf(reader, session) : absent };
+  }
+
+  /** @returns the keys for which that was not possible */
+  async #setExpiry(keys: readonly Located[]): Promise<Located[]> {
+    const failed = keys.filter((key) => expiryOf(key) === null);
+    const expiring = keys.flatMap((key) => {
+      const expiresAt = expiryOf(key);
+      return expiresAt === null ? [] : { ...key, expiresAt };
+    });
+    for await (const group of this.#byDatabase(expiring)) {
+      const results = await this.#writer.setExpiry(group);
+      failed.push(...group.filter((_, i) => !results[i]));
+    }
+    return failed;
+  }
+
+  /** A skipped session is written like a missing one, so that no stale copy remains. */
+  async #write(reads: readonly Read[]): Promise<void> {
+    const { outcomes } = this.#context;
+    for await (const group of this.#byDatabase(reads)) {
+      const entries: Entry[] = [];
+      const gone: Buffer[] = [];
+      for (const read of group) {
+        const { key, content } = read;
+        this.#note(read);
+        if (content.kind === 'value') entries.push({ key, value: content.value, expiresAt: expiryOf(read) });
+        else if (content.kind === 'absent') gone.push(key);
+        else await this.#writeLarge(read, content.first);
+      }
+      outcomes.deleted += await this.#writer.delete(gone);
+      await this.#writer.write(entries);
+      outcomes.copied += group.length - gone.length;
+    }
+  }
+
+  async #writeLarge(read: Read, first: MemberPage): Promise<void> {
+    const { reader, notes } = this.#context;
+    const { id, database, key } = read;
+    const isExact = await this.#writer.writeInPages({ key, expiresAt: expiryOf(read) }, (addPage) =>
+      reader.eachPage(id, first, async (page) => {
+        const value = valueOfPage(page);
+        if (value.isConverted) notes.converted.set(database, key, conversion);
+        await this.#onStep();
+        await addPage(value);
+      }),
+    );
+    if (isExact) return;
+    // A change has an event, which repeats the copy.
+    if ((await reader.metadata(id)) === undefined) await this.#writer.delete([key]);
+    else notes.inexact.set(database, key, 'changed while it was copied');
+  }
+
+  #note({ database, key, metadata, content }: Read): void {
+    const { skipped, inexact, converted, unlabeled } = this.#context.notes;
+    const isLabeled = content.kind !== 'absent' && metadata !== undefined && hasLabels(metadata);
+    skipped.set(database, key, content.kind === 'absent' ? content.skipReason : undefined);
+    inexact.set(database, key, undefined);
+    converted.set(database, key, content.kind === 'value' && content.value.isConverted ? conversion : undefined);
+    unlabeled.set(database, key, isLabeled ? 'user, tags and lifetime dropped' : undefined);
+  }
+
+  /** Selects each database in turn, and yields its keys. */
+  async *#byDatabase<T extends RedisKey>(keys: readonly T[]): AsyncGenerator<T[]> {
+    for (const database of new Set(keys.map((key) => key.database))) {
+      if (!(await this.#connection.select(database))) throw missingDatabase(this.#connection.address, database);
+      yield keys.filter((key) => key.database === database);
+    }
+  }
+}
+
+export function missingDatabase(address: string, database: number): Error {
+  return invalid(
+    `Redis at ${address} has no database ${database}, which holds keys in Holdfast`,
+    `set databases to at least ${database + 1} in redis.conf, or export one database with --db`,
+  );
+}
+
+function expiryOf({ metadata }: Located): number | null {
+  return metadata?.expiresAt ?? null;
+}
+
+function* batches(keys: readonly Located[]): Generator<Located[]> {
+  let batch: Located[] = [];
+  let bytes = 0;
+  for (const key of keys) {
+    const sizeBytes = key.metadata?.sizeBytes ?? 0;
+    if (batch.length > 0 && bytes + sizeBytes > batchBytesMax) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(key);
+    bytes += sizeBytes;
+  }
+  if (batch.length > 0) yield batch;
+}

@@ -1,0 +1,96 @@
+/**
+ * Notices what else happens to the target: writes of other clients, flushes and evictions. It compares the server's
+ * command statistics with the export's own count, so it stores nothing among the keys.
+ */
+import { createHash } from 'node:crypto';
+import { invalid } from '@holdfast/protocol';
+import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
+import { RedisFull } from '../redis/errors.ts';
+import type { RedisReply } from '../redis/reply-reader.ts';
+import { readInfo } from '../redis/server.ts';
+
+interface Counters {
+  readonly runId: string | undefined;
+  readonly writes: number;
+  readonly flushes: number;
+  readonly evictions: number;
+}
+
+const flushCommands = new Set(['flushall', 'flushdb', 'swapdb']);
+const restarted = { writes: 0, flushes: 0, evictions: 0 };
+
+/** It outlives connections, so that writes during an outage are noticed too. */
+export class TargetGuard {
+  readonly #exportName: string;
+  #writeCommands: ReadonlySet<string> | undefined;
+  #last: Counters | undefined;
+  /** Write commands sent since `#last`. Redis may have rejected or lost some. */
+  #sent = 0;
+  hasForeignWrites = false;
+
+  /** @param exportName identifies the cluster and the scope */
+  constructor(exportName: string) {
+    this.#exportName = exportName;
+  }
+
+  readonly onSend = (commands: readonly RedisCommand[]): void => {
+    for (const [name] of commands) if (this.#writeCommands?.has(String(name).toLowerCase())) this.#sent += 1;
+  };
+
+  /**
+   * @returns whether a database was flushed or swapped since the last check
+   * @throws {RedisFull} if keys were evicted
+   */
+  async check(connection: RedisConnection): Promise<boolean> {
+    const now = await this.#read(connection);
+    const last = this.#last === undefined ? now : this.#last.runId === now.runId ? this.#last : restarted;
+    this.hasForeignWrites ||= now.writes > last.writes + (last === restarted ? 0 : this.#sent);
+    [this.#last, this.#sent] = [now, 0];
+    if (now.evictions > last.evictions)
+      throw new RedisFull(`Redis at ${connection.address} is out of memory, and has evicted keys`);
+    return now.flushes > last.flushes;
+  }
+
+  /**
+   * Records that only this export has written since it began. The record is a script that is never run: the script cache
+   * accepts it when memory is full, does not show among the keys, and is lost in a restart just as the statistics are.
+   */
+  async leaveReceipt(connection: RedisConnection): Promise<void> {
+    await this.check(connection).catch((error: unknown) => {
+      if (!(error instanceof RedisFull)) throw error;
+    });
+    if (!this.hasForeignWrites) await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt]);
+  }
+
+  /** Whether, as of the last check, nothing has been written since the same export left its receipt. */
+  async hasReceipt(connection: RedisConnection): Promise<boolean> {
+    const reply = await connection.tryCall(['SCRIPT', 'EXISTS', sha1(this.#receipt)]);
+    return Array.isArray(reply) && reply[0] === 1;
+  }
+
+  get #receipt(): string {
+    return `return 'holdfast export ${sha1(JSON.stringify([this.#exportName, this.#last?.runId, this.#last?.writes]))}'`;
+  }
+
+  async #read(connection: RedisConnection): Promise<Counters> {
+    this.#writeCommands ??= await readWriteCommands(connection);
+    const info = await readInfo(connection, 'server', 'stats', 'commandstats');
+    if (info === undefined) throw invalid(`Redis at ${connection.address} rejected INFO`, 'grant the Redis user +info');
+    let [writes, flushes] = [0, 0];
+    for (const name of this.#writeCommands) {
+      const calls = Number(/^calls=(\d+)/.exec(info.get(`cmdstat_${name}`) ?? '')?.[1] ?? 0);
+      if (flushCommands.has(name)) flushes += calls;
+      else writes += calls;
+    }
+    return { runId: info.get('run_id'), writes, flushes, evictions: Number(info.get('evicted_keys') ?? 0) };
+  }
+}
+
+async function readWriteCommands(connection: RedisConnection): Promise<Set<string>> {
+  const commands = (await connection.call(['COMMAND'])) as readonly [Buffer, number, RedisReply[]][];
+  return new Set(commands.flatMap(([name, , flags]) => (flags.includes('write') ? String(name).toLowerCase() : [])));
+}
+
+function sha1(text: string): string {
+  return createHash('sha1').update(text).digest('hex');
+}

@@ -1,0 +1,44 @@
+/** The keys that share one reason to be reported. */
+export interface NotedKeys {
+  readonly reason: string;
+  readonly count: number;
+  /** A sample of their names. */
+  readonly keys: readonly string[];
+}
+
+/** Names remembered per reason to avoid counting a key twice. Further keys are only counted. */
+const namesMax = 10_000;
+const sampleMax = 100;
+
+/** Keys to name in the report, each with one reason. */
+export class KeyNotes {
+  readonly #byReason = new Map<string, { names: Set<string>; overflow: number }>();
+  /** Set while keys come that a full sync may have counted already. Those beyond `namesMax` are then ignored. */
+  mayRepeat = false;
+
+  /** Records why a key is reported, or with no reason, that it no longer is. */
+  set(database: number, key: Buffer | string, reason: string | undefined): void {
+    if (reason === undefined && this.#byReason.size === 0) return;
+    const name = database === 0 ? String(key) : `${key} (database ${database})`;
+    for (const { names } of this.#byReason.values()) names.delete(name);
+    if (reason === undefined) return;
+    const entry = this.#byReason.get(reason) ?? { names: new Set(), overflow: 0 };
+    this.#byReason.set(reason, entry);
+    if (entry.names.size < namesMax) entry.names.add(name);
+    else if (!this.mayRepeat) entry.overflow += 1;
+  }
+
+  /** A full sync finds all keys again. */
+  reset(): void {
+    this.#byReason.clear();
+    this.mayRepeat = false;
+  }
+
+  list(): NotedKeys[] {
+    return Array.from(this.#byReason, ([reason, { names, overflow }]) => ({
+      reason,
+      count: names.size + overflow,
+      keys: [...names].slice(0, sampleMax),
+    })).filter(({ count }) => count > 0);
+  }
+}

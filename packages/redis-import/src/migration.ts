@@ -1,0 +1,89 @@
+/** What an import and an export have in common: options, progress, and retries after temporary failures. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isRequestError, isRetryable, problemOf } from '@holdfast/protocol';
+import type { TlsFiles } from './redis/tls.ts';
+
+export interface MigrationOptions extends TlsFiles {
+  /** A literal key prefix. Default: all keys. */
+  readonly prefix?: string | undefined;
+  /** Keep copying changes until `signal` aborts, then finish those that the source had acknowledged. */
+  readonly follow?: boolean | undefined;
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: MigrationProgress) => void;
+  /** The migration is waiting for a temporary problem to clear. */
+  readonly onWait: (problem: string) => void;
+  readonly onWarning: (message: string) => void;
+}
+
+export interface MigrationProgress {
+  readonly phase: 'comparing' | 'copying' | 'following';
+  /** Keys processed in this phase, and their approximate total if known. */
+  readonly done: number;
+  readonly total: number | undefined;
+  /** Changed keys that have not been copied yet. */
+  readonly pending: number;
+  /** Every write that the source acknowledged before this Unix time is in the target. */
+  readonly upToDateAtMs: number | undefined;
+  /** No write to the source has been seen since this Unix time. */
+  readonly idleSinceMs?: number;
+}
+
+/** Keys per request. */
+export const pageSize = 1_000;
+/** Beyond this backlog of changed keys, a full sync replaces the list. */
+export const pendingMax = 1_000_000;
+/** A source that needs one full sync after another must not keep the migration from finishing. */
+export const passesMax = 3;
+
+const pollMs = 100;
+const retryMs = 500;
+/** Retries are unlimited while following. */
+const finalRetriesMax = 5;
+
+/** @param hasStarted failures before the start are probably configuration errors, and are not retried */
+export async function withRetries<T>(
+  options: MigrationOptions,
+  hasStarted: () => boolean,
+  attempt: () => Promise<T>,
+): Promise<T> {
+  for (let retries = 0; ; await sleep(retryMs)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (isFinishing(options)) retries += 1;
+      if (!hasStarted() || retries > finalRetriesMax || !isTemporary(error)) throw error;
+      options.onWait(problemOf(error));
+    }
+  }
+}
+
+/** Repeats `sync` until the migration is told to finish. Without `follow`, it returns at once. */
+export async function follow(options: MigrationOptions, sync: () => Promise<void>, pauseMs = pollMs): Promise<void> {
+  while (!isFinishing(options)) {
+    await sync();
+    // An abort only cuts the pause short.
+    await sleep(pauseMs, undefined, { signal: options.signal }).catch(() => {});
+  }
+}
+
+/** Reports each distinct message once. */
+export function collectWarnings({ onWarning }: MigrationOptions): {
+  readonly warnings: ReadonlySet<string>;
+  readonly warn: (message: string) => void;
+} {
+  const warnings = new Set<string>();
+  const warn = (message: string) => {
+    if (!warnings.has(message)) onWarning(message);
+    warnings.add(message);
+  };
+  return { warnings, warn };
+}
+
+function isFinishing(options: MigrationOptions): boolean {
+  return options.follow !== true || options.signal.aborted;
+}
+
+function isTemporary(error: unknown): boolean {
+  if (isRequestError(error)) return isRetryable(error.failure);
+  return error instanceof Error && 'code' in error && error.code === 'UNREACHABLE';
+}

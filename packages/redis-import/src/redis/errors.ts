@@ -1,0 +1,38 @@
+import { invalid } from '@holdfast/protocol';
+import type { ReplyError } from '@holdfast/redis/values';
+
+/** A failure of Redis that may be temporary. It has the code, and so the exit code, of an unreachable node. */
+export class RedisUnavailable extends Error {
+  override readonly name = 'RedisUnavailable';
+  readonly code = 'UNREACHABLE';
+  readonly hint: string;
+
+  constructor(address: string, problem: string, hint?: string) {
+    super(`Redis at ${address} is unavailable: ${problem.trim()}`);
+    this.hint =
+      hint ??
+      (/certificate|SSL/i.test(problem)
+        ? 'pass the CA with --redis-ca, and a client certificate with --redis-cert and --redis-key'
+        : 'check the address, the network and the TLS options, then run the command again; copied keys are kept');
+  }
+}
+
+/** Redis is full. Waiting would not help, because the next attempt writes the same keys. */
+export class RedisFull extends Error {
+  override readonly name = 'RedisFull';
+  readonly code = 'NO_SPACE';
+  readonly hint = 'raise maxmemory, or select fewer keys, then run the command again';
+}
+
+/** Explains why Redis rejected a command that the migration needs. */
+export function commandError(address: string, command: string, { message }: ReplyError): Error {
+  const problem = `Redis at ${address} rejected ${command}: ${message}`;
+  if (/(^|: )OOM /.test(message)) return new RedisFull(problem);
+  if (/(^|: )(READONLY|MISCONF|NOREPLICAS|BUSY|LOADING) /.test(message))
+    return new RedisUnavailable(address, message, 'make Redis accept writes, then run the command again');
+  if (!message.startsWith('NOPERM')) return invalid(problem, `${command} is required; enable it in Redis`);
+  if (message.includes('to access'))
+    return invalid(problem, 'grant the Redis user ~*, or select the keys it may access with --prefix');
+  const alternative = command === 'SELECT' ? ', or end the URL with /0 to copy only database 0' : '';
+  return invalid(problem, `grant the Redis user +${command.toLowerCase()}${alternative}`);
+}

@@ -1,0 +1,17 @@
+import { pageSize } from '../migration.ts';
+import type { RedisConnection } from './connection.ts';
+
+/** The keys of the selected database that have a literal prefix. A page can be empty, and a key can come twice. */
+export async function* scanKeys(connection: RedisConnection, prefix: Buffer): AsyncGenerator<readonly Buffer[]> {
+  const escaped = prefix.toString('latin1').replace(/[*?[\]\\]/g, '\\$&');
+  const pattern = Buffer.from(`${escaped}*`, 'latin1');
+  let cursor = '0';
+  do {
+    const [next, keys] = (await connection.call(['SCAN', cursor, 'MATCH', pattern, 'COUNT', pageSize])) as [
+      Buffer,
+      Buffer[],
+    ];
+    yield keys;
+    cursor = String(next);
+  } while (cursor !== '0');
+}
