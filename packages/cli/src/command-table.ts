@@ -131,7 +131,7 @@ export const commandTable: readonly CommandEntry[] = [
   {
     name: 'backup',
     summary: 'create, verify or inspect a backup',
-    elsewhere: ['dump', 'export', 'snapshot'],
+    elsewhere: ['dump', 'snapshot'],
     load: async (io) => (await import('./commands/backup.ts')).backupCommand(io),
   },
   {
@@ -156,6 +156,11 @@ export const commandTable: readonly CommandEntry[] = [
     summary: 'copy a running Redis into the cluster',
     elsewhere: ['migrate', 'copy', 'sync'],
     load: async (io) => (await import('./commands/import.ts')).importCommand(io),
+  },
+  {
+    name: 'export',
+    summary: 'copy the cluster into a running Redis, or print it as JSON',
+    load: async (io) => (await import('./commands/export.ts')).exportCommand(io),
   },
   {
     name: 'doctor',

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { cacheOption } from '../src/cache-option.ts';
-import { FakeIo } from './fake-io.ts';
 
 const refused = (problem: RegExp) => (error: Error) => problem.test(error.message);
 
@@ -23,16 +22,5 @@ describe('the option --redis-cache', () => {
     for (const value of ['1', '1:', 'x:1M', '1:1M:1d:1', '1:0', '1:1M:0s']) {
       assert.throws(() => cacheOption(value, undefined), refused(/--redis-cache/), value);
     }
-  });
-});
-
-describe('import', () => {
-  it('rejects an invalid Redis URL before connecting, without repeating it', async () => {
-    const io = new FakeIo();
-    const { exitCode, stderr } = await io.run('import http://:secret@cache');
-    assert.equal(exitCode, 2);
-    assert.match(stderr, /invalid Redis URL\n {2}hint: write it as redis:\/\//);
-    assert.ok(!stderr.includes('secret'));
-    assert.equal(io.connections.length, 0);
   });
 });

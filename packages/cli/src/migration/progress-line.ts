@@ -1,17 +1,17 @@
-/** Shows the progress of an import on stderr. */
-import type { ImportProgress } from '@holdfast/redis-import';
+/** Shows the progress of an import or export on stderr. */
+import type { MigrationProgress } from '@holdfast/redis-import';
 import type { Io } from '../io.ts';
 
 const redrawMs = 200;
 /** Interval between lines when stderr is not a terminal. */
 const lineMs = 10_000;
 
-export class ImportProgressLine {
+export class ProgressLine {
   readonly #io: Io;
   readonly #isShown: boolean;
   #startedAtMs: number;
   #shownAtMs = 0;
-  #phase: ImportProgress['phase'] | undefined;
+  #phase: MigrationProgress['phase'] | undefined;
 
   constructor(io: Io, isShown: boolean) {
     this.#io = io;
@@ -19,18 +19,18 @@ export class ImportProgressLine {
     this.#startedAtMs = io.nowMs();
   }
 
-  readonly show = (progress: ImportProgress): void => {
+  readonly show = (progress: MigrationProgress): void => {
     if (!this.#isShown) return;
     const { isTTY } = this.#io.stderr;
     const nowMs = this.#io.nowMs();
-    // The rate of a later full sync counts from its own start.
-    if (progress.phase === 'following') this.#startedAtMs = nowMs;
+    // The rate of a later phase counts from its own start.
+    if (this.#phase !== undefined && progress.phase !== this.#phase) this.#startedAtMs = nowMs;
     const isDue = nowMs - this.#shownAtMs >= (isTTY ? redrawMs : lineMs);
     // A change of phase is shown immediately.
     if (!isDue && progress.phase === this.#phase) return;
     this.#shownAtMs = nowMs;
     this.#phase = progress.phase;
-    const text = progress.phase === 'copying' ? this.#copying(progress, nowMs) : following(progress, nowMs);
+    const text = progress.phase === 'following' ? following(progress, nowMs) : this.#counted(progress, nowMs);
     this.#io.stderr.write(isTTY ? `\r${text}\u001b[K` : `${text}\n`);
   };
 
@@ -39,15 +39,16 @@ export class ImportProgressLine {
     if (this.#isShown && this.#io.stderr.isTTY && this.#shownAtMs > 0) this.#io.stderr.write('\r\u001b[K');
   }
 
-  #copying({ done, total }: ImportProgress, nowMs: number): string {
+  #counted({ phase, done, total }: MigrationProgress, nowMs: number): string {
     const perSecond = Math.round((done * 1_000) / Math.max(1, nowMs - this.#startedAtMs));
     // Keys may be added during the copy.
     const of = total === undefined ? '' : ` of ${Math.max(total, done)}`;
-    return `copying: ${done}${of} keys, ${perSecond} per second`;
+    return `${phase}: ${done}${of} keys, ${perSecond} per second`;
   }
 }
 
-function following({ pending, upToDateAtMs }: ImportProgress, nowMs: number): string {
+function following({ pending, upToDateAtMs, idleSinceMs }: MigrationProgress, nowMs: number): string {
   const lag = upToDateAtMs === undefined ? '' : `, ${(Math.max(0, nowMs - upToDateAtMs) / 1_000).toFixed(1)} s behind`;
-  return `following: ${pending} changed keys pending${lag}`;
+  const idleSeconds = Math.floor((nowMs - (idleSinceMs ?? nowMs)) / 1_000);
+  return `following: ${pending} changed keys pending${lag}${idleSeconds > 0 ? `, no writes for ${idleSeconds} s` : ''}`;
 }

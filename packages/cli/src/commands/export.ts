@@ -1,0 +1,93 @@
+/** `export URL`: copies the cluster into a running Redis. `export --json`: prints all sessions. */
+import { formatTime } from '@holdfast/base';
+import { type ExportReport, parseRedisUrl, runExport, SessionReader, scopeOf } from '@holdfast/redis-import';
+import type { Command } from 'commander';
+import { clusterCommand, withClient } from '../command.ts';
+import { ExitWith, exitCodes } from '../exit-codes.ts';
+import type { Io } from '../io.ts';
+import { writeJsonLines } from '../migration/json-lines.ts';
+import {
+  countOf,
+  followHelp,
+  isFileName,
+  Migration,
+  type MigrationFlags,
+  printNotes,
+  urlHelp,
+  urlOf,
+  withTlsOptions,
+} from '../migration/migration-command.ts';
+import { Output, text } from '../output.ts';
+import { integerOption, usageError } from '../parse.ts';
+
+interface ExportFlags extends MigrationFlags {
+  readonly db?: number;
+  readonly replace?: true;
+}
+
+const forms = 'use holdfast export redis://HOST:PORT, or holdfast export --json > FILE';
+
+export function exportCommand(io: Io): Command {
+  const command = clusterCommand(io, 'export')
+    .description(
+      'Copies all keys into a running Redis, with their expiry. Run it again to copy changes and deletions, or use ' +
+        '--follow until the cutover. With --json and no URL, prints every session with its metadata as JSON lines.',
+    )
+    .argument('[url]', urlHelp)
+    .option('--prefix <prefix>', 'export only keys with this literal prefix')
+    .option('--db <n>', 'export only this database', integerOption('--db', 0, 15))
+    .option('--follow', followHelp)
+    .option('--replace', 'export even if Redis holds data; its other keys in the selection are deleted')
+    .option('--strict', 'exit with 10 unless the copy is complete and the cutover is safe');
+  return withTlsOptions(command).action((url: string | undefined, flags: ExportFlags) =>
+    url === undefined ? exportJson(io, flags) : exportToRedis(io, url, flags),
+  );
+}
+
+async function exportJson(io: Io, flags: ExportFlags): Promise<void> {
+  if (flags.json !== true) throw usageError('export needs a Redis URL or --json', forms);
+  if (flags.follow) throw usageError('--follow needs a Redis URL', 'holdfast watch prints changes as JSON lines');
+  if (flags.replace ?? flags.redisCa ?? flags.redisCert ?? flags.redisKey)
+    throw usageError('--replace and the TLS options need a Redis URL', forms);
+  await withClient(io, flags, async (client) => {
+    const inexact = await writeJsonLines(io, await SessionReader.open(client, scopeOf(flags.db, flags.prefix)));
+    if (inexact === 0) return;
+    io.stderr.write(`${JSON.stringify({ warnings: [`${inexact} large collections changed while they were read`] })}\n`);
+    if (flags.strict) throw new ExitWith(exitCodes.needsAttention);
+  });
+}
+
+async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<void> {
+  if (isFileName(url)) throw usageError('export does not write to a named file', forms);
+  const address = parseRedisUrl(urlOf(io, url));
+  const database = flags.db ?? address.database;
+  if ((address.database ?? database) !== database)
+    throw usageError('--db and the URL name different databases', 'keys keep their database; name it only once');
+  const migration = new Migration(io, flags);
+  migration.handleSignals();
+  await withClient(io, flags, async (client) => {
+    const target = { ...address, database };
+    const report = await migration.run((options) => runExport(client, { ...options, target, replace: flags.replace }));
+    print(new Output(io, flags.json === true, client), report);
+    migration.exit(report.obstacles.length === 0);
+  });
+}
+
+function print(output: Output, report: ExportReport): void {
+  const { copied, deleted, skipped, altered, upToDateAtMs, obstacles, warnings } = report;
+  const safe = obstacles.length === 0;
+  if (output.json) {
+    const upToDateAt = formatTime(upToDateAtMs);
+    output.document({ copied, deleted, skipped, altered, upToDateAt, safe, obstacles, warnings });
+    return;
+  }
+  output.fields([
+    ['copied', text(copied)],
+    ['deleted', text(deleted)],
+    ['skipped', text(countOf(skipped))],
+    ['up to date', output.time(upToDateAtMs)],
+    ['cutover', text(safe ? 'safe' : `not safe: ${obstacles.join('; ')}`)],
+  ]);
+  printNotes(output, 'skipped', skipped);
+  printNotes(output, 'altered', altered);
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { Fixture } from '../../redis-import/test/fixture.ts';
+import { FakeIo } from './fake-io.ts';
+
+describe('the arguments of import and export', () => {
+  for (const [line, message] of [
+    ['import http://:secret@cache', /invalid Redis URL\n {2}hint: write it as redis:\/\//],
+    ['import backups/dump.rdb', /not from a file\n {2}hint: load the file into a Redis/],
+    ['export', /needs a Redis URL or --json/],
+    ['export sessions.jsonl', /--json > FILE/],
+    ['export --json --follow', /holdfast watch/],
+    ['export redis://:secret@127.0.0.1/1 --db 2', /different databases/],
+  ] as const) {
+    it(`refuses ${line} before connecting`, async () => {
+      const io = new FakeIo();
+      const { exitCode, stderr } = await io.run(line);
+      assert.match(stderr, message);
+      assert.deepEqual([exitCode, stderr.includes('secret'), io.connections], [2, false, []]);
+    });
+  }
+});
+
+describe('import and export against a node', () => {
+  const t = new Fixture();
+  const connected = () => Object.assign(new FakeIo(), { connect: async () => t.node.node.client() });
+  const url = () => `redis://127.0.0.1:${t.server.port}`;
+
+  it('exits with 10 under --strict if a key is skipped', async () => {
+    await t.source.multi().set('k', '1').xadd('stream', '*', 'f', 'v').exec();
+    assert.equal((await connected().run(`import ${url()}`)).exitCode, 0);
+    assert.equal((await connected().run(`import ${url()} --strict --prefix k`)).exitCode, 0);
+    const imported = await connected().run(`import ${url()} --strict`);
+    assert.equal(imported.exitCode, 10);
+    assert.match(imported.stderr, /not taken, stream: 1 \(stream\)/);
+
+    await t.client.store('empty', []);
+    const exported = await connected().run(`export ${url()} --strict --replace`);
+    assert.equal(exported.exitCode, 10);
+    assert.match(exported.stdout, /^copied\t1\n.*\ncutover\tnot safe: some sessions were skipped\n$/s);
+    assert.match(exported.stderr, /skipped, empty object or array: 1 \(empty\)/);
+  });
+
+  it('prints every session as one line of JSON, and streams large collections', async () => {
+    await t.client.store('web', { cart: ['book'] }, { user: 'ann', tags: ['t'], ttlMs: 600_000 });
+    const large = ['a', 'b', 'c'].map((letter) => letter.repeat(3_000_000));
+    for (const [i, text] of large.entries()) await t.target.hset('large', `f${i}`, text);
+    await t.target.multi().select(3).zadd(Buffer.of(0xff), 'inf', 'm').rpush('list', 'x', 'x').select(0).exec();
+    const { exitCode, stdout, stderr } = await connected().run('export --json');
+    assert.deepEqual([exitCode, stderr], [0, '']);
+    const lines = stdout
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    lines.sort((left, right) => (left.id < right.id ? -1 : 1));
+    assert.deepEqual(
+      lines.map(({ database, key, type, data }) => [database, key, type, data]),
+      [
+        [3, { base64: '/w==' }, 'zset', [['m', 'inf']]],
+        [3, 'list', 'list', ['x', 'x']],
+        [0, 'large', 'hash', { f0: large[0], f1: large[1], f2: large[2] }],
+        [0, 'web', 'hash', { cart: ['book'] }],
+      ],
+    );
+    const { user, tags, ttlMs, accessCount } = lines[3].metadata;
+    assert.deepEqual([user, tags, ttlMs, accessCount], ['ann', ['t'], 600_000, 0]);
+
+    const closed = await Object.assign(connected(), { gone: true }).run('export --json');
+    assert.equal(closed.exitCode, 0);
+    assert.ok(closed.stdout.length < 3_000_000);
+  });
+});
