@@ -1,4 +1,8 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { Client } from '@holdfast/client';
+import { formatToken, verifierOf } from '@holdfast/protocol';
+import { startRedisNode } from '../../redis/test/redis-node.ts';
 import { Fixture } from '../../redis-import/test/fixture.ts';
 import { FakeIo } from './fake-io.ts';
 
@@ -38,6 +42,28 @@ describe('import and export against a node', () => {
     assert.equal(exported.exitCode, 10);
     assert.match(exported.stdout, /^copied\t1\n.*\ncutover\tnot safe: some sessions were skipped\n$/s);
     assert.match(exported.stderr, /skipped, empty object or array: 1 \(empty\)/);
+  });
+
+  it('exports the scope of a read token, and never less than it was asked for', async () => {
+    await using server = await startRedisNode({ token: Buffer.from(randomBytes(32).toString('hex')) });
+    const admin = t.target.duplicate({ port: server.port, db: 2 });
+    await admin
+      .mset('app:a', '1', Buffer.from('app:\xff', 'latin1'), '2', 'other', '3')
+      .finally(() => admin.disconnect());
+    const token = formatToken('app', randomBytes(32));
+    const scope = { role: 'read', prefix: 'app:', db: 2, validMs: null } as const;
+    await server.node
+      .client()
+      .execute({ type: 'create-token', name: 'app', ...scope, ...verifierOf(Buffer.from(token)) });
+    const run = (line: string) =>
+      Object.assign(new FakeIo(), { connect: async () => new Client({ nodes: server.node.address, token }) }).run(line);
+
+    const refused = await run(`export ${url()} --db 2`);
+    assert.equal(refused.exitCode, 7);
+    assert.match(refused.stderr, /prefix "app:" in database 2.*--prefix and --db/s);
+    const { copied, safe } = JSON.parse((await run(`export ${url()}/2 --prefix app: --json`)).stdout);
+    assert.deepEqual([copied, safe], [2, true]);
+    assert.equal((await run('export --json --db 2 --prefix app:')).stdout.match(/\n/g)?.length, 2);
   });
 
   it('prints every session as one line of JSON, and streams large collections', async () => {

@@ -172,6 +172,17 @@ describe('export', () => {
     await assertEqual();
   });
 
+  it('follows a restore, which has no events', async () => {
+    await fill(holdfast(), 'k', 2);
+    await t.followExport(async () => {
+      const restoreId = 'a'.repeat(32);
+      await t.client.execute({ type: 'restore-begin', restoreId, mode: 'replace', deletedAfter: null });
+      await t.client.execute({ type: 'restore-commit', restoreId, chunks: 0 });
+      await holdfast().set('later', '1');
+    });
+    assert.deepEqual(await redis().keys('*'), ['later']);
+  });
+
   it('says that the cutover is not safe while the cluster is written', async () => {
     let count = 0;
     const busy = t.intercept(async (request) => {
