@@ -259,12 +259,12 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1_000,
     load: async () => (await import('../../../bench/src/costs/metrics.ts')).proveMetrics,
   },
-  'redis-import': {
-    does: 'Imports SIZE keys from a Redis under load, and switches over.',
-    passesIf: 'no key is missing, different or extra, and a second run changes nothing',
-    minutes: 4,
+  'redis-round-trip': {
+    does: 'Imports SIZE keys of all types from a Redis and exports them to another, under load and with a leader kill in each direction.',
+    passesIf: 'both cutovers succeed, a second import changes nothing, and no key is missing, different or extra',
+    minutes: 7,
     size: 1_000_000,
-    load: async () => (await import('./redis-import.ts')).proveRedisImport,
+    load: async () => (await import('../redis-migration/round-trip.ts')).proveRedisRoundTrip,
   },
   'redis-scripts': {
     does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
