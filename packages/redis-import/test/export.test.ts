@@ -63,7 +63,7 @@ describe('export', () => {
   });
 
   it('shows a large collection only when it is complete, and repeats one that changed meanwhile', async () => {
-    await holdfast().rpush('list', many(10_500));
+    await holdfast().rpush('list', ...many(10_500));
     await holdfast().expire('list', 6_000);
     let pages = 0;
     const changing = t.intercept(async (request) => {
