@@ -71,6 +71,7 @@ export class Connection {
   draining = false;
   /** Failures in a row that another node might not have. */
   refusals = 0;
+  writesUnderWay = 0;
   readonly #channel: Channel;
   readonly #clock: ClientClock;
   readonly #events: ConnectionEvents;
@@ -180,7 +181,10 @@ export class Connection {
       this.#underWay.set(request.number, request);
       this.#underWayBytes += request.body.length;
       bytes += size;
-      if (request.isWrite) request.lowestUnanswered = this.identity.lowestUnanswered(request.sequence);
+      if (request.isWrite) {
+        request.lowestUnanswered = this.identity.lowestUnanswered(request.sequence);
+        this.writesUnderWay++;
+      }
       wire.push({
         number: request.number,
         operationCode: request.operationCode,
@@ -259,6 +263,7 @@ export class Connection {
   #land(request: OpenRequest): void {
     if (!this.#underWay.delete(request.number)) return;
     this.#underWayBytes -= request.body.length;
+    if (request.isWrite) this.writesUnderWay--;
     request.connection = undefined;
   }
 

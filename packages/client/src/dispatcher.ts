@@ -54,8 +54,8 @@ export class Dispatcher implements LinkEvents {
   readonly #open = new PassingMap<OpenRequest, OpenRequest>();
   readonly #deadlines: Deadlines;
   #openBytes = 0;
-  readonly #readyWrites = new ReadyQueue();
-  readonly #readyReads = new ReadyQueue();
+  readonly #readyWrites: ReadyQueue;
+  readonly #readyReads: ReadyQueue;
   #flushScheduled = false;
   readonly #retries: Retries;
   #closed = false;
@@ -67,6 +67,8 @@ export class Dispatcher implements LinkEvents {
     this.#settings = settings;
     this.#identity = identity ?? this.#newIdentity(undefined);
     this.#time = new ClusterTime(environment.steadyMs);
+    this.#readyWrites = new ReadyQueue(clock, (request, error) => this.#reject(request, error));
+    this.#readyReads = new ReadyQueue(clock, (request, error) => this.#reject(request, error));
     this.#retries = new Retries(environment, (request) => this.#makeReady(request));
     this.#deadlines = new Deadlines({
       clock,
@@ -145,14 +147,18 @@ export class Dispatcher implements LinkEvents {
     if (signal?.aborted === true) return signal.reason;
     const { size } = this.#open;
     if (size < inFlightMax + waitingMax && this.#openBytes + request.body.length <= openBytesMax) return undefined;
+    this.#queueOf(request).overflowed(request);
     const problem = `this client already has ${size} pending requests (${this.#openBytes} bytes)`;
     return new RequestError(unlessUnknown({ code: 'OVERLOADED', problem }, request, this.#way));
   }
 
   #makeReady(request: OpenRequest): void {
-    if (request.isWrite) this.#readyWrites.push(request);
-    else this.#readyReads.push(request);
+    this.#queueOf(request).push(request);
     this.#scheduleFlush();
+  }
+
+  #queueOf({ isWrite }: OpenRequest): ReadyQueue {
+    return isWrite ? this.#readyWrites : this.#readyReads;
   }
 
   #scheduleFlush(): void {
@@ -210,6 +216,7 @@ export class Dispatcher implements LinkEvents {
 
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void {
     if (this.#hasReady()) this.#scheduleFlush();
+    this.#queueOf(request).onReply(request, reply, connection.heardAtMs);
     if (!reply.ok) {
       this.#refused(connection, request, reply.failure);
       return;
@@ -311,10 +318,13 @@ export class Dispatcher implements LinkEvents {
   #giveUp(request: OpenRequest): void {
     if (mayHappen(request)) {
       this.#fail(request, outcomeUnknown(request, this.#way));
-    } else {
-      this.#settle(request);
-      request.reject(request.signal?.reason);
-    }
+    } else this.#reject(request, request.signal?.reason);
+  }
+
+  /** Ends a request that has had no effect. */
+  #reject(request: OpenRequest, error: unknown): void {
+    this.#settle(request);
+    request.reject(error);
   }
 
   #fail(request: OpenRequest, failure: Failure): void {

@@ -1,5 +1,5 @@
 /** What a request that ends without an answer may have done. */
-import type { Failure, Operation } from '@holdfast/protocol';
+import { type Failure, notExecuted, type Operation } from '@holdfast/protocol';
 import { formatRequestId, type Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
@@ -46,6 +46,5 @@ export function outcomeAtDeadline(request: OpenRequest, way: Way): Failure {
   if (failure !== undefined) return failure;
   if (!request.isWrite) return { code: 'TIMEOUT', timeoutMs: request.timeoutMs };
   if (!way.isConnected) return unreachable(way, 'the connection attempt timed out');
-  const problem = "the request timed out in the client's queue before it was sent";
-  return { code: 'OVERLOADED', problem };
+  return notExecuted("the request timed out in the client's queue before it was sent");
 }

@@ -1,9 +1,40 @@
+import {
+  type Failure,
+  isDeletion,
+  isQuick,
+  LoadShedder,
+  notExecuted,
+  RequestError,
+  retryRules,
+  type WireReply,
+} from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
+import type { ClientClock } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
+import { mayHappen } from './outcome.ts';
 
-/** Requests to be sent at the next opportunity, in this order. */
+/** A request is sent only if it has this many times the latest latency left, or this share of its timeout. */
+const LATENCIES_NEEDED = 3;
+const TIMEOUT_SHARE_NEEDED = 0.25;
+/** While load is shed, this many times as many writes are in flight as may wait, so that they do not queue in the node. */
+const IN_FLIGHT_PER_WAITING = 1.5;
+const IN_FLIGHT_MIN = 32;
+
+const tooLate = notExecuted("the request waited in the client's queue until it could not complete within its timeout");
+const shed = notExecuted('this client makes more requests than the cluster can complete');
+
+/** Requests to be sent at the next opportunity, in this order. Under overload it refuses some of them instead. */
 export class ReadyQueue {
   #requests: OpenRequest[] = [];
+  readonly #clock: ClientClock;
+  readonly #reject: (request: OpenRequest, error: RequestError) => void;
+  readonly #shedder = new LoadShedder();
+  #latencyMs = 0;
+
+  constructor(clock: ClientClock, reject: (request: OpenRequest, error: RequestError) => void) {
+    this.#clock = clock;
+    this.#reject = reject;
+  }
 
   get isEmpty(): boolean {
     return this.#requests.length === 0;
@@ -20,6 +51,18 @@ export class ReadyQueue {
   /** Frees the requests that ended while they waited. */
   dropSettled(): void {
     this.#requests = this.#requests.filter(({ settled }) => !settled);
+    if (this.isEmpty && !this.#shedder.isIdle) this.#shedder.observe(this.#clock.monotonicMs(), 0, 0);
+  }
+
+  /** The client had no room for this request. */
+  overflowed({ timeoutMs }: OpenRequest): void {
+    this.#shedder.missed(timeoutMs);
+  }
+
+  onReply(request: OpenRequest, reply: WireReply, nowMs: number): void {
+    if (!reply.ok && retryRules[reply.failure.code]?.applied !== 'no') return;
+    this.#shedder.served(1);
+    if (request.isWrite || isQuick(request.operation)) this.#latencyMs = nowMs - request.sentAtMs;
   }
 
   /**
@@ -28,24 +71,64 @@ export class ReadyQueue {
    */
   sendTo(connection: Connection, inFlightMax: number, admit: (request: OpenRequest) => boolean): void {
     if (this.#requests.length === 0 || !connection.isFree) return;
+    const nowMs = this.#clock.monotonicMs();
     const ready = this.#requests;
     const batch: OpenRequest[] = [];
     const held: OpenRequest[] = [];
-    let room = inFlightMax - connection.underWay;
+    const late: OpenRequest[] = [];
+    let room = Math.min(inFlightMax - connection.underWay, this.#roomWhileShedding(connection));
     let roomBytes = connection.roomBytes;
     let at = 0;
     for (; at < ready.length && room > 0 && roomBytes > 0; at++) {
       const request = ready[at];
       if (request === undefined || request.settled) continue;
-      if (!admit(request)) {
-        if (!request.settled) held.push(request);
-        continue;
-      }
-      batch.push(request);
-      room--;
-      roomBytes -= request.body.length;
+      if (this.#isLate(request, nowMs)) late.push(request);
+      else if (admit(request)) {
+        batch.push(request);
+        room--;
+        roomBytes -= request.body.length;
+      } else if (!request.settled) held.push(request);
     }
-    this.#requests = at < ready.length ? held.concat(ready.slice(at)) : held;
+    if (at > 0) this.#requests = at < ready.length ? held.concat(ready.slice(at)) : held;
     connection.send(batch);
+    for (const { timeoutMs } of late) this.#shedder.missed(timeoutMs);
+    this.#refuse(late, tooLate);
+    this.#shed(nowMs);
   }
+
+  #roomWhileShedding(connection: Connection): number {
+    if (!this.#shedder.isShedding || this.#shedder.isIdle || this.#requests[0]?.isWrite !== true) {
+      return Number.POSITIVE_INFINITY;
+    }
+    return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * this.#shedder.waitingMax) - connection.writesUnderWay;
+  }
+
+  /** A write that is sent too late ends with an unknown outcome. One that is not sent has a definite one. */
+  #isLate(request: OpenRequest, nowMs: number): boolean {
+    const neededMs = Math.min(LATENCIES_NEEDED * this.#latencyMs, TIMEOUT_SHARE_NEEDED * request.timeoutMs);
+    return request.deadlineMs - nowMs < neededMs && mayBeShed(request);
+  }
+
+  #shed(nowMs: number): void {
+    const shedder = this.#shedder;
+    shedder.observe(nowMs, this.#requests.length, this.#requests[0]?.timeoutMs ?? 0);
+    if (!shedder.isShedding) return;
+    const [excess, kept] = shedder.split(this.#requests, (request) =>
+      mayBeShed(request) && !isDeletion(request.operation) ? request.timeoutMs : undefined,
+    );
+    this.#requests = kept;
+    this.#refuse(excess, shed);
+  }
+
+  /** They share one error, since creating it costs more than all else that a refused request does. */
+  #refuse(requests: readonly OpenRequest[], failure: Failure): void {
+    if (requests.length === 0) return;
+    const error = new RequestError(failure);
+    for (const request of requests) if (!request.settled) this.#reject(request, error);
+  }
+}
+
+/** It has certainly had no effect, and waits because of the load, not because of an outage. */
+function mayBeShed(request: OpenRequest): boolean {
+  return !mayHappen(request) && (request.lastFailure?.code ?? 'OVERLOADED') === 'OVERLOADED';
 }

@@ -47,6 +47,8 @@ export class RequestMeter {
   /** Keys that Redis commands on this node read and found, or did not find. */
   keyspaceHits = 0;
   keyspaceMisses = 0;
+  /** Refused as not executed, because of overload. */
+  shedRequests = 0;
   /** By operation code: among which of them it counts. */
   readonly #durations: (Durations | undefined)[] = [];
   readonly #served = new Float64Array(CODES);

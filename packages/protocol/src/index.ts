@@ -27,6 +27,7 @@ export * from './frames/wire.ts';
 export * from './id-map.ts';
 export { invalid, tooLarge } from './limits/check-values.ts';
 export * from './limits/limits.ts';
+export * from './load-shedder.ts';
 export * from './operations/ambiguous-text.ts';
 export type * from './operations/backup/backup.ts';
 export type * from './operations/backup/restore.ts';

@@ -54,6 +54,18 @@ export const quickWriteBytesMax = 16_384;
 const BACKOFF_MS_MIN = 10;
 const BACKOFF_MS_MAX = 200;
 
+const NOT_EXECUTED = 'not executed: ';
+
+/** The refusal of a request that was shed. Retrying it at once would only add to the overload. */
+export function notExecuted(reason: string): Failure {
+  return { code: 'OVERLOADED', problem: NOT_EXECUTED + reason };
+}
+
+/** The text marks it, so that released clients see a code that they know. They retry it until their deadline. */
+export function isShed(failure: Failure): boolean {
+  return failure.code === 'OVERLOADED' && failure.problem.startsWith(NOT_EXECUTED);
+}
+
 /** What is known about the attempts of one write. */
 export interface Attempts {
   /** An attempt may have been applied. */
@@ -67,6 +79,7 @@ export type NextStep = 'retry' | 'renew' | 'report' | 'unknown';
 
 /** @param write includes the failed attempt; undefined for a query */
 export function nextStep(failure: Failure, write: Attempts | undefined): NextStep {
+  if (isShed(failure) && write?.inDoubt !== true && write?.isRepeat !== true) return 'report';
   if (isRetryable(failure)) return 'retry';
   const { applied, retry } = ruleOf(failure);
   if (write === undefined || applied === 'no' || applied === 'yes') return 'report';

@@ -31,9 +31,11 @@ import { scopedIdentity } from '../authorization/scoped-identity.ts';
 import { affectedUsers, scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
 import { Resources } from '../resources/resources.ts';
+import { Admission } from './admission.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
 import { Recorder, type RecorderPorts, Submission } from './submission.ts';
+import { WriteQueue } from './write-queue.ts';
 
 export interface RequestServicePorts extends RecorderPorts {
   readonly randomBytes: (size: number) => Uint8Array;
@@ -45,6 +47,16 @@ export interface RequestServicePorts extends RecorderPorts {
 /** A native client numbers and retries its writes itself. */
 interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'bornMs'> {
   readonly principal: Principal;
+}
+
+/** A write that has been checked and authorized. */
+interface PreparedWrite {
+  readonly identity: RequestIdentity;
+  readonly operationCode: number;
+  readonly body: Uint8Array;
+  readonly number: number;
+  /** Set if it affects users, of whose sessions only those in the caller's scope count. */
+  readonly scoped: { readonly scope: NonNullable<Principal['scope']>; readonly command: ClientCommand } | undefined;
 }
 
 const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
@@ -70,9 +82,11 @@ export class RequestService {
   readonly meter: RequestMeter;
   readonly audit: AuditLog;
   readonly resources: Resources;
+  readonly admission: Admission;
   /** Retry identities for callers whose protocol has none. */
   readonly identities: IdentityPools;
   readonly #recorder: Recorder;
+  readonly #soon: RecorderPorts['soon'];
   readonly #closing = new AbortController();
   #nativeSink = detached;
   #sink = detached;
@@ -84,6 +98,8 @@ export class RequestService {
     this.clock = clock;
     this.meter = meter;
     this.resources = ports.resources ?? new Resources({ clock, log });
+    this.admission = new Admission(clock);
+    this.#soon = ports.soon;
     this.audit = new AuditLog(clock, log);
     this.#recorder = new Recorder(ports, this.audit);
     this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#birthTimeMs() });
@@ -120,8 +136,13 @@ export class RequestService {
     this.#closing.abort(new RequestError({ code: 'NOT_READY', problem: 'this node is stopping' }));
   }
 
+  /** For a native connection, which closes it at its end. */
+  newWriteQueue(): WriteQueue {
+    return new WriteQueue({ admission: this.admission, clock: this.clock, soon: this.#soon });
+  }
+
   /** Submits a request of the native protocol. A write's bytes go into the log as they are. */
-  submitEncoded(client: NativeClient, wire: WireRequest, target: ReplyTarget): void {
+  submitEncoded(client: NativeClient, wire: WireRequest, target: ReplyTarget, writes: WriteQueue): void {
     const { number, operationCode, body, sequence, lowestUnanswered } = wire;
     const submission = new Submission(this.#recorder, client.principal, operationCode, target).native(body);
     const timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
@@ -139,7 +160,16 @@ export class RequestService {
           );
         }
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
-        this.#propose(this.#nativeSink, submission, identity, command, body, timeoutMs, number);
+        const write = prepare(client.principal, identity, command, body, number);
+        writes.add({
+          operation: command.type,
+          sizeBytes: body.length,
+          timeoutMs,
+          deadlineMs: submission.startedAtMs + timeoutMs,
+          target: submission,
+          number,
+          start: (leftMs, started) => this.#propose(this.#nativeSink, write, leftMs, started),
+        });
       } else {
         submission.fail(number, {
           code: 'NOT_SUPPORTED',
@@ -184,7 +214,8 @@ export class RequestService {
     const submission = new Submission(this.#recorder, principal, definition.code, target);
     try {
       admit(submission, definition, command);
-      this.#propose(this.#sink, submission, identity, command, encodeCommandBody(command), timeoutMs, 0);
+      const write = prepare(principal, identity, command, encodeCommandBody(command), 0);
+      this.#propose(this.#sink, write, timeoutMs, submission);
     } catch (error) {
       submission.fail(0, failureOf(error));
     }
@@ -227,6 +258,13 @@ export class RequestService {
     }
   }
 
+  /** Counts a command that a listener has shed from its own queue. */
+  countShed({ name }: Principal, isRead: boolean): void {
+    this.meter.shedRequests += 1;
+    this.meter.failed(isRead ? operationCodes.get : operationCodes.txn, 'OVERLOADED', 0);
+    this.meter.countForToken(name, 'OVERLOADED');
+  }
+
   /** Records a refusal by a listener's own table: of a Redis command, or of an HTTP route. */
   refuse({ name, address }: Principal, failure: Failure): RequestError {
     this.meter.countForToken(name, failure.code);
@@ -234,47 +272,49 @@ export class RequestService {
     return new RequestError(failure);
   }
 
-  #propose(
-    sink: RequestSink,
-    submission: Submission,
-    given: RequestIdentity,
-    command: ClientCommand,
-    body: Uint8Array,
-    timeoutMs: number,
-    number: number,
-  ): void {
-    const { scope } = submission.principal;
-    const identity = scope === undefined ? given : scopedIdentity(scope, given);
-    if (scope === undefined || affectedUsers(command).length === 0) {
-      sink.submitWrite(identity, operationCodes[command.type], body, timeoutMs, submission, number);
-    } else {
-      void this.#proposeScoped(
-        sink,
-        submission,
-        identity,
-        scopedCommand(sink, scope, command, body, timeoutMs),
-        timeoutMs,
-        number,
-      );
+  /** Never throws. */
+  #propose(sink: RequestSink, write: PreparedWrite, timeoutMs: number, target: ReplyTarget): void {
+    const { identity, operationCode, body, number, scoped } = write;
+    try {
+      if (scoped === undefined) sink.submitWrite(identity, operationCode, body, timeoutMs, target, number);
+      else void this.#proposeScoped(sink, write, scoped, timeoutMs, target);
+    } catch (error) {
+      target.fail(number, failureOf(error));
     }
   }
 
   async #proposeScoped(
     sink: RequestSink,
-    submission: Submission,
-    identity: RequestIdentity,
-    wrapping: ReturnType<typeof scopedCommand>,
+    { identity, body, number }: PreparedWrite,
+    scoped: NonNullable<PreparedWrite['scoped']>,
     timeoutMs: number,
-    number: number,
+    target: ReplyTarget,
   ): Promise<void> {
+    const deadlineMs = this.clock.monotonicMs() + timeoutMs;
     try {
-      const command = await wrapping;
-      const leftMs = Math.max(1, submission.startedAtMs + timeoutMs - this.clock.monotonicMs());
-      sink.submitWrite(identity, operationCodes[command.type], encodeCommandBody(command), leftMs, submission, number);
+      const command = await scopedCommand(sink, scoped.scope, scoped.command, body, timeoutMs);
+      const leftMs = Math.max(1, deadlineMs - this.clock.monotonicMs());
+      sink.submitWrite(identity, operationCodes[command.type], encodeCommandBody(command), leftMs, target, number);
     } catch (error) {
-      submission.fail(number, failureOf(error));
+      target.fail(number, failureOf(error));
     }
   }
+}
+
+function prepare(
+  { scope }: Principal,
+  identity: RequestIdentity,
+  command: ClientCommand,
+  body: Uint8Array,
+  number: number,
+): PreparedWrite {
+  return {
+    identity: scope === undefined ? identity : scopedIdentity(scope, identity),
+    operationCode: operationCodes[command.type],
+    body,
+    number,
+    scoped: scope === undefined || affectedUsers(command).length === 0 ? undefined : { scope, command },
+  };
 }
 
 /** @throws {RequestError} VALIDATION, TOO_LARGE, FORBIDDEN */

@@ -5,6 +5,7 @@ import {
   decodeQuery,
   definitionOfCode,
   type Failure,
+  isShed,
   type Operation,
   operationCodes,
   type ReplyTarget,
@@ -90,6 +91,7 @@ export class Recorder {
 
   record(submission: Submission): void {
     const { principal, audited, failure } = submission;
+    if (failure !== undefined && isShed(failure)) this.#ports.meter.shedRequests += 1;
     if (failure?.code === 'FORBIDDEN') this.#audit.refusal(principal.name, principal.address, failure.problem);
     else if (audited !== undefined) this.#audit.operation(principal, audited, failure?.code ?? 'ok');
     if (this.#completed.push(submission) === 1) this.#ports.soon(this.#measure);

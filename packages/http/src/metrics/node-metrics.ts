@@ -38,6 +38,12 @@ const requests: readonly Metric[] = [
         labels: { operation, outcome },
       })),
   },
+  {
+    name: 'holdfast_requests_shed_total',
+    type: 'counter',
+    help: 'Requests that this node refused as not executed, because of overload.',
+    read: ({ meters }) => sample(meters.requests.shedRequests),
+  },
   histogram(
     'holdfast_read_duration_seconds',
     'Latency of single-session reads, including failed ones.',

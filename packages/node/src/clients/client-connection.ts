@@ -2,7 +2,7 @@
 
 import type { Logger } from '@holdfast/base';
 import { PassingMap } from '@holdfast/base';
-import type { BufferHolder, ConnectionSlot, RequestService } from '@holdfast/frontend';
+import type { BufferHolder, ConnectionSlot, RequestService, WriteQueue } from '@holdfast/frontend';
 import {
   decodeRequestFrame,
   encodeErrorFrame,
@@ -75,6 +75,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   /** Sizes of the unanswered requests, by number. */
   readonly #open = new PassingMap<number, number>();
   #openBytes = 0;
+  readonly #writes: WriteQueue;
   #replies: WireReply[] = [];
   #repliesBytes = 0;
   /** Of a frame that is arriving. */
@@ -85,6 +86,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   constructor(channel: Channel, ports: ClientConnectionPorts) {
     this.#channel = channel;
     this.#ports = ports;
+    this.#writes = ports.requests.newWriteQueue();
     this.#handshake = new ClientHandshake(channel, ports, {
       onAccepted: (client) => this.#opened(client),
       onRefused: (error) => this.refuse(failureOf(error)),
@@ -230,7 +232,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     } else if (this.#open.size > openRequestsMax || this.#openBytes > openBytesMax + excessOf(request)) {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
-    } else requests.submitEncoded(client, request, this);
+    } else requests.submitEncoded(client, request, this, this.#writes);
   }
 
   /** Takes a request off the open ones; false when it was answered before or the connection has closed. */
@@ -281,6 +283,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#handshake.close();
     this.#timer?.cancel();
     this.#open.clear();
+    this.#writes.close();
     this.#openBytes = 0;
     this.#replies = [];
     this.#repliesBytes = 0;

@@ -1,12 +1,11 @@
 import type { Socket } from 'node:net';
 import { joinHostPort } from '@holdfast/base';
+import { readAheadBytes } from '../protocol/limits.ts';
 import { RequestReader } from '../protocol/request-reader.ts';
 
 /** With this many bytes of unread replies, no further commands are executed. */
 export const unsentBytesMax = 1_048_576;
-/** Requests that are received ahead of their execution. */
-const readAheadBytes = 1_048_576;
-/** The same while replies are unread: many clients send a whole pipeline before they read. */
+/** Requests that are received ahead of their execution while replies are unread: many clients send a whole pipeline before they read. */
 const pipelineBytesMax = 256 * 1_048_576;
 /** A client that is past that limit and reads nothing for this long is deadlocked. */
 const deadlockMs = 2_000;

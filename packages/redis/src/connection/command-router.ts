@@ -49,7 +49,7 @@ export class CommandRouter {
     this.#reader = reader;
     this.#replies = replies;
     this.#ports = ports;
-    this.#pipeline = new Pipeline(ports.dispatcher);
+    this.#pipeline = new Pipeline(ports.dispatcher, ports.requests, reader);
     this.#meter = new CommandMeter(session, ports.requests);
   }
 

@@ -68,18 +68,21 @@ export function decodeInput(
   }));
 }
 
-export function encodeOutput(outcomes: readonly Outcome[], units: readonly Unit[]): Uint8Array {
+/** @param tookMs an integer; 0 unless the execution was slow */
+export function encodeOutput(outcomes: readonly Outcome[], units: readonly Unit[], tookMs = 0): Uint8Array {
   return encodeArray([
     outcomes.map(({ reply, publications = [] }, i) => [
       packReply(reply, units[i]),
       publications.map(({ channel, message, database }) => [channel, message, database]),
     ]),
+    ...(tookMs > 0 ? [tookMs] : []),
   ]);
 }
 
 export function decodeOutput(output: Uint8Array): Outcome[] {
   // A copy, so that waiting replies do not retain the log entry.
-  return rows(open(Buffer.from(output), 'the replies to Redis commands'), (outcome) => ({
+  const fields = open(Buffer.from(output), 'the replies to Redis commands');
+  const outcomes = rows(fields, (outcome) => ({
     reply: unpackReply(outcome.any()),
     publications: rows(outcome, (from) => ({
       channel: bufferOf(from.bytes('channel')),
@@ -87,6 +90,9 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
       database: from.integer('database'),
     })),
   }));
+  if (fields.left === 0) return outcomes;
+  const tookMs = fields.integer('tookMs') / outcomes.length;
+  return outcomes.map((outcome) => ({ ...outcome, tookMs }));
 }
 
 /** RESP, apart from what the receiving node must look into: aborts, and the replies of a transaction. */

@@ -2,7 +2,8 @@ import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import { describe, type EffectsAnswer, isRequestError, limits } from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
-import { ok } from '../protocol/reply.ts';
+import { ok, ReplyError } from '../protocol/reply.ts';
+import type { Backlog } from './backlog.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
@@ -11,6 +12,7 @@ import { getString, plainGets, plainStores, setString } from './plain-strings.ts
 import { isOwnFault, isResultDropped, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
+import { hasScript, type RunHistory, SlowRuns, scriptOf } from './slow-runs.ts';
 import { isRead, type OnOutcomes, type Outcome, soleCall, type Unit } from './unit.ts';
 
 /** One request has at most this many units and bytes, unless its first unit alone is larger. */
@@ -23,14 +25,19 @@ interface Run {
   readonly units: readonly Unit[];
   readonly sizeBytes: number;
   readonly done: OnOutcomes;
+  /** Of its connection. */
+  readonly history?: RunHistory;
 }
 
 const succeeded: Outcome = { reply: ok };
+const starved: Outcome = { reply: new ReplyError('LOADING not executed: the leader is overloaded with slow commands') };
 
 /** Decides where a run is executed, for all connections of a node. */
 export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
+  readonly overloaded = new Set<Backlog>();
+  readonly #slowRuns = new SlowRuns();
   readonly #environment: ExecutionEnvironment;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
@@ -85,8 +92,33 @@ export class Dispatcher {
     );
   }
 
+  #sendToLeader(given: Run): void {
+    const { requester, units, history = { lastRunMs: undefined } } = given;
+    const script = scriptOf(units);
+    const done: OnOutcomes = (outcomes) => {
+      const tookMs = Math.round(outcomes.length * (outcomes[0]?.tookMs ?? 0));
+      const hasRunScript = script !== undefined && units.slice(0, outcomes.length).some(hasScript);
+      this.#slowRuns.record(history, hasRunScript ? script : undefined, tookMs);
+      given.done(outcomes);
+    };
+    const run = { ...given, done };
+    const costMs = this.#slowRuns.costMs(history, script);
+    if (costMs === 0) {
+      this.#join(run);
+      return;
+    }
+    const { service, principal } = requester;
+    this.#slowRuns.add(service.clock, costMs, {
+      start: () => executeRuns(requester, [run]),
+      refuse() {
+        for (const unit of units) service.countShed(principal, isRead(unit));
+        given.done(units.map(() => starved));
+      },
+    });
+  }
+
   /** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all. */
-  #sendToLeader(run: Run): void {
+  #join(run: Run): void {
     const { name, role, scope } = run.requester.principal;
     const key = `${name}\n${role}\n${scope?.db}\n${scope?.prefix}\n${run.units[0]?.calls[0]?.key}`;
     const group = this.#groups.get(key);

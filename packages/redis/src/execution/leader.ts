@@ -20,6 +20,7 @@ import type { ExecutionEnvironment } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
+import { slowRunMs } from './slow-runs.ts';
 import { StallNoticePending } from './stalls.ts';
 import type { Unit } from './unit.ts';
 
@@ -69,12 +70,14 @@ function attempt(units: readonly Unit[], context: RunContext): Effects | Listing
 }
 
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
+  const startMs = context.clock.monotonicMs();
   return executeRun(units, context, (outcomes, keyspace) => {
     const plan = keyspace.plan();
     const { causes } = plan;
     const operations = plan.endings.length === 0 ? plan.operations : [...plan.endings, ...plan.operations];
     if (writtenKeys.isExceededBy(plan.operations.length)) throw pastKeyLimit();
-    const output = encodeOutput(outcomes, units);
+    const tookMs = Math.floor(context.clock.monotonicMs() - startMs);
+    const output = encodeOutput(outcomes, units, slowRunMs.isReachedBy(tookMs) ? tookMs : 0);
     let sizeBytes = overheadBytes + output.length;
     for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);
     for (const operation of operations) {

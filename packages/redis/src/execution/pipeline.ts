@@ -1,11 +1,18 @@
-import type { Requester } from '@holdfast/frontend';
+import { type Requester, type RequestService, type Share, writeCost } from '@holdfast/frontend';
+import { deleteMany } from '../commands/many-keys.ts';
 import { ReplyError } from '../protocol/reply.ts';
+import { Backlog } from './backlog.ts';
 import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
-import { isRead, type Outcome, type Unit } from './unit.ts';
+import type { RunHistory } from './slow-runs.ts';
+import { isRead, type Outcome, soleCall, type Unit } from './unit.ts';
 
 const discarded: Outcome = {
   reply: new ReplyError('LOADING not executed: the outcome of an earlier command is unknown'),
+};
+
+const shed: Outcome = {
+  reply: new ReplyError('LOADING not executed: the node receives more commands than the cluster can complete'),
 };
 
 const skipped: Outcome = { reply: null };
@@ -21,15 +28,35 @@ interface QueuedUnit extends Unit {
   readonly settle: (outcome: Outcome) => void;
 }
 
-/** The units of one connection. Only one run of them is in flight, so they take effect in the order sent. */
-export class Pipeline {
+function costOf(unit: QueuedUnit): number {
+  return isRead(unit) ? 0 : writeCost(unit.sizeBytes);
+}
+
+/**
+ * The units of one connection. Only one run of them is in flight, so they take effect in the order sent. Under load, the
+ * connection's share of the node's window limits the length of a run.
+ */
+export class Pipeline implements Share, RunHistory {
+  inFlight = 0;
+  lastRunMs: number | undefined;
   readonly #dispatcher: Dispatcher;
+  readonly #service: RequestService;
+  readonly #input: { readonly waitingBytes: number };
+  readonly #backlog: Backlog;
   #queue: QueuedUnit[] = [];
   /** The length of the run in flight. */
   #running = 0;
+  /** Of the units behind that run. */
+  #waitingBytes = 0;
+  /** Of the oldest waiting commands, which are refused as soon as they are parsed. */
+  #excessBytes = 0;
 
-  constructor(dispatcher: Dispatcher) {
+  /** @param input has the connection's commands that are not parsed yet */
+  constructor(dispatcher: Dispatcher, service: RequestService, input: { readonly waitingBytes: number }) {
     this.#dispatcher = dispatcher;
+    this.#service = service;
+    this.#input = input;
+    this.#backlog = new Backlog(dispatcher.overloaded);
   }
 
   get isIdle(): boolean {
@@ -38,42 +65,85 @@ export class Pipeline {
 
   add(unit: QueuedUnit): void {
     this.#queue.push(unit);
+    this.#waitingBytes += unit.sizeBytes;
     this.#dispatcher.openUnits += 1;
   }
 
   /** Starts the next run, unless one is in flight. */
   advance(isAlone = false): void {
+    if (this.#excessBytes > 0 && !isAlone) this.#shed();
     const first = this.#queue[0];
-    if (this.#running > 0 || first === undefined) return;
+    if (first === undefined) {
+      this.#backlog.leave();
+      if (this.#input.waitingBytes === 0) this.#observe();
+    } else if (this.#running > 0) this.#observe();
+    else this.#start(first, isAlone);
+  }
+
+  #start(first: QueuedUnit, isAlone: boolean): void {
+    const { admission } = this.#service;
     const { requester } = first;
     const units = [first];
     let { sizeBytes } = first;
+    let cost = costOf(first);
+    const room = admission.roomOf(this);
     for (const unit of this.#queue) {
       if (unit === first) continue;
       const isFull = isAlone || runUnits.isReachedBy(units.length) || runBytes.isExceededBy(sizeBytes + unit.sizeBytes);
-      if (isFull || unit.requester !== requester) break;
+      if (isFull || cost >= room || unit.requester !== requester) break;
       units.push(unit);
       sizeBytes += unit.sizeBytes;
+      cost += costOf(unit);
     }
     this.#running = units.length;
-    this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done });
+    this.#waitingBytes -= sizeBytes;
+    admission.start(this, cost);
+    this.#excessBytes = this.#observe();
+    this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done, history: this });
+  }
+
+  /** Returns how many of the waiting bytes to refuse. */
+  #observe(): number {
+    const unparsedBytes = this.#input.waitingBytes;
+    const waitingBytes = this.#waitingBytes + unparsedBytes;
+    if (waitingBytes === 0 && this.#backlog.isIdle) return 0;
+    return this.#backlog.observe(this.#service.clock.monotonicMs(), waitingBytes, unparsedBytes);
+  }
+
+  /** Refuses the oldest units that are not in flight, except deletions. */
+  #shed(): void {
+    const refused: QueuedUnit[] = [];
+    for (const unit of this.#queue.splice(this.#running)) {
+      if (this.#excessBytes < unit.sizeBytes) this.#excessBytes = 0;
+      if (this.#excessBytes === 0 || soleCall(unit)?.command.inParts === deleteMany) this.#queue.push(unit);
+      else {
+        this.#excessBytes -= unit.sizeBytes;
+        refused.push(unit);
+      }
+    }
+    if (this.#input.waitingBytes === 0) this.#excessBytes = 0;
+    for (const unit of refused) this.#service.countShed(unit.requester.principal, isRead(unit));
+    this.#drop(refused, shed);
+  }
+
+  /** Settles units that were taken from behind the run in flight. */
+  #drop(units: readonly QueuedUnit[], outcome: Outcome): void {
+    this.#dispatcher.openUnits -= units.length;
+    for (const { sizeBytes } of units) this.#waitingBytes -= sizeBytes;
+    for (const { settle } of units) settle(outcome);
   }
 
   /** For a client that has gone: its writes still take effect, but nobody would see the results of its reads. */
   skipReads(): void {
     const waiting = this.#queue.splice(this.#running);
     for (const unit of waiting) if (!onlyReadsKeys(unit)) this.#queue.push(unit);
-    for (const { settle } of waiting.filter(onlyReadsKeys)) {
-      this.#dispatcher.openUnits -= 1;
-      settle(skipped);
-    }
+    this.#drop(waiting.filter(onlyReadsKeys), skipped);
   }
 
   /** Refuses the units that are not in flight. */
   discard(): void {
-    const units = this.#queue.splice(this.#running);
-    this.#dispatcher.openUnits -= units.length;
-    for (const { settle } of units) settle(discarded);
+    this.#backlog.leave();
+    this.#drop(this.#queue.splice(this.#running), discarded);
   }
 
   readonly #done = (outcomes: readonly Outcome[]): void => {
@@ -82,6 +152,7 @@ export class Pipeline {
     const repeatsLast =
       this.#running > 1 && outcomes.at(-1)?.reply instanceof Abort && last !== undefined && isRead(last);
     const count = outcomes.length - Number(repeatsLast);
+    this.#account(count, outcomes[0]?.reply instanceof ReplyError);
     let units = this.#queue;
     if (count === units.length) this.#queue = [];
     else units = units.splice(0, count);
@@ -91,4 +162,18 @@ export class Pipeline {
     for (const outcome of outcomes) units[at++]?.settle(outcome);
     if (repeatsLast) this.advance(true);
   };
+
+  /** The run in flight has ended after its first `count` units. The others wait again. */
+  #account(count: number, hasFailed: boolean): void {
+    let servedCost = 0;
+    for (let at = 0; at < this.#running; at += 1) {
+      const unit = this.#queue[at] as QueuedUnit;
+      if (at >= count) this.#waitingBytes += unit.sizeBytes;
+      else if (!hasFailed) {
+        this.#backlog.served(unit.sizeBytes);
+        servedCost += costOf(unit);
+      }
+    }
+    this.#service.admission.finish(this, this.inFlight, servedCost);
+  }
 }

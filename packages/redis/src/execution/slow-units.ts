@@ -46,6 +46,6 @@ export function outcomeOf(reply: Reply): string {
 }
 
 /** EVALSHA has become EVAL by now, unless its script is unknown. */
-function isScript({ command: { name } }: Call): boolean {
+export function isScript({ command: { name } }: Call): boolean {
   return name === 'eval' || name === 'eval_ro';
 }

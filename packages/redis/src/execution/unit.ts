@@ -15,6 +15,8 @@ export interface Outcome {
   readonly reply: Reply;
   /** To be delivered by the receiving node, after the commit. */
   readonly publications?: readonly Publication[] | undefined;
+  /** Its part of the leader's time for its request, if that was slow. */
+  readonly tookMs?: number | undefined;
 }
 
 /** Receives the outcomes of the first units of a run, at least one. The others have not been executed. */

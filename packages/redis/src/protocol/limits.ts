@@ -25,3 +25,6 @@ export const strangerArgumentBytesMax = 16_384;
 /** A channel or a pattern: room for the longest key behind `__keyspace@15__:`. */
 export const channelBytesMax = keyBytesMax + 1_024;
 export const messageBytesMax = 8 * 1_048_576;
+
+/** Requests that a connection receives ahead of their execution. */
+export const readAheadBytes = 1_048_576;

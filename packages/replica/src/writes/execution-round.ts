@@ -20,7 +20,7 @@ import { MachineView } from '../reads/machine-view.ts';
 import type { Clock } from '../time/clock.ts';
 import type { ReadCounter } from '../upkeep/read-counter.ts';
 
-/** A round starts no further request after this long, or with this many bytes of effects. */
+/** A round starts no further batch after this long, or with this many bytes of effects. */
 const roundMs = new Threshold('replica.roundMs', 50, [0, 5]);
 const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048]);
 /** A command's head and identity, and the body of a deferral. */
@@ -59,6 +59,9 @@ export class ExecutionRound {
   readonly #startedAtMs: number;
   #batches = 0;
   #sizeBytes = 0;
+  /** The time of the slowest request, and the end of the last one. */
+  #longestMs = 0;
+  #executedAtMs: number;
   /** The last request's effects. The overlay needs them only if another request follows. */
   #pending: Effects['operations'] = [];
 
@@ -69,6 +72,7 @@ export class ExecutionRound {
     this.timeMs = Math.max(clusterClock.nowMs(), this.#machine.logTimeMs);
     this.baseIndex = this.#machine.appliedIndex;
     this.#startedAtMs = clock.monotonicMs();
+    this.#executedAtMs = this.#startedAtMs;
     this.#overlay = this.#machine.overlay(this.timeMs);
     this.#view = new MachineView(this.#machine, ports.accesses(), this.timeMs, this.#overlay);
     this.#view.leader = {
@@ -83,9 +87,16 @@ export class ExecutionRound {
   }
 
   get isOver(): boolean {
-    if (this.#sizeBytes === 0) return false;
-    const elapsedMs = this.#ports.clock.monotonicMs() - this.#startedAtMs;
-    return roundBytes.isReachedBy(this.#sizeBytes) || roundMs.isReachedBy(elapsedMs);
+    return this.#hasUsed(this.#ports.clock.monotonicMs() - this.#startedAtMs);
+  }
+
+  /** A deferred request loses its place, so one slow request does not cause the rest of its batch to be deferred. */
+  get #mustDefer(): boolean {
+    return this.#hasUsed(this.#executedAtMs - this.#startedAtMs - this.#longestMs);
+  }
+
+  #hasUsed(elapsedMs: number): boolean {
+    return this.#sizeBytes > 0 && (roundBytes.isReachedBy(this.#sizeBytes) || roundMs.isReachedBy(elapsedMs));
   }
 
   /** Returns the same batch with effects in place of its requests. Yields whatever it has to wait for. */
@@ -98,7 +109,7 @@ export class ExecutionRound {
     for (const { identity, body: request } of commands) {
       let body = deferral;
       // The state machine answers a duplicate from its table, whatever the body.
-      if (!this.isOver && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
+      if (!this.#mustDefer && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
         const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
         this.#applyPending();
         const result = this.#ports.executor(input, this.#view);
@@ -109,6 +120,9 @@ export class ExecutionRound {
           ...effects,
           ...position,
         });
+        const nowMs = this.#ports.clock.monotonicMs();
+        this.#longestMs = Math.max(this.#longestMs, nowMs - this.#executedAtMs);
+        this.#executedAtMs = nowMs;
         this.#sizeBytes += encoded.length;
         if (encoded.length <= freeBytes) {
           this.#pending = effects.operations;

@@ -1,6 +1,13 @@
 /** How many writes may wait for their outcome on one node. More are refused, since they would only wait. */
 import { Threshold } from '@holdfast/base';
-import { type BatchCommand, batchCommandBytes, definitionOfCode, type Failure, legacyLimits } from '@holdfast/protocol';
+import {
+  type BatchCommand,
+  batchCommandBytes,
+  definitionOfCode,
+  type Failure,
+  isDeletion,
+  legacyLimits,
+} from '@holdfast/protocol';
 
 const commandsMax = new Threshold('replica.pendingCommands', 8_192, [3, 16]);
 const bytesMax = new Threshold('replica.pendingBytes', 8 * 1_048_576, [1_024, 16_384]);
@@ -9,15 +16,6 @@ const smallBytesMax = new Threshold('replica.smallCommandBytes', legacyLimits.co
 const LARGE_BUDGET_FACTOR = 4;
 /** Each of the two reserves, as a share of the limits. */
 const RESERVE_SHARE = 0.25;
-
-const deletions: ReadonlySet<string> = new Set([
-  'delete',
-  'delete-by-user',
-  'delete-unchanged',
-  'revoke-sessions',
-  'scoped-delete',
-  'take',
-]);
 
 export function isLarge(sizeBytes: number): boolean {
   return smallBytesMax.isExceededBy(sizeBytes);
@@ -69,5 +67,5 @@ function reservesOf({ identity, operationCode }: BatchCommand): number {
   const definition = definitionOfCode(operationCode);
   if (identity === undefined) return 2;
   if (definition?.kind === 'write' && definition.access === 'admin' && !definition.grows) return 2;
-  return definition !== undefined && deletions.has(definition.type) ? 1 : 0;
+  return definition !== undefined && isDeletion(definition.type) ? 1 : 0;
 }

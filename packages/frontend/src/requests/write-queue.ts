@@ -1,0 +1,151 @@
+import { type Clock, Threshold } from '@holdfast/base';
+import {
+  type Failure,
+  isDeletion,
+  LoadShedder,
+  notExecuted,
+  type Operation,
+  type ReplyTarget,
+  retryRules,
+  sampleMs,
+} from '@holdfast/protocol';
+import { type Admission, type Share, writeCost } from './admission.ts';
+
+/** Of all connections. Beyond it, writes wait in their clients, which retry them. */
+const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
+/** What a waiting write takes in memory besides its bytes, about. */
+const OVERHEAD_BYTES = 512;
+/** A client sends the time that is left, so writes with the default timeout arrive with any time up to it. */
+const DEFAULT_TIMEOUT_MS = 5_000;
+
+const full: Failure = { code: 'OVERLOADED', problem: 'this node has too many waiting writes' };
+const closed: Failure = { code: 'UNREACHABLE', addresses: [], problem: 'the client has disconnected' };
+const tooLate = notExecuted('the node is overloaded, and the write could not complete within its timeout');
+const shed = notExecuted('the node receives more writes than the cluster can complete');
+
+export interface QueuedWrite {
+  readonly operation: string;
+  readonly sizeBytes: number;
+  readonly timeoutMs: number;
+  readonly deadlineMs: number;
+  readonly target: ReplyTarget;
+  readonly number: number;
+  /** Passes it to the replica. */
+  start(leftMs: number, target: ReplyTarget): void;
+}
+
+export interface WriteQueuePorts {
+  readonly admission: Admission;
+  readonly clock: Clock;
+  readonly soon: (run: () => void) => void;
+}
+
+/** The writes of one native connection. Those beyond its share of the node's window wait here, where they can be refused. */
+export class WriteQueue implements Share {
+  inFlight = 0;
+  readonly #ports: WriteQueuePorts;
+  readonly #shedder = new LoadShedder();
+  #waiting: QueuedWrite[] = [];
+  #isScheduled = false;
+
+  constructor(ports: WriteQueuePorts) {
+    this.#ports = ports;
+  }
+
+  add(write: QueuedWrite): void {
+    const { admission } = this.#ports;
+    const hasRoom = this.#waiting.length === 0 && admission.roomOf(this) > 0;
+    // The queue is checked once per sample, which is too seldom for a short timeout.
+    if (hasRoom || write.timeoutMs <= 2 * sampleMs.value) {
+      if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
+      else this.#start(write, write.timeoutMs);
+    } else if (waitingBytesMax.isExceededBy(admission.waitingBytes)) write.target.fail(write.number, full);
+    else {
+      admission.waitingBytes += OVERHEAD_BYTES + write.sizeBytes;
+      if (this.#waiting.push(write) === 1) admission.onSample.add(this.#advance);
+    }
+  }
+
+  /** Drops the writes that have not started. */
+  close(): void {
+    for (const write of this.#waiting.splice(0)) this.#refuse(write, closed);
+    this.#ports.admission.onSample.delete(this.#advance);
+  }
+
+  /** Called by the writes that it started. */
+  finish(cost: number, isServed: boolean): void {
+    this.#ports.admission.finish(this, cost, isServed ? cost : 0);
+    if (isServed) this.#shedder.served(1);
+    if (this.#waiting.length === 0 || this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#ports.soon(this.#advance);
+  }
+
+  /** Any reply may close the connection, so the writes leave the queue before they are started or refused. */
+  readonly #advance = (): void => {
+    const { admission, clock } = this.#ports;
+    this.#isScheduled = false;
+    const nowMs = clock.monotonicMs();
+    const shedder = this.#shedder;
+    const neededMs = 2 * admission.latencyMs;
+    const starting: QueuedWrite[] = [];
+    const late: QueuedWrite[] = [];
+    const waiting: QueuedWrite[] = [];
+    let room = admission.roomOf(this);
+    for (const write of this.#waiting) {
+      const leftMs = write.deadlineMs - nowMs;
+      if (leftMs <= (room > 0 ? neededMs : Math.max(neededMs, sampleMs.value))) late.push(write);
+      else if (room <= 0) waiting.push(write);
+      else {
+        starting.push(write);
+        room -= writeCost(write.sizeBytes);
+      }
+    }
+    for (const { timeoutMs } of late) shedder.missed(Math.max(timeoutMs, DEFAULT_TIMEOUT_MS));
+    shedder.observe(nowMs, waiting.length, Math.max(waiting[0]?.timeoutMs ?? 0, DEFAULT_TIMEOUT_MS));
+    const [excess, kept] = shedder.split(waiting, ({ operation, timeoutMs }) =>
+      isDeletion(operation) ? undefined : timeoutMs,
+    );
+    this.#waiting = kept;
+    if (kept.length === 0) admission.onSample.delete(this.#advance);
+    for (const write of starting) {
+      admission.waitingBytes -= OVERHEAD_BYTES + write.sizeBytes;
+      this.#start(write, write.deadlineMs - nowMs);
+    }
+    for (const write of late) this.#refuse(write, tooLate);
+    for (const write of excess) this.#refuse(write, shed);
+  };
+
+  #start(write: QueuedWrite, leftMs: number): void {
+    const cost = writeCost(write.sizeBytes);
+    this.#ports.admission.start(this, cost);
+    write.start(leftMs, new StartedWrite(this, cost, write.target));
+  }
+
+  #refuse({ sizeBytes, target, number }: QueuedWrite, failure: Failure): void {
+    this.#ports.admission.waitingBytes -= OVERHEAD_BYTES + sizeBytes;
+    target.fail(number, failure);
+  }
+}
+
+class StartedWrite implements ReplyTarget {
+  readonly #queue: WriteQueue;
+  readonly #cost: number;
+  readonly #target: ReplyTarget;
+
+  constructor(queue: WriteQueue, cost: number, target: ReplyTarget) {
+    this.#queue = queue;
+    this.#cost = cost;
+    this.#target = target;
+  }
+
+  reply(number: number, operation: Operation, answer: object): void {
+    this.#queue.finish(this.#cost, true);
+    this.#target.reply(number, operation, answer);
+  }
+
+  fail(number: number, failure: Failure): void {
+    this.#queue.finish(this.#cost, retryRules[failure.code].applied === 'no');
+    this.#target.fail(number, failure);
+  }
+}

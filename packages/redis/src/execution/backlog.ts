@@ -1,0 +1,54 @@
+import { Threshold } from '@holdfast/base';
+import { LoadShedder } from '@holdfast/protocol';
+import { readAheadBytes } from '../protocol/limits.ts';
+import { waitMsMax } from './slow-runs.ts';
+
+/** Up to this many connections of a node that send more than is served are a parallel bulk load. */
+const bulkConnectionsMax = new Threshold('redis.bulkConnections', 16, [0, 1]);
+
+/**
+ * Decides whether the commands that wait on one connection get backpressure or are shed. Redis commands have no timeout, and
+ * a long pipeline looks like an application that sends too much. The difference is in the numbers: a bulk load has few
+ * connections, or fills the read-ahead buffer before its delay matters.
+ */
+export class Backlog {
+  /** The backlogs of this node that are overloaded. */
+  readonly #overloaded: Set<Backlog>;
+  readonly #shedder = new LoadShedder();
+  #isBulk = false;
+
+  constructor(overloaded: Set<Backlog>) {
+    this.#overloaded = overloaded;
+  }
+
+  get isIdle(): boolean {
+    return this.#shedder.isIdle;
+  }
+
+  served(sizeBytes: number): void {
+    this.#shedder.served(sizeBytes);
+  }
+
+  /**
+   * Returns how many of the oldest waiting bytes to refuse.
+   * @param unparsedBytes the part of `waitingBytes` that is in the read-ahead buffer
+   */
+  observe(nowMs: number, waitingBytes: number, unparsedBytes: number): number {
+    const shedder = this.#shedder;
+    shedder.observe(nowMs, waitingBytes, waitMsMax.value);
+    const isShedding = (): boolean => shedder.isShedding && bulkConnectionsMax.isExceededBy(this.#overloaded.size);
+    if (waitingBytes === 0) this.#isBulk = false;
+    else if (unparsedBytes >= readAheadBytes && !isShedding()) this.#isBulk = true;
+    if (!shedder.isShedding || this.#isBulk) {
+      this.#overloaded.delete(this);
+      return 0;
+    }
+    this.#overloaded.add(this);
+    return isShedding() ? Math.max(0, waitingBytes - shedder.waitingMax) : 0;
+  }
+
+  /** The connection has nothing in progress. */
+  leave(): void {
+    this.#overloaded.delete(this);
+  }
+}

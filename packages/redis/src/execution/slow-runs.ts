@@ -1,0 +1,92 @@
+/** Keeps the connections whose commands are slow on the leader from delaying all others. */
+import { type Clock, Threshold } from '@holdfast/base';
+import { BoundedCache } from '../bounded-cache.ts';
+import { shaOf } from '../lua/engine.ts';
+import { isScript } from './slow-units.ts';
+import type { Unit } from './unit.ts';
+
+/** A run that takes this long on the leader is slow. */
+export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
+/** The slow runs that one node has in flight are expected to take this long together, unless there is only one. */
+const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
+/** How long a command waits for other connections. Redis clients wait no longer by default. */
+export const waitMsMax = new Threshold('redis.waitMs', 5_000, [20, 300]);
+const scriptsMax = 4_096;
+
+/** What is remembered of a connection. */
+export interface RunHistory {
+  /** How long its last run took on the leader: 0 if it was not slow, undefined before the first script or slow run. */
+  lastRunMs: number | undefined;
+}
+
+interface WaitingRun {
+  /** Its finish time in fair queueing: the lowest starts first. */
+  readonly tag: number;
+  readonly costMs: number;
+  readonly sinceMs: number;
+  readonly start: () => Promise<unknown>;
+  readonly refuse: () => void;
+}
+
+/**
+ * The leader executes runs one at a time, in order of arrival. So a node sends it only a few slow runs at once, and the
+ * others wait here, where each connection gets an equal part of the leader's time (self-clocked fair queueing). Runs that
+ * are not slow go straight to the leader. A run is judged by the last one of its connection, and of its script.
+ */
+export class SlowRuns {
+  readonly #scriptsMs = new BoundedCache<string, number>(scriptsMax, () => 1);
+  #waiting: WaitingRun[] = [];
+  #inFlightMs = 0;
+  #virtualMs = 0;
+
+  /** 0 unless the run is expected to be slow, and undefined for a new script on a new connection. */
+  costMs({ lastRunMs }: RunHistory, script: string | undefined): number | undefined {
+    const scriptMs = script === undefined ? 0 : this.#scriptsMs.get(script);
+    return scriptMs === undefined ? lastRunMs : Math.max(scriptMs, lastRunMs ?? 0);
+  }
+
+  record(history: RunHistory, script: string | undefined, tookMs: number): void {
+    const costMs = tookMs < slowRunMs.value ? 0 : tookMs;
+    if (script !== undefined) this.#scriptsMs.set(script, costMs);
+    if (script !== undefined || costMs > 0 || history.lastRunMs !== undefined) history.lastRunMs = costMs;
+  }
+
+  /** A run of unknown cost is next, but runs alone. */
+  add(clock: Clock, costMs: number | undefined, run: Pick<WaitingRun, 'start' | 'refuse'>): void {
+    const tag = this.#virtualMs + (costMs ?? 0);
+    const at = this.#waiting.findLastIndex((other) => other.tag <= tag) + 1;
+    this.#waiting.splice(at, 0, { ...run, tag, costMs: costMs ?? budgetMs.value, sinceMs: clock.monotonicMs() });
+    this.#advance(clock);
+  }
+
+  #advance(clock: Clock): void {
+    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+      const { tag, costMs, start } = next;
+      if (this.#inFlightMs > 0 && budgetMs.isExceededBy(this.#inFlightMs + costMs)) return;
+      this.#waiting.shift();
+      this.#virtualMs = tag;
+      this.#inFlightMs += costMs;
+      void start().then(() => this.#finish(clock, costMs));
+    }
+  }
+
+  #finish(clock: Clock, costMs: number): void {
+    this.#inFlightMs -= costMs;
+    const nowMs = clock.monotonicMs();
+    const isLate = ({ sinceMs }: WaitingRun): boolean => waitMsMax.isReachedBy(nowMs - sinceMs);
+    const late = this.#waiting.filter(isLate);
+    if (late.length > 0) this.#waiting = this.#waiting.filter((run) => !isLate(run));
+    this.#advance(clock);
+    for (const { refuse } of late) refuse();
+  }
+}
+
+/** The SHA-1 of the first script in these units. */
+export function scriptOf(units: readonly Unit[]): string | undefined {
+  const call = units.find(hasScript)?.calls.find(isScript);
+  return call && shaOf(call.bytes(1));
+}
+
+export function hasScript({ calls }: Unit): boolean {
+  return calls.some(isScript);
+}
