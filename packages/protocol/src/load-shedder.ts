@@ -29,7 +29,7 @@ export class Throughput {
   served = 0;
 
   sample(elapsedMs: number): void {
-    this.perMs = Math.max(this.served / elapsedMs, this.perMs * DECAY);
+    this.perMs = Math.max(this.served / elapsedMs, this.perMs * DECAY ** (elapsedMs / sampleMs.value));
     this.served = 0;
   }
 }

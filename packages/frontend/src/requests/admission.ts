@@ -24,18 +24,15 @@ export interface Share {
  * reordered nor refused. The rest waits with its connection instead. It measures nothing while the load is light.
  */
 export class Admission {
-  /** Called after each sample, while they are in the set. */
-  readonly onSample = new Set<() => void>();
   /** The memory of the writes that wait with native connections. */
   waitingBytes = 0;
   readonly #clock: Clock;
   readonly #throughput = new Throughput();
   #inFlight = 0;
   #activeShares = 0;
-  /** Undefined while nothing is measured. */
-  #sampledAtMs: number | undefined;
-  #wasBusy = false;
-  #isStalled = false;
+  #sampledAtMs = Number.NEGATIVE_INFINITY;
+  /** The last sample shows the capacity: it covers neither an outage nor a long time of light load. */
+  #isSaturated = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -43,8 +40,10 @@ export class Admission {
 
   /** How long a write that starts now will take under load; 0 if the load is light, or the cluster completes nothing. */
   get latencyMs(): number {
+    if (this.#inFlight < windowMin.value) return 0;
+    this.#sampleIfDue();
     const { perMs } = this.#throughput;
-    if (perMs === 0 || this.#isStalled || this.#inFlight < windowMin.value) return 0;
+    if (perMs === 0 || !this.#isSaturated) return 0;
     return Math.min(this.#inFlight / perMs, LATENCY_MAX * sampleMs.value);
   }
 
@@ -60,11 +59,7 @@ export class Admission {
     if (share.inFlight === 0) this.#activeShares += 1;
     share.inFlight += cost;
     this.#inFlight += cost;
-    if (!windowMin.isReachedBy(this.#inFlight)) return;
-    this.#wasBusy = true;
-    if (this.#sampledAtMs !== undefined) return;
-    this.#throughput.served = 0;
-    this.#scheduleSample(this.#clock.monotonicMs());
+    if (windowMin.isReachedBy(this.#inFlight)) this.#sampleIfDue();
   }
 
   /** @param servedCost the part of it that the cluster has executed */
@@ -77,21 +72,12 @@ export class Admission {
     this.#throughput.served += servedCost;
   }
 
-  #scheduleSample(nowMs: number): void {
-    this.#sampledAtMs = nowMs;
-    this.#clock.after(sampleMs.value, () => this.#sample(nowMs));
-  }
-
-  #sample(sinceMs: number): void {
+  #sampleIfDue(): void {
     const nowMs = this.#clock.monotonicMs();
-    this.#isStalled = this.#throughput.served === 0;
-    this.#throughput.sample(Math.max(sampleMs.value, nowMs - sinceMs));
-    if (this.#wasBusy || this.onSample.size > 0) this.#scheduleSample(nowMs);
-    else {
-      this.#sampledAtMs = undefined;
-      this.#throughput.perMs = 0;
-    }
-    this.#wasBusy = false;
-    for (const listener of [...this.onSample]) listener();
+    const elapsedMs = nowMs - this.#sampledAtMs;
+    if (elapsedMs < sampleMs.value) return;
+    this.#sampledAtMs = nowMs;
+    this.#isSaturated = this.#throughput.served > 0 && elapsedMs < LATENCY_MAX * sampleMs.value;
+    this.#throughput.sample(elapsedMs);
   }
 }

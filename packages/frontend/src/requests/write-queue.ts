@@ -1,4 +1,4 @@
-import { type Clock, Threshold } from '@holdfast/base';
+import { type Clock, Threshold, type Timer } from '@holdfast/base';
 import {
   type Failure,
   isDeletion,
@@ -16,7 +16,7 @@ const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [
 /** What a waiting write takes in memory besides its bytes, about. */
 const OVERHEAD_BYTES = 512;
 /** A client sends the time that is left, so writes with the default timeout arrive with any time up to it. */
-const DEFAULT_TIMEOUT_MS = 5_000;
+const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', 5_000, [20, 200]);
 
 const full: Failure = { code: 'OVERLOADED', problem: 'this node has too many waiting writes' };
 const closed: Failure = { code: 'UNREACHABLE', addresses: [], problem: 'the client has disconnected' };
@@ -47,6 +47,8 @@ export class WriteQueue implements Share {
   readonly #shedder = new LoadShedder();
   #waiting: QueuedWrite[] = [];
   #isScheduled = false;
+  /** Ends writes in time while none completes. */
+  #timer: Timer | undefined;
 
   constructor(ports: WriteQueuePorts) {
     this.#ports = ports;
@@ -62,14 +64,15 @@ export class WriteQueue implements Share {
     } else if (waitingBytesMax.isExceededBy(admission.waitingBytes)) write.target.fail(write.number, full);
     else {
       admission.waitingBytes += OVERHEAD_BYTES + write.sizeBytes;
-      if (this.#waiting.push(write) === 1) admission.onSample.add(this.#advance);
+      this.#waiting.push(write);
+      this.#timer ??= this.#ports.clock.after(sampleMs.value, this.#advance);
     }
   }
 
   /** Drops the writes that have not started. */
   close(): void {
     for (const write of this.#waiting.splice(0)) this.#refuse(write, closed);
-    this.#ports.admission.onSample.delete(this.#advance);
+    this.#timer?.cancel();
   }
 
   /** Called by the writes that it started. */
@@ -101,19 +104,21 @@ export class WriteQueue implements Share {
         room -= writeCost(write.sizeBytes);
       }
     }
-    for (const { timeoutMs } of late) shedder.missed(Math.max(timeoutMs, DEFAULT_TIMEOUT_MS));
-    shedder.observe(nowMs, waiting.length, Math.max(waiting[0]?.timeoutMs ?? 0, DEFAULT_TIMEOUT_MS));
+    for (const { timeoutMs } of late) shedder.missed(Math.max(timeoutMs, defaultTimeoutMs.value));
+    shedder.observe(nowMs, waiting.length, Math.max(waiting[0]?.timeoutMs ?? 0, defaultTimeoutMs.value));
     const [excess, kept] = shedder.split(waiting, ({ operation, timeoutMs }) =>
       isDeletion(operation) ? undefined : timeoutMs,
     );
     this.#waiting = kept;
-    if (kept.length === 0) admission.onSample.delete(this.#advance);
+    this.#timer?.cancel();
+    this.#timer = kept.length === 0 ? undefined : clock.after(sampleMs.value, this.#advance);
     for (const write of starting) {
       admission.waitingBytes -= OVERHEAD_BYTES + write.sizeBytes;
       this.#start(write, write.deadlineMs - nowMs);
     }
     for (const write of late) this.#refuse(write, tooLate);
     for (const write of excess) this.#refuse(write, shed);
+    defaultTimeoutMs.hits += excess.length;
   };
 
   #start(write: QueuedWrite, leftMs: number): void {
@@ -130,7 +135,8 @@ export class WriteQueue implements Share {
 
 class StartedWrite implements ReplyTarget {
   readonly #queue: WriteQueue;
-  readonly #cost: number;
+  /** 0 once it is answered. */
+  #cost: number;
   readonly #target: ReplyTarget;
 
   constructor(queue: WriteQueue, cost: number, target: ReplyTarget) {
@@ -140,12 +146,17 @@ class StartedWrite implements ReplyTarget {
   }
 
   reply(number: number, operation: Operation, answer: object): void {
-    this.#queue.finish(this.#cost, true);
+    this.#finish(true);
     this.#target.reply(number, operation, answer);
   }
 
   fail(number: number, failure: Failure): void {
-    this.#queue.finish(this.#cost, retryRules[failure.code].applied === 'no');
+    this.#finish(retryRules[failure.code].applied === 'no');
     this.#target.fail(number, failure);
+  }
+
+  #finish(isServed: boolean): void {
+    if (this.#cost > 0) this.#queue.finish(this.#cost, isServed);
+    this.#cost = 0;
   }
 }

@@ -58,6 +58,7 @@ export const workloadKinds = [
   'boundaries',
   'counters',
   'quotas',
+  'overload',
   'strings',
   'collections',
   'queues',
@@ -159,6 +160,7 @@ const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
   boundaries: [1],
   counters: [0],
   quotas: [0, 1],
+  overload: [0, 1],
   population: [1, 2],
   restores: [0],
   strings: [1, 2],
@@ -183,13 +185,26 @@ const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
   ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens', 'quotas'] as const),
 ];
 
+/** At their minimum in the `overload` workload, unless the seed varies them. They make the capacity small, and the queues quick to react. */
+const OVERLOAD_THRESHOLDS: readonly string[] = [
+  'frontend.admissionWindow',
+  'frontend.defaultTimeoutMs',
+  'overload.sampleMs',
+  'redis.bulkConnections',
+  'redis.runUnits',
+  'redis.waitMs',
+  'replica.batchBytes',
+  'replica.batchesInFlight',
+];
+
 /** Draws the profile of a seed; `options` fix what they name. */
 export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const random = new Random(seed, 'profile');
   const drawn = random.pick([3, 3, 3, 3, 5, 5, 5, 5, 1, 4, 7]);
   const nodes = options.nodes ?? drawn;
   const workloads = options.redis === true ? REDIS_WORKLOADS : DEFAULT_WORKLOADS;
-  const workload = options.workload ?? random.stream('workload').pick(workloads);
+  const usual = random.stream('workload').pick(workloads);
+  const workload = options.workload ?? (new Random(seed, 'overload').chance(0.05) ? 'overload' : usual);
   const share = random.pick([0.2, 0.5, 0.8]);
   // Rare, because a recovery also repairs whatever the other faults have left stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1);
@@ -213,7 +228,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     faults,
     workload,
     redis:
-      workload === 'callers' || workload === 'quotas' || workload === 'tokens' || REDIS_WORKLOADS.includes(workload),
+      ['callers', 'quotas', 'tokens', 'overload'].includes(workload) || REDIS_WORKLOADS.includes(workload),
     faultEveryMs: random.pick([3_000, 8_000, 20_000]),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,
@@ -240,7 +255,10 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     logCacheBytes: edges.pick([0, 512, 1_024 * KIBIBYTE]),
     snapshotBytesPerSecond: random.pick([0, 1_024 * KIBIBYTE]),
     windowBytes: random.pick([4, 1_024]) * KIBIBYTE,
-    thresholds: drawThresholds(seed, options.thresholds),
+    thresholds: {
+      ...(workload === 'overload' && drawThresholds(seed, OVERLOAD_THRESHOLDS)),
+      ...drawThresholds(seed, options.thresholds),
+    },
     inputBytesMax:
       options.inputBytes ?? (edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000])),
   };

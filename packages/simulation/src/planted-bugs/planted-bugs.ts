@@ -6,6 +6,7 @@ import { electionBugs } from './elections.ts';
 import { joiningBugs } from './joining.ts';
 import { membershipBugs } from './membership.ts';
 import { memoryBugs } from './memory.ts';
+import { overloadBugs } from './overload.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { quotaBugs } from './quotas.ts';
 import { readBugs } from './reads.ts';
@@ -32,6 +33,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...restoreBugs,
   ...redisBugs,
   ...requestBugs,
+  ...overloadBugs,
   ...collectionBugs,
   ...blockingPopBugs,
   ...quotaBugs,

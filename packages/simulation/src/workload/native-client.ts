@@ -41,7 +41,7 @@ export class ClientProcess {
   #openCalls = 0;
 
   /** @param machines where it may connect. With only one, a firewall keeps it from the other members. */
-  constructor(world: World, machines: readonly Machine[], token: Uint8Array | string = ROOT_SECRET) {
+  constructor(world: World, machines: readonly Machine[], token: Uint8Array | string = ROOT_SECRET, inFlightMax = 1_024) {
     const { scheduler, counts } = world;
     const random = world.random.clients;
     const first = chooseMachine(machines, random);
@@ -68,7 +68,7 @@ export class ClientProcess {
     const options = { nodes, token, leaderWrites, host: { dial } as Host, [environmentOption]: environment };
     this.#world = world;
     this.#host = host;
-    this.#client = new NativeClient(options);
+    this.#client = new NativeClient({ ...options, inFlightMax });
     counts.clients += 1;
   }
 

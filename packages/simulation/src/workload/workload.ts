@@ -18,6 +18,7 @@ import { Keys, type Seen } from './keys.ts';
 import { Ledger } from './ledger.ts';
 import { MassExpiry } from './mass-expiry.ts';
 import { type Plan, planOperation } from './operations.ts';
+import { Overload } from './overload.ts';
 import { Population } from './population.ts';
 import { Quotas } from './quotas.ts';
 import { regenerate } from './regenerations.ts';
@@ -236,6 +237,8 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
       return new BoundaryWorkload(world, machines, random);
     case 'quotas':
       return new Quotas(world, machines, random);
+    case 'overload':
+      return new Overload(world, machines, random);
     case 'callers':
       return new Callers(world, machines, random);
     case 'tokens':

@@ -1,0 +1,192 @@
+/** Each scenario prints its figures and returns whether they pass. */
+import { Client } from '../../../packages/client/src/index.ts';
+import { print, seconds as inSeconds } from '../proofs/telling.ts';
+import { sleep } from '../waiting.ts';
+import { closedLoop, openLoop, Tally } from './load.ts';
+import {
+  encodeCommand,
+  hashCommand,
+  nativeTarget,
+  pinnedClients,
+  RedisConnection,
+  redisTarget,
+  setCommand,
+  type Target,
+} from './targets.ts';
+
+export interface Setup {
+  /** The followers come first. */
+  readonly addresses: readonly string[];
+  readonly redisPorts: readonly number[];
+  /** Of an overload. */
+  readonly seconds: number;
+  /** The codes of the findings of `holdfast doctor`. */
+  readonly doctor: () => Promise<string[]>;
+}
+
+const overloadFactor = 3;
+const goodputMin = 0.7;
+/** The load before and after an overload, as a share of the capacity. */
+const normalLoad = 0.25;
+const recoverySeconds = 2;
+/** Enough for full batches on every node. */
+const saturatingRequests = 3_072;
+const redisConnections = 96;
+const redisRunLength = 8;
+const scriptMs = 60;
+/** The limit for the p99 latency of a client beside others that saturate the cluster. */
+const fairMs = 1_000;
+
+async function overload(given: Target, { seconds, doctor }: Setup): Promise<boolean> {
+  await using target = given;
+  await closedLoop(target, saturatingRequests, 3);
+  const startMs = performance.now();
+  const capacity = Math.round(
+    (1_000 * (await closedLoop(target, saturatingRequests, 4)).ok) / (performance.now() - startMs),
+  );
+  const before = await openLoop(target, normalLoad * capacity, 2);
+  const findings = sleep(600 * seconds).then(doctor);
+  const during = await openLoop(target, overloadFactor * capacity, seconds);
+  const recovery = await openLoop(target, normalLoad * capacity, recoverySeconds);
+  const after = await openLoop(target, normalLoad * capacity, 2);
+  for (const tally of [after, during, recovery]) await tally.settled(5_000);
+  const goodput = during.prompt / (capacity * seconds);
+  print(`  capacity ${capacity} writes/s; ${Math.round(100 * goodput)}% of it completed within a second`);
+  print(`  before: ${before}\n  during: ${during}\n  ${recoverySeconds} s after: ${after}`);
+  print(`  doctor: ${(await findings).join('; ')}`);
+  // The p99 of two seconds is one checkpoint or collection, so it gets a wider margin.
+  const isNormal =
+    after.ok === after.sent &&
+    after.percentileMs(0.5) <= 2 * before.percentileMs(0.5) + 10 &&
+    after.percentileMs(0.99) <= 2 * before.percentileMs(0.99) + 200;
+  return goodput >= goodputMin && isNormal && [during, recovery].every(({ unknown, open }) => unknown + open === 0);
+}
+
+/** Sends a few requests to each probe while `load` lasts. */
+async function beside(load: Promise<Tally[]>, probes: Record<string, Target>, seconds: number): Promise<boolean> {
+  const probing = Object.entries(probes).map(async ([name, given]) => {
+    await using probe = given;
+    const tally = await (await openLoop(probe, 2, seconds)).settled(10_000);
+    return { name, tally };
+  });
+  const [loads, results] = await Promise.all([load, Promise.all(probing)]);
+  for (const tally of loads) print(`  load: ${tally}`);
+  for (const { name, tally } of results) print(`  ${name}: ${tally}`);
+  const isFair = results.every(({ tally }) => tally.ok === tally.sent && tally.percentileMs(0.99) <= fairMs);
+  return isFair && loads.every(({ unknown, open }) => unknown + open === 0);
+}
+
+async function probesOf({ addresses, redisPorts }: Setup): Promise<Record<string, Target>> {
+  const script = encodeCommand('EVAL', "return redis.call('incr', KEYS[1])", '1', 'limiter');
+  return {
+    INCR: await redisTarget(redisPorts, 3, () => encodeCommand('INCR', 'visits')),
+    'short script': await redisTarget(redisPorts, 3, () => script),
+    'native store': nativeTarget(pinnedClients(addresses, 3)),
+  };
+}
+
+/** Returns a command that keeps the leader busy for about `scriptMs`. */
+async function slowScript(port: number): Promise<(number: number) => string> {
+  const commandOf = (rounds: number, number: number): string =>
+    encodeCommand('EVAL', "for i = 1, ARGV[1] do end return redis.call('incr', KEYS[1])", '1', `job:${number % 16}`, `${rounds}`);
+  const connection = await RedisConnection.open(port);
+  let rounds = 200_000;
+  for (let step = 0; step < 8; step += 1) {
+    await sleep(150);
+    const startMs = performance.now();
+    await new Promise((resolve) => connection.send(commandOf(rounds, 0), resolve));
+    rounds = Math.round(rounds * Math.min(3, (scriptMs + 4) / (performance.now() - startMs)));
+  }
+  connection.close();
+  return (number) => commandOf(rounds, number);
+}
+
+async function slowScripts(setup: Setup, ports: readonly number[]): Promise<boolean> {
+  const seconds = Math.min(setup.seconds, 10);
+  const commandOf = await slowScript(ports[0] ?? 0);
+  const targets = await Promise.all(
+    Array.from({ length: 16 }, (_, at) => redisTarget([ports[at % ports.length] ?? 0], 1, () => commandOf(at))),
+  );
+  const load = Promise.all(targets.map((target) => closedLoop(target, 1, seconds)));
+  const isFair = await beside(
+    load.then(() => []),
+    await probesOf(setup),
+    seconds,
+  );
+  const tallies = await load;
+  await Promise.all(targets.map((target) => target[Symbol.asyncDispose]()));
+  const counts = tallies.map(({ ok }) => ok);
+  const failed = tallies.reduce((sum, { sent, ok }) => sum + sent - ok, 0);
+  print(`  each connection ran ${Math.min(...counts)} to ${Math.max(...counts)} scripts; ${failed} failed`);
+  return isFair && failed === 0 && Math.max(...counts) <= 2 * Math.min(...counts);
+}
+
+async function greedyClients(setup: Setup): Promise<boolean> {
+  const seconds = Math.min(setup.seconds, 8);
+  await using native = nativeTarget(pinnedClients(setup.addresses.slice(0, 1), 12));
+  await using redis = await redisTarget(setup.redisPorts.slice(0, 1), 1, hashCommand);
+  const load = Promise.all([closedLoop(native, 12 * 1_024, seconds), closedLoop(redis, 2_048, seconds)]);
+  return beside(load, await probesOf(setup), seconds);
+}
+
+/** The client holds 66,560 requests and refuses the others. What it holds must succeed while its timeout allows. */
+async function nativeBulk({ addresses }: Setup): Promise<boolean> {
+  const client = new Client({ nodes: addresses });
+  const tally = new Tally();
+  const startMs = performance.now();
+  let lastMs = startMs;
+  for (let i = 0; i < 100_000; i += 1) {
+    const done = tally.expect(startMs);
+    client.store(`bulk:${i}`, i).then(
+      () => {
+        lastMs = performance.now();
+        done('ok');
+      },
+      (error) => done(error.code === 'OVERLOADED' ? 'refused' : 'unknown'),
+    );
+  }
+  await tally.settled(30_000);
+  const stored = await client.count({ prefix: 'bulk:' });
+  await client.close();
+  print(`  ${tally}; the last after ${inSeconds(lastMs - startMs)}; ${stored} stored`);
+  return (tally.ok === 66_560 || lastMs - startMs >= 4_500) && tally.unknown === 0 && stored === tally.ok;
+}
+
+/** Every command increments its connection's counter, so each reply shows that all before it ran, once and in order. */
+async function redisBulk(port: number, connections: number): Promise<boolean> {
+  const tally = new Tally();
+  const startMs = performance.now();
+  let misordered = 0;
+  const opened = await Promise.all(Array.from({ length: connections }, () => RedisConnection.open(port)));
+  for (const [at, connection] of opened.entries()) {
+    const command = encodeCommand('INCR', `bulk-counter:${connections}:${at}`);
+    for (let i = 1; i <= 1_000_000 / connections; i += 1) {
+      const done = tally.expect(startMs);
+      connection.send(command, (result) => {
+        if (connection.line !== `:${i}`) misordered += 1;
+        done(result);
+      });
+    }
+    await sleep(0);
+  }
+  await tally.settled(180_000);
+  for (const connection of opened) connection.close();
+  print(`  ${tally}; ${misordered} out of order; ${inSeconds(performance.now() - startMs)}`);
+  return tally.ok === tally.sent && misordered === 0;
+}
+
+export const scenarios: Readonly<Record<string, (setup: Setup) => Promise<boolean>>> = {
+  native: (setup) => overload(nativeTarget([new Client({ nodes: setup.addresses })]), setup),
+  'native-followers': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 12)), setup),
+  'native-crowd': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 96)), setup),
+  'redis-set': async (setup) =>
+    overload(await redisTarget(setup.redisPorts, redisConnections, setCommand, redisRunLength), setup),
+  'redis-hset': async (setup) =>
+    overload(await redisTarget(setup.redisPorts, redisConnections, hashCommand, redisRunLength), setup),
+  scripts: (setup) => slowScripts(setup, setup.redisPorts.slice(0, 1)),
+  'scripts-everywhere': (setup) => slowScripts(setup, setup.redisPorts),
+  greedy: greedyClients,
+  'native-bulk': nativeBulk,
+  'redis-bulk': ({ redisPorts }) => redisBulk(redisPorts[0] ?? 0, 1),
+  'redis-parallel-bulk': ({ redisPorts }) => redisBulk(redisPorts[0] ?? 0, 32),
+};

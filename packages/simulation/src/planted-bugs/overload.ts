@@ -1,0 +1,48 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+const foundBy = ['refused requests have no effect'];
+
+/** Bugs in load shedding. */
+export const overloadBugs: readonly PlantedBug[] = [
+  {
+    name: 'shed write stays queued',
+    source: 'a request that is refused as not executed must leave every queue',
+    breaks: 'a node refuses a write that has waited too long, and later proposes it',
+    patches: [
+      {
+        file: 'packages/frontend/src/requests/write-queue.ts',
+        find: '    for (const write of late) this.#refuse(write, tooLate);',
+        replace: `    for (const write of late) this.#refuse(write, tooLate);
+    for (const write of late) write.start(1_000, { reply() {}, fail() {} });`,
+      },
+    ],
+    options: { workload: 'overload', nodes: 3, faults: [] },
+    foundBy,
+  },
+  {
+    name: 'client sheds a retry',
+    source: 'gRPC retries: only a request that never reached a server is known to have had no effect',
+    breaks: 'a write whose connection was lost returns to the queue, and is refused there as not executed',
+    patches: [{ file: 'packages/client/src/ready-queue.ts', find: '!mayHappen(request) && ', replace: '' }],
+    options: { workload: 'overload', nodes: 3, faults: ['stream-reset'], faultEveryMs: 300 },
+    foundBy,
+  },
+  {
+    name: 'Redis run in flight is shed',
+    source: 'a request can be refused only until it has been proposed',
+    breaks: 'a connection refuses its oldest commands, although the leader is executing them',
+    patches: [
+      {
+        file: 'packages/redis/src/execution/pipeline.ts',
+        find: '    const refused: QueuedUnit[] = [];',
+        replace: `    const refused: QueuedUnit[] = [];
+    for (const unit of this.#queue.slice(0, this.#running)) {
+      unit.settle(shed);
+      unit.settle = () => {};
+    }`,
+      },
+    ],
+    options: { workload: 'overload', nodes: 3, faults: [] },
+    foundBy,
+  },
+];

@@ -1,0 +1,151 @@
+/** Waves of more writes than the cluster can complete. Each write can be told from all others afterwards. */
+import { type Answers, encodeValue, isShed, mayBeApplied, storeCommand } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
+import { Violation } from '../invariants/violation.ts';
+import { Connection } from '../redis/connection.ts';
+import { isRefusal } from '../redis/recorder.ts';
+import type { RedisTarget } from '../redis/redis-workload.ts';
+import type { Resp } from '../redis/resp-client.ts';
+import { simulatedTarget } from '../redis/simulated-target.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import { Client } from './client.ts';
+import { ClientProcess } from './native-client.ts';
+import type { Scenario } from './scenario.ts';
+
+const prefix = 'overload:';
+const invariant = 'refused requests have no effect';
+const writesPerWave = 80;
+const redisConnections = 3;
+const slowScript = "for i = 1, 20000 do end return redis.call('incr', KEYS[1])";
+
+/** The increments of one connection. */
+interface Counter {
+  readonly key: string;
+  acknowledged: number;
+  unknown: number;
+}
+
+export class Overload implements Scenario {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #random: Random;
+  readonly #target: RedisTarget;
+  readonly #stored = new Set<string>();
+  /** With the reason. */
+  readonly #refused = new Map<string, string>();
+  readonly #counters: Counter[] = [];
+  /** Keeps its keys apart from those of an earlier workload in the same run. */
+  readonly #prefix: string;
+  #writes = 0;
+  #isOver = false;
+
+  constructor(world: World, machines: readonly Machine[], random: Random) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#random = random;
+    this.#target = simulatedTarget(world, machines, random);
+    this.#prefix = `${prefix}${Math.floor(world.scheduler.nowMs)}:`;
+  }
+
+  async run(): Promise<void> {
+    const random = this.#random;
+    while (!this.#isOver) {
+      const machines = [random.pick(this.#machines)];
+      // A small window keeps the queue in the client, and a large one moves it to the node.
+      const native = (inFlightMax: number) => this.#nativeWave(random.chance(0.5) ? machines : this.#machines, inFlightMax);
+      const redis = (): Promise<void>[] => {
+        const target = simulatedTarget(this.#world, machines, random);
+        return Array.from({ length: redisConnections }, () => this.#redisWave(target));
+      };
+      await Promise.all(random.chance(0.6) ? [native(random.pick([1, 2, 8])), native(1_024)] : redis());
+      await this.#world.scheduler.sleep(random.between(0, 1_000));
+    }
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  async readAll(): Promise<void> {
+    const found = await this.#listSessions();
+    for (const [id, reason] of this.#refused) {
+      if (found.has(id)) throw new Violation(invariant, `${id} exists, but its write was refused: ${reason}`);
+    }
+    for (const id of this.#stored) {
+      if (!found.has(id)) throw new Violation('acknowledged writes last', `${id} was stored, and does not exist`);
+    }
+    const redis = new Connection(this.#world, this.#target);
+    for (const { key, acknowledged, unknown } of this.#counters) {
+      const value = Number(await redis.read('GET', key));
+      if (value >= acknowledged && value <= acknowledged + unknown) continue;
+      throw new Violation(invariant, `${key} is ${value} after ${acknowledged} increments and ${unknown} unknown ones`);
+    }
+  }
+
+  async #listSessions(): Promise<Set<string>> {
+    const client = new Client(this.#world, this.#machines, 200);
+    const filter = { prefix: this.#prefix };
+    const found = new Set<string>();
+    for (let cursor: string | null = null; ; ) {
+      const page: Answers['list'] | undefined = await client.ask({ type: 'list', filter, limit: 1_000, cursor });
+      if (page === undefined) await this.#world.scheduler.sleep(100);
+      else {
+        for (const { id } of page.items) found.add(id);
+        if (page.cursor === null) return found;
+        cursor = page.cursor;
+      }
+    }
+  }
+
+  /** Sends on a schedule, whatever the replies. */
+  async #wave(send: () => Promise<void>): Promise<void> {
+    const { scheduler, counts } = this.#world;
+    const intervalMs = this.#random.pick([1, 2, 4]);
+    const sent: Promise<void>[] = [];
+    let failure: { readonly error: unknown } | undefined;
+    while (sent.length < writesPerWave && !this.#isOver) {
+      counts.operations += 1;
+      sent.push(
+        send().catch((error) => {
+          failure ??= { error };
+        }),
+      );
+      await scheduler.sleep(intervalMs);
+    }
+    await Promise.all(sent);
+    if (failure !== undefined) throw failure.error;
+  }
+
+  async #nativeWave(machines: readonly Machine[], inFlightMax: number): Promise<void> {
+    const client = new ClientProcess(this.#world, machines, undefined, inFlightMax);
+    const timeoutMs = this.#random.pick([30, 100, 100, 300, 1_000]);
+    await client.call({ type: 'get', id: prefix, stale: false }, 1_000);
+    await this.#wave(async () => {
+      const id = `${this.#prefix}${this.#writes++}`;
+      const outcome = await client.call(storeCommand(id, encodeValue(0), {}), timeoutMs);
+      if (outcome.ok) this.#stored.add(id);
+      else if (!mayBeApplied(outcome.failure)) this.#refused.set(id, JSON.stringify(outcome.failure));
+      if (!outcome.ok && isShed(outcome.failure)) this.#world.counts.shedNative += 1;
+    });
+    client.close();
+  }
+
+  /** Replies come in order, so each value must be the number of increments so far that were not refused. */
+  async #redisWave(target: RedisTarget): Promise<void> {
+    const counter = { key: `${this.#prefix}counter:${this.#counters.length}`, acknowledged: 0, unknown: 0 };
+    this.#counters.push(counter);
+    const connection = target.connect();
+    const command = this.#random.chance(0.15) ? ['EVAL', slowScript, '1', counter.key] : ['INCR', counter.key];
+    await this.#wave(async () => this.#check(counter, await connection.send(...command)));
+  }
+
+  #check(counter: Counter, reply: Resp): void {
+    if (reply instanceof Error && isRefusal(reply)) {
+      if (/^LOADING not executed: the (node|leader)/.test(reply.message)) this.#world.counts.shedRedis += 1;
+    } else if (typeof reply !== 'number') counter.unknown += 1;
+    else if (reply !== ++counter.acknowledged) {
+      throw new Violation(invariant, `increment ${counter.acknowledged} of ${counter.key} returned ${reply}`);
+    }
+  }
+}
