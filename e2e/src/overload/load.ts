@@ -9,10 +9,11 @@ const promptMs = 1_000;
 export class Tally {
   sent = 0;
   ok = 0;
-  /** Succeeded within a second. */
-  prompt = 0;
+  /** Those that succeeded within a second, by the second in which they were due. */
+  readonly prompt: number[] = [];
   refused = 0;
   unknown = 0;
+  readonly #startMs = performance.now();
   readonly #latencies = new Histogram();
 
   get open(): number {
@@ -32,7 +33,8 @@ export class Tally {
       if (result !== 'ok') return;
       const tookMs = performance.now() - dueMs;
       this.#latencies.record(1_000 * tookMs);
-      if (tookMs <= promptMs) this.prompt += 1;
+      const second = Math.max(0, Math.floor((dueMs - this.#startMs) / 1_000));
+      if (tookMs <= promptMs) this.prompt[second] = (this.prompt[second] ?? 0) + 1;
     };
   }
 

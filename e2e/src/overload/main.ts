@@ -11,7 +11,9 @@ const { values } = parseArgs({ options: { seconds: { type: 'string', default: '3
 const seconds = Number(values.seconds);
 const names = values.only?.split(',') ?? Object.keys(scenarios);
 if (!(seconds > 0) || names.some((name) => !Object.hasOwn(scenarios, name))) {
-  console.error(`usage: overload [--seconds N] [--only NAME,NAME]\n  NAME  one of ${Object.keys(scenarios).join(', ')}`);
+  console.error(
+    `usage: overload [--seconds N] [--only NAME,NAME]\n  NAME  one of ${Object.keys(scenarios).join(', ')}`,
+  );
   process.exit(2);
 }
 

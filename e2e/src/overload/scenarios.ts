@@ -1,6 +1,6 @@
 /** Each scenario prints its figures and returns whether they pass. */
 import { Client } from '../../../packages/client/src/index.ts';
-import { print, seconds as inSeconds } from '../proofs/telling.ts';
+import { seconds as inSeconds, print } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
 import {
@@ -37,21 +37,30 @@ const scriptMs = 60;
 /** The limit for the p99 latency of a client beside others that saturate the cluster. */
 const fairMs = 1_000;
 
+/** The best of several closed loops, in writes per second, so that a cold start does not make the test easier. */
+async function capacityOf(target: Target): Promise<number> {
+  let best = 0;
+  for (let round = 0; round < 4; round += 1) {
+    const startMs = performance.now();
+    const { ok } = await closedLoop(target, saturatingRequests, 2);
+    best = Math.max(best, (1_000 * ok) / (performance.now() - startMs));
+  }
+  return Math.round(best);
+}
+
 async function overload(given: Target, { seconds, doctor }: Setup): Promise<boolean> {
   await using target = given;
-  await closedLoop(target, saturatingRequests, 3);
-  const startMs = performance.now();
-  const capacity = Math.round(
-    (1_000 * (await closedLoop(target, saturatingRequests, 4)).ok) / (performance.now() - startMs),
-  );
+  const capacity = await capacityOf(target);
   const before = await openLoop(target, normalLoad * capacity, 2);
   const findings = sleep(600 * seconds).then(doctor);
   const during = await openLoop(target, overloadFactor * capacity, seconds);
   const recovery = await openLoop(target, normalLoad * capacity, recoverySeconds);
   const after = await openLoop(target, normalLoad * capacity, 2);
   for (const tally of [after, during, recovery]) await tally.settled(5_000);
-  const goodput = during.prompt / (capacity * seconds);
+  const goodput = during.prompt.reduce((sum, count) => sum + count, 0) / (capacity * seconds);
+  const bySecond = Array.from(during.prompt, (count = 0) => Math.round((100 * count) / capacity));
   print(`  capacity ${capacity} writes/s; ${Math.round(100 * goodput)}% of it completed within a second`);
+  print(`  in each second, %: ${bySecond.join(' ')}`);
   print(`  before: ${before}\n  during: ${during}\n  ${recoverySeconds} s after: ${after}`);
   print(`  doctor: ${(await findings).join('; ')}`);
   // The p99 of two seconds is one checkpoint or collection, so it gets a wider margin.
@@ -88,7 +97,13 @@ async function probesOf({ addresses, redisPorts }: Setup): Promise<Record<string
 /** Returns a command that keeps the leader busy for about `scriptMs`. */
 async function slowScript(port: number): Promise<(number: number) => string> {
   const commandOf = (rounds: number, number: number): string =>
-    encodeCommand('EVAL', "for i = 1, ARGV[1] do end return redis.call('incr', KEYS[1])", '1', `job:${number % 16}`, `${rounds}`);
+    encodeCommand(
+      'EVAL',
+      "for i = 1, ARGV[1] do end return redis.call('incr', KEYS[1])",
+      '1',
+      `job:${number % 16}`,
+      `${rounds}`,
+    );
   const connection = await RedisConnection.open(port);
   let rounds = 200_000;
   for (let step = 0; step < 8; step += 1) {

@@ -98,6 +98,9 @@ describe('the write queues of native connections', () => {
     send(2_000);
     queue.close();
     await run(1_000);
-    assert.deepEqual([counts.started, counts.failed, service.admission.waitingBytes, clock.pending], [1_024, 976, 0, 0]);
+    assert.deepEqual(
+      [counts.started, counts.failed, service.admission.waitingBytes, clock.pending],
+      [1_024, 976, 0, 0],
+    );
   });
 });

@@ -61,6 +61,10 @@ const factTypes = {
   writesDone: 'number',
   writesRefused: 'number',
   writesTimedOut: 'number',
+  /** The mean number in progress. */
+  writesPending: 'number',
+  /** Reads and writes that were refused as not executed in that time. */
+  requestsShed: 'number',
   /** Of the fsync in progress. */
   fsyncRunningMs: 'number',
 

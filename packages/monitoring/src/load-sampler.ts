@@ -28,6 +28,8 @@ interface Sample {
   readonly writesDone: number;
   readonly writesRefused: number;
   readonly writesTimedOut: number;
+  readonly writesMs: number;
+  readonly requestsShed: number;
   readonly leaderChanges: number;
   readonly redisCommands: number;
 }
@@ -81,6 +83,8 @@ export class LoadSampler {
       writesDone: now.writesDone - before.writesDone,
       writesRefused: now.writesRefused - before.writesRefused,
       writesTimedOut: now.writesTimedOut - Math.max(before.writesTimedOut, underThisLeader.writesTimedOut),
+      writesPending: Math.round(shareOf(now.writesMs - before.writesMs)),
+      requestsShed: now.requestsShed - before.requestsShed,
       traffic: isTrafficDue ? traffic.clients : this.facts.traffic,
       disconnectedClients: now.disconnectedClients - minuteAgo.disconnectedClients,
       connectionsRejected: now.connectionsRejected - minuteAgo.connectionsRejected,
@@ -106,6 +110,8 @@ export class LoadSampler {
       writesDone: requests.done.writes,
       writesRefused: failed(refusals),
       writesTimedOut: failed(timeouts),
+      writesMs: requests.writes.sumMs,
+      requestsShed: requests.shedRequests,
       leaderChanges: this.#meters.leaderChanges,
       redisCommands: this.#meters.redis.commandsTotal,
     };

@@ -109,6 +109,18 @@ describe('a node under load', () => {
       codesAfter(() => requests.failed(operationCodes.store, 'VALIDATION', 1)),
       [],
     );
+    const complete = (tookMs: number) => repeat(100, () => requests.served(operationCodes.store, tookMs));
+    assert.deepEqual(
+      codesAfter(() => {
+        complete(1);
+        requests.shedRequests += 2;
+      }),
+      ['overloaded'],
+    );
+    assert.deepEqual(
+      codesAfter(() => complete(6_000)),
+      ['at-capacity'],
+    );
     const timeOut = () => requests.failed(operationCodes.store, 'OUTCOME_UNKNOWN', 3_000);
     assert.deepEqual(codesAfter(timeOut), ['writes-failing']);
     node.meters.leaderChanges += 1;

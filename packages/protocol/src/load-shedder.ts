@@ -5,8 +5,11 @@ import { Threshold } from '@holdfast/base';
 export const sampleMs = new Threshold('overload.sampleMs', 200, [10, 40]);
 /** Shedding begins after this many consecutive samples in which the queue could not meet its deadlines. */
 const failingSamples = new Threshold('overload.failingSamples', 3, [1, 2]);
-/** The share of the measured throughput that one slow sample leaves. */
-const DECAY = 0.75;
+/** The weight that earlier samples keep after one more. */
+const DECAY = 0.7;
+/** Shedding ends when the queue has been empty for this many samples, or short for this many. */
+const EMPTY_SAMPLES = 2.5;
+const SHORT_SAMPLES = 5;
 
 const deletions: ReadonlySet<string> = new Set([
   'delete',
@@ -22,15 +25,21 @@ export function isDeletion(operation: string): boolean {
   return deletions.has(operation);
 }
 
-/** The throughput of a queue that does not run dry. It follows a rise at once, and a fall slowly. */
-export class Throughput {
-  perMs = 0;
-  /** Since the last sample. */
-  served = 0;
+/** An average over the last few samples. Replies come in batches, so that a single sample says little. */
+export class MovingAverage {
+  /** 0 without samples. */
+  value = 0;
+  #weight = 0;
 
-  sample(elapsedMs: number): void {
-    this.perMs = Math.max(this.served / elapsedMs, this.perMs * DECAY ** (elapsedMs / sampleMs.value));
-    this.served = 0;
+  add(value: number, elapsedMs: number): void {
+    const kept = DECAY ** (elapsedMs / sampleMs.value);
+    this.#weight = this.#weight * kept + (1 - kept);
+    this.value += ((value - this.value) * (1 - kept)) / this.#weight;
+  }
+
+  reset(): void {
+    this.value = 0;
+    this.#weight = 0;
   }
 }
 
@@ -38,19 +47,22 @@ export class Throughput {
  * Tells overload from a burst. A queue is served in order for as long as that can meet its deadlines, so a bulk load or a
  * short outage loses nothing. Once it has stood for half the timeout and keeps growing past what the timeout allows, some
  * requests must fail in any order. It then refuses its oldest requests, so that the others are served promptly, until it has
- * been empty for a while. This is CoDel, with the callers' own timeout as the delay that is tolerated at first.
+ * been short for a while. This is CoDel, with the callers' own timeout as the delay that is tolerated at first.
  *
  * Amounts are in any one unit, such as requests or bytes.
  */
 export class LoadShedder {
   /** The timeout that the queue cannot meet; 0 while there is none. Requests with a longer one are not shed. */
   failingTimeoutMs = 0;
-  readonly #throughput = new Throughput();
+  readonly #servedPerMs = new MovingAverage();
+  readonly #usuallyWaiting = new MovingAverage();
+  /** In this sample. */
+  #served = 0;
   /** Undefined while the queue is empty. */
   #backlogSinceMs: number | undefined;
   #emptySinceMs = 0;
+  #tooLongAtMs = 0;
   #sampledAtMs = 0;
-  #sampledWaiting = 0;
   #missedTimeoutMs = 0;
   #failingSamples = 0;
 
@@ -65,11 +77,11 @@ export class LoadShedder {
 
   /** How much the queue may hold. */
   get waitingMax(): number {
-    return this.isShedding ? this.#throughput.perMs * sampleMs.value : Number.POSITIVE_INFINITY;
+    return this.isShedding ? this.#servedPerMs.value * sampleMs.value : Number.POSITIVE_INFINITY;
   }
 
   served(amount: number): void {
-    this.#throughput.served += amount;
+    this.#served += amount;
   }
 
   /** A request with this timeout was refused, because the queue was full or had used up its time. */
@@ -89,18 +101,21 @@ export class LoadShedder {
     }
     if (this.#backlogSinceMs === undefined) {
       this.#backlogSinceMs = nowMs;
-      if (!this.isShedding || nowMs - this.#emptySinceMs >= sampleMs.value) this.#reset(nowMs, waiting);
+      if (!this.isShedding || nowMs - this.#emptySinceMs >= EMPTY_SAMPLES * sampleMs.value) this.#reset(nowMs);
     }
+    if (!this.isShedding || waiting > this.waitingMax) this.#tooLongAtMs = nowMs;
+    else if (nowMs - this.#tooLongAtMs >= SHORT_SAMPLES * sampleMs.value) this.#reset(nowMs);
     const elapsedMs = nowMs - this.#sampledAtMs;
     // However long an outage lasts, it is only one sample.
-    if (this.#throughput.served === 0 || elapsedMs < sampleMs.value) return;
-    this.#throughput.sample(elapsedMs);
-    const isOutgrowing = waiting > this.#sampledWaiting && waiting > this.#throughput.perMs * timeoutMs;
+    if (this.#served === 0 || elapsedMs < sampleMs.value) return;
+    this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
+    this.#usuallyWaiting.add(waiting, elapsedMs);
+    const isOutgrowing = waiting > this.#usuallyWaiting.value && waiting > this.#servedPerMs.value * timeoutMs;
     const failingMs = isOutgrowing ? timeoutMs : this.#missedTimeoutMs;
     this.#failingSamples = failingMs > 0 ? this.#failingSamples + 1 : 0;
     const hasStood = nowMs - this.#backlogSinceMs >= failingMs / 2;
     if (hasStood && failingSamples.isReachedBy(this.#failingSamples)) this.failingTimeoutMs = failingMs;
-    this.#startSample(nowMs, waiting);
+    this.#startSample(nowMs);
     sampleMs.hits += 1;
   }
 
@@ -120,17 +135,17 @@ export class LoadShedder {
     return [excess, kept];
   }
 
-  #reset(nowMs: number, waiting: number): void {
+  #reset(nowMs: number): void {
     this.failingTimeoutMs = 0;
     this.#failingSamples = 0;
-    this.#throughput.served = 0;
-    this.#throughput.perMs = 0;
-    this.#startSample(nowMs, waiting);
+    this.#servedPerMs.reset();
+    this.#usuallyWaiting.reset();
+    this.#startSample(nowMs);
   }
 
-  #startSample(nowMs: number, waiting: number): void {
+  #startSample(nowMs: number): void {
     this.#sampledAtMs = nowMs;
-    this.#sampledWaiting = waiting;
+    this.#served = 0;
     this.#missedTimeoutMs = 0;
   }
 }

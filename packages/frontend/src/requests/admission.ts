@@ -1,6 +1,6 @@
 /** Limits the writes that a node has in progress, and divides that window fairly among its connections. */
 import { type Clock, Threshold } from '@holdfast/base';
-import { sampleMs, Throughput } from '@holdfast/protocol';
+import { MovingAverage, sampleMs } from '@holdfast/protocol';
 
 /** The window is what the cluster completes in one sample, but at least this. */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
@@ -8,6 +8,7 @@ const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
 const COST_BYTES = 2_048;
 /** In samples. A longer estimate describes a stall that is over. */
 const LATENCY_MAX = 2.5;
+const SAMPLE_LENGTH_MAX = 5;
 
 export function writeCost(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / COST_BYTES);
@@ -27,12 +28,12 @@ export class Admission {
   /** The memory of the writes that wait with native connections. */
   waitingBytes = 0;
   readonly #clock: Clock;
-  readonly #throughput = new Throughput();
+  /** 0 unless it was measured under load. */
+  readonly #servedPerMs = new MovingAverage();
+  #served = 0;
   #inFlight = 0;
   #activeShares = 0;
   #sampledAtMs = Number.NEGATIVE_INFINITY;
-  /** The last sample shows the capacity: it covers neither an outage nor a long time of light load. */
-  #isSaturated = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -42,14 +43,14 @@ export class Admission {
   get latencyMs(): number {
     if (this.#inFlight < windowMin.value) return 0;
     this.#sampleIfDue();
-    const { perMs } = this.#throughput;
-    if (perMs === 0 || !this.#isSaturated) return 0;
+    const perMs = this.#servedPerMs.value;
+    if (perMs === 0) return 0;
     return Math.min(this.#inFlight / perMs, LATENCY_MAX * sampleMs.value);
   }
 
   /** The cost that a connection may start now: what is free, or the rest of an equal part. One write may exceed it. */
   roomOf({ inFlight }: Share): number {
-    const window = Math.max(windowMin.value, this.#throughput.perMs * sampleMs.value);
+    const window = Math.max(windowMin.value, this.#servedPerMs.value * sampleMs.value);
     const part = window / (this.#activeShares + (inFlight === 0 ? 1 : 0));
     return Math.max(window - this.#inFlight, part - inFlight);
   }
@@ -69,7 +70,7 @@ export class Admission {
     this.#inFlight -= cost;
     if (share.inFlight < 0) throw new Error('a connection has finished more writes than it started');
     if (share.inFlight === 0) this.#activeShares -= 1;
-    this.#throughput.served += servedCost;
+    this.#served += servedCost;
   }
 
   #sampleIfDue(): void {
@@ -77,7 +78,9 @@ export class Admission {
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs < sampleMs.value) return;
     this.#sampledAtMs = nowMs;
-    this.#isSaturated = this.#throughput.served > 0 && elapsedMs < LATENCY_MAX * sampleMs.value;
-    this.#throughput.sample(elapsedMs);
+    // Neither an outage nor a time of light load shows the capacity.
+    if (this.#served === 0 || elapsedMs > SAMPLE_LENGTH_MAX * sampleMs.value) this.#servedPerMs.reset();
+    else this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
+    this.#served = 0;
   }
 }

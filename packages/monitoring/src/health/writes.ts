@@ -1,5 +1,6 @@
 /** Whether writes succeed, whatever the cause if they do not. */
-import { bad, type Check, type Found, warning } from './check.ts';
+import type { NodeFacts } from '../facts.ts';
+import { bad, type Check, type Found, notice, warning } from './check.ts';
 import type { JudgedCluster } from './cluster.ts';
 import { memory } from './memory.ts';
 import { disk } from './resources.ts';
@@ -8,6 +9,9 @@ import { names } from './wording.ts';
 /** Fewer failures happen in any leader election. */
 const FAILURES_MIN = 3;
 const FAILED_SHARE = 0.01;
+/** Half of what one native client keeps in flight while its queue is not empty. */
+const SATURATED_WRITES = 512;
+const CLIENTS = 'holdfast clients';
 
 export const writes: Check = {
   name: 'writes',
@@ -31,21 +35,42 @@ function failures(cluster: JudgedCluster): Found[] {
   const { done, refused, timedOut } = totalsOf(cluster);
   // The quorum check explains those.
   if (cluster.leader === null) return [];
+  const shedding = cluster.nodes.filter(({ facts }) => facts?.requestsShed);
+  const shed = sumOf(cluster, 'requestsShed');
+  if (done > 0 && shed >= Math.max(FAILURES_MIN, FAILED_SHARE * (done + shed))) {
+    const text =
+      `The cluster is overloaded: ${names(shedding)} refused ${shed} requests as not executed in the last 10 s, while ` +
+      `${done} writes completed. Reduce the load of the busiest clients, or give the nodes more CPU or faster disks.`;
+    return [warning('overloaded', 'the cluster is overloaded', text, CLIENTS)];
+  }
   const failed = refused + timedOut;
-  if (failed < Math.max(FAILURES_MIN, FAILED_SHARE * (done + failed))) return [];
+  if (failed < Math.max(FAILURES_MIN, FAILED_SHARE * (done + failed))) return saturation(cluster);
   const where = names(cluster.nodes.filter(({ facts }) => facts?.writesRefused || facts?.writesTimedOut));
   const counts = `Of ${done + failed} writes in the last 10 s, ${refused} were refused and ${timedOut} timed out, on ${where}.`;
   const [advice, command] =
     refused >= timedOut
-      ? ['Find the busiest clients and reduce their load.', 'holdfast clients']
+      ? ['Find the busiest clients and reduce their load.', CLIENTS]
       : ["Check the leader's CPU and disk.", 'holdfast slowlog'];
   const text = `${counts} ${advice}`;
   if (done === 0) return [bad('writes-failing', 'Writes are failing', text, command)];
   return [warning('writes-refused', 'some writes fail', text, command)];
 }
 
-function totalsOf({ nodes }: JudgedCluster): Record<'done' | 'refused' | 'timedOut', number> {
-  const sum = (fact: 'writesDone' | 'writesRefused' | 'writesTimedOut') =>
-    nodes.reduce((total, { facts }) => total + (facts?.[fact] ?? 0), 0);
-  return { done: sum('writesDone'), refused: sum('writesRefused'), timedOut: sum('writesTimedOut') };
+/** A native client sheds load in its own queue, where no node can count it. */
+function saturation(cluster: JudgedCluster): Found[] {
+  const pending = sumOf(cluster, 'writesPending');
+  if (pending < SATURATED_WRITES) return [];
+  const text =
+    `The cluster is at its write capacity: ${pending} writes were in progress on average in the last 10 s. Unless this is a ` +
+    'bulk load, it is overloaded, and native clients may be refusing requests with OVERLOADED.';
+  return [notice('at-capacity', text, CLIENTS)];
+}
+
+function totalsOf(cluster: JudgedCluster): Record<'done' | 'refused' | 'timedOut', number> {
+  const [done, refused] = [sumOf(cluster, 'writesDone'), sumOf(cluster, 'writesRefused')];
+  return { done, refused, timedOut: sumOf(cluster, 'writesTimedOut') };
+}
+
+function sumOf({ nodes }: JudgedCluster, fact: Extract<keyof NodeFacts, `writes${string}` | 'requestsShed'>): number {
+  return nodes.reduce((total, { facts }) => total + (facts?.[fact] ?? 0), 0);
 }

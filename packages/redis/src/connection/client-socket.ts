@@ -76,7 +76,7 @@ export class ClientSocket {
 
   /** Closes it after the replies are sent. */
   end(): void {
-    if (!this.#socket.writableEnded) this.#socket.destroySoon();
+    if (!this.#socket.writableEnded && !this.#socket.destroyed) this.#socket.destroySoon();
   }
 
   destroy(): void {

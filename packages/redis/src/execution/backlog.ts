@@ -5,6 +5,8 @@ import { waitMsMax } from './slow-runs.ts';
 
 /** Up to this many connections of a node that send more than is served are a parallel bulk load. */
 const bulkConnectionsMax = new Threshold('redis.bulkConnections', 16, [0, 1]);
+/** What is kept must fill the next run, which may take this many samples to complete. */
+const RUN_SAMPLES = 2;
 
 /**
  * Decides whether the commands that wait on one connection get backpressure or are shed. Redis commands have no timeout, and
@@ -23,6 +25,11 @@ export class Backlog {
 
   get isIdle(): boolean {
     return this.#shedder.isIdle;
+  }
+
+  /** It cannot keep up, whether or not its commands are refused. */
+  get isShedding(): boolean {
+    return this.#shedder.isShedding;
   }
 
   served(sizeBytes: number): void {
@@ -44,7 +51,7 @@ export class Backlog {
       return 0;
     }
     this.#overloaded.add(this);
-    return isShedding() ? Math.max(0, waitingBytes - shedder.waitingMax) : 0;
+    return isShedding() ? Math.max(0, waitingBytes - RUN_SAMPLES * shedder.waitingMax) : 0;
   }
 
   /** The connection has nothing in progress. */

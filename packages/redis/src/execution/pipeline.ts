@@ -48,8 +48,6 @@ export class Pipeline implements Share, RunHistory {
   #running = 0;
   /** Of the units behind that run. */
   #waitingBytes = 0;
-  /** Of the oldest waiting commands, which are refused as soon as they are parsed. */
-  #excessBytes = 0;
 
   /** @param input has the connection's commands that are not parsed yet */
   constructor(dispatcher: Dispatcher, service: RequestService, input: { readonly waitingBytes: number }) {
@@ -71,13 +69,16 @@ export class Pipeline implements Share, RunHistory {
 
   /** Starts the next run, unless one is in flight. */
   advance(isAlone = false): void {
-    if (this.#excessBytes > 0 && !isAlone) this.#shed();
+    if (this.#running === 0 && this.#backlog.isShedding && !this.isIdle && !isAlone) this.#shed(this.#observe());
     const first = this.#queue[0];
     if (first === undefined) {
       this.#backlog.leave();
       if (this.#input.waitingBytes === 0) this.#observe();
-    } else if (this.#running > 0) this.#observe();
-    else this.#start(first, isAlone);
+      return;
+    }
+    if (this.#running === 0) this.#start(first, isAlone);
+    // A run that takes all that shedding has left does not end the overload.
+    if (!this.#backlog.isShedding && !this.isIdle) this.#observe();
   }
 
   #start(first: QueuedUnit, isAlone: boolean): void {
@@ -98,7 +99,6 @@ export class Pipeline implements Share, RunHistory {
     this.#running = units.length;
     this.#waitingBytes -= sizeBytes;
     admission.start(this, cost);
-    this.#excessBytes = this.#observe();
     this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done, history: this });
   }
 
@@ -110,18 +110,14 @@ export class Pipeline implements Share, RunHistory {
     return this.#backlog.observe(this.#service.clock.monotonicMs(), waitingBytes, unparsedBytes);
   }
 
-  /** Refuses the oldest units that are not in flight, except deletions. */
-  #shed(): void {
+  /** Refuses the oldest units, except deletions. No run is in flight. */
+  #shed(excessBytes: number): void {
     const refused: QueuedUnit[] = [];
-    for (const unit of this.#queue.splice(this.#running)) {
-      if (this.#excessBytes < unit.sizeBytes) this.#excessBytes = 0;
-      if (this.#excessBytes === 0 || soleCall(unit)?.command.inParts === deleteMany) this.#queue.push(unit);
-      else {
-        this.#excessBytes -= unit.sizeBytes;
-        refused.push(unit);
-      }
+    let leftBytes = excessBytes;
+    for (const unit of this.#queue.splice(0)) {
+      leftBytes -= unit.sizeBytes;
+      (leftBytes < 0 || soleCall(unit)?.command.inParts === deleteMany ? this.#queue : refused).push(unit);
     }
-    if (this.#input.waitingBytes === 0) this.#excessBytes = 0;
     for (const unit of refused) this.#service.countShed(unit.requester.principal, isRead(unit));
     this.#drop(refused, shed);
   }

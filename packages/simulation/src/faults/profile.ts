@@ -227,8 +227,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     faultMs: (options.seconds ?? random.stream('seconds').pick(SECONDS[workload] ?? BUSY_SECONDS)) * 1_000,
     faults,
     workload,
-    redis:
-      ['callers', 'quotas', 'tokens', 'overload'].includes(workload) || REDIS_WORKLOADS.includes(workload),
+    redis: ['callers', 'quotas', 'tokens', 'overload'].includes(workload) || REDIS_WORKLOADS.includes(workload),
     faultEveryMs: random.pick([3_000, 8_000, 20_000]),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,

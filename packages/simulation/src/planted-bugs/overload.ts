@@ -30,15 +30,15 @@ export const overloadBugs: readonly PlantedBug[] = [
   {
     name: 'Redis run in flight is shed',
     source: 'a request can be refused only until it has been proposed',
-    breaks: 'a connection refuses its oldest commands, although the leader is executing them',
+    breaks: 'a connection refuses its oldest command, although the leader is executing it',
     patches: [
       {
         file: 'packages/redis/src/execution/pipeline.ts',
-        find: '    const refused: QueuedUnit[] = [];',
-        replace: `    const refused: QueuedUnit[] = [];
-    for (const unit of this.#queue.slice(0, this.#running)) {
-      unit.settle(shed);
-      unit.settle = () => {};
+        find: '    if (this.#running === 0) this.#start(first, isAlone);',
+        replace: `    if (this.#running === 0) this.#start(first, isAlone);
+    else if (this.#backlog.isShedding) {
+      first.settle(shed);
+      first.settle = () => {};
     }`,
       },
     ],

@@ -41,7 +41,12 @@ export class ClientProcess {
   #openCalls = 0;
 
   /** @param machines where it may connect. With only one, a firewall keeps it from the other members. */
-  constructor(world: World, machines: readonly Machine[], token: Uint8Array | string = ROOT_SECRET, inFlightMax = 1_024) {
+  constructor(
+    world: World,
+    machines: readonly Machine[],
+    token: Uint8Array | string = ROOT_SECRET,
+    inFlightMax = 1_024,
+  ) {
     const { scheduler, counts } = world;
     const random = world.random.clients;
     const first = chooseMachine(machines, random);

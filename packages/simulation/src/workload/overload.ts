@@ -53,7 +53,8 @@ export class Overload implements Scenario {
     while (!this.#isOver) {
       const machines = [random.pick(this.#machines)];
       // A small window keeps the queue in the client, and a large one moves it to the node.
-      const native = (inFlightMax: number) => this.#nativeWave(random.chance(0.5) ? machines : this.#machines, inFlightMax);
+      const native = (inFlightMax: number) =>
+        this.#nativeWave(random.chance(0.5) ? machines : this.#machines, inFlightMax);
       const redis = (): Promise<void>[] => {
         const target = simulatedTarget(this.#world, machines, random);
         return Array.from({ length: redisConnections }, () => this.#redisWave(target));
