@@ -13,6 +13,8 @@ export class Tally {
   readonly prompt: number[] = [];
   refused = 0;
   unknown = 0;
+  /** The longest time that a request was sent after it was due. */
+  lateMs = 0;
   readonly #startMs = performance.now();
   readonly #latencies = new Histogram();
 
@@ -58,6 +60,7 @@ export async function openLoop(target: Target, perSecond: number, seconds: numbe
   const total = Math.floor(perSecond * seconds);
   while (tally.sent < total) {
     const due = Math.min(total, ((performance.now() - startMs) * perSecond) / 1_000);
+    tally.lateMs = Math.max(tally.lateMs, (1_000 * (due - tally.sent)) / perSecond);
     while (tally.sent < due) target.send(tally.expect(startMs + (1_000 * tally.sent) / perSecond));
     await sleep(2);
   }

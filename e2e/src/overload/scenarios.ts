@@ -61,6 +61,7 @@ async function overload(given: Target, { seconds, doctor }: Setup): Promise<bool
   const bySecond = Array.from(during.prompt, (count = 0) => Math.round((100 * count) / capacity));
   print(`  capacity ${capacity} writes/s; ${Math.round(100 * goodput)}% of it completed within a second`);
   print(`  in each second, %: ${bySecond.join(' ')}`);
+  print(`  the generator was up to ${Math.round(during.lateMs)} ms late`);
   print(`  before: ${before}\n  during: ${during}\n  ${recoverySeconds} s after: ${after}`);
   print(`  doctor: ${(await findings).join('; ')}`);
   // The p99 of two seconds is one checkpoint or collection, so it gets a wider margin.

@@ -14,7 +14,8 @@ export interface Target extends AsyncDisposable {
 }
 
 const keys = 20_000;
-const value = 'session data '.repeat(20);
+/** With much smaller values, one core cannot generate three times the capacity through the native client. */
+const value = 'session data '.repeat(150);
 
 export function nativeTarget(clients: readonly Client[]): Target {
   let sent = 0;

@@ -109,7 +109,9 @@ describe('a node under load', () => {
       codesAfter(() => requests.failed(operationCodes.store, 'VALIDATION', 1)),
       [],
     );
-    const complete = (tookMs: number) => repeat(100, () => requests.served(operationCodes.store, tookMs));
+    const complete = (tookMs: number) => {
+      for (let i = 0; i < 100; i += 1) requests.served(operationCodes.store, tookMs);
+    };
     assert.deepEqual(
       codesAfter(() => {
         complete(1);

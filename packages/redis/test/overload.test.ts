@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
 import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
@@ -10,7 +11,11 @@ import { SlowRuns } from '../src/execution/slow-runs.ts';
 import { ReplyError } from '../src/protocol/reply.ts';
 
 /** Each 100 ms, every connection receives 6 commands, and has 2 executed. */
-async function overload(connections: number, { name = 'INCR', unparsedBytes = 0 } = {}) {
+function overload(connections: number, options = {}): Promise<number> {
+  return withThresholds({ 'redis.runUnits': 2 }, () => countRefusals(connections, options));
+}
+
+async function countRefusals(connections: number, { name = 'INCR', unparsedBytes = 0 }): Promise<number> {
   const clock = new ManualClock();
   const service = testService(undefined, { clock });
   const requester = new Requester(service, rootPrincipal('test'));

@@ -70,6 +70,10 @@ describe('simulated clients', function () {
     await checkUntil({ workload: 'counters', nodes: 3, faults }, wanted);
   });
 
+  it('are refused under overload, and their refused writes have no effect', async () => {
+    await checkUntil({ workload: 'overload', nodes: 3, seconds: 2, faults: [] }, { shedNative: 1, shedRedis: 1 });
+  });
+
   it('reconnect, repeat writes, and lose the use of a revoked token, also on a node that is cut off from its peers', async () => {
     const options = { workload: 'tokens', nodes: 3, seconds: 20, faults: ['stream-reset'] } as const;
     await checkUntil(options, { clientReconnections: 10, repeatedRequests: 1, tokenRefusals: 10, tokensUnverified: 1 });

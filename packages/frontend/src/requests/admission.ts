@@ -18,6 +18,8 @@ export function writeCost(sizeBytes: number): number {
 export interface Share {
   /** The cost of its writes in progress. */
   inFlight: number;
+  /** It has writes for which there was no room. */
+  isWaiting: boolean;
 }
 
 /**
@@ -33,6 +35,7 @@ export class Admission {
   #served = 0;
   #inFlight = 0;
   #activeShares = 0;
+  #waitingShares = 0;
   #sampledAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
@@ -48,11 +51,19 @@ export class Admission {
     return Math.min(this.#inFlight / perMs, LATENCY_MAX * sampleMs.value);
   }
 
-  /** The cost that a connection may start now: what is free, or the rest of an equal part. One write may exceed it. */
+  /**
+   * The cost that a connection may start now: the rest of an equal part, or its part of what the others leave free. One
+   * write may exceed it.
+   */
   roomOf({ inFlight }: Share): number {
     const window = Math.max(windowMin.value, this.#servedPerMs.value * sampleMs.value);
-    const part = window / (this.#activeShares + (inFlight === 0 ? 1 : 0));
-    return Math.max(window - this.#inFlight, part - inFlight);
+    const part = window / Math.max(this.#waitingShares, this.#activeShares + (inFlight === 0 ? 1 : 0));
+    return Math.max(part - inFlight, (window - this.#inFlight) / Math.max(1, this.#waitingShares));
+  }
+
+  setWaiting(share: Share, isWaiting: boolean): void {
+    this.#waitingShares += Number(isWaiting) - Number(share.isWaiting);
+    share.isWaiting = isWaiting;
   }
 
   start(share: Share, cost: number): void {

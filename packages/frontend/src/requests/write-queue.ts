@@ -43,6 +43,7 @@ export interface WriteQueuePorts {
 /** The writes of one native connection. Those beyond its share of the node's window wait here, where they can be refused. */
 export class WriteQueue implements Share {
   inFlight = 0;
+  isWaiting = false;
   readonly #ports: WriteQueuePorts;
   readonly #shedder = new LoadShedder();
   #waiting: QueuedWrite[] = [];
@@ -65,6 +66,7 @@ export class WriteQueue implements Share {
     else {
       admission.waitingBytes += OVERHEAD_BYTES + write.sizeBytes;
       this.#waiting.push(write);
+      admission.setWaiting(this, true);
       this.#timer ??= this.#ports.clock.after(sampleMs.value, this.#advance);
     }
   }
@@ -72,6 +74,7 @@ export class WriteQueue implements Share {
   /** Drops the writes that have not started. */
   close(): void {
     for (const write of this.#waiting.splice(0)) this.#refuse(write, closed);
+    this.#ports.admission.setWaiting(this, false);
     this.#timer?.cancel();
   }
 
@@ -110,6 +113,7 @@ export class WriteQueue implements Share {
       isDeletion(operation) ? undefined : timeoutMs,
     );
     this.#waiting = kept;
+    admission.setWaiting(this, kept.length > 0);
     this.#timer?.cancel();
     this.#timer = kept.length === 0 ? undefined : clock.after(sampleMs.value, this.#advance);
     for (const write of starting) {

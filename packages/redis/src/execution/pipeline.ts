@@ -38,6 +38,7 @@ function costOf(unit: QueuedUnit): number {
  */
 export class Pipeline implements Share, RunHistory {
   inFlight = 0;
+  isWaiting = false;
   lastRunMs: number | undefined;
   readonly #dispatcher: Dispatcher;
   readonly #service: RequestService;
@@ -72,7 +73,7 @@ export class Pipeline implements Share, RunHistory {
     if (this.#running === 0 && this.#backlog.isShedding && !this.isIdle && !isAlone) this.#shed(this.#observe());
     const first = this.#queue[0];
     if (first === undefined) {
-      this.#backlog.leave();
+      this.#rest();
       if (this.#input.waitingBytes === 0) this.#observe();
       return;
     }
@@ -98,8 +99,15 @@ export class Pipeline implements Share, RunHistory {
     }
     this.#running = units.length;
     this.#waitingBytes -= sizeBytes;
+    admission.setWaiting(this, cost >= room);
     admission.start(this, cost);
     this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done, history: this });
+  }
+
+  /** It no longer competes with other connections. */
+  #rest(): void {
+    this.#service.admission.setWaiting(this, false);
+    this.#backlog.leave();
   }
 
   /** Returns how many of the waiting bytes to refuse. */
@@ -138,7 +146,7 @@ export class Pipeline implements Share, RunHistory {
 
   /** Refuses the units that are not in flight. */
   discard(): void {
-    this.#backlog.leave();
+    this.#rest();
     this.#drop(this.#queue.splice(this.#running), discarded);
   }
 

@@ -145,6 +145,7 @@ export interface ProfileOptions {
 
 /** Most runs are short, which tries more fault combinations per minute. Some scenarios need a long one. */
 const SECONDS: Partial<Record<WorkloadKind, readonly number[]>> = {
+  overload: [2, 3, 5],
   sessions: [10, 10, 10, 10, 10, 10, 10, 20, 20, 60],
   tokens: [5, 20],
 };
