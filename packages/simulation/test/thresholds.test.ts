@@ -8,6 +8,9 @@ const SEEDS_MAX = 200;
 /** Thresholds that need one particular workload or fault. They get every seed once nothing else is unreached. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.scriptMs': { workload: 'counters', faults: [] },
+  'redis.slowRunMs': { workload: 'counters', faults: [] },
+  'redis.slowRunBudgetMs': { workload: 'counters', faults: [] },
+  'frontend.defaultTimeoutMs': { workload: 'overload', faults: [] },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
 };
 

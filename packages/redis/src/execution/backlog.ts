@@ -51,7 +51,9 @@ export class Backlog {
       return 0;
     }
     this.#overloaded.add(this);
-    return isShedding() ? Math.max(0, waitingBytes - RUN_SAMPLES * shedder.waitingMax) : 0;
+    if (!isShedding()) return 0;
+    waitMsMax.hits += 1;
+    return Math.max(0, waitingBytes - RUN_SAMPLES * shedder.waitingMax);
   }
 
   /** The connection has nothing in progress. */
