@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import type { ClusterStatus, Failure } from '@holdfast/protocol';
 import { redisExecutor } from '@holdfast/redis';
-import { bestHeir, Replica } from '@holdfast/replica';
+import { bestHeir, Replica, type Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { RedisPeers } from './gateways/redis-peers.ts';
 import { SentinelGroup } from './gateways/sentinel-group.ts';
@@ -15,6 +15,8 @@ import type { DataLoss } from './start/replacement.ts';
 import { untilServing } from './start/serving.ts';
 import { isVoter } from './status/cluster-view.ts';
 import { Observation } from './status/observation.ts';
+
+const QUORUM_POLL_MS = 20;
 
 /** One member of a cluster: assembles a replica and the parts in `member/`, and starts and stops them in order. */
 export class Member {
@@ -157,9 +159,21 @@ export class Member {
     await this.#replica.stop({ abandon });
   }
 
-  /** A leader that leaves lets another voter lead first, so that writes hardly pause. */
+  /** A leader that leaves lets another voter lead first, so that writes hardly pause. That needs a quorum. */
   async #handOver(): Promise<void> {
-    await this.#replica.drain(bestHeir(this.#replica.raft.status(), this.#network.isLinkUp));
+    const over = new AbortController();
+    const target = bestHeir(this.#replica.raft.status(), this.#network.isLinkUp);
+    let poll: Timer | undefined;
+    const quorumLost = new Promise<void>((resolve) => {
+      const check = (): void => {
+        if (this.#cluster.majority.hasQuorum) poll = this.#parts.environment.clock.after(QUORUM_POLL_MS, check);
+        else resolve();
+      };
+      check();
+    });
+    await Promise.race([this.#replica.drain(target, over.signal), quorumLost]);
+    over.abort();
+    poll?.cancel();
   }
 
   #leaderChanged(): void {

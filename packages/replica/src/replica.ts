@@ -234,9 +234,9 @@ export class Replica {
   }
 
   /** Replicates the reads counted so far and hands leadership to `target`; for an orderly stop. */
-  async drain(target: NodeId | undefined): Promise<void> {
+  async drain(target: NodeId | undefined, signal: AbortSignal): Promise<void> {
     if (this.raft.lead !== NONE) await this.#upkeep.accesses.stop();
-    if (target !== undefined && this.raft.isLeader) await this.transferLeadership(target);
+    if (target !== undefined && this.raft.isLeader && !signal.aborted) await this.transferLeadership(target);
   }
 
   /** Ends all activity; what is applied is written to the engine unless `abandon` says that it cannot be trusted. */
