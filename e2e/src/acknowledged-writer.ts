@@ -1,5 +1,6 @@
 import { Client } from '@holdfast/client';
-import { sleep } from './waiting.ts';
+import type { Pace } from './pace.ts';
+import { sleep, until } from './waiting.ts';
 
 const RETRY_MS = 50;
 
@@ -10,13 +11,16 @@ const RETRY_MS = 50;
 export class AcknowledgedWriter {
   readonly #clients: Client[];
   readonly #prefix: string;
+  readonly #pace: Pace | undefined;
   readonly #acknowledgedAtMs: number[] = [];
   readonly ids: string[] = [];
   #next = 0;
   #running: Promise<void> | undefined;
   #stopped = false;
 
-  constructor(addresses: readonly string[], prefix: string) {
+  /** @param pace if given, it writes at full speed only during `acknowledge` */
+  constructor(addresses: readonly string[], prefix: string, pace?: Pace) {
+    this.#pace = pace;
     this.#prefix = prefix;
     // Each client prefers another node, so that writes go through all of them in turn.
     this.#clients = addresses.map(
@@ -48,11 +52,8 @@ export class AcknowledgedWriter {
   /** Resolves once `count` more writes were acknowledged. */
   async acknowledge(count: number, timeoutMs = 10_000): Promise<void> {
     const target = this.ids.length + count;
-    const untilMs = performance.now() + timeoutMs;
-    while (this.ids.length < target) {
-      if (performance.now() > untilMs) throw new Error(`no ${count} acknowledged writes within ${timeoutMs} ms`);
-      await sleep(10);
-    }
+    const reached = until(`${count} acknowledged writes`, async () => this.ids.length >= target, timeoutMs, 10);
+    await (this.#pace?.during(reached) ?? reached);
   }
 
   async #run(): Promise<void> {
@@ -67,6 +68,7 @@ export class AcknowledgedWriter {
       } catch {
         await sleep(RETRY_MS);
       }
+      await this.#pace?.pause();
     }
   }
 }

@@ -5,6 +5,7 @@ import { Client } from '@holdfast/client';
 import { commandJson, filesOf, flipByte } from './backup-commands.ts';
 import { ClusterProcess, holdfast } from './cluster-process.ts';
 import { SessionRecorder, shortLivedMs, writeAtRandom, writeOne } from './session-recorder.ts';
+import { sleep } from './waiting.ts';
 
 const incrementals = 3;
 const writers = 8;
@@ -17,6 +18,8 @@ export interface BackupChainSize {
   readonly flips: number;
   /** Of load before each link. */
   readonly loadMs: number;
+  /** Between two writes of each writer. */
+  readonly writePauseMs?: number;
 }
 
 export interface BackupChainReport {
@@ -48,14 +51,12 @@ interface Link {
  * A full backup and three incremental links under load, each through another node; restored to each link and to two
  * moments between, and compared with what an independent client recorded. Then one byte after the other is flipped.
  */
-export async function backupChain(
-  { sessions, flips, loadMs }: BackupChainSize,
-  report: (line: string) => void,
-): Promise<BackupChainReport> {
+export async function backupChain(size: BackupChainSize, report: (line: string) => void): Promise<BackupChainReport> {
+  const { flips } = size;
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-chain-'));
   try {
     const backup = join(directory, 'backup');
-    const { links, recorder } = await takeChain(backup, sessions, loadMs, report);
+    const { links, recorder } = await takeChain(backup, size, report);
     await using target = await ClusterProcess.start(1);
     const node = target.addresses[0] ?? '';
     await using reader = new Client({ nodes: [node], timeoutMs });
@@ -78,8 +79,7 @@ export async function backupChain(
 
 async function takeChain(
   backup: string,
-  sessions: number,
-  loadMs: number,
+  { sessions, loadMs, writePauseMs = 0 }: BackupChainSize,
   report: (line: string) => void,
 ): Promise<{ readonly links: readonly Link[]; readonly recorder: SessionRecorder }> {
   await using source = await ClusterProcess.start(3);
@@ -93,19 +93,19 @@ async function takeChain(
   }
   const stop = new AbortController();
   const load = Promise.all(
-    Array.from({ length: writers }, () => writeAtRandom(client, recorder, sessions, stop.signal)),
+    Array.from({ length: writers }, () => writeAtRandom(client, recorder, sessions, stop.signal, writePauseMs)),
   );
   // Whoever waits for it is told; until then it must not count as unhandled.
   load.catch(() => {});
   try {
     for (let number = 0; number <= incrementals; number += 1) {
-      await Promise.race([pause(loadMs), load]);
+      await Promise.race([sleep(loadMs), load]);
       const flags = number === 0 ? [] : ['--incremental'];
       const node = addresses[number % addresses.length] ?? '';
       const { kind, revision, bytes } = await commandJson(['backup', 'create', backup, '--node', node, ...flags]);
       report(`${kind} link at revision ${revision}, ${bytes} bytes in all`);
     }
-    await pause(loadMs);
+    await sleep(loadMs);
   } finally {
     stop.abort();
   }
@@ -116,7 +116,7 @@ async function takeChain(
   const { revision } = await client.store('the end', {});
   recorder.wrote('the end', revision, { data: {}, isShortLived: false });
   await recorder.settle(revision);
-  await pause(shortLivedMs);
+  await sleep(shortLivedMs);
   return { links, recorder };
 }
 
@@ -168,8 +168,4 @@ async function contents(client: Client): Promise<Map<string, unknown>> {
 function differences(expected: ReadonlyMap<string, unknown>, found: ReadonlyMap<string, unknown>): number {
   const ids = new Set([...expected.keys(), ...found.keys()]);
   return [...ids].filter((id) => JSON.stringify(expected.get(id)) !== JSON.stringify(found.get(id))).length;
-}
-
-function pause(durationMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, durationMs));
 }

@@ -1,5 +1,6 @@
 import { Client, isRetryable, RequestError } from '@holdfast/client';
-import { sleep } from './waiting.ts';
+import type { Pace } from './pace.ts';
+import { sleep, until } from './waiting.ts';
 
 /** Each session is written by one of these alone, one write after the other. */
 const WRITERS = 8;
@@ -47,13 +48,16 @@ export class CheckedLoad implements AsyncDisposable {
   readonly #writers: readonly Client[];
   readonly #readers: readonly Client[];
   readonly #random: () => number;
+  readonly #pace: Pace | undefined;
   readonly #tasks: Promise<void>[] = [];
   #isOver = false;
   #acknowledged = 0;
   #refused = 0;
   #reads = 0;
 
-  constructor(addresses: readonly string[], sessions: number, random: () => number) {
+  /** @param pace if given, it writes at full speed only during `acknowledge` */
+  constructor(addresses: readonly string[], sessions: number, random: () => number, pace?: Pace) {
+    this.#pace = pace;
     this.#random = random;
     this.#owned = Array.from({ length: sessions }, (_, number) => ({
       id: `session-${number}`,
@@ -85,11 +89,8 @@ export class CheckedLoad implements AsyncDisposable {
   /** Resolves once `count` more writes were acknowledged. @throws {Error} after `timeoutMs` */
   async acknowledge(count: number, timeoutMs = 120_000): Promise<void> {
     const target = this.#acknowledged + count;
-    const untilMs = performance.now() + timeoutMs;
-    while (this.#acknowledged < target) {
-      if (performance.now() > untilMs) throw new Error(`no ${count} acknowledged writes within ${timeoutMs} ms`);
-      await sleep(10);
-    }
+    const reached = until(`${count} acknowledged writes`, async () => this.#acknowledged >= target, timeoutMs, 10);
+    await (this.#pace?.during(reached) ?? reached);
   }
 
   /** Reads every session at every node; the load may go on. @throws {Error} when a node does not answer in time */
@@ -125,6 +126,7 @@ export class CheckedLoad implements AsyncDisposable {
       const owned = this.#pick();
       if (owned !== undefined && !owned.isBusy && !owned.isInDoubt) await this.#write(owned, count);
       await sleep(PAUSE_MS);
+      await this.#pace?.pause();
     }
   }
 

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { Client } from '@holdfast/client';
 import { freePort } from '../../bench/src/free-port.ts';
 import { type CommandResult, Program, runProgram } from './program.ts';
 
@@ -151,10 +152,10 @@ export class ClusterProcess implements AsyncDisposable {
   /** The node that leads now, as a running one tells it; undefined while there is none. */
   async leader(): Promise<NodeProcess | undefined> {
     const running = this.nodes.find((node) => node.pid !== undefined);
-    const { code, stdout } = await holdfast(['status', '--json', '--node', running?.address ?? '']);
-    if (code !== 0) return undefined;
-    const { leader } = JSON.parse(stdout) as { leader: string | null };
-    return this.nodes.find((node) => node.name === leader);
+    if (running === undefined) return undefined;
+    await using client = new Client({ nodes: [running.address] });
+    const status = await client.status().catch(() => undefined);
+    return this.nodes.find((node) => node.name === status?.leader);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

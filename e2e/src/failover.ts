@@ -1,6 +1,6 @@
 import { AcknowledgedWriter, missingSessions } from './acknowledged-writer.ts';
 import type { ClusterProcess } from './cluster-process.ts';
-import { sleep } from './waiting.ts';
+import { Pace } from './pace.ts';
 
 export interface FailoverReport {
   /** Longest time without an acknowledged write around each kill, ms. */
@@ -16,13 +16,13 @@ export async function failover(
   kills: number,
   report: (line: string) => void,
 ): Promise<FailoverReport> {
-  const writer = new AcknowledgedWriter(cluster.addresses, 'failover');
+  const writer = new AcknowledgedWriter(cluster.addresses, 'failover', new Pace());
   writer.start();
-  await writer.acknowledge(50);
   const gapsMs: number[] = [];
   for (let round = 1; round <= kills; round += 1) {
     const leader = await cluster.leader();
     if (leader === undefined) throw new Error('no leader to kill');
+    await writer.acknowledge(50);
     const killedAtMs = performance.now();
     await leader.kill();
     await writer.acknowledge(20);
@@ -31,7 +31,6 @@ export async function failover(
     report(`kill ${round}: ${leader.name}, ${gapMs.toFixed(0)} ms without an acknowledged write`);
     await leader.restart();
     await writer.acknowledge(20);
-    await sleep(200);
   }
   await writer.stop();
   const missing: string[] = [];

@@ -6,6 +6,7 @@ import { ClusterProcess, type NodeProcess } from './cluster-process.ts';
 import { allVote, holdTheSame } from './faults/members.ts';
 import { warningOf } from './faults/rounds.ts';
 import { Mount, NodeDisks } from './mounts.ts';
+import type { Pace } from './pace.ts';
 import { until } from './waiting.ts';
 
 const NODES = 3;
@@ -26,14 +27,14 @@ interface PowerCutReport extends LoadCounts {
  * @throws {Error} when a node does not start again, or the cluster does not heal
  */
 export async function powerCuts(
-  { ofOne, ofAll }: { readonly ofOne: number; readonly ofAll: number },
+  { ofOne, ofAll, pace }: { readonly ofOne: number; readonly ofAll: number; readonly pace?: Pace },
   random: () => number,
   report: (line: string) => void = () => {},
 ): Promise<PowerCutReport> {
   await using disks = new NodeDisks(await mkdtemp(join(tmpdir(), 'holdfast-power-')));
   await disks.mount(NODES, (path) => Mount.ext4(path, DISK_BYTES));
   await using cluster = await ClusterProcess.start(NODES, FLAGS, disks.directory);
-  await using load = new CheckedLoad(cluster.addresses, SESSIONS, random);
+  await using load = new CheckedLoad(cluster.addresses, SESSIONS, random, pace);
   await load.start();
   const { nodes } = cluster;
   for (let cut = 0; cut < ofOne + ofAll; cut += 1) {

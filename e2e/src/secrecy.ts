@@ -10,6 +10,7 @@ import { AcknowledgedWriter, missingSessions } from './acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from './cluster-process.ts';
 import { grep } from './grep.ts';
 import { addNode, type RedisNode, redisOf } from './large-data/samples.ts';
+import { Pace } from './pace.ts';
 
 /** Sessions that are searched for. */
 const KNOWN = 200;
@@ -85,7 +86,10 @@ export async function secrecy(filling: number, report: (search: Search) => void)
     await store(client, known);
     await fill(client, filling);
 
-    const writers = Array.from({ length: WRITERS }, (_, i) => new AcknowledgedWriter(cluster.addresses, `w-${i}`));
+    const writers = Array.from(
+      { length: WRITERS },
+      (_, i) => new AcknowledgedWriter(cluster.addresses, `w-${i}`, new Pace()),
+    );
     for (const writer of writers) writer.start();
     const goOn = () => Promise.all(writers.map((writer) => writer.acknowledge(WRITES_IN_BETWEEN, 60_000)));
     await goOn();

@@ -1,4 +1,5 @@
 import { type Client, RequestError, type Watch, type WatchEvent } from '@holdfast/client';
+import { sleep } from './waiting.ts';
 
 /** What a session was given by one write. */
 interface Written {
@@ -85,6 +86,7 @@ export async function writeAtRandom(
   recorder: SessionRecorder,
   sessions: number,
   stop: AbortSignal,
+  pauseMs: number,
 ): Promise<void> {
   for (let i = 0; !stop.aborted; i += 1) {
     const id = `s${Math.floor(Math.random() * sessions)}`;
@@ -96,6 +98,7 @@ export async function writeAtRandom(
     } catch (error) {
       if (!(error instanceof RequestError) || !forgiven.includes(error.code)) throw error;
     }
+    if (pauseMs > 0) await sleep(pauseMs);
   }
 }
 

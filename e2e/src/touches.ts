@@ -36,7 +36,6 @@ export async function touches(cluster: ClusterProcess, sessions: number, seconds
     await Promise.all(ids.map((id) => client.store(id, data, { ttlMs })));
   }
   const run = async (skipBelow: number, firstVisit: number): Promise<TouchCost> => {
-    await writeBacklog(cluster);
     const before = await costOf(cluster, client);
     const perTick = (requestsPerSecond * tickMs) / 1_000;
     const startMs = performance.now();
@@ -61,6 +60,7 @@ export async function touches(cluster: ClusterProcess, sessions: number, seconds
       diskBytes: from === null || to === null ? null : to - from,
     };
   };
+  await writeBacklog(cluster);
   const everyTouch = await run(0, 0);
   return { everyTouch, skipBelow: await run(0.01, seconds * requestsPerSecond) };
 }

@@ -27,7 +27,7 @@ describe('a backup that goes on', function () {
   afterEach(() => rm(directory, { recursive: true, force: true }));
 
   it('is restored to each of its links and to moments between, and refused with any flipped byte', async () => {
-    const report = await backupChain({ sessions: 200, flips: 4, loadMs: 500 }, () => {});
+    const report = await backupChain({ sessions: 200, flips: 4, loadMs: 500, writePauseMs: 30 }, () => {});
     assert.deepEqual(
       report.links.map(({ kind }) => kind),
       ['full', 'incremental', 'incremental', 'incremental'],

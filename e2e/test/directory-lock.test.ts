@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { skip } from '../../packages/base/test/skip.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
+import { Pace } from '../src/pace.ts';
 
 /** As in another container on the same volume: neither sees a process of the other. */
 const container = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'];
@@ -17,7 +18,7 @@ describe('a second process on the data directory of a node', function () {
       await using cluster = await ClusterProcess.start(1, ['--backend', backend]);
       const [node] = cluster.nodes;
       assert.ok(node !== undefined);
-      const writer = new AcknowledgedWriter(cluster.addresses, 'locked');
+      const writer = new AcknowledgedWriter(cluster.addresses, 'locked', new Pace());
       writer.start();
       await writer.acknowledge(50, 60_000);
       const args = ['start', '--data', node.dataDirectory, '--listen', '127.0.0.1:0'];

@@ -8,6 +8,7 @@ import { skip } from '../../packages/base/test/skip.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
 import { canMount, Mount } from '../src/mounts.ts';
+import { Pace } from '../src/pace.ts';
 import { until } from '../src/waiting.ts';
 
 const MEBIBYTE = 1_048_576;
@@ -29,7 +30,7 @@ describe('a node process whose data is lost', function () {
     await using cluster = await ClusterProcess.start(3);
     const [first, second] = cluster.nodes;
     assert.ok(first !== undefined && second !== undefined);
-    const writer = new AcknowledgedWriter(cluster.addresses, 'lost');
+    const writer = new AcknowledgedWriter(cluster.addresses, 'lost', new Pace());
     writer.start();
     await writer.acknowledge(50, 60_000);
     await second.kill();
@@ -104,7 +105,7 @@ describe('a node process whose disk fills up', function () {
     await using cluster = await ClusterProcess.start(3, flags, directory);
     const [first, second] = cluster.nodes;
     assert.ok(first !== undefined && second !== undefined);
-    const writer = new AcknowledgedWriter(cluster.addresses, 'full');
+    const writer = new AcknowledgedWriter(cluster.addresses, 'full', new Pace());
     writer.start();
     await writer.acknowledge(20, 60_000);
     await mount.fill(64 * MEBIBYTE);

@@ -7,6 +7,7 @@ import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.
 import { ClusterProcess, type NodeProcess } from '../src/cluster-process.ts';
 import { flipBit } from '../src/faults/log-files.ts';
 import { segmentsOf, writeUntilTrimmed } from '../src/log-trimming.ts';
+import { Pace } from '../src/pace.ts';
 import { until } from '../src/waiting.ts';
 
 const MEBIBYTE = 1_048_576;
@@ -30,7 +31,7 @@ describe('a single node process whose engine is damaged, and whose log was trimm
     await using cluster = await ClusterProcess.start(1, ['--backend', 'disk', '--log-keep-size', '1M']);
     const [node] = cluster.nodes;
     assert.ok(node !== undefined);
-    const writer = new AcknowledgedWriter(cluster.addresses, 'alone');
+    const writer = new AcknowledgedWriter(cluster.addresses, 'alone', new Pace());
     writer.start();
     await writer.acknowledge(200, 60_000);
     await using client = new Client({ nodes: [node.address], timeoutMs: 20_000 });

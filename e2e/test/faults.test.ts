@@ -8,6 +8,7 @@ import { allFaults } from '../src/faults/all-faults.ts';
 import type { Fault } from '../src/faults/fault.ts';
 import { FaultScene } from '../src/faults/rounds.ts';
 import { canCutPower } from '../src/mounts.ts';
+import { Pace } from '../src/pace.ts';
 import { powerCuts } from '../src/power-cuts.ts';
 import { seededRandom } from '../src/seeded-random.ts';
 
@@ -30,7 +31,7 @@ describe('a node whose disk fails under load', function () {
         it(`serves again, nothing lost and nothing wrong: ${fault.name}`, async function () {
           const missing = await fault.missing();
           if (missing !== undefined) skip(this, `requires ${missing}`);
-          scene ??= await FaultScene.open(fault, seededRandom(1));
+          scene ??= await FaultScene.open(fault, seededRandom(1), new Pace());
           const { wrong, acknowledged, reads } = await scene.round(fault, 0);
           assert.deepEqual(wrong, []);
           assert.ok(acknowledged > 0 && reads > 0);
@@ -44,7 +45,7 @@ describe('a node whose disk fails under load', function () {
     const isPossible = await canCutPower(scratch);
     await rm(scratch, { recursive: true, force: true });
     if (!isPossible) skip(this, 'requires permission to mount loop devices');
-    const { wrong, acknowledged } = await powerCuts({ ofOne: 1, ofAll: 1 }, seededRandom(1));
+    const { wrong, acknowledged } = await powerCuts({ ofOne: 1, ofAll: 1, pace: new Pace() }, seededRandom(1));
     assert.deepEqual(wrong, []);
     assert.ok(acknowledged > 0);
   });

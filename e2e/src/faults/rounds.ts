@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { CheckedLoad } from '../checked-load.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { Mount, NodeDisks } from '../mounts.ts';
+import type { Pace } from '../pace.ts';
 import { sleep, until } from '../waiting.ts';
 import type { Fault, FaultSetting } from './fault.ts';
 import { allVote, holdTheSame, toldBy } from './members.ts';
@@ -56,14 +57,14 @@ export class FaultScene implements AsyncDisposable {
   }
 
   /** Resolves when the load runs. */
-  static async open({ flags, tmpfsBytes }: FaultSetting, random: () => number): Promise<FaultScene> {
+  static async open({ flags, tmpfsBytes }: FaultSetting, random: () => number, pace?: Pace): Promise<FaultScene> {
     const disks = new NodeDisks(await mkdtemp(join(tmpdir(), 'holdfast-faults-')));
     const opened: AsyncDisposable[] = [disks];
     try {
       if (tmpfsBytes !== undefined) await disks.mount(NODES, (path) => Mount.tmpfs(path, tmpfsBytes));
       const cluster = await ClusterProcess.start(NODES, flags, disks.directory);
       opened.push(cluster);
-      const load = new CheckedLoad(cluster.addresses, SESSIONS, random);
+      const load = new CheckedLoad(cluster.addresses, SESSIONS, random, pace);
       opened.push(load);
       await load.start();
       return new FaultScene(opened, disks.mounts, cluster.nodes, load, random);
@@ -101,6 +102,7 @@ export class FaultScene implements AsyncDisposable {
     const before = { ...load.counts, wrong: load.wrong.length };
     const refusals: string[] = [];
     const startAgain = () => startOf(victim, refusals);
+    await load.acknowledge(50);
     const how = await fault.strike({ round: number, victim, witness, load, mount, random: this.#random, startAgain });
     const beganMs = performance.now();
     const isHealed = new AbortController();

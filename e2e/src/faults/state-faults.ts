@@ -65,6 +65,7 @@ export const snapshotBit: Fault = {
         .sort()
         .at(-1);
     await until('a snapshot file', async () => (await newest()) !== undefined);
+    await load.acknowledge(50);
     await victim.kill();
     const path = join(directory, (await newest()) ?? '');
     const { size } = await stat(path);

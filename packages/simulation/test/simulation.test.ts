@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { addCounts, newCounts } from '../src/world/counts.ts';
 import { checkSeed, checkUntil } from './run-seeds.ts';
 
 /** More with `HOLDFAST_SEEDS=7,8,9`. */
@@ -19,11 +20,12 @@ async function traceHashInAnotherProcess(seed: number): Promise<string | undefin
 
 describe('a simulated cluster under all faults', function () {
   this.timeout(180_000);
+  const ofDefaultSeeds = newCounts();
 
   for (let at = 0; at < SEEDS.length; at += SEEDS_PER_TEST) {
     const seeds = SEEDS.slice(at, at + SEEDS_PER_TEST);
     it(`keeps every invariant and recovers (seeds ${seeds[0]} to ${seeds.at(-1)})`, async () => {
-      for (const seed of seeds) await checkSeed(seed);
+      for (const seed of seeds) addCounts(ofDefaultSeeds, (await checkSeed(seed)).counts);
     });
   }
 
@@ -62,6 +64,7 @@ describe('a simulated cluster under all faults', function () {
         stalls: 1,
         concurrentRemovals: 2,
       },
+      ofDefaultSeeds,
     );
   });
 
