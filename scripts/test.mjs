@@ -50,9 +50,10 @@ const SINGLE_PROCESS_NICENESS = 2;
 const queue = [
   processTests('[a-c]'),
   processTests('[d-e]'),
-  { name: 'integration', args: integration, niceness: SINGLE_PROCESS_NICENESS },
-  processTests('[!a-e]'),
   { name: 'simulation', args: testsOf(['packages/simulation']), niceness: SINGLE_PROCESS_NICENESS },
+  processTests('[f-k]'),
+  processTests('[!a-k]'),
+  { name: 'integration', args: integration, niceness: SINGLE_PROCESS_NICENESS },
   { name: 'command line', args: testsOf(['bench', 'packages/cli']) },
 ];
 const SLOWEST_FILES = 20;
@@ -100,11 +101,11 @@ async function drain(runs, niceness) {
   while (runs.length > 0) await run({ niceness, ...runs.shift() });
 }
 
-/** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
+/** Four lanes keep two cores busy, because tests of nodes wait more than half of the time. */
 async function runAll() {
   const quick = drain([...checks, unit], BACKGROUND_NICENESS);
   const quiet = run(network);
-  const starts = [Promise.all([quick, quiet]), quiet, quiet.then(() => drain(inProcess, 0))];
+  const starts = [Promise.all([quick, quiet]), quiet, quiet, quiet.then(() => drain(inProcess, 0))];
   await Promise.all(starts.map((start) => start.then(() => drain(queue, BACKGROUND_NICENESS))));
 }
 

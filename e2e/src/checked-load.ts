@@ -12,6 +12,9 @@ const READ_TIMEOUT_MS = 5_000;
 const ATTEMPTS_MAX = 5;
 const AGAIN_MS = 200;
 const IN_FLIGHT = 64;
+/** A node that has just returned is the most likely to be stale, so it is read at full speed. */
+const READS_AFTER_OUTAGE = 50;
+const OUTAGE_MS = 200;
 /** Every so many writes of a session, one deletes it. */
 const DELETION_EVERY = 8;
 
@@ -55,7 +58,7 @@ export class CheckedLoad implements AsyncDisposable {
   #refused = 0;
   #reads = 0;
 
-  /** @param pace if given, it writes at full speed only during `acknowledge` */
+  /** @param pace if given, it runs at full speed only during `acknowledge` */
   constructor(addresses: readonly string[], sessions: number, random: () => number, pace?: Pace) {
     this.#pace = pace;
     this.#random = random;
@@ -81,9 +84,16 @@ export class CheckedLoad implements AsyncDisposable {
 
   /** Writes every session once, then begins to write and read them at random. */
   async start(): Promise<void> {
-    await inParallel(this.#owned, (owned, number) => this.#write(owned, number));
+    await this.writeAll();
     for (let number = 0; number < WRITERS; number += 1) this.#tasks.push(this.#keepWriting(number));
     for (const client of this.#readers) this.#tasks.push(this.#keepReading(client));
+  }
+
+  /** Writes every session once more, many at a time. */
+  writeAll(): Promise<void> {
+    return inParallel(this.#owned, async (owned, number) => {
+      if (!owned.isBusy && !owned.isInDoubt) await this.#write(owned, number);
+    });
   }
 
   /** Resolves once `count` more writes were acknowledged. @throws {Error} after `timeoutMs` */
@@ -131,10 +141,13 @@ export class CheckedLoad implements AsyncDisposable {
   }
 
   async #keepReading(client: Client): Promise<void> {
-    while (!this.#isOver) {
+    for (let sinceOutage = 0; !this.#isOver; sinceOutage += 1) {
       const owned = this.#pick();
-      if (owned !== undefined && !(await this.#read(client, owned))) await sleep(50);
+      const startMs = performance.now();
+      if (owned !== undefined && !(await this.#read(client, owned))) await sleep(OUTAGE_MS);
+      if (performance.now() - startMs >= OUTAGE_MS) sinceOutage = 0;
       await sleep(PAUSE_MS);
+      if (sinceOutage > READS_AFTER_OUTAGE) await this.#pace?.pause();
     }
   }
 

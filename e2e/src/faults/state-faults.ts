@@ -64,7 +64,7 @@ export const snapshotBit: Fault = {
         .filter((name) => name.endsWith('.snapshot'))
         .sort()
         .at(-1);
-    await until('a snapshot file', async () => (await newest()) !== undefined);
+    await until('a snapshot file', async () => (await newest()) !== undefined || load.writeAll().then(() => false));
     await load.acknowledge(50);
     await victim.kill();
     const path = join(directory, (await newest()) ?? '');
