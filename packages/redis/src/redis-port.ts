@@ -1,5 +1,5 @@
 /** The Redis port of a node: unchanged clients of Redis keep their keys in the cluster. */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
@@ -19,6 +19,7 @@ import { KeyEvents } from './messages/key-events.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
+import { Tracking } from './tracking/tracking.ts';
 
 /** As Redis takes by default. */
 const connectionsMax = 10_000;
@@ -42,6 +43,8 @@ export class RedisPort {
   readonly #runId = randomBytes(20).toString('hex');
   readonly #facts: PortFacts;
   #flushing: Connection[] = [];
+  /** Differs between nodes, so that a REDIRECT behind a load balancer cannot name an unrelated client. */
+  #idBase = 0;
   /** `host:port` it listens on. */
   address = '';
   /** Undefined without TLS. */
@@ -73,6 +76,7 @@ export class RedisPort {
         : createTlsServer({ ...options, ...certificate.pem, handshakeTimeout: handshakeTimeoutMs });
     const port = new RedisPort(server, backend, statistics, certificate !== undefined);
     port.certificate = certificate;
+    port.#idBase = randomInt(1, 1e6) * 1e9;
     server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
     try {
       port.address = await listenAt(server, settings.listen);
@@ -140,7 +144,7 @@ export class RedisPort {
       meter.rejectedConnections += 1;
       open.onDisplaced = () => void socket.write(`-${tooManyClients}\r\n`);
     }
-    const id = ++meter.acceptedConnections;
+    const id = this.#idBase + ++meter.acceptedConnections;
     const connection = new Connection(id, socket, {
       slot: open?.slot,
       facts: this.#facts,
@@ -187,12 +191,14 @@ export class RedisPort {
     const { shared } = this.#backend;
     const { channels } = shared;
     const { requests, report } = this.#backend;
+    const changes = new ChangeFeed(requests);
     const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
     return {
       shared,
       channels,
-      changes: new ChangeFeed(requests),
+      changes,
       keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
+      tracking: new Tracking(changes, requests, report),
       publishElsewhere: this.#backend.publishElsewhere,
       health: this.#backend.health,
       sessions: this.#connections,

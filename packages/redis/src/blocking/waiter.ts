@@ -32,7 +32,7 @@ export class Waiter {
   /** Its keys were found to have no element for it. Until then it cannot time out. */
   isBlocked = false;
   isDone = false;
-  #isPopping = false;
+  isPopping = false;
   /** A timeout or cancellation that could not take effect yet. */
   #ending: { readonly reply: Reply | undefined } | undefined;
   #timer: Timer | undefined;
@@ -67,13 +67,13 @@ export class Waiter {
   }
 
   beginPop(): void {
-    this.#isPopping = true;
+    this.isPopping = true;
     if (this.isBlocked) this.request.onWake();
   }
 
   /** If the pop took an element, or may have, `finish` comes first. */
   endPop(): void {
-    this.#isPopping = false;
+    this.isPopping = false;
     this.#endIfPossible();
   }
 
@@ -81,12 +81,12 @@ export class Waiter {
     if (this.isDone) return;
     this.isDone = true;
     this.#timer?.cancel();
-    if (this.isBlocked && !this.#isPopping) this.request.onWake();
+    if (this.isBlocked && !this.isPopping) this.request.onWake();
     this.request.onDone(reply);
   }
 
   #endIfPossible(): void {
-    if (this.#ending === undefined || this.#isPopping) return;
+    if (this.#ending === undefined || this.isPopping) return;
     const { reply } = this.#ending;
     if (this.isBlocked || reply === undefined) this.finish(reply);
   }

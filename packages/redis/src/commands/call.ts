@@ -139,9 +139,12 @@ export class Call {
   }
 
   run(keyspace: Keyspace): Reply {
-    const reply = this.command.run(keyspace, this);
     // A script's lookups are those of the commands that it calls.
-    if (this.isRead && this.command.name !== 'eval_ro') {
+    const isLookup = this.isRead && this.command.name !== 'eval_ro';
+    // Before it runs, because a client may cache an error.
+    if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.add(id);
+    const reply = this.command.run(keyspace, this);
+    if (isLookup) {
       for (const id of this.keys) this.requester.service.meter.countLookup(keyspace.has(id));
     }
     return reply;

@@ -2,6 +2,7 @@
 
 import type { ClientSession } from '../connection/client-session.ts';
 import { nullList, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
+import { caching, redirectIdOf, tracking, trackingFlags, trackingInfo } from './client-tracking.ts';
 import { nameIn } from './connection.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
@@ -20,6 +21,10 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   list: [-2, list],
   kill: [-3, kill],
   unblock: [-3, unblock],
+  tracking: [-3, tracking],
+  caching: [3, caching],
+  getredir: [2, redirectIdOf],
+  trackinginfo: [2, trackingInfo],
   maint_notifications: [-3, askForMoving],
   // Nothing is evicted, and reading a key never makes it live longer.
   'no-evict': [3, () => ok],
@@ -87,7 +92,7 @@ function lineOf(session: ClientSession): string {
     age: Math.floor((Date.now() - session.bornMs) / 1_000),
     idle: Math.floor(session.idleMs / 1_000),
     flags:
-      `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}` ||
+      `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}${trackingFlags(session)}` ||
       'N',
     db: session.database,
     sub: session.port.channels.named.of(session).size,
@@ -99,6 +104,7 @@ function lineOf(session: ClientSession): string {
     'tot-mem': session.bufferBytes,
     cmd: session.lastCommand,
     user: session.principal === undefined || session.principal.role === 'root' ? 'default' : session.principal.name,
+    redir: redirectIdOf(session),
     'lib-name': session.libraryName,
     'lib-ver': session.libraryVersion,
     resp: session.version,
@@ -165,10 +171,12 @@ export const clients: readonly ConnectionCommand[] = [
     name: 'client',
     access: 'monitor',
     subcommandAccess: new Map([
+      ['tracking', 'read'],
       ['kill', 'admin'],
       ['unblock', 'admin'],
     ]),
     arity: -2,
+    isImmediate: (args) => String(args[1]).toLowerCase() === 'caching',
     run: client,
   },
 ];

@@ -5,7 +5,8 @@ import type { ClientSession } from '../connection/client-session.ts';
 import { defaultUser } from '../connection/login.ts';
 import { isOnlyListening } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import { redisVersion } from '../protocol/version.ts';
+import { helloVersion } from '../protocol/version.ts';
+import { readableKeys } from '../tracking/tracker.ts';
 import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
@@ -96,7 +97,7 @@ async function hello(session: ClientSession, args: readonly Buffer[]): Promise<R
   session.version = version;
   const facts = {
     server: 'redis',
-    version: redisVersion,
+    version: helloVersion,
     proto: version,
     id: session.id,
     mode: 'standalone',
@@ -122,6 +123,7 @@ function reset(session: ClientSession): Reply {
   session.watched.clear();
   session.unsubscribe();
   session.moving = undefined;
+  session.port.tracking.disable(session);
   session.database = 0;
   session.name = '';
   session.version = 2;
@@ -134,7 +136,11 @@ const echo: ConnectionCommand['run'] = (_, args) => args[1] ?? null;
 const anyone = { kind: 'connection', access: 'monitor', isForAnyone: true } as const;
 
 function authenticate(session: ClientSession, user: string, password: Uint8Array): Promise<void> {
-  return session.login.authenticate(user, password).finally(() => session.port.channels.principalChanged(session));
+  const before = readableKeys(session.principal);
+  return session.login.authenticate(user, password).finally(() => {
+    session.port.channels.principalChanged(session);
+    if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
+  });
 }
 
 export const connection: readonly ConnectionCommand[] = [

@@ -19,6 +19,8 @@ export interface ConnectionCommand extends Named {
   readonly isForSubscribers?: boolean;
   /** It waits for what was asked before, and what is asked after waits for it. */
   readonly isAlone?: boolean;
+  /** Whether this call only affects later requests, so that it need not wait for earlier ones. */
+  readonly isImmediate?: (args: readonly Buffer[]) => boolean;
   /**
    * Between MULTI and EXEC. `unqueued`: carried out and answered at once. `early`: carried out at once, as what follows
    * needs it, and answered by EXEC. `atomic`: see `atomic-commands.ts`. Default: carried out when the keys are written.

@@ -6,6 +6,7 @@ import type { SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
 import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
 import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
+import { invalidationChannel } from '../tracking/tracker.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { checkPattern, MatchBudget } from './glob.ts';
 import { requireChannel } from './permissions.ts';
@@ -27,9 +28,10 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
   const run: ConnectionCommand['run'] = async (session, args) => {
     const { channels, keyEvents, sessions } = session.port;
     const names = args.slice(1).map(nameOf);
-    // Patterns and keyspace notifications are filtered message by message.
+    // Patterns, keyspace notifications and invalidations are filtered message by message.
     for (const name of kind === 'named' ? names : []) {
-      if (!isAboutKeys(name)) requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
+      if (!isAboutKeys(name) && name !== invalidationChannel)
+        requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
     }
     if (kind === 'patterns') args.slice(1).forEach(checkPattern);
     channels[kind].checkRoom(session, names);

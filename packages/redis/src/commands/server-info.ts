@@ -52,7 +52,7 @@ const sections: Readonly<Record<string, (port: PortFacts, gauges: Gauges) => Fie
   Cluster: () => ({ cluster_enabled: 0 }),
 };
 
-function clientFields({ sessions, meters }: PortFacts): Fields {
+function clientFields({ sessions, tracking, meters }: PortFacts): Fields {
   const all = [...sessions.values()];
   const largest = (buffer: 'inputBytes' | 'outputBytes'): number =>
     all.reduce((max, session) => Math.max(max, session[buffer]), 0);
@@ -62,6 +62,7 @@ function clientFields({ sessions, meters }: PortFacts): Fields {
     ...(max !== undefined && { maxclients: max }),
     client_recent_max_input_buffer: largest('inputBytes'),
     client_recent_max_output_buffer: largest('outputBytes'),
+    tracking_clients: tracking.trackers.size,
     pubsub_clients: all.filter(({ subscriptions }) => subscriptions > 0).length,
     watching_clients: all.filter(({ watched }) => watched.size > 0).length,
     blocked_clients: all.filter(({ waiter }) => waiter?.isBlocked).length,
@@ -101,7 +102,7 @@ function humanBytes(sizeBytes: number): string {
   return `${(sizeBytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`;
 }
 
-function statsFields({ meter, meters, sessions, channels }: PortFacts, { member }: Gauges): Fields {
+function statsFields({ meter, meters, sessions, channels, tracking }: PortFacts, { member }: Gauges): Fields {
   const distinct = (kind: 'named' | 'patterns'): number =>
     new Set([...sessions.values()].flatMap((session) => [...channels[kind].of(session)])).size;
   const evictedByQuotas = member?.quotas.reduce((sum, { evictedTotal }) => sum + evictedTotal, 0) ?? 0;
@@ -119,6 +120,9 @@ function statsFields({ meter, meters, sessions, channels }: PortFacts, { member 
     keyspace_misses: meters.requests.keyspaceMisses,
     pubsub_channels: distinct('named'),
     pubsub_patterns: distinct('patterns'),
+    tracking_total_keys: tracking.table.keys,
+    tracking_total_items: tracking.table.items,
+    tracking_total_prefixes: tracking.prefixes.size,
     total_error_replies: meter.errorReplies,
   };
 }

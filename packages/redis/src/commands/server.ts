@@ -21,6 +21,7 @@ const settings: Readonly<Record<string, string>> = {
 };
 
 const eventsSetting = 'notify-keyspace-events';
+const trackingSetting = 'tracking-table-max-keys';
 
 /** How Redis lays values out in its memory: nobody would see a difference. */
 const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
@@ -35,7 +36,7 @@ async function info({ port, requester }: ClientSession, args: readonly Buffer[])
   );
 }
 
-function config({ port: { keyEvents, meters }, requester }: ClientSession, args: readonly Buffer[]): Reply {
+function config({ port: { keyEvents, meters, tracking }, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'resetstat') return ok;
   const current: typeof settings = {
@@ -43,6 +44,7 @@ function config({ port: { keyEvents, meters }, requester }: ClientSession, args:
     maxmemory: String(maxMemoryBytes(meters)),
     'slowlog-log-slower-than': String(Math.round(meters.requests.slowLog.executionMs * 1_000)),
     'slowlog-max-len': String(slowEntriesMax),
+    [trackingSetting]: String(tracking.table.keysMax),
   };
   if (subcommand === 'get' && args.length > 2) {
     const patterns = args.slice(2).map((pattern) => Buffer.from(String(pattern).toLowerCase()));
@@ -58,18 +60,29 @@ function config({ port: { keyEvents, meters }, requester }: ClientSession, args:
     throw new ReplyError("ERR wrong number of arguments for 'config|set' command");
   }
   let { flags } = keyEvents;
+  let keysMax: number | undefined;
   for (let at = 2; at < args.length; at += 2) {
     const [name, value] = [String(args[at]).toLowerCase(), String(args[at + 1])];
     if (name === eventsSetting) flags = eventFlagsIn(value);
+    else if (name === trackingSetting) keysMax = countIn(name, value);
     else if (!layout.test(name) && settings[name] !== value && current[name] !== value) {
       throw new ReplyError(
         'ERR CONFIG SET failed - this setting cannot be changed at runtime; see holdfast start --help',
       );
     }
   }
-  audit(requester, 'config|set', `${eventsSetting}=${flags}`);
+  const limit = keysMax === undefined ? '' : ` ${trackingSetting}=${keysMax}`;
+  audit(requester, 'config|set', `${eventsSetting}=${flags}${limit}`);
   keyEvents.flags = flags;
+  if (keysMax !== undefined) tracking.table.keysMax = keysMax;
   return ok;
+}
+
+function countIn(name: string, value: string): number {
+  if (/^\d{1,15}$/.test(value)) return Number(value);
+  throw new ReplyError(
+    `ERR CONFIG SET failed (possibly related to argument '${name}') - argument couldn't be parsed into an integer`,
+  );
 }
 
 /** There is no cluster to those who could only take it for one of Redis, and no functions to remove. */

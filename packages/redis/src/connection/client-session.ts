@@ -3,15 +3,17 @@ import type { RedisBackend } from '../backend.ts';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
 import type { ChangeFeed } from '../messages/change-feed.ts';
-import type { Channels, Subscriber } from '../messages/channels.ts';
+import type { Channels } from '../messages/channels.ts';
 import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { Statistics } from '../statistics.ts';
+import type { TrackedClient } from '../tracking/tracker.ts';
+import type { Tracking } from '../tracking/tracking.ts';
 import type { Login } from './login.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What one connection has told of itself, and where it stands. */
-export interface ClientSession extends Subscriber {
+export interface ClientSession extends TrackedClient {
   readonly id: number;
   readonly port: PortFacts;
   /** `host:port` of the other end. */
@@ -64,6 +66,7 @@ export interface PortFacts extends Pick<RedisBackend, 'health' | 'publishElsewhe
   readonly channels: Channels;
   readonly changes: ChangeFeed;
   readonly keyEvents: KeyEvents;
+  readonly tracking: Tracking;
   readonly sessions: ReadonlyMap<number, ClientSession>;
   /** Random, of 40 hexadecimal digits: it changes with each start. */
   readonly runId: string;

@@ -13,6 +13,7 @@ import { OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } fro
 import type { Outcome, Unit } from '../execution/unit.ts';
 import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
+import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter } from './command-meter.ts';
 import { authorize, whyNot } from './refusal.ts';
@@ -91,6 +92,7 @@ export class CommandRouter {
   take(args: readonly Buffer[]): void {
     const [name = Buffer.alloc(0)] = args;
     const command = commandOf(name);
+    this.#session.tracker?.onRequest(command?.name);
     this.#meter.received(command?.name, this.#reader.requestBytes);
     if (this.#reader.isCut) {
       this.#meter.rejected();
@@ -214,7 +216,8 @@ export class CommandRouter {
 
   #ask(command: ConnectionCommand, args: readonly Buffer[]): void {
     // The commands that shape transactions only affect how later requests are read, so they need not wait.
-    if (command.isAlone === true || (command.inTransaction === undefined && !this.#pipeline.isIdle)) {
+    const waits = command.inTransaction === undefined && !this.#pipeline.isIdle && command.isImmediate?.(args) !== true;
+    if (command.isAlone === true || waits) {
       this.#alone(async () => command.run(this.#session, args));
       return;
     }
@@ -233,7 +236,10 @@ export class CommandRouter {
     }
     this.#alone(async () => {
       const result =
-        refusal ?? (await new Promise<Reply>((resolve) => this.#enter(calls, watched, sizeBytes, resolve)));
+        refusal ??
+        (await new Promise<Reply>((resolve) =>
+          this.#enter(calls, watched, sizeBytes, resolve, transaction.hasClientCommand),
+        ));
       if (Array.isArray(result)) return transaction.finish(result, this.#ports.requests.clock);
       this.#session.database = transaction.databaseBefore;
       return transaction.replyOf(result);
@@ -245,6 +251,7 @@ export class CommandRouter {
       this.#call(this.#callOf(args));
       return;
     }
+    transaction.hasClientCommand ||= command.name === 'client';
     const run = (): Reply => command.run(this.#session, args);
     const early = command.inTransaction === 'early' ? replyOrError(run) : undefined;
     if (early instanceof Promise) this.#pauseFor(early);
@@ -252,8 +259,20 @@ export class CommandRouter {
     this.#answer(queued);
   }
 
-  #enter(calls: Unit['calls'], watched: Unit['watched'], sizeBytes: number, done: (reply: Reply) => void): void {
-    const settle = ({ reply, publications }: Outcome): void => {
+  /** The position of its reply must be the one that was opened last. */
+  #enter(
+    calls: Unit['calls'],
+    watched: Unit['watched'],
+    sizeBytes: number,
+    done: (reply: Reply) => void,
+    hasClientCommand = false,
+  ): void {
+    const isTracked = hasClientCommand || this.#session.tracker !== undefined;
+    const tracked = isTracked ? new TrackedUnit(this.#session, calls, hasClientCommand) : undefined;
+    if (tracked !== undefined) this.#replies.afterLast(tracked.onReplied);
+    const settle = (outcome: Outcome): void => {
+      const { reply, publications } = outcome;
+      if (tracked !== undefined) tracked.outcome = outcome;
       done(reply);
       if (publications !== undefined) for (const publication of publications) this.#ports.publish(publication);
     };
@@ -262,6 +281,7 @@ export class CommandRouter {
       calls,
       watched,
       version: this.#session.version,
+      tracking: tracked?.tracking,
       sizeBytes,
       settle,
     });

@@ -68,6 +68,7 @@ export class Connection implements ClientSession, BufferHolder {
   readonly login: Login;
   subscriptions = 0;
   moving: ClientSession['moving'];
+  tracker: ClientSession['tracker'];
   version: ProtocolVersion = 2;
   database = 0;
   name = '';
@@ -138,7 +139,7 @@ export class Connection implements ClientSession, BufferHolder {
       this.#names = { count, sizeBytes: count * overheadBytes };
       for (const some of names) for (const { length } of some) this.#names.sizeBytes += 2 * length;
     }
-    return this.inputBytes + this.outputBytes + this.#names.sizeBytes;
+    return this.inputBytes + this.outputBytes + this.#names.sizeBytes + (this.tracker?.sizeBytes ?? 0);
   }
 
   get port(): PortFacts {
@@ -163,6 +164,16 @@ export class Connection implements ClientSession, BufferHolder {
     else this.#replies.add(message, this.version, sizeBytes);
   }
 
+  pushAhead(message: Push, sizeBytes: number): void {
+    if (this.#isClosed) return;
+    if (this.#socket.unsentBytes + sizeBytes > behindBytesMax) this.destroy();
+    else this.#replies.addAhead(message, this.version, sizeBytes);
+  }
+
+  wake(): void {
+    this.#ports.flushSoon(this);
+  }
+
   unsubscribe(): void {
     if (this.subscriptions === 0) return;
     this.subscriptions = 0;
@@ -185,11 +196,11 @@ export class Connection implements ClientSession, BufferHolder {
   flush(writer: ReplyWriter): void {
     if (this.#isClosed) return;
     const pending = this.#replies.length;
-    this.#replies.drain((reply, version) => {
-      if (isError(reply)) this.port.meter.errorReplies += 1;
-      writer.write(reply, version);
-      if (writer.length > unsentBytesMax) this.#write(writer);
-    });
+    this.#drain(writer);
+    if (this.tracker !== undefined) {
+      this.tracker.flush();
+      this.#drain(writer);
+    }
     if (writer.length > 0) this.#write(writer);
     if (this.transaction === undefined) this.#commandOverheadBytes *= this.#replies.length / Math.max(1, pending);
     this.#router.onFlushed();
@@ -197,6 +208,14 @@ export class Connection implements ClientSession, BufferHolder {
     if (!this.#router.isIdle || !(this.#isEnding || (this.#socket.hasEnded && this.#mayRead()))) return;
     if (this.#socket.isClosed) this.#closed();
     else this.#socket.end();
+  }
+
+  #drain(writer: ReplyWriter): void {
+    this.#replies.drain((reply, version) => {
+      if (isError(reply)) this.port.meter.errorReplies += 1;
+      writer.write(reply, version);
+      if (writer.length > unsentBytesMax) this.#write(writer);
+    });
   }
 
   #write(writer: ReplyWriter): void {
@@ -261,6 +280,7 @@ export class Connection implements ClientSession, BufferHolder {
     this.transaction = undefined;
     this.watched.clear();
     this.unsubscribe();
+    this.port.tracking.disable(this);
     this.#ports.onClose();
   }
 }

@@ -18,6 +18,8 @@ export function movingPush(session: ClientSession, targets: readonly string[], n
   if (subscriptions > 0 || watched.size > 0 || transaction !== undefined || database !== moving.database) {
     return undefined;
   }
+  // A client that moves might keep its cache, which the next node does not track.
+  if (session.tracker !== undefined) return undefined;
   // No address goes only to those who asked for none: in node-redis it would end the process.
   const target = moving.wantsAddress ? targets.find((address) => canUse(session, address)) : null;
   return target === undefined ? undefined : new Push([['MOVING', number, movingSeconds, target]]);

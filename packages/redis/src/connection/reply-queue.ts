@@ -9,6 +9,7 @@ export interface Slot {
   version: ProtocolVersion;
   readonly requestBytes: number;
   replyBytes: number;
+  onSent: (() => void) | undefined;
 }
 
 /** Keeps the replies of one connection in the order of their requests. */
@@ -33,7 +34,7 @@ export class ReplyQueue {
 
   /** Reserves the position of a reply that comes later. */
   open(version: ProtocolVersion, requestBytes: number): Slot {
-    const slot: Slot = { reply: undefined, version, requestBytes, replyBytes: 0 };
+    const slot: Slot = { reply: undefined, version, requestBytes, replyBytes: 0, onSent: undefined };
     this.requestBytes += requestBytes;
     this.#slots.push(slot);
     return slot;
@@ -52,14 +53,30 @@ export class ReplyQueue {
     this.settle(this.open(version, 0), reply, sizeBytes);
   }
 
+  /** Adds a message before the replies that are missing. */
+  addAhead(message: Reply, version: ProtocolVersion, sizeBytes: number): void {
+    const slot = this.open(version, 0);
+    const at = this.#slots.findIndex(({ reply }) => reply === undefined);
+    this.#slots.pop();
+    this.#slots.splice(at, 0, slot);
+    this.settle(slot, message, sizeBytes);
+  }
+
+  /** Calls back when the reply that was opened last has been sent. */
+  afterLast(onSent: () => void): void {
+    const slot = this.#slots.at(-1);
+    if (slot !== undefined) slot.onSent = onSent;
+  }
+
   /** Removes the replies that no missing one precedes. */
   drain(send: (reply: Reply, version: ProtocolVersion) => void): void {
     let count = 0;
-    for (const { reply, version, requestBytes, replyBytes } of this.#slots) {
+    for (const { reply, version, requestBytes, replyBytes, onSent } of this.#slots) {
       if (reply === undefined) break;
       this.requestBytes -= requestBytes;
       this.replyBytes -= replyBytes;
       send(reply, version);
+      onSent?.();
       count += 1;
     }
     if (count === this.#slots.length) this.#slots = [];

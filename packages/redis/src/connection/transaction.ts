@@ -21,6 +21,8 @@ export class Transaction {
   isBroken = false;
   /** The client sent one of its commands before it had all earlier replies. */
   isPipelined = false;
+  /** It may turn on tracking or caching for its own reads. */
+  hasClientCommand = false;
   /** A SELECT in it lasts only if it is executed. */
   readonly databaseBefore: number;
   readonly calls: Call[] = [];

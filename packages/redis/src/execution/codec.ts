@@ -7,7 +7,7 @@ import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';
 import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { Abort } from './interruptions.ts';
 import { pastByteLimit } from './problems.ts';
-import type { Outcome, Unit } from './unit.ts';
+import type { Outcome, ReadSet, Unit } from './unit.ts';
 
 const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
 /** Arguments of this size are numbered, and sent as their number when they recur, as the text of a script does. */
@@ -24,10 +24,11 @@ export function encodeInput({ name, role, address, scope }: Principal, units: re
   };
   return encodeArray([
     [name, role, address, scope === undefined ? null : [scope.prefix, scope.db]],
-    units.map(({ version, watched, calls }) => [
+    units.map(({ version, watched, calls, tracking }) => [
       version,
       watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
       calls.map(({ database, args }) => [database, ...args.map(packArgument)]),
+      ...(tracking === undefined ? [] : [tracking]),
     ]),
   ]);
 }
@@ -65,15 +66,25 @@ export function decodeInput(
           expiresAt: key.integerOrNull('expiresAt'),
         })),
     calls: rows(unit, readCall),
+    tracking: unit.left > 0 ? unit.choice('tracking', ['shared', 'exclusive']) : undefined,
   }));
 }
 
-/** @param tookMs an integer; 0 unless the execution was slow */
-export function encodeOutput(outcomes: readonly Outcome[], units: readonly Unit[], tookMs = 0): Uint8Array {
+/**
+ * @param tookMs an integer; 0 unless the execution was slow
+ * @param isWritten see `ReadSet`
+ */
+export function encodeOutput(
+  outcomes: readonly Outcome[],
+  units: readonly Unit[],
+  tookMs = 0,
+  isWritten = false,
+): Uint8Array {
   return encodeArray([
-    outcomes.map(({ reply, publications = [] }, i) => [
+    outcomes.map(({ reply, publications = [], reads }, i) => [
       packReply(reply, units[i]),
       publications.map(({ channel, message, database }) => [channel, message, database]),
+      ...(reads === undefined ? [] : [[reads.revision, Number(isWritten), reads.ids]]),
     ]),
     ...(tookMs > 0 ? [tookMs] : []),
   ]);
@@ -89,10 +100,15 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
       message: bufferOf(from.bytes('message')),
       database: from.integer('database'),
     })),
+    reads: outcome.left > 0 ? readReadSet(outcome.list('reads')) : undefined,
   }));
   if (fields.left === 0) return outcomes;
   const tookMs = fields.integer('tookMs') / outcomes.length;
   return outcomes.map((outcome) => ({ ...outcome, tookMs }));
+}
+
+function readReadSet(from: Fields): ReadSet {
+  return { revision: from.integer('revision'), isWritten: from.integer('isWritten') === 1, ids: from.texts('ids') };
 }
 
 /** RESP, apart from what the receiving node must look into: aborts, and the replies of a transaction. */

@@ -13,7 +13,7 @@ import { isOwnFault, isResultDropped, OutcomeUnknown, pastByteLimit, replyErrorO
 import { readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
 import { hasScript, type RunHistory, SlowRuns, scriptOf } from './slow-runs.ts';
-import { isRead, type OnOutcomes, type Outcome, soleCall, type Unit } from './unit.ts';
+import { isRead, type OnOutcomes, type Outcome, plainCall, soleCall, type Unit } from './unit.ts';
 
 /** One request has at most this many units and bytes, unless its first unit alone is larger. */
 export const runUnits = new Threshold('redis.runUnits', 1_024, [1, 4]);
@@ -51,7 +51,7 @@ export class Dispatcher {
   submit(run: Run): void {
     const { requester, units, done } = run;
     if (units.every(isRead)) {
-      const call = units.length === 1 && units[0] !== undefined ? soleCall(units[0]) : undefined;
+      const call = units.length === 1 && units[0] !== undefined ? plainCall(units[0]) : undefined;
       if (call?.isGet === true) getString(requester, call.key, (reply) => done([{ reply }]));
       else if (readsOnLeader(requester)) this.#sendToLeader(run);
       else this.#read(run);
@@ -119,6 +119,10 @@ export class Dispatcher {
 
   /** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all. */
   #join(run: Run): void {
+    if (run.units.some(({ tracking }) => tracking === 'exclusive')) {
+      void executeRuns(run.requester, [run]);
+      return;
+    }
     const { name, role, scope } = run.requester.principal;
     const key = `${name}\n${role}\n${scope?.db}\n${scope?.prefix}\n${run.units[0]?.calls[0]?.key}`;
     const group = this.#groups.get(key);

@@ -64,6 +64,8 @@ export class Keyspace {
   readonly nowMs: number;
   readonly view: StateView;
   readonly environment: ExecutionEnvironment;
+  /** Collects the keys that read-only commands name, while a unit is tracked. */
+  readIds: Set<string> | undefined;
   readonly #memory: MemoryUse;
   readonly #listings: Listings | undefined;
   readonly #keys = new IdMap<Key>();

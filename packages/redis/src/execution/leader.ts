@@ -76,8 +76,9 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     const { causes } = plan;
     const operations = plan.endings.length === 0 ? plan.operations : [...plan.endings, ...plan.operations];
     if (writtenKeys.isExceededBy(plan.operations.length)) throw pastKeyLimit();
+    const isWritten = units.some(({ tracking }) => tracking === 'exclusive') && changesState(operations, context);
     const tookMs = Math.floor(context.clock.monotonicMs() - startMs);
-    const output = encodeOutput(outcomes, units, slowRunMs.isReachedBy(tookMs) ? tookMs : 0);
+    const output = encodeOutput(outcomes, units, slowRunMs.isReachedBy(tookMs) ? tookMs : 0, isWritten);
     let sizeBytes = overheadBytes + output.length;
     for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);
     for (const operation of operations) {
@@ -96,6 +97,13 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     if (overQuota !== undefined) throw new RequestError(overQuota);
     return { operations, causes, output };
   });
+}
+
+/** Only the deletion of an absent key takes no revision. */
+function changesState(operations: readonly Effect[], { view }: RunContext): boolean {
+  return operations.some(
+    (effect) => effect.type !== 'delete' || effect.ids.some((id) => view.read(id, false) !== null),
+  );
 }
 
 function idsOf(operation: Effect): readonly string[] {

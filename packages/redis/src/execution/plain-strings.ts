@@ -15,13 +15,13 @@ import { decodeText, encodeText, textIn } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
 import { replyErrorOf, wrongType } from './problems.ts';
 import { sliceBytes } from './run.ts';
-import { type Outcome, soleCall, type Unit } from './unit.ts';
+import { type Outcome, plainCall, type Unit } from './unit.ts';
 
 /** Undefined unless all units are unconditional SETs. */
 export function plainStores(units: readonly Unit[]): SessionEffect[] | undefined {
   const stores: SessionEffect[] = [];
   for (const unit of units) {
-    const call = soleCall(unit);
+    const call = plainCall(unit);
     const set = call?.plainSet;
     if (call === undefined || set === undefined) return undefined;
     stores.push(storeCommand(call.key, encodeText(set.value), set.ttlMs === undefined ? {} : { ttlMs: set.ttlMs }));
@@ -59,7 +59,7 @@ function replyToFailedGet(failure: Failure): Reply {
 
 /** Reads the first units, at least one. Undefined unless all are GETs. */
 export function plainGets(units: readonly Unit[], view: StateView): Outcome[] | undefined {
-  if (!units.every((unit) => soleCall(unit)?.isGet === true)) return undefined;
+  if (!units.every((unit) => plainCall(unit)?.isGet === true)) return undefined;
   const outcomes: Outcome[] = [];
   let sizeBytes = 0;
   for (const { calls } of units) {

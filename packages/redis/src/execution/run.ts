@@ -79,6 +79,7 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
   let repliesBytes = 0;
   for (const unit of units) {
     let reply: Reply;
+    keyspace.readIds = unit.tracking && new Set();
     try {
       reply = executeUnit(unit, keyspace, clock);
     } catch (error) {
@@ -92,7 +93,8 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
     startMs = endMs;
     const sizeBytes = replyBytes(reply);
     checkReplyBytes(sizeBytes, keyspace);
-    outcomes.push({ reply, publications: keyspace.takePublications() });
+    const reads = keyspace.readIds && { ids: [...keyspace.readIds], revision: keyspace.view.revision };
+    outcomes.push({ reply, publications: keyspace.takePublications(), reads });
     firstBytes ??= keyspace.sizeBytes;
     repliesBytes += sizeBytes;
     if (sliceBytes.isExceededBy(keyspace.sizeBytes - firstBytes + repliesBytes) || endMs >= untilMs) return;

@@ -9,9 +9,22 @@ export interface Unit {
   /** Undefined unless it is a transaction. */
   readonly watched: readonly WatchedKey[] | undefined;
   readonly version: ProtocolVersion;
+  /** Its outcome must have `reads`. `exclusive`: its write must not share a revision with that of another connection. */
+  readonly tracking?: 'shared' | 'exclusive' | undefined;
+}
+
+/** For client-side caching. */
+export interface ReadSet {
+  /** The keys of read-only commands, including those that a script called. */
+  readonly ids: readonly string[];
+  /** Of the state that the run was executed on. */
+  readonly revision: number;
+  /** The run has changed that state, and its changes have the next revision. */
+  readonly isWritten?: boolean;
 }
 
 export interface Outcome {
+  readonly reads?: ReadSet | undefined;
   readonly reply: Reply;
   /** To be delivered by the receiving node, after the commit. */
   readonly publications?: readonly Publication[] | undefined;
@@ -24,6 +37,11 @@ export type OnOutcomes = (outcomes: readonly Outcome[]) => void;
 
 export function isRead({ calls }: Unit): boolean {
   return calls.every((call) => call.isRead);
+}
+
+/** The call of a unit that may bypass `executeRun`. */
+export function plainCall(unit: Unit): Call | undefined {
+  return unit.tracking === undefined ? soleCall(unit) : undefined;
 }
 
 /** Undefined for a transaction. */

@@ -50,7 +50,7 @@ export class ChangeFeed {
     if (this.#interval !== undefined) return;
     this.#interval = this.#requests.clock.after(checkIntervalMs, this.#tick);
     this.#setDeadline(changeLagMs.value);
-    void this.#check();
+    if (this.isBehind) void this.#check();
   }
 
   unsubscribe(listener: ChangeListener): void {

@@ -3,3 +3,6 @@
  * came later.
  */
 export const redisVersion = '7.2.4';
+
+/** redis-py enables its client-side cache only from this version. Clients that select commands by version read INFO. */
+export const helloVersion = '7.4.0';

@@ -1,0 +1,143 @@
+/** The subcommands of CLIENT for client-side caching. Their errors are those of Redis, which clients match. */
+import type { ClientSession } from '../connection/client-session.ts';
+import { MapReply, ok, type Reply, ReplyError, SetReply } from '../protocol/reply.ts';
+import { mayRedirect, type TrackingOptions } from '../tracking/tracker.ts';
+import { syntaxError } from './expiry-options.ts';
+import { integerIn, notInteger } from './numbers-in-text.ts';
+
+/** For one connection. */
+const prefixesMax = 1_024;
+const prefixBytesMax = 1_024;
+
+interface Arguments {
+  readonly flags: ReadonlySet<string>;
+  readonly prefixes: readonly string[];
+  readonly redirectId: number;
+}
+
+export function tracking(session: ClientSession, args: readonly Buffer[]): Reply {
+  const { tracking, sessions } = session.port;
+  const given = argumentsIn(session, args);
+  const action = String(args[2]).toLowerCase();
+  if (action === 'off') {
+    tracking.disable(session);
+    return ok;
+  }
+  if (action !== 'on') throw new ReplyError(syntaxError);
+  const mode = modeOf(given, session.tracker?.options.mode);
+  const own = session.tracker?.prefixes ?? [];
+  checkPrefixes(given.prefixes, own);
+  // Without a prefix, broadcast mode covers all keys.
+  const prefixes = mode === 'bcast' && given.prefixes.length === 0 && !own.includes('') ? [''] : given.prefixes;
+  const options = { mode, isNoLoop: given.flags.has('noloop'), redirectId: given.redirectId };
+  // The connection may have ended during its transaction.
+  if (sessions.has(session.id)) tracking.enable(session, options, prefixes);
+  return ok;
+}
+
+function argumentsIn(session: ClientSession, args: readonly Buffer[]): Arguments {
+  const flags = new Set<string>();
+  const prefixes: string[] = [];
+  let redirectId = 0;
+  for (let at = 3; at < args.length; at += 1) {
+    const option = String(args[at]).toLowerCase();
+    if (/^(bcast|optin|optout|noloop)$/.test(option)) {
+      flags.add(option);
+      continue;
+    }
+    const value = args[++at];
+    if (value !== undefined && option === 'prefix') prefixes.push(value.toString('latin1', 0, prefixBytesMax + 1));
+    else if (value === undefined || option !== 'redirect') throw new ReplyError(syntaxError);
+    else if (redirectId !== 0) throw new ReplyError('ERR A client can only redirect to a single other client');
+    else redirectId = targetIn(session, value);
+  }
+  return { flags, prefixes, redirectId };
+}
+
+function targetIn(session: ClientSession, value: Buffer): number {
+  const id = integerIn(value);
+  if (id === undefined) throw new ReplyError(notInteger);
+  const target = session.port.sessions.get(Number(id));
+  if (target !== undefined && mayRedirect(session, target)) return target.id;
+  throw new ReplyError(
+    'ERR The client ID you want redirect to does not exist: connect both clients to the same node, with the same token scope',
+  );
+}
+
+function modeOf({ flags, prefixes }: Arguments, before: TrackingOptions['mode'] | undefined): TrackingOptions['mode'] {
+  const [isBroadcast, isOptIn, isOptOut] = [flags.has('bcast'), flags.has('optin'), flags.has('optout')];
+  const noSwitch = (what: string): ReplyError =>
+    new ReplyError(
+      `ERR You can't switch ${what} before disabling tracking for this client, and then re-enabling it with a different mode.`,
+    );
+  if (!isBroadcast && prefixes.length > 0) throw new ReplyError('ERR PREFIX option requires BCAST mode to be enabled');
+  if (before !== undefined && (before === 'bcast') !== isBroadcast) throw noSwitch('BCAST mode on/off');
+  if (isBroadcast && (isOptIn || isOptOut)) throw new ReplyError('ERR OPTIN and OPTOUT are not compatible with BCAST');
+  if (isOptIn && isOptOut) throw new ReplyError("ERR You can't specify both OPTIN mode and OPTOUT mode");
+  if ((isOptIn && before === 'optout') || (isOptOut && before === 'optin')) throw noSwitch('OPTIN/OPTOUT mode');
+  return isBroadcast ? 'bcast' : isOptIn ? 'optin' : isOptOut ? 'optout' : 'default';
+}
+
+function checkPrefixes(added: readonly string[], own: readonly string[]): void {
+  if (added.length + own.length > prefixesMax || added.some(({ length }) => length > prefixBytesMax)) {
+    throw new ReplyError(
+      `ERR a connection can track ${prefixesMax} prefixes of up to ${prefixBytesMax} bytes: use fewer and shorter prefixes`,
+    );
+  }
+  for (const [at, prefix] of added.entries()) {
+    const overlaps = (other: string): boolean => prefix.startsWith(other) || other.startsWith(prefix);
+    const existing = own.find(overlaps);
+    const other = existing ?? added.slice(at + 1).find(overlaps);
+    if (other === undefined) continue;
+    const which = existing === undefined ? 'another provided' : 'an existing';
+    throw new ReplyError(
+      `ERR Prefix '${prefix}' overlaps with ${which} prefix '${other}'. Prefixes for a single client must not overlap.`,
+    );
+  }
+}
+
+export function caching({ tracker }: ClientSession, args: readonly Buffer[]): Reply {
+  if (tracker === undefined) {
+    throw new ReplyError(
+      'ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled',
+    );
+  }
+  const answer = String(args[2]).toUpperCase();
+  if (answer !== 'YES' && answer !== 'NO') throw new ReplyError(syntaxError);
+  const mode = answer === 'YES' ? 'optin' : 'optout';
+  if (tracker.options.mode !== mode) {
+    throw new ReplyError(
+      `ERR CLIENT CACHING ${answer} is only valid when tracking is enabled in ${mode.toUpperCase()} mode.`,
+    );
+  }
+  tracker.isCachingSet = true;
+  return ok;
+}
+
+export function redirectIdOf({ tracker }: ClientSession): number {
+  return tracker?.options.redirectId ?? -1;
+}
+
+export function trackingInfo(session: ClientSession): Reply {
+  const { tracker } = session;
+  const mode = tracker?.options.mode ?? 'default';
+  const flags = {
+    [tracker === undefined ? 'off' : 'on']: true,
+    [mode]: mode !== 'default',
+    'caching-yes': mode === 'optin' && tracker?.isCachingSet,
+    'caching-no': mode === 'optout' && tracker?.isCachingSet,
+    noloop: tracker?.options.isNoLoop,
+    broken_redirect: tracker?.isRedirectBroken,
+  };
+  return new MapReply([
+    ...['flags', new SetReply(Object.keys(flags).filter((flag) => flags[flag]))],
+    ...['redirect', redirectIdOf(session)],
+    ...['prefixes', (tracker?.prefixes ?? []).toSorted().map((prefix) => Buffer.from(prefix, 'latin1'))],
+  ]);
+}
+
+/** For CLIENT LIST. */
+export function trackingFlags({ tracker }: ClientSession): string {
+  if (tracker === undefined) return '';
+  return `t${tracker.isRedirectBroken ? 'R' : ''}${tracker.options.mode === 'bcast' ? 'B' : ''}`;
+}

@@ -1,0 +1,64 @@
+import { Threshold } from '@holdfast/base';
+import { databaseOf, keyOf } from '../values/ids.ts';
+
+/** Beyond this, one message that invalidates everything replaces them. */
+const pendingBytes = new Threshold('redis.pendingInvalidationBytes', 1_048_576, [100, 400]);
+const overheadBytes = 64;
+
+export interface Invalidation {
+  /** Of the change; undefined unless exactly one write caused it. */
+  readonly revision?: number | undefined;
+  /** The prefix that the key matched in broadcast mode. */
+  readonly prefix?: string | undefined;
+}
+
+/** The invalidations that one client has not been sent yet. */
+export class Invalidations {
+  sizeBytes = 0;
+  isEverything = false;
+  readonly #byId = new Map<string, Invalidation>();
+
+  get isEmpty(): boolean {
+    return !this.isEverything && this.#byId.size === 0;
+  }
+
+  get isTooLarge(): boolean {
+    return pendingBytes.isExceededBy(this.sizeBytes);
+  }
+
+  add(id: string, invalidation: Invalidation): void {
+    if (this.isEverything) return;
+    const earlier = this.#byId.get(id);
+    if (earlier === undefined) this.sizeBytes += overheadBytes + 2 * id.length;
+    const isSameWrite = earlier === undefined || earlier.revision === invalidation.revision;
+    this.#byId.set(id, isSameWrite ? invalidation : { prefix: invalidation.prefix ?? earlier.prefix });
+  }
+
+  /** Removes those that only the write with this revision caused, and returns their IDs. */
+  takeCausedBy(revision: number): string[] {
+    const ids: string[] = [];
+    for (const [id, invalidation] of this.#byId) if (invalidation.revision === revision) ids.push(id);
+    for (const id of ids) this.#byId.delete(id);
+    return ids;
+  }
+
+  /** Removes all, and returns the keys of each message: as in Redis, one key, those of one prefix, or null for all. */
+  takeMessages(): (Buffer[] | null)[] {
+    const messages = new Map<string | symbol, Buffer[]>();
+    for (const [id, { prefix = Symbol() }] of this.#byId) {
+      const key = keyOf(databaseOf(id), id);
+      if (key === undefined) continue;
+      if (messages.has(prefix)) messages.get(prefix)?.push(key);
+      else messages.set(prefix, [key]);
+    }
+    const { isEverything } = this;
+    this.clear();
+    return isEverything ? [null] : [...messages.values()];
+  }
+
+  clear(): void {
+    this.#byId.clear();
+    this.sizeBytes = 0;
+    this.isEverything = false;
+  }
+}

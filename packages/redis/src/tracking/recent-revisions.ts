@@ -1,0 +1,26 @@
+import { crc32 } from 'node:zlib';
+
+const slots = 65_536;
+
+/**
+ * An upper bound for the revision at which each key last changed, in constant memory. Keys share slots by their hashes,
+ * and a collision only causes a needless invalidation.
+ */
+export class RecentRevisions {
+  readonly #revisions = new Float64Array(slots);
+  /** Changes up to here are not known individually. */
+  unknownUntil: number;
+
+  constructor(unknownUntil: number) {
+    this.unknownUntil = unknownUntil;
+  }
+
+  note(id: string, revision: number): void {
+    const slot = crc32(id) % slots;
+    this.#revisions[slot] = Math.max(revision, this.#revisions[slot] ?? 0);
+  }
+
+  mayHaveChangedAfter(id: string, revision: number): boolean {
+    return Math.max(this.unknownUntil, this.#revisions[crc32(id) % slots] ?? 0) > revision;
+  }
+}

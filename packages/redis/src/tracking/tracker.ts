@@ -1,0 +1,212 @@
+/**
+ * The tracking state of one connection.
+ *
+ * A read may run on any node, and its key may change before the reply is sent. So a key is tracked only once its reply has
+ * left the reply queue. If it has changed since the revision that was read, it is invalidated right behind that reply.
+ * Invalidations can therefore overtake pending replies without harm.
+ */
+import type { Clock, Timer } from '@holdfast/base';
+import { hasAccess, mayUseKey, type Principal } from '@holdfast/frontend';
+import type { ReadSet } from '../execution/unit.ts';
+import type { Subscriber } from '../messages/channels.ts';
+import { Push, type Reply } from '../protocol/reply.ts';
+import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import { type Invalidation, Invalidations } from './invalidations.ts';
+import type { TrackingTable } from './tracking-table.ts';
+
+export const invalidationChannel = '__redis__:invalidate';
+/**
+ * Invalidations wait this long for the reply to the connection's own write. Clients expect that reply first, and only it
+ * reveals which change NOLOOP must omit.
+ */
+export const invalidationHoldMs = 250;
+
+export interface TrackingOptions {
+  readonly mode: 'default' | 'bcast' | 'optin' | 'optout';
+  readonly isNoLoop: boolean;
+  /** The connection that gets the invalidations; 0: this one. */
+  readonly redirectId: number;
+}
+
+/** A connection, as tracking uses it. */
+export interface TrackedClient extends Subscriber {
+  readonly port: { readonly sessions: ReadonlyMap<number, TrackedClient> };
+  readonly version: ProtocolVersion;
+  readonly subscriptions: number;
+  readonly transaction: object | undefined;
+  readonly waiter: { readonly isPopping: boolean } | undefined;
+  readonly isEnding: boolean;
+  /** Set while CLIENT TRACKING is on. */
+  tracker: Tracker | undefined;
+  /** Like `push`, but it overtakes the replies that are missing, and is sent while the connection is ending too. */
+  pushAhead(message: Push, sizeBytes: number): void;
+  /** Schedules a flush. */
+  wake(): void;
+  close(): void;
+}
+
+export interface TrackerPorts {
+  readonly clock: Clock;
+  readonly table: TrackingTable<Tracker>;
+  /** Whether a change after this revision has been reported already, or might not be reported in time. */
+  readonly isStale: (id: string, revision: number) => boolean;
+}
+
+export class Tracker {
+  readonly session: TrackedClient;
+  options: TrackingOptions;
+  /** Of broadcast mode, with one character for each byte. */
+  readonly prefixes: string[] = [];
+  /** CLIENT CACHING applies to the current command. */
+  isCachingSet = false;
+  isRedirectBroken = false;
+  /** The node may have missed changes, and the connection is closing. */
+  isLost = false;
+  readonly #ports: TrackerPorts;
+  readonly #pending = new Invalidations();
+  #wasClientCommand = false;
+  #openWrites = 0;
+  #ownRevision: number | undefined;
+  #hold: Timer | undefined;
+  #isDue = false;
+
+  constructor(session: TrackedClient, options: TrackingOptions, ports: TrackerPorts) {
+    this.session = session;
+    this.options = options;
+    this.#ports = ports;
+  }
+
+  /** Without its keys, which count as part of the table. */
+  get sizeBytes(): number {
+    return this.prefixes.reduce((sum, { length }) => sum + 256 + length, this.#pending.sizeBytes);
+  }
+
+  /** Whether the client may cache what the current command reads. */
+  get tracksReads(): boolean {
+    const { mode } = this.options;
+    return mode === 'optin' ? this.isCachingSet : mode !== 'optout' || !this.isCachingSet;
+  }
+
+  /** The client may have cached something that it has not been told to drop. */
+  get mayHaveCached(): boolean {
+    return this.options.mode === 'bcast' || this.#ports.table.hasKeysOf(this);
+  }
+
+  /** The connection that gets the invalidations; undefined if it has gone, or has authenticated for other keys. */
+  get target(): TrackedClient | undefined {
+    const { session, options } = this;
+    if (options.redirectId === 0) return session;
+    const target = session.port.sessions.get(options.redirectId);
+    return target !== undefined && !target.isEnding && mayRedirect(session, target) ? target : undefined;
+  }
+
+  /** Call before each request. CLIENT CACHING lasts for one command or transaction, not counting CLIENT commands. */
+  onRequest(name: string | undefined): void {
+    if (!this.#wasClientCommand && this.session.transaction === undefined) this.isCachingSet = false;
+    this.#wasClientCommand = name === 'client';
+  }
+
+  mayRead(id: string): boolean {
+    const { principal } = this.session;
+    return principal !== undefined && hasAccess(principal, 'read') && mayUseKey(principal, id);
+  }
+
+  onWriteQueued(): void {
+    this.#openWrites += 1;
+  }
+
+  /** @param revision of the write, if it changed something and no other connection had a part in it */
+  onWriteReplied(revision: number | undefined): void {
+    this.#openWrites -= 1;
+    this.#ownRevision = revision ?? this.#ownRevision;
+    this.#isDue = true;
+  }
+
+  /** Call when the reply has left the queue. */
+  onReadReplied({ ids, revision }: Pick<ReadSet, 'ids' | 'revision'>): void {
+    const { table, isStale } = this.#ports;
+    for (const id of ids) {
+      if (this.isLost || isStale(id, revision)) this.invalidate(id, {});
+      else if (this.options.mode !== 'bcast') table.add(id, this);
+    }
+  }
+
+  invalidate(id: string, invalidation: Invalidation): void {
+    if (this.#pending.isEmpty) this.session.wake();
+    this.#pending.add(id, invalidation);
+    if (this.#pending.isTooLarge) this.invalidateAll();
+  }
+
+  invalidateAll(): void {
+    if (this.#pending.isEmpty) this.session.wake();
+    this.#pending.clear();
+    this.#pending.isEverything = true;
+    this.#ports.table.removeReader(this);
+  }
+
+  /** Empties the client's cache at once, and closes the connection after its pending replies. */
+  lose(): void {
+    this.isLost = true;
+    this.invalidateAll();
+    this.session.close();
+  }
+
+  /** Sends the invalidations that are due. Call after the replies that are ready have left the queue. */
+  flush(): void {
+    const isWriting = this.#openWrites > 0 || this.session.waiter?.isPopping === true;
+    const isDue = this.#isDue || !isWriting || this.isLost;
+    this.#isDue = false;
+    if (this.#pending.isEmpty) return;
+    if (!isDue) {
+      this.#hold ??= this.#ports.clock.after(invalidationHoldMs, () => {
+        this.#isDue = true;
+        this.session.wake();
+      });
+      return;
+    }
+    this.#endHold();
+    const revision = this.#ownRevision;
+    // The client may cache what it wrote, so those keys stay tracked.
+    if (this.options.isNoLoop && revision !== undefined)
+      this.onReadReplied({ ids: this.#pending.takeCausedBy(revision), revision });
+    const { sizeBytes } = this.#pending;
+    const messages = this.#pending.takeMessages();
+    if (messages.length > 0) this.#send(messages, sizeBytes);
+  }
+
+  stop(): void {
+    this.#endHold();
+    this.#pending.clear();
+    this.#ports.table.removeReader(this);
+    // A client that redirects takes the end of that connection as the sign to empty its cache.
+    if (this.isLost) this.target?.close();
+  }
+
+  #endHold(): void {
+    this.#hold?.cancel();
+    this.#hold = undefined;
+  }
+
+  #send(messages: readonly Reply[], sizeBytes: number): void {
+    const { session, target, options } = this;
+    if (target === undefined) {
+      this.isRedirectBroken = true;
+      if (session.version === 3) session.pushAhead(new Push([['tracking-redir-broken', options.redirectId]]), 0);
+    } else if (target.version === 3) {
+      target.pushAhead(new Push(messages.map((keys) => ['invalidate', keys])), sizeBytes);
+    } else if (options.redirectId !== 0 && target.subscriptions > 0) {
+      target.push(new Push(messages.map((keys) => ['message', invalidationChannel, keys])), sizeBytes);
+    }
+  }
+}
+
+/** Invalidations reveal key names, so both connections must be able to read the same keys. */
+export function mayRedirect(from: TrackedClient, to: TrackedClient): boolean {
+  return readableKeys(from.principal) === readableKeys(to.principal);
+}
+
+/** Equal for principals that may read the same keys. */
+export function readableKeys(principal: Principal | undefined): string {
+  if (principal === undefined || !hasAccess(principal, 'read')) return 'none';
+  return principal.scope === undefined ? 'all' : `${principal.scope.db}:${principal.scope.prefix}`;
+}

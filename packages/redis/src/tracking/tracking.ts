@@ -1,0 +1,111 @@
+/** Client-side caching at one node: turns the changes of keys into invalidations for its tracking connections. */
+import type { Logger } from '@holdfast/base';
+import type { RequestService } from '@holdfast/frontend';
+import type { SessionChange } from '@holdfast/protocol';
+import type { ChangeFeed, ChangeListener, Gap } from '../messages/change-feed.ts';
+import { databaseOf, keyOf } from '../values/ids.ts';
+import { PrefixIndex } from './prefix-index.ts';
+import { RecentRevisions } from './recent-revisions.ts';
+import { type TrackedClient, Tracker, type TrackingOptions } from './tracker.ts';
+import { TrackingTable } from './tracking-table.ts';
+
+const mebibyte = 1_048_576;
+
+export class Tracking implements ChangeListener {
+  readonly needsExpiries = true;
+  readonly table: TrackingTable<Tracker>;
+  readonly prefixes = new PrefixIndex<Tracker>();
+  readonly trackers = new Set<Tracker>();
+  readonly #feed: ChangeFeed;
+  readonly #requests: RequestService;
+  readonly #report: Logger;
+  readonly #tableBytes: number;
+  /** Only while a connection tracks. */
+  #active: { readonly recent: RecentRevisions; readonly leaveBudget: () => void } | undefined;
+
+  constructor(feed: ChangeFeed, requests: RequestService, report: Logger) {
+    this.#feed = feed;
+    this.#requests = requests;
+    this.#report = report;
+    this.#tableBytes = requests.resources.memory.share(1 / 16, mebibyte, 128 * mebibyte);
+    this.table = new TrackingTable(this.#tableBytes, (id, tracker) => tracker.invalidate(id, {}));
+  }
+
+  /** If it is on already, the options are replaced and the prefixes are added. */
+  enable(session: TrackedClient, options: TrackingOptions, prefixes: readonly string[]): void {
+    const { clock, resources } = this.#requests;
+    if (this.#active === undefined) {
+      this.#feed.subscribe(this);
+      const leaveBudget = resources.memory.addCache(this.table, this.#tableBytes);
+      this.#active = { recent: new RecentRevisions(this.#feed.revision), leaveBudget };
+    }
+    const tracker =
+      session.tracker ?? new Tracker(session, options, { clock, table: this.table, isStale: this.#isStale });
+    session.tracker = tracker;
+    this.trackers.add(tracker);
+    tracker.options = options;
+    tracker.isRedirectBroken = false;
+    tracker.prefixes.push(...prefixes);
+    for (const prefix of prefixes) this.prefixes.add(prefix, tracker);
+  }
+
+  disable(session: TrackedClient): void {
+    const { tracker } = session;
+    if (tracker === undefined) return;
+    session.tracker = undefined;
+    this.trackers.delete(tracker);
+    for (const prefix of tracker.prefixes) this.prefixes.remove(prefix, tracker);
+    tracker.stop();
+    if (this.trackers.size > 0) return;
+    this.#feed.unsubscribe(this);
+    this.#active?.leaveBudget();
+    this.#active = undefined;
+  }
+
+  onChanges(changes: readonly SessionChange[]): void {
+    const { state } = this.#requests;
+    /** The trackers that a flush in this entry has not reached yet. */
+    let unflushed: Tracker[] | undefined;
+    for (const change of changes) {
+      const { id, revision } = change;
+      this.#active?.recent.note(id, revision);
+      if (state.causeOf(id, revision) === 'flush') {
+        unflushed = (unflushed ?? [...this.trackers]).filter((tracker) => {
+          const isAffected = tracker.mayRead(id);
+          if (isAffected) tracker.invalidateAll();
+          return !isAffected;
+        });
+      }
+      for (const tracker of this.table.take(id) ?? []) tracker.invalidate(id, { revision });
+      if (!this.prefixes.isEmpty) this.#broadcast(change);
+    }
+  }
+
+  onGap(gap: Gap): void {
+    if (this.#active !== undefined) this.#active.recent.unknownUntil = this.#feed.revision;
+    const affected = [...this.trackers].filter(({ mayHaveCached, isLost }) => mayHaveCached && !isLost);
+    for (const tracker of affected) {
+      if (gap === 'bulk') tracker.invalidateAll();
+      else tracker.lose();
+    }
+    if (gap === 'bulk' || affected.length === 0) return;
+    this.#report(
+      'warn',
+      'disconnected Redis clients with a client-side cache, because this node may have missed changes',
+      {
+        clients: affected.length,
+      },
+    );
+  }
+
+  #broadcast({ id, revision }: SessionChange): void {
+    const key = keyOf(databaseOf(id), id);
+    if (key === undefined) return;
+    this.prefixes.forEachMatch(key.toString('latin1'), (tracker, prefix) => {
+      if (tracker.mayRead(id)) tracker.invalidate(id, { revision, prefix });
+    });
+  }
+
+  readonly #isStale = (id: string, revision: number): boolean =>
+    this.#feed.isBehind || this.#active?.recent.mayHaveChangedAfter(id, revision) !== false;
+}
