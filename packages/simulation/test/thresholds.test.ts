@@ -11,6 +11,9 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.slowRunMs': { workload: 'counters', faults: [] },
   'redis.slowRunBudgetMs': { workload: 'counters', faults: [] },
   'frontend.defaultTimeoutMs': { workload: 'overload', faults: [] },
+  'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
+  'redis.pendingInvalidationBytes': { workload: 'caching', faults: [] },
+  'redis.trackedKeys': { workload: 'caching', faults: [] },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
 };
 

@@ -64,6 +64,7 @@ export const workloadKinds = [
   'queues',
   'tokens',
   'reads',
+  'caching',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
@@ -169,10 +170,12 @@ const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
   queues: [0, 1],
   tokens: [0, 1],
   reads: [0, 1],
+  caching: [0, 1],
 };
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 const REDIS_WORKLOADS: readonly WorkloadKind[] = [
+  'caching',
   'strings',
   'strings',
   'collections',

@@ -1,5 +1,6 @@
 import { blockingPopBugs } from './blocking-pops.ts';
 import { blockBugs } from './blocks.ts';
+import { cachingBugs } from './caching.ts';
 import { collectionBugs } from './collections.ts';
 import { edgeBugs } from './edges.ts';
 import { electionBugs } from './elections.ts';
@@ -32,6 +33,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...blockBugs,
   ...restoreBugs,
   ...redisBugs,
+  ...cachingBugs,
   ...requestBugs,
   ...overloadBugs,
   ...collectionBugs,

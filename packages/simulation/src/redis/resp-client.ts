@@ -1,13 +1,15 @@
 /** Undefined: the connection ended first. */
 export type Resp = string | number | null | Error | undefined | readonly Resp[];
 
-/** A minimal RESP2 client over any transport. Unlike client libraries, it never sends a command again. */
+/** A minimal RESP client over any transport. Unlike client libraries, it never sends a command again. */
 export class RespClient {
   isClosed = false;
   /** The connection ended other than by an orderly close, so replies may be lost. */
   isBroken = false;
   hasEnded = false;
   readonly #end: () => void;
+  /** Gets the push messages of RESP3. */
+  onPush: ((message: readonly Resp[]) => void) | undefined;
   readonly #write: (text: string) => void;
   readonly #waiting: ((reply: Resp) => void)[] = [];
   #unsent = '';
@@ -44,8 +46,10 @@ export class RespClient {
       this.#at = 0;
       const reply = this.#parse();
       if (reply === undefined) return;
+      const isPush = this.#received.startsWith('>');
       this.#received = this.#received.slice(this.#at);
-      this.#waiting.shift()?.(reply);
+      if (isPush) this.onPush?.(reply as readonly Resp[]);
+      else this.#waiting.shift()?.(reply);
     }
   }
 
@@ -63,9 +67,9 @@ export class RespClient {
     if (line[0] === '+') return rest;
     if (line[0] === '-') return new Error(rest);
     if (line[0] === ':') return Number(rest);
-    if (rest === '-1') return null;
+    if (rest === '-1' || line === '_') return null;
     if (line[0] === '$') return this.#bulk(Number(rest));
-    const items = Array.from({ length: Number(rest) }, () => this.#parse());
+    const items = Array.from({ length: Number(rest) * (line[0] === '%' ? 2 : 1) }, () => this.#parse());
     return items.includes(undefined) ? undefined : items;
   }
 

@@ -3,6 +3,7 @@ import { BoundaryWorkload } from '../boundaries/boundary-workload.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { checkForOrphanPages } from '../invariants/orphan-pages.ts';
 import { Violation } from '../invariants/violation.ts';
+import { CachingWorkload } from '../redis/caching-workload.ts';
 import { CollectionWorkload } from '../redis/collection-workload.ts';
 import { CounterWorkload } from '../redis/counter-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
@@ -233,6 +234,8 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
       return new QueueWorkload(world, machines, random);
     case 'counters':
       return new CounterWorkload(world, machines, random);
+    case 'caching':
+      return new CachingWorkload(world, machines, random);
     case 'boundaries':
       return new BoundaryWorkload(world, machines, random);
     case 'quotas':

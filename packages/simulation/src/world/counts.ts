@@ -58,6 +58,9 @@ export function newCounts() {
     reorderedFrames: 0,
     acknowledged: 0,
     redisAcknowledged: 0,
+    /** Of client-side caches. */
+    invalidations: 0,
+    auditedCacheEntries: 0,
     reads: 0,
     unknown: 0,
     /** Writes refused for lack of disk space or memory. */

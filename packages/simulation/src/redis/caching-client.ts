@@ -1,0 +1,86 @@
+import type { Machine } from '../cluster/machine.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import type { Resp, RespClient } from './resp-client.ts';
+import { connectRedis } from './simulated-socket.ts';
+
+export const cachedPrefix = 'cached:';
+/** Nothing else uses it, so it can be flushed. */
+export const cachedDatabase = '1';
+
+const modes = [[], [], ['OPTIN'], ['OPTOUT'], ['NOLOOP'], ['BCAST', 'PREFIX', cachedPrefix], ['BCAST', 'NOLOOP']];
+/** It does not declare its key. */
+const script = "return redis.call('get', ARGV[1])";
+
+export interface CacheEntry {
+  readonly value: string | null;
+  /** When a linearizable read that began later returned another value. */
+  staleAtMs?: number;
+}
+
+/** One RESP3 connection that caches what it reads, until an invalidation arrives or the connection ends. */
+export class CachingClient {
+  readonly cache = new Map<string, CacheEntry>();
+  readonly machine: Machine;
+  readonly mode: readonly string[];
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #client: RespClient;
+  #isTracking = false;
+
+  constructor(world: World, machine: Machine, random: Random) {
+    this.#world = world;
+    this.#random = random;
+    this.machine = machine;
+    this.mode = random.pick(modes);
+    this.#client = connectRedis(machine);
+    // Replies are handled in microtasks too, so both keep the order of the stream.
+    this.#client.onPush = (message) => queueMicrotask(() => this.#invalidate(message));
+  }
+
+  get isClosed(): boolean {
+    return this.#client.isClosed;
+  }
+
+  /** Whether it is ready. */
+  async start(): Promise<boolean> {
+    const commands = [
+      ['HELLO', '3'],
+      ['SELECT', cachedDatabase],
+      ['CLIENT', 'TRACKING', 'ON', ...this.mode],
+    ];
+    const replies = await Promise.all(commands.map((command) => this.#client.send(...command)));
+    this.#isTracking ||= replies.every((reply) => reply !== undefined && !(reply instanceof Error));
+    return this.#isTracking;
+  }
+
+  /** In one of the ways that run on the local replica or on the leader. */
+  read(key: string): Promise<void> {
+    const client = this.#client;
+    const way = this.#random.pick(['get', 'get', 'multi', 'script', 'behind a write']);
+    if (way === 'behind a write') void client.send('INCR', 'uncached');
+    if (this.mode.includes('OPTIN')) void client.send('CLIENT', 'CACHING', 'YES');
+    if (way === 'multi') for (const command of [['MULTI'], ['PTTL', key], ['GET', key]]) void client.send(...command);
+    const last = way === 'multi' ? ['EXEC'] : way === 'script' ? ['EVAL', script, '0', key] : ['GET', key];
+    this.#world.counts.operations += 1;
+    return client.send(...last).then((reply) => {
+      const value = Array.isArray(reply) ? reply[1] : reply;
+      if (typeof value === 'string' || value === null) this.cache.set(key, { value });
+    });
+  }
+
+  /** With NOLOOP, the new value replaces a cached one. */
+  write(key: string, value: string): Promise<void> {
+    this.#world.counts.operations += 1;
+    return this.#client.send('SET', key, value).then((reply) => {
+      if (reply === 'OK' && this.mode.includes('NOLOOP') && this.cache.has(key)) this.cache.set(key, { value });
+    });
+  }
+
+  #invalidate([kind, keys]: readonly Resp[]): void {
+    if (kind !== 'invalidate') return;
+    this.#world.counts.invalidations += 1;
+    if (Array.isArray(keys)) for (const key of keys) this.cache.delete(String(key));
+    else this.cache.clear();
+  }
+}

@@ -1,0 +1,161 @@
+import type { Machine } from '../cluster/machine.ts';
+import { Violation } from '../invariants/violation.ts';
+import type { Scenario } from '../workload/scenario.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import { CachingClient, cachedDatabase, cachedPrefix } from './caching-client.ts';
+import { Connection } from './connection.ts';
+import type { RedisTarget } from './redis-workload.ts';
+import { simulatedTarget, withRequester } from './simulated-target.ts';
+
+const readers = 4;
+const writers = 2;
+/** Each key is contended for this long. Most are then left alone, so that no later write hides a lost invalidation. */
+const generationMs = 400;
+const keysPerGeneration = 4;
+const auditIntervalMs = 200;
+/** The documented bound is the sum of these two. */
+const lagMs = 2_750;
+const holdMs = 250;
+
+/** Clients with caches read keys while they change. No cached value may stay stale beyond the bound. */
+export class CachingWorkload implements Scenario {
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #random: Random;
+  readonly #target: RedisTarget;
+  readonly #clients = new Set<CachingClient>();
+  readonly #boundMs: number;
+  #values = 0;
+  #isOver = false;
+
+  constructor(world: World, machines: readonly Machine[], random: Random) {
+    const { thresholds, faults, stallMsMax, turnMsMax, yieldMsMax } = world.profile;
+    this.#world = world;
+    this.#machines = machines;
+    this.#random = random;
+    const target = simulatedTarget(world, machines, random);
+    const connect: RedisTarget['connect'] = () => {
+      const client = target.connect();
+      void client.send('SELECT', cachedDatabase);
+      return client;
+    };
+    this.#target = { ...target, connect };
+    // A drifting clock runs at half speed at worst.
+    const slowdown = faults.has('clock-drift') ? 2 : 1;
+    const busyMs = 2 * (stallMsMax + turnMsMax + yieldMsMax);
+    this.#boundMs = slowdown * ((thresholds['redis.changeLagMs'] ?? lagMs) + holdMs) + busyMs;
+  }
+
+  async run(): Promise<void> {
+    const auditor = new Connection(this.#world, this.#target);
+    await Promise.all([
+      ...Array.from({ length: readers }, () => this.#runReader()),
+      ...Array.from({ length: writers }, () => this.#runWriter()),
+      this.#repeat(
+        () => this.#target.sleep(auditIntervalMs),
+        () => this.#audit(auditor),
+      ),
+      this.#repeat(
+        () => this.#target.sleep(auditIntervalMs),
+        async () => this.#check(),
+      ),
+    ]);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  async readAll(): Promise<void> {
+    const auditor = new Connection(this.#world, this.#target);
+    while (!(await this.#audit(auditor))) await this.#target.sleep(100);
+    await this.#target.sleep(this.#boundMs + 1);
+    this.#check();
+  }
+
+  async #repeat(pause: () => Promise<void>, action: () => Promise<unknown>): Promise<void> {
+    for (await pause(); !this.#isOver; await pause()) await action();
+  }
+
+  #key(): string {
+    const random = this.#random;
+    const generation = Math.floor(this.#target.nowMs() / generationMs) - (random.chance(0.2) ? random.below(8) : 0);
+    return `${cachedPrefix}${generation}:${random.below(keysPerGeneration)}`;
+  }
+
+  #runReader(): Promise<void> {
+    const random = this.#random;
+    let client: CachingClient | undefined;
+    return this.#repeat(this.#target.pause, async () => {
+      if (client?.isClosed !== false) {
+        const next = new CachingClient(this.#world, random.pick(this.#machines), random);
+        if (!(await next.start())) return;
+        client = next;
+        this.#clients.add(client);
+      }
+      const sent: Promise<void>[] = [];
+      for (let left = 1 + random.below(4); left > 0; left -= 1) {
+        sent.push(random.chance(0.2) ? client.write(this.#key(), `v${this.#values++}`) : client.read(this.#key()));
+        if (random.chance(0.5)) await this.#target.sleep(random.between(0, 6));
+      }
+      await Promise.all(sent);
+    });
+  }
+
+  #runWriter(): Promise<void> {
+    const random = this.#random;
+    const redis = new Connection(this.#world, this.#target);
+    return this.#repeat(this.#target.pause, () => {
+      const [key, value, ttlMs] = [this.#key(), `v${this.#values++}`, String(1 + random.below(1_000))];
+      if (random.chance(0.02)) return redis.send(['FLUSHDB']);
+      if (random.chance(0.25)) {
+        const id = `\u0010${cachedDatabase}:${key}`;
+        // It may or may not be written: the audit finds out.
+        return withRequester(random.pick(this.#machines), (requester) => requester.store(id, value)).catch(() => {});
+      }
+      return redis.send(
+        random.pick([
+          ['SET', key, value],
+          ['SET', key, value, 'PX', ttlMs],
+          ['APPEND', key, value],
+          ['PEXPIRE', key, ttlMs],
+          ['DEL', key],
+        ]),
+      );
+    });
+  }
+
+  /** Reads all cached keys without a cache, and marks the entries that differ. Returns whether that succeeded. */
+  async #audit(auditor: Connection): Promise<boolean> {
+    const entries = [...this.#clients].flatMap(({ cache }) => [...cache]);
+    const keys = [...new Set(entries.map(([key]) => key))];
+    if (keys.length === 0) return true;
+    const outcome = await auditor.send(['MGET', ...keys]);
+    if (typeof outcome === 'string' || !Array.isArray(outcome.reply)) return false;
+    for (const [key, entry] of entries) {
+      this.#world.counts.auditedCacheEntries += 1;
+      if (outcome.reply[keys.indexOf(key)] !== entry.value) entry.staleAtMs ??= this.#target.nowMs();
+    }
+    return true;
+  }
+
+  /** A frozen node can send nothing, so the bound starts again when it resumes. */
+  #check(): void {
+    for (const client of this.#clients) {
+      const { cache, mode, machine } = client;
+      if (client.isClosed) this.#clients.delete(client);
+      else if (machine.life?.isPaused === false) {
+        for (const [key, { value, staleAtMs = Number.POSITIVE_INFINITY }] of cache) {
+          const staleMs = this.#target.nowMs() - Math.max(staleAtMs, machine.life.resumedAtMs);
+          if (staleMs <= this.#boundMs) continue;
+          const who = `a client of ${machine.who} with CLIENT TRACKING ${['ON', ...mode].join(' ')}`;
+          throw new Violation(
+            'caches are invalidated',
+            `${who} has had the stale ${key} = ${value} for ${Math.round(staleMs)} ms`,
+          );
+        }
+      }
+    }
+  }
+}
