@@ -5,7 +5,18 @@ import { run } from '../adoption/run.ts';
 import { listOf, type Suite, type SuiteRun, summaryOf } from './suite.ts';
 
 const typeUnits = ['string', 'incr', 'hash', 'set', 'list', 'list-2', 'list-3', 'zset'];
-const otherUnits = ['sort', 'expire', 'keyspace', 'scan', 'multi', 'protocol', 'pubsub', 'quit', 'scripting'];
+const otherUnits = [
+  'sort',
+  'expire',
+  'keyspace',
+  'scan',
+  'multi',
+  'protocol',
+  'pubsub',
+  'quit',
+  'scripting',
+  'tracking',
+];
 
 /** These units run from a copy with one replacement. */
 const replacements: Readonly<Record<string, readonly [original: string, replacement: string]>> = {
