@@ -15,7 +15,8 @@ require. Any other command returns an error. See also the
 [differences from Redis](../using/redis.md#differences-from-redis).
 
 Administrative commands support only some subcommands. \`CLUSTER\`, \`READONLY\` and \`READWRITE\` report that cluster mode
-is disabled. \`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions can be loaded.
+is disabled. \`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions can be loaded. \`CLIENT\` includes
+\`TRACKING\`, \`CACHING\`, \`GETREDIR\` and \`TRACKINGINFO\` for [client-side caching](../using/redis-caching.md).
 `;
 
 const collections = `## Collections
