@@ -10,7 +10,7 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     source: 'a null reply promises that nothing was popped',
     breaks: 'the timeout replies at once, and the element that the pop then takes reaches nobody',
     patches: [
-      { file: 'packages/redis/src/blocking/waiter.ts', find: ' || this.#isPopping) return;', replace: ') return;' },
+      { file: 'packages/redis/src/blocking/waiter.ts', find: ' || this.isPopping) return;', replace: ') return;' },
     ],
     options: { workload: 'queues', faults: [] },
     foundBy: ['no element is lost'],
