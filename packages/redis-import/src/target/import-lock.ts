@@ -21,7 +21,7 @@ const ttlMs = 10_000;
 const renewalMs = 500;
 const pollMs = 100;
 
-export class LockExpired extends Error {
+class LockExpired extends Error {
   override readonly name = 'LockExpired';
   override readonly message = 'the import lock expired while the cluster or this process was stalled';
   readonly code = 'UNREACHABLE';
