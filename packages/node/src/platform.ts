@@ -1,6 +1,6 @@
 /** Everything through which a node touches the world. `system-platform.ts` is the real one; the simulator has its own. */
 
-import type { MemoryGauge, RequestService } from '@holdfast/frontend';
+import type { Authenticator, MemoryGauge, RequestService } from '@holdfast/frontend';
 import type { MemberGauges, ProcessGauges } from '@holdfast/monitoring';
 import type { ClusterStatus, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
@@ -67,6 +67,7 @@ export interface Instruments {
 
 export interface MemberInternals {
   readonly identity: MemberIdentity;
+  readonly authenticator: Authenticator;
   readonly requests: RequestService;
   readonly replica: Replica;
   readonly stored: Stored;

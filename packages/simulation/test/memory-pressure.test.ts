@@ -31,6 +31,13 @@ describe('a follower that is out of memory', function () {
     for (const machine of machines) await cluster.complete(cluster.requester(machine).store('new', 1));
   });
 
+  it('accepts writes again ten seconds after the refusal if its memory is free but was not returned', async () => {
+    follower.retainsMemory = true;
+    await cluster.complete(assert.rejects(cluster.requester(follower).store('new', 1), { code: 'NO_SPACE' }));
+    await cluster.run(10_000);
+    await cluster.complete(cluster.requester(follower).store('new', 1));
+  });
+
   it('no longer holds up writes once it is down', async () => {
     follower.kill();
     await cluster.run(1_000);

@@ -17,6 +17,8 @@ export class Hardware {
   version: number;
   /** What its memory gauge reads, as a share of its memory. */
   memoryShare = NORMAL_MEMORY_SHARE;
+  /** Most of that is free, but the allocator keeps it. */
+  retainsMemory = false;
   readonly #dns: Map<string, string>;
 
   constructor(world: World, name: string) {

@@ -20,6 +20,7 @@ export class RunningNode {
   readonly member: Member;
   readonly replica: Replica;
   readonly stored: MemberInternals['stored'];
+  readonly authenticator: MemberInternals['authenticator'];
   readonly requests: MemberInternals['requests'];
   readonly isLinkUp: MemberInternals['isLinkUp'];
   readonly isServing: MemberInternals['isServing'];
@@ -31,7 +32,7 @@ export class RunningNode {
   /** @param mayHaveLostState its start may have replaced a damaged state, and the log with it, by that of a peer */
   constructor(world: World, internals: MemberInternals, life: Life, mayHaveLostState: boolean) {
     ({ identity: this.member, replica: this.replica, stored: this.stored, requests: this.requests } = internals);
-    ({ isLinkUp: this.isLinkUp, isServing: this.isServing } = internals);
+    ({ authenticator: this.authenticator, isLinkUp: this.isLinkUp, isServing: this.isServing } = internals);
     this.#world = world;
     const { nodeId } = this.member;
     world.identities.started(this.member);

@@ -9,7 +9,7 @@ import { Ballast, checksum, DataDirectory, noCompression } from '@holdfast/stora
 import { RESERVE_BYTES } from '../disk/disk-trouble.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import type { World } from '../world/world.ts';
-import type { Hardware } from './hardware.ts';
+import { type Hardware, NORMAL_MEMORY_SHARE } from './hardware.ts';
 import type { Life } from './life.ts';
 
 export const DATA_DIRECTORY = '/data';
@@ -102,7 +102,11 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
       memoryBytes: () => memoryBytes,
       anonymousMemoryBytes: () => memoryBytes,
       machineMemoryBytes: () => memoryBytesMax,
-      memoryGauge: (limitBytes) => ({ usedBytes: () => hardware.memoryShare * limitBytes, collectGarbage: () => {} }),
+      memoryGauge: (limitBytes) => ({
+        usedBytes: () => hardware.memoryShare * limitBytes,
+        allocatedBytes: () => (hardware.retainsMemory ? NORMAL_MEMORY_SHARE : hardware.memoryShare) * limitBytes,
+        collectGarbage: () => {},
+      }),
     },
     instruments: {
       ...hooks,

@@ -14,10 +14,12 @@ export const processFaults = {
     const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
     // One for each step of the memory budget.
     const share = nemesis.pick([0.77, 0.82, 0.9]);
-    for (const machine of machines) machine.memoryShare = share;
-    return () => {
-      for (const machine of machines) machine.memoryShare = NORMAL_MEMORY_SHARE;
+    const set = (memoryShare: number, retainsMemory: boolean): void => {
+      for (const machine of machines) Object.assign(machine, { memoryShare, retainsMemory });
     };
+    set(share, false);
+    // A process that was full may never shrink, and must accept writes again all the same.
+    return () => (share === 0.9 && nemesis.chance(0.5) ? set(share, true) : set(NORMAL_MEMORY_SHARE, false));
   },
 
   crash: (target) => down(target, (machine) => machine.crash()),

@@ -15,7 +15,9 @@ import { connectRedis } from '../redis/simulated-socket.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
+import { type Response, ScopedUser, tokenOverHttp } from './http-tokens.ts';
 import { ClientProcess, chooseMachine } from './native-client.ts';
+import { rotateRootSecret } from './root-rotation.ts';
 import type { Scenario } from './scenario.ts';
 
 /** The documented times within which a node refuses an ended token: once it knows, and in any case. */
@@ -38,13 +40,11 @@ interface Token {
   revokedAtMs: number;
 }
 
-/** `served`: the node accepted the token, whatever it answered. */
-type Response = 'served' | 'refused' | 'unavailable';
 type Use = (id: string, isWrite: boolean) => Promise<Response>;
 
 /**
  * Administrators create scoped tokens, and revoke them or let them expire. Each token is used on native and Redis
- * connections, also afterwards, and also on a node that is cut off from its peers or from the leader.
+ * connections and over HTTP, also afterwards, and also on a node that is cut off from its peers or from the leader.
  */
 export class TokenWorkload implements Scenario {
   readonly #world: World;
@@ -52,6 +52,7 @@ export class TokenWorkload implements Scenario {
   readonly #random: Random;
   readonly #holders: Promise<void>[] = [];
   readonly #revoked: Token[] = [];
+  readonly #user: ScopedUser;
   #names = 0;
   #isCutOff = false;
   /** A node lags, but reaches a peer. It would stop trusting its table if that peer had a token that it lacks. */
@@ -62,6 +63,7 @@ export class TokenWorkload implements Scenario {
     this.#world = world;
     this.#machines = machines;
     this.#random = random;
+    this.#user = new ScopedUser(new Client(world, machines, 299), random);
   }
 
   async run(): Promise<void> {
@@ -73,7 +75,11 @@ export class TokenWorkload implements Scenario {
         while ((await this.#issue(admin, name)) && !this.#isOver && this.#random.chance(0.5));
       }
     };
-    await Promise.all(Array.from({ length: ADMINISTRATORS }, administer));
+    const rotate = async (): Promise<void> => {
+      while (!this.#isOver)
+        await rotateRootSecret(this.#world, chooseMachine(this.#machines, this.#random), this.#random);
+    };
+    await Promise.all([...Array.from({ length: ADMINISTRATORS }, administer), rotate(), this.#user.logIn()]);
     await Promise.all(this.#holders);
   }
 
@@ -83,6 +89,7 @@ export class TokenWorkload implements Scenario {
 
   /** Every node has applied the revocations, so none accepts a new connection. */
   async readAll(): Promise<void> {
+    await this.#user.check();
     for (const token of this.#revoked.slice(-2)) {
       for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
         if ((await this.#overRedis(token, machine)(`${token.info.prefix}key`, false)) !== 'served') continue;
@@ -109,6 +116,7 @@ export class TokenWorkload implements Scenario {
     const holders = [
       this.#hold(token, machine, this.#overNative(native)).finally(() => native.close()),
       this.#hold(token, machine, this.#overRedis(token, machine)),
+      this.#hold(token, machine, () => tokenOverHttp(machine, text, (requester) => this.#user.act(requester))),
     ];
     this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
     await scheduler.sleep(random.between(0, USE_MS_MAX));
