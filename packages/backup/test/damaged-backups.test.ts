@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { encodeValue, type RequestError, storeCommand } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
 import { type BackupDirectory, checksum } from '@holdfast/storage';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { isHiddenId } from '../../sessions/src/bytes.ts';
 import { decodeRestoreChunk } from '../../sessions/src/restore/restore-chunk.ts';
 import { addition, additions, edit, effects } from '../../sessions/test/collection-harness.ts';
@@ -19,13 +17,12 @@ const key = 'k'.repeat(62);
 const marked = `\ufeff${key}`;
 
 describe('backups of state machine version 3', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let backup: BackupDirectory;
   let cluster: FakeCluster;
   let versions: typeof builtInVersions & { hasExactText: boolean };
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-damaged-'));
     backup = await openBackup(directory, {});
     versions = { ...builtInVersions, hasExactText: false };
     cluster = await FakeCluster.start({ versions });
@@ -34,7 +31,6 @@ describe('backups of state machine version 3', () => {
     cluster.apply(1, { type: 'set-version', version: 3 });
     cluster.store(1, 'unrelated');
   });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   const takeBackup = () => takeLink(cluster.client, backup, () => noProgress);
   const verify = () => verifyBackup(backup, linksOf(backup, directory), noProgress);

@@ -1,24 +1,15 @@
 /** An application that is itself a node takes its own backups. */
+
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startNode } from '@holdfast/node';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { createBackup, linksOf, openBackup, restoreBackup, verifyBackup } from '../src/index.ts';
 
 describe('backups of an embedded node', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('test', () => stop());
   let stop = async (): Promise<void> => {};
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-backup-test-'));
-  });
-
-  afterEach(async () => {
-    await stop();
-    await rm(directory, { recursive: true, force: true });
-  });
 
   it('are taken, added to, verified, and restored to a moment within them', async () => {
     const node = await startNode({

@@ -1,10 +1,11 @@
 /** What the first release wrote opens in this one: data directories, keys and backups. */
+
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { type EmbeddedNode, startNode } from '@holdfast/node';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { restoreBackup } from '../src/index.ts';
 
 /**
@@ -15,11 +16,10 @@ import { restoreBackup } from '../src/index.ts';
 const archive = new URL('fixtures/first-release.json.br', import.meta.url);
 
 describe('what the first release wrote', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('suite');
   let node: EmbeddedNode | undefined;
 
   before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-first-release-'));
     const files: Record<string, string> = JSON.parse(brotliDecompressSync(await readFile(archive)).toString());
     for (const [path, content] of Object.entries(files)) {
       await mkdir(dirname(join(directory, path)), { recursive: true, mode: 0o700 });
@@ -28,8 +28,6 @@ describe('what the first release wrote', () => {
   });
 
   afterEach(() => node?.stop());
-
-  after(() => rm(directory, { recursive: true, force: true }));
 
   for (const kind of ['plain', 'sealed'] as const) {
     it(`opens, ${kind}: a data directory and a backup with its increment`, async () => {

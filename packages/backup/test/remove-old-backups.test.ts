@@ -1,8 +1,9 @@
 /** Which backups go when only so many shall stay. */
+
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { lockBackup } from '../src/backup-files.ts';
 import { BackupSeries } from '../src/backup-series.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -10,19 +11,17 @@ import { FakeCluster } from './fake-cluster.ts';
 const HOUR_MS = 3_600_000;
 
 describe('old backups', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let cluster: FakeCluster;
   let nowMs: number;
   let told: string[];
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-keep-'));
     cluster = await FakeCluster.start();
     cluster.store(1_000, 'a');
     nowMs = Date.UTC(2026, 10, 23, 0, 0, 0);
     told = [];
   });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   /** A new full one, an hour later. */
   async function take(keep: number | undefined): Promise<BackupSeries> {

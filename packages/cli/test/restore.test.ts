@@ -1,25 +1,23 @@
 /** What `restore` says of its outcome. */
+
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { openBackup } from '../../backup/src/backup-files.ts';
 import { takeLink } from '../../backup/src/take-link.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { revisionOfOtherCluster } from '../../sessions/src/index.ts';
 import { Progress } from '../src/backup/progress.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('restoring a backup', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-restore-'));
     const cluster = await FakeCluster.start();
     cluster.store(1_000, 'a', 'b');
     await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
   });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   async function restored(
     skipped: number,

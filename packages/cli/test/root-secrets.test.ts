@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatToken } from '@holdfast/protocol';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { RootSecrets } from '../src/start/root-secrets.ts';
 import { readRootSecrets } from '../src/token-file.ts';
 
 describe('reloading the token file', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let file: string;
   let secrets: RootSecrets;
   let changes: string[][];
@@ -18,7 +18,6 @@ describe('reloading the token file', () => {
   };
 
   beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
     file = join(directory, 'token');
     write(file, 'two\nlines\n');
     changes = [];
@@ -30,7 +29,6 @@ describe('reloading the token file', () => {
       (all) => changes.push(all.map((one) => Buffer.from(one).toString())),
     );
   });
-  afterEach(() => rmSync(directory, { recursive: true }));
 
   it('follows a rotation, and ignores a half-written file', async () => {
     write(`${file}.next`, 'n');

@@ -1,18 +1,16 @@
 import assert from 'node:assert/strict';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, chownSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skip } from '../../base/test/skip.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { FakeIo, type Result } from './fake-io.ts';
 
 describe('token file', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let file: string;
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
     file = join(directory, 'token');
   });
-  afterEach(() => rmSync(directory, { recursive: true }));
 
   const touch = async (io = new FakeIo(), line = 'touch s1'): Promise<Result & { readonly token: string }> => {
     io.env.HOLDFAST_TOKEN_FILE = file;

@@ -1,19 +1,19 @@
 /** `backup verify` and `inspect` on directories that hold more, or less, than finished links. */
+
 import assert from 'node:assert/strict';
-import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { lockBackup, openBackup } from '../../backup/src/backup-files.ts';
 import { takeLink } from '../../backup/src/take-link.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { Progress } from '../src/backup/progress.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('verifying a backup', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-verify-'));
     const cluster = await FakeCluster.start();
     const backup = await openBackup(directory, {});
     for (const timeMs of [1_000, 2_000]) {
@@ -21,7 +21,6 @@ describe('verifying a backup', () => {
       await takeLink(cluster.client, backup, () => new Progress(new FakeIo(), 'test', 1, false));
     }
   });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   const verify = (...flags: string[]) => new FakeIo().run(['backup', 'verify', directory, ...flags]);
   const remove = (...names: string[]) => Promise.all(names.map((name) => rm(join(directory, name))));

@@ -1,8 +1,9 @@
 /** What people type, pipe and save, and what they are told when it is wrong. */
+
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('command-line arguments', () => {
@@ -109,11 +110,7 @@ describe('command-line arguments', () => {
   });
 
   describe('in a JSON file', () => {
-    let directory: string;
-    before(() => {
-      directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
-    });
-    after(() => rmSync(directory, { recursive: true }));
+    const directory = useTemporaryDirectory('suite');
 
     const bytes = (text: string, encoding: BufferEncoding): Buffer => Buffer.from(text, encoding);
     for (const [what, content, hint] of [

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { rename, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { HttpPort } from '../src/http-port.ts';
 import { ownCertificate } from './own-certificate.ts';
@@ -16,18 +16,15 @@ import { startingNode } from './starting-node.ts';
 const name = 'n1.shop.example';
 
 describe('the HTTP port with a certificate', () => {
-  let directory = '';
+  const directory = useTemporaryDirectory('test', async () => {
+    await port?.close();
+    port = undefined;
+  });
   let port: HttpPort | undefined;
   const warnings: string[] = [];
 
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-tls-'));
+  beforeEach(() => {
     warnings.length = 0;
-  });
-  afterEach(async () => {
-    await port?.close();
-    port = undefined;
-    await rm(directory, { recursive: true, force: true });
   });
 
   const certificateFile = () => join(directory, 'cert.pem');

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { Random } from '../../base/test/random.ts';
 import { checkHistory, formatHistory, type History, type Operation, parseHistory } from '../src/index.ts';
 import { someOrderExplains } from './every-order.ts';
 import { cleanHistory } from './generator.ts';
-import { Random } from './random.ts';
 
 /** More with `HOLDFAST_HISTORIES=100000`. */
 const RUNS = Number(process.env.HOLDFAST_HISTORIES ?? '1500');

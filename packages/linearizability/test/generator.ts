@@ -1,6 +1,7 @@
 /** Histories from a seed: clients of a true store, whose requests overlap, time out, fail and are repeated. */
+
+import { Random } from '../../base/test/random.ts';
 import type { History, Operation, Output, Status } from '../src/index.ts';
-import { Random } from './random.ts';
 import { type Request, TrueStore } from './true-store.ts';
 
 export interface Settings {

@@ -1,37 +1,27 @@
 /** Copied data directories and keys, with whole nodes on real disks and loopback. */
+
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Client } from '@holdfast/client';
 import type { MemberInfo } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
-import { type NodeConfig, type RunningNode, startNode } from '../src/index.ts';
+import type { NodeConfig } from '../src/index.ts';
 import { KeyProbe } from '../src/start/key-probe.ts';
 import { systemPlatform } from '../src/system-platform.ts';
+import { useRealNodes } from './real-nodes.ts';
 
 describe('a copied data directory', function () {
   this.timeout(60_000);
   const names = ['n1', 'n2', 'n3'];
   const elsewhere = { listen: '127.0.0.1:0' };
-  const running = new Map<string, RunningNode>();
-  let root = '';
+  const { directory: root, running, start, stop } = useRealNodes({ backend: 'memory' }, 'suite');
 
   const addressOf = (name: string) => running.get(name)?.address ?? assert.fail(`${name} is not running`);
   const copyOf = (name: string) => ({ code: 'NOT_AUTHORISED', message: new RegExp(`is a copy.*${addressOf(name)}`) });
   const joining = () => ({ ...elsewhere, join: [addressOf('n1')] });
   const copy = (from: string, to: string) =>
     cp(join(root, from), join(root, to), { recursive: true, filter: (path) => basename(path) !== 'lock' });
-
-  async function start(directory: string, config: Partial<NodeConfig> = {}): Promise<void> {
-    const common = { dataDirectory: join(root, directory), join: [], backend: 'memory', log: () => {} };
-    running.set(directory, await startNode({ ...common, ...config }));
-  }
-
-  async function stop(name: string): Promise<void> {
-    await running.get(name)?.stop();
-    running.delete(name);
-  }
 
   async function members(): Promise<readonly MemberInfo[]> {
     await using client = new Client({ nodes: [addressOf('n1')], timeoutMs: 20_000 });
@@ -47,12 +37,7 @@ describe('a copied data directory', function () {
   }
 
   before(async () => {
-    root = await mkdtemp(join(tmpdir(), 'holdfast-copies-'));
     for (const name of names) await start(name, { name, ...(name === 'n1' ? elsewhere : joining()) });
-  });
-  after(async () => {
-    await Promise.all([...running.keys()].map(stop));
-    await rm(root, { recursive: true });
   });
 
   it('is refused beside its original, and afterwards also while the original is down', async () => {

@@ -1,11 +1,11 @@
 /** Clients in the process of their node: the same interface, no network in between. */
+
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { RequestError } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { runReadme } from '../../client/test/readme-example.ts';
 import { EmbeddedClients } from '../src/clients/embedded-client.ts';
 import { localChannel } from '../src/clients/local-channel.ts';
@@ -13,11 +13,10 @@ import { startNode } from '../src/node.ts';
 import type { EmbeddedNode } from '../src/running-node.ts';
 
 describe('an embedded client', () => {
-  let directory = '';
+  const directory = useTemporaryDirectory('suite', () => node.stop());
   let node: EmbeddedNode;
 
   before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-embedded-'));
     node = await startNode({
       dataDirectory: join(directory, 'n1'),
       listen: '127.0.0.1:0',
@@ -26,10 +25,6 @@ describe('an embedded client', () => {
       token: new TextEncoder().encode('a secret'),
       log: () => {},
     });
-  });
-  after(async () => {
-    await node.stop();
-    await rm(directory, { recursive: true });
   });
 
   it('stores, reads, and fails like any other', async () => {

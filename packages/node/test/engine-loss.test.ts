@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { databases, disk } from '../../storage/test/faulty-engine.ts';
 import { startNode } from '../src/index.ts';
 import { numberIn, scrape } from './metrics/scraped-nodes.ts';
@@ -10,16 +10,14 @@ import { numberIn, scrape } from './metrics/scraped-nodes.ts';
 const faulty = fileURLToPath(new URL('../../storage/test/faulty-engine.ts', import.meta.url));
 
 describe('a node whose engine fails', () => {
-  let dataDirectory: string;
+  const dataDirectory = useTemporaryDirectory();
   let told: { readonly message: string; readonly problem: string }[];
   let onTold: () => void;
 
-  beforeEach(async () => {
-    dataDirectory = await mkdtemp(join(tmpdir(), 'holdfast-node-'));
+  beforeEach(() => {
     told = [];
     onTold = () => {};
   });
-  afterEach(() => rm(dataDirectory, { recursive: true }));
 
   const start = (backend = faulty) =>
     startNode({

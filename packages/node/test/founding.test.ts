@@ -1,35 +1,16 @@
 /** Nodes in this process, on real disks and loopback, that are told with how many others to found a cluster. */
+
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DataDirectory } from '@holdfast/storage';
-import type { NodeConfig } from '../src/config.ts';
-import { startNode } from '../src/node.ts';
-import type { RunningNode } from '../src/running-node.ts';
+import { useRealNodes } from './real-nodes.ts';
 
 describe('a node that is to found a cluster with others', () => {
-  const running: RunningNode[] = [];
-  let directory = '';
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-founding-'));
-  });
-  afterEach(async () => {
-    await Promise.all(running.splice(0).map((node) => node.stop()));
-    await rm(directory, { recursive: true });
-  });
-
-  async function start(name: string, config: Partial<NodeConfig>): Promise<RunningNode> {
-    const dataDirectory = join(directory, name);
-    const node = await startNode({ dataDirectory, listen: '127.0.0.1:0', join: [], log: () => {}, ...config });
-    running.push(node);
-    return node;
-  }
+  const { directory, start, stop } = useRealNodes({ listen: '127.0.0.1:0' });
 
   it('goes on with its data, whatever it is told, though a stranger is among those that are named', async () => {
     const [stranger, before] = [await start('a', {}), await start('b', {})];
-    await running.pop()?.stop();
+    await stop(before);
     const after = await start('b', { listen: before.address, join: [stranger.address, before.address], expect: 9 });
     assert.equal(after.clusterId, before.clusterId);
   });
@@ -49,9 +30,9 @@ describe('a node that is to found a cluster with others', () => {
   });
 
   it('waits without end, until it is stopped', async () => {
-    const stop = new AbortController();
-    const starting = start('a', { join: ['127.0.0.1:1', '127.0.0.1:2'], expect: 2, signal: stop.signal });
-    setTimeout(() => stop.abort(), 100);
+    const abort = new AbortController();
+    const starting = start('a', { join: ['127.0.0.1:1', '127.0.0.1:2'], expect: 2, signal: abort.signal });
+    setTimeout(() => abort.abort(), 100);
     await assert.rejects(starting, { code: 'NOT_READY' });
   });
 });

@@ -1,15 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { startNode } from '../src/index.ts';
 
 describe('a node whose lock is removed', () => {
-  let dataDirectory: string;
-  beforeEach(async () => {
-    dataDirectory = await mkdtemp(join(tmpdir(), 'holdfast-lock-watch-'));
-  });
-  afterEach(() => rm(dataDirectory, { recursive: true, force: true }));
+  const dataDirectory = useTemporaryDirectory();
 
   const start = (backend: string) =>
     startNode({ dataDirectory, join: [], listen: '127.0.0.1:0', backend, log: () => {} });

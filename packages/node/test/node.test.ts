@@ -1,44 +1,21 @@
 /** Whole nodes on real disks and loopback: what only `startNode` decides. */
+
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RequestError } from '@holdfast/protocol';
 import type { NodeConfig } from '../src/config.ts';
-import { startNode } from '../src/node.ts';
-import type { RunningNode } from '../src/running-node.ts';
+import { useRealNodes } from './real-nodes.ts';
 
 describe('a node', () => {
   const token = new TextEncoder().encode('a secret');
-  const running: RunningNode[] = [];
-  let directory = '';
   let log: string[] = [];
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-node-'));
+  const { directory, start, stop } = useRealNodes({
+    log: (level, message) => level === 'info' || log.push(`${level} ${message}`),
+  });
+  beforeEach(() => {
     log = [];
   });
-  afterEach(async () => {
-    await Promise.all(running.splice(0).map((node) => node.stop()));
-    await rm(directory, { recursive: true });
-  });
-
-  /** Starts the node whose data is in the folder `data`. */
-  async function start(data: string, config: Partial<NodeConfig> = {}): Promise<RunningNode> {
-    const node = await startNode({
-      dataDirectory: join(directory, data),
-      join: [],
-      log: (level, message) => level === 'info' || log.push(`${level} ${message}`),
-      ...config,
-    });
-    running.push(node);
-    return node;
-  }
-
-  async function stop(node: RunningNode): Promise<void> {
-    running.splice(running.indexOf(node), 1);
-    await node.stop();
-  }
 
   function refusal(code: string, problem: RegExp, hint: RegExp): (error: unknown) => true {
     return (error) => {

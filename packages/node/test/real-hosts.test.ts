@@ -7,6 +7,7 @@ import { createHost, type Host } from '@holdfast/transport';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { message } from '../../raft/test/message.ts';
 import { bytes } from '../../replica/test/messages.ts';
+import { until } from '../../transport/test/hosts.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { JoinServer } from '../src/membership/join-server.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
@@ -18,14 +19,6 @@ import { systemClock as clock } from '../src/system-clock.ts';
 import { silentLog as log } from './silent-log.ts';
 
 const conf = { voters: [1], votersOutgoing: [], learners: [2], learnersNext: [], autoLeave: false };
-
-async function until(condition: () => boolean, timeoutMs = 5_000): Promise<void> {
-  const endMs = performance.now() + timeoutMs;
-  while (!condition()) {
-    if (performance.now() > endMs) assert.fail(`still not so after ${timeoutMs} ms: ${condition}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
 
 describe('the network half over real hosts', () => {
   const hosts: Host[] = [];

@@ -1,12 +1,12 @@
 /** Nodes on real disks and loopback whose data is lost. */
+
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RequestError } from '@holdfast/protocol';
 import type { NodeConfig } from '../src/config.ts';
-import { startNode } from '../src/node.ts';
 import type { RunningNode } from '../src/running-node.ts';
+import { useRealNodes } from './real-nodes.ts';
 
 interface Kept {
   readonly nodeId: number;
@@ -15,50 +15,16 @@ interface Kept {
 
 describe('a node whose data is lost', function () {
   this.timeout(60_000);
-  const running = new Map<string, RunningNode>();
-  let directory = '';
   let log: string[] = [];
   const note: NodeConfig['log'] = (level, message, fields) => {
     if (level !== 'info') log.push(`${level} ${message} ${JSON.stringify(fields ?? {})}`);
   };
 
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-replacement-'));
+  const { directory, running, start: restart, stop } = useRealNodes({ log: note });
+  const start = (name: string, join: readonly string[] = []) => restart(name, { name, join, listen: '127.0.0.1:0' });
+  beforeEach(() => {
     log = [];
   });
-  afterEach(async () => {
-    await Promise.all([...running.values()].map((node) => node.stop()));
-    running.clear();
-    await rm(directory, { recursive: true });
-  });
-
-  async function start(name: string, joins: readonly string[] = []): Promise<RunningNode> {
-    const node = await startNode({
-      dataDirectory: join(directory, name),
-      join: joins,
-      name,
-      ...(joins.length > 0 || name === 'n1' ? { listen: '127.0.0.1:0' } : {}),
-      log: note,
-    });
-    running.set(name, node);
-    return node;
-  }
-
-  /** Starts it on what it has kept. */
-  async function restart(name: string): Promise<RunningNode> {
-    const node = await startNode({
-      dataDirectory: join(directory, name),
-      join: [],
-      log: note,
-    });
-    running.set(name, node);
-    return node;
-  }
-
-  async function stop(name: string): Promise<void> {
-    await running.get(name)?.stop();
-    running.delete(name);
-  }
 
   async function startThree(): Promise<void> {
     const first = await start('n1');

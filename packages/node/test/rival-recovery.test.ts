@@ -1,37 +1,28 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type EmbeddedNode, type NodeConfig, startNode } from '../src/index.ts';
+import type { NodeConfig } from '../src/index.ts';
 import { recoverNode } from '../src/recovery/stopped-node.ts';
+import { useRealNodes } from './real-nodes.ts';
 
 describe('two survivors that were both recovered', function () {
   this.timeout(60_000);
-  const running: EmbeddedNode[] = [];
+  const { directory, start: startAs, stopAll } = useRealNodes({ backend: 'memory' });
   const refusal = /was also recovered/;
-  let root = '';
-
-  const configOf = (name: string) => ({ name, dataDirectory: join(root, name), log: () => {} });
-  const recover = (name: string) => recoverNode({ ...configOf(name), dropSessions: false, confirm: async () => true });
-  const stopAll = () => Promise.all(running.splice(0).map((node) => node.stop()));
-
-  async function start(name: string, config: Partial<NodeConfig> = {}): Promise<EmbeddedNode> {
-    const node = await startNode({ ...configOf(name), join: [], backend: 'memory', ...config });
-    running.push(node);
-    return node;
-  }
+  const start = (name: string, config: Partial<NodeConfig> = {}) => startAs(name, { name, ...config });
+  const recover = (name: string) =>
+    recoverNode({
+      dataDirectory: join(directory, name),
+      log: () => {},
+      dropSessions: false,
+      confirm: async () => true,
+    });
 
   beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'holdfast-rivals-'));
     const { address } = await start('n1', { listen: '127.0.0.1:0' });
     const second = await start('n2', { listen: '127.0.0.1:0', join: [address] });
     await second.client().store('a', 1);
     await stopAll();
     await Promise.all(['n1', 'n2'].map(recover));
-  });
-  afterEach(async () => {
-    await stopAll();
-    await rm(root, { recursive: true });
   });
 
   it('refuse the later start, until that node is recovered again and the other is down', async () => {

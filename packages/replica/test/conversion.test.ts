@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { brotliDecompressSync, crc32 } from 'node:zlib';
 import { encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
 import { hasRowLayout, secretParts } from '@holdfast/sessions';
 import { Keyring, Log, MasterKey, NodeDisk, type NodeRecord, openEngine, StorageError } from '@holdfast/storage';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { itemBatches, itemKinds } from '../../sessions/src/snapshots/snapshot-items.ts';
 import { downgrade, openStorage, openSurvivor, type StorageBootPorts } from '../src/index.ts';
 import { createLog, logOptions } from '../src/state/storage-boot.ts';
@@ -40,13 +40,12 @@ async function itemsOf(chunks: AsyncIterable<Uint8Array>): Promise<string[]> {
 }
 
 describe('a data directory of version 0.1.0', () => {
-  let path: string;
+  const path = useTemporaryDirectory();
   let ports: StorageBootPorts;
   const at = (name: string) => join(path, name);
   const engines = async () => (await readdir(path)).filter((name) => name.startsWith('engine'));
 
-  beforeEach(async () => {
-    path = await mkdtemp(join(tmpdir(), 'holdfast-conversion-'));
+  beforeEach(() => {
     ports = {
       disk: new NodeDisk(),
       directory: { path, logDirectory: at('log'), snapshotDirectory: at('snapshots'), engineDirectory: at('engine') },
@@ -57,7 +56,6 @@ describe('a data directory of version 0.1.0', () => {
       logSegmentBytes: 4_096,
     };
   });
-  afterEach(() => rm(path, { recursive: true }));
 
   /** The log is empty, so the engine is the only copy. */
   async function create({ rows, index }: Sample): Promise<void> {

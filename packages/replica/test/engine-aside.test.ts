@@ -1,11 +1,12 @@
 /** Nodes on real engines that are damaged. */
+
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Log, MemoryDisk, type NodeRecord } from '@holdfast/storage';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { createLog, openStorage, type Stored } from '../src/state/storage-boot.ts';
 import type { StorageBootPorts } from '../src/state/storage-boot-ports.ts';
 
@@ -13,12 +14,11 @@ const record = { clusterId: 'c0ffee', nodeId: 1, name: 'n1', shards: 4, backend:
 const founding = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 describe('a damaged engine', () => {
-  let root: string;
+  const root = useTemporaryDirectory();
   let engine: string;
   let ports: StorageBootPorts;
 
   beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'holdfast-replica-'));
     engine = join(root, 'engine');
     ports = {
       disk: new MemoryDisk(),
@@ -31,7 +31,6 @@ describe('a damaged engine', () => {
     await createLog(ports, record);
     await withStorage(({ engine: opened }) => opened.checkpoint());
   });
-  afterEach(() => rm(root, { recursive: true }));
 
   async function withStorage(
     work: (stored: Awaited<ReturnType<typeof openStorage>>) => Promise<unknown>,

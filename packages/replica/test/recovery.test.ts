@@ -8,11 +8,11 @@ import {
   recoveryArchivePath,
   settleRecovery,
 } from '@holdfast/storage';
+import { Random } from '../../base/test/random.ts';
 import { DATA_DIRECTORY as path } from '../../simulation/src/cluster/platform.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { openSurvivor, planRecovery, recover, type StorageBootPorts, salvageSurvivor } from '../src/index.ts';
 import { successorOf } from '../src/recovery/successor.ts';
-import { Random } from './random.ts';
 import { store, TestClient } from './test-client.ts';
 
 const wallMs = Date.UTC(2030, 0, 1);

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Command, decodeValue, encodeValue } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import { checksum, Keyring, MasterKey, openEngine, readNodeRecord, settleRecovery } from '@holdfast/storage';
+import { Random } from '../../base/test/random.ts';
 import { bitmapKey, blockKey } from '../../sessions/src/engine/keys.ts';
 import { addition, additions, collectionAt, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { type Driven, store } from '../../sessions/test/harness.ts';
@@ -15,7 +16,6 @@ import {
   type Survivor,
   salvageSurvivor,
 } from '../src/index.ts';
-import { Random } from './random.ts';
 import {
   copyOf,
   directoryWith,

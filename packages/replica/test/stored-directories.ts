@@ -8,9 +8,9 @@ import { setImmediate } from 'node:timers/promises';
 import type { Command } from '@holdfast/protocol';
 import type { LogEntry } from '@holdfast/sessions';
 import { checksum, type Keyring, NodeDisk, type NodeRecord, noCompression, writeNodeRecord } from '@holdfast/storage';
+import { Random } from '../../base/test/random.ts';
 import { LogMaker, store } from '../../sessions/test/harness.ts';
 import { createLog, openStorage, type StorageBootPorts } from '../src/index.ts';
-import { Random } from './random.ts';
 
 const identity = { clusterId: 'c0ffee', nodeId: 1, name: 'n1', nonce: 'd1', listen: 'n1:1', advertise: null };
 const storage = { shards: 4, backend: 'disk', bootCounter: 1, hasLog: true };

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ListFilter } from '@holdfast/protocol';
 import { type Engine, Keyring, MasterKey, openEngine } from '@holdfast/storage';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { SessionMachine } from '../src/index.ts';
 import { each, LogMaker, options, store, takeSnapshot } from './harness.ts';
 
@@ -40,7 +39,9 @@ function someLog(): LogMaker {
 }
 
 describe('the machine on real engines', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('test', async () => {
+    for (const engine of engines.splice(0)) await engine.close();
+  });
   const engines: Engine[] = [];
   const keyring = new Keyring([new MasterKey(new Uint8Array(32).fill(1))]);
   const open = async (backend: string, name: string) => {
@@ -49,14 +50,6 @@ describe('the machine on real engines', () => {
     engines.push(engine);
     return engine;
   };
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-sessions-'));
-  });
-  afterEach(async () => {
-    for (const engine of engines.splice(0)) await engine.close();
-    await rm(directory, { recursive: true, force: true });
-  });
 
   it('memory, disk and a sealed disk hold the same, list in the same order, and find the same due', async () => {
     const log = someLog();

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { decodeValue } from '@holdfast/protocol';
 import { BackupDirectory, checksum, NodeDisk } from '@holdfast/storage';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { builtInVersions, type MachineVersions, readLogRange, SessionMachine } from '../src/index.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
@@ -17,15 +17,12 @@ import { TinyEngine } from './tiny-engine.ts';
 const archive = new URL('fixtures/second-release.json.br', import.meta.url);
 
 describe('a log that release 0.2.0 wrote', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('suite');
 
   before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-second-release-'));
     const files: Record<string, string> = JSON.parse(brotliDecompressSync(await readFile(archive)).toString());
     for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content, 'base64');
   });
-
-  after(() => rm(directory, { recursive: true, force: true }));
 
   async function replay(versions: MachineVersions) {
     const backup = await BackupDirectory.open({ disk: new NodeDisk(), directory, keyring: undefined, randomBytes });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { ByteWriter } from '../src/bytes/bytes.ts';
 import { markerKey } from '../src/engine/engine-markers.ts';
 import { wrapValue } from '../src/engine/engine-values.ts';
@@ -20,13 +20,12 @@ function put(number: number): Buffer {
 }
 
 describe('a batch file that version 0.1.0 left behind', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let file: string;
   let contents: Buffer;
   const open = () => openEngine({ backend: 'disk', directory });
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-engine-'));
     file = join(directory, 'BATCH');
     await (await open()).close();
     let sum = 0;
@@ -43,7 +42,6 @@ describe('a batch file that version 0.1.0 left behind', () => {
     await leveldb.put(key, wrapValue(key, new ByteWriter().uint32(1).counter(contents.length).uint32(sum).finish()));
     await leveldb.close();
   });
-  afterEach(() => rm(directory, { recursive: true }));
 
   it('is completed from the recorded part on, and removed', async () => {
     await (await open()).close();

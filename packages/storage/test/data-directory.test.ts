@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { skip } from '../../base/test/skip.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { replaceJsonFile } from '../src/directory/json-file.ts';
 import { DataDirectory, NodeDisk, type NodeRecord, type StorageError } from '../src/index.ts';
 
@@ -22,13 +22,11 @@ const record: NodeRecord = {
 };
 
 describe('data directory', () => {
-  let root: string;
+  const root = useTemporaryDirectory();
   let path: string;
-  beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'holdfast-data-'));
+  beforeEach(() => {
     path = join(root, 'deep', 'data');
   });
-  afterEach(() => rm(root, { recursive: true, force: true }));
 
   it('is made for its owner only, and belongs to nobody at first', async () => {
     const directory = await DataDirectory.open(path);

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { hostname, tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { skip } from '../../base/test/skip.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { isHeldElsewhere } from '../src/engine/level-failures.ts';
 import { acquireLock, StorageError } from '../src/index.ts';
 
@@ -17,15 +18,12 @@ const otherNamespace = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-ch
 const isRefused = { name: 'StorageError', code: 'DIRECTORY_LOCKED' };
 
 describe('directory lock', () => {
-  let directory: string;
-  let children: ChildProcess[];
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-lock-'));
-    children = [];
-  });
-  afterEach(async () => {
+  const directory = useTemporaryDirectory('test', async () => {
     for (const child of children) await killed(child);
-    await rm(directory, { recursive: true, force: true });
+  });
+  let children: ChildProcess[];
+  beforeEach(() => {
+    children = [];
   });
 
   /** Another process that asks for it, and what it says of that. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { ClassicLevel } from 'classic-level';
 import { skip } from '../../base/test/skip.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { isBlockKey } from '../src/engine/block-keys.ts';
 import { tablesOf } from '../src/engine/leveldb/level-manifest.ts';
 import { type Engine, type EngineWrite, Keyring, MasterKey, openEngine } from '../src/index.ts';
@@ -20,7 +20,7 @@ function blocks(type: 'put' | 'del', from: number, length: number): EngineWrite[
 }
 
 describe('blocks in the disk engine', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('test', () => engine.close());
   let engine: Engine;
   const keyring = new Keyring([new MasterKey(new Uint8Array(32))]);
   const open = () => openEngine({ backend: 'disk', directory, sealing: { keyring } });
@@ -29,13 +29,8 @@ describe('blocks in the disk engine', () => {
   const manifestPath = async () => join(directory, (await readFile(join(directory, 'CURRENT'), 'utf8')).trim());
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-engine-'));
     engine = await open();
     await engine.write([root, ...blocks('put', 0, 20)]);
-  });
-  afterEach(async () => {
-    await engine.close();
-    await rm(directory, { recursive: true });
   });
 
   async function flipBit(): Promise<void> {

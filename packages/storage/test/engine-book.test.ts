@@ -1,9 +1,8 @@
 /** A sealed engine whose book of keys cannot be written. */
+
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { type Engine, Keyring, MasterKey, openEngine } from '../src/index.ts';
 
 // Imported as the engine is: a test file that is loaded in another way has another instance of its modules.
@@ -15,22 +14,19 @@ const key = new TextEncoder().encode('a');
 const put = { type: 'put', key, value: new TextEncoder().encode('1') } as const;
 
 describe('a sealed engine whose book of keys cannot be written', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('test', async () => {
+    disk.isFull = false;
+    await engine.close();
+  });
   let keyring: Keyring;
   let engine: Engine;
   const open = (keys: Keyring) => openEngine({ backend, directory, sealing: { keyring: keys, secretParts: () => [] } });
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-book-'));
     keyring = new Keyring([old]);
     engine = await open(keyring);
     await engine.write([put]);
     keyring.replace([old, young]);
-  });
-  afterEach(async () => {
-    disk.isFull = false;
-    await engine.close();
-    await rm(directory, { recursive: true });
   });
 
   it('takes nothing more when a new key could not be begun: it might be sealed with one that the book lacks', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { type Engine, Keyring, MasterKey, openEngine, type SecretParts } from '../src/index.ts';
 
 const old = new MasterKey(new Uint8Array(32).fill(1));
@@ -23,7 +23,9 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const textOf = (value: Uint8Array | undefined) => (value === undefined ? undefined : new TextDecoder().decode(value));
 
 describe('sealed engine', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('test', async () => {
+    for (const engine of opened.splice(0)) await engine.close();
+  });
   const opened: Engine[] = [];
   const open = async (...keys: MasterKey[]) => {
     const sealing = keys.length === 0 ? undefined : { keyring: new Keyring(keys), secretParts };
@@ -44,13 +46,6 @@ describe('sealed engine', () => {
       await database.close();
     }
   };
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-sealed-'));
-  });
-  afterEach(async () => {
-    for (const engine of opened.splice(0)) await engine.close();
-    await rm(directory, { recursive: true });
-  });
 
   const put = (key: string, value: string) => ({ type: 'put' as const, key: bytes(key), value: bytes(value) });
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, open as openFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { open as openFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { crc32c } from '../src/bytes/crc32c.ts';
 import { type EngineWrite, openEngine } from '../src/index.ts';
 
@@ -10,12 +10,7 @@ const RECORDS = 400;
 const FOOTER_BYTES = 48;
 
 describe('table files of LevelDB', () => {
-  let directory: string;
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-tables-'));
-  });
-  afterEach(() => rm(directory, { recursive: true }));
+  const directory = useTemporaryDirectory();
 
   const open = () => openEngine({ backend: 'disk', directory });
   const tables = async () => (await readdir(directory)).filter((name) => name.endsWith('.ldb')).sort();

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Entry, HardState } from '@holdfast/raft';
 import fc from 'fast-check';
+import { Random } from '../../base/test/random.ts';
 import { type Log, MemoryDisk } from '../src/index.ts';
-import { base, conf, create, describeLog, entry, open, randomFrom, readAll } from './log-fixtures.ts';
+import { base, conf, create, describeLog, entry, open, readAll } from './log-fixtures.ts';
 
 /** One thing done to the log. Numbers are turned into what is legal at that moment. */
 type Step =
@@ -168,7 +169,7 @@ const life: fc.Arbitrary<Life> = fc.record({
 
 async function live(lives: readonly Life[]): Promise<void> {
   let countdown = Number.POSITIVE_INFINITY;
-  let random = randomFrom(0);
+  let random = new Random(0).next;
   const disk = new MemoryDisk({
     fault: (operation) => {
       if (operation === 'read' || operation === 'list') return undefined;
@@ -182,7 +183,7 @@ async function live(lives: readonly Life[]): Promise<void> {
   let model = new Model({ hardState: { term: 1, vote: 0, commit: 1 }, base, entries: [] });
 
   for (const { steps, crashAt, seed, isOrderly } of lives) {
-    random = randomFrom(seed);
+    random = new Random(seed).next;
     countdown = crashAt === 0 ? Number.POSITIVE_INFINITY : crashAt;
     // The power may also go while the log is being opened; then nothing new happened.
     const log = await Promise.race([open(disk.mount(), small).catch(() => undefined), stuck()]);

@@ -13,17 +13,6 @@ export const conf: ConfState = {
 export const base: SnapshotMeta = { index: 1, term: 1, conf };
 export const directory = '/data/log';
 
-/** Small numbers from a seed: the same run again (mulberry32). */
-export function randomFrom(seed: number): () => number {
-  let state = seed | 0;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
-
 let segmentCounter = 0;
 let keyring: Keyring | undefined;
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Random } from '../../base/test/random.ts';
 import { replaceJsonFile } from '../src/directory/json-file.ts';
 import {
   beginReplacement,
@@ -13,7 +14,6 @@ import {
   replaceWholeFile,
   writeNodeRecord,
 } from '../src/index.ts';
-import { randomFrom } from './log-fixtures.ts';
 
 const ROOT = '/data';
 const old: NodeRecord = {
@@ -107,7 +107,7 @@ describe('replacing what a damaged node keeps', () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       for (let cut = 1; ; cut += 1) {
         let left = Number.POSITIVE_INFINITY;
-        const random = randomFrom(seed * 1_000 + cut);
+        const random = new Random(seed * 1_000 + cut).next;
         const disk: MemoryDisk = await used({ fault: () => (--left < 0 ? 'EIO' : undefined) });
         left = cut;
         const isDone = await attempt(disk);

@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { useTemporaryDirectory } from '../../../base/test/temporary-directory.ts';
 import { addKey, createKeyFile, readKeyFile } from '../../src/envelope/key-file.ts';
 import { MasterKey } from '../../src/envelope/keyring.ts';
 import { StorageError } from '../../src/index.ts';
 
 describe('key file', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let file: string;
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-keys-'));
+  beforeEach(() => {
     file = join(directory, 'keys');
   });
-  afterEach(() => rm(directory, { recursive: true }));
 
   const refusal = async (work: Promise<unknown>): Promise<string> => {
     const error = await work.catch((thrown: unknown) => thrown);
