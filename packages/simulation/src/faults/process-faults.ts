@@ -14,12 +14,21 @@ export const processFaults = {
     const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
     // One for each step of the memory budget.
     const share = nemesis.pick([0.77, 0.82, 0.9]);
-    const set = (memoryShare: number, retainsMemory: boolean): void => {
-      for (const machine of machines) Object.assign(machine, { memoryShare, retainsMemory });
+    const set = (machine: Machine, memoryShare: number, retainsMemory = false): void => {
+      Object.assign(machine, { memoryShare, retainsMemory });
     };
-    set(share, false);
-    // A process that was full may never shrink, and must accept writes again all the same.
-    return () => (share === 0.9 && nemesis.chance(0.5) ? set(share, true) : set(NORMAL_MEMORY_SHARE, false));
+    for (const machine of machines) set(machine, share);
+    // With a lowered allowance, a process that stays large would disconnect its clients forever.
+    const mayRetain = !('frontend.clientBytesMin' in target.world.profile.thresholds) && nemesis.chance(0.5);
+    return () => {
+      for (const machine of machines) {
+        // A process that was full may never shrink, and must accept writes again all the same.
+        if (mayRetain && machine.node?.requests.resources.memory.isExhausted === true) {
+          machine.retainsMemory = true;
+          machine.onDeath(() => set(machine, NORMAL_MEMORY_SHARE));
+        } else set(machine, NORMAL_MEMORY_SHARE);
+      }
+    };
   },
 
   crash: (target) => down(target, (machine) => machine.crash()),
