@@ -13,6 +13,8 @@ export async function run(
   return ended;
 }
 
+/** Keeps `NODE_EXTRA_CA_CERTS`, which a private registry may need. */
 export function plainEnvironment(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_|NODE_)/i.test(name)));
+  const inherited = /^(npm_|NODE_(?!EXTRA_CA_CERTS$))/i;
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !inherited.test(name)));
 }

@@ -16,7 +16,7 @@ interface Way {
 
 export const ways: readonly Way[] = [
   { name: 'npm, file', add: ['npm', 'install'], source: (packed) => packed },
-  { name: 'npm, git', add: ['npm', 'install'], source: () => `git+file://${root}` },
+  { name: 'npm, git', add: ['npm', 'install', '--allow-git=root'], source: () => `git+file://${root}` },
   { name: 'pnpm, file', add: ['npx', '--yes', 'pnpm@12.21.0', 'add'], source: (packed) => packed },
   // Its cache knows a package by name and version: it would install an earlier build.
   {

@@ -203,6 +203,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 10,
     load: async () => (await import('./adoption.ts')).proveAdoption,
   },
+  'npm-start': {
+    does: 'Stops `npm start` with Ctrl-C, and with SIGTERM and SIGKILL to npm alone, SIZE times.',
+    passesIf: 'no process is left',
+    minutes: 1,
+    size: 1,
+    load: async () => (await import('./npm-start.ts')).proveNpmStart,
+  },
   'react-router': {
     does: 'Installs the packed file in a React Router application, and races requests of one session SIZE times.',
     passesIf: 'concurrent changes both survive, no slow request undoes a logout, and the server exits on SIGTERM',
