@@ -35,7 +35,9 @@ async function leavesNothing(name: string, stop: (pid: number) => void): Promise
     const startMs = performance.now();
     stop(pid);
     const isGone = await until('all exit', async () => !signalGroup(pid, 0), EXIT_TIMEOUT_MS).catch(() => false);
-    print(`${name}: ${isGone ? 'no process is left' : 'PROCESSES ARE LEFT'} after ${seconds(performance.now() - startMs)}`);
+    print(
+      `${name}: ${isGone ? 'no process is left' : 'PROCESSES ARE LEFT'} after ${seconds(performance.now() - startMs)}`,
+    );
     return isGone;
   } finally {
     signalGroup(pid, 'SIGKILL');

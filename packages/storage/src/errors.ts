@@ -120,7 +120,7 @@ export function describeStorageFailure(failure: StorageFailure): string {
     case 'ENGINE_FAILED':
       return `the storage engine in ${failure.directory} failed: ${failure.problem}`;
     case 'ENGINE_FULL':
-      return `the storage engine in ${failure.directory} is out of disk space (${failure.errno}): ${failure.problem}`;
+      return `the storage engine in ${failure.directory} is out of ${lacksDescriptors(failure) ? 'file descriptors' : 'disk space'} (${failure.errno}): ${failure.problem}`;
     case 'ENGINE_LOCKED':
       return `the storage engine in ${failure.directory} is locked by another process`;
     case 'NOT_SUPPORTED':
@@ -178,7 +178,7 @@ export function hintForStorageFailure(failure: StorageFailure): string {
     case 'ENGINE_FAILED':
       return 'check the disk and its free space, then restart the node';
     case 'ENGINE_FULL':
-      return 'free some disk space, then restart the node if it has exited; no data was lost';
+      return `${lacksDescriptors(failure) ? 'raise the limit on open files' : 'free some disk space'}, then restart the node if it has exited; no data was lost`;
     case 'ENGINE_LOCKED':
       return 'stop the other process first';
     case 'NOT_SUPPORTED':
@@ -233,7 +233,10 @@ export function errnoOf(error: unknown): string {
 
 /** Whether an error says that the process or the system has no free file descriptor. */
 export function isOutOfDescriptors(error: unknown): boolean {
-  const errno = errnoOf(error);
+  return lacksDescriptors({ errno: errnoOf(error) });
+}
+
+function lacksDescriptors({ errno }: { readonly errno: string | undefined }): boolean {
   return errno === 'EMFILE' || errno === 'ENFILE';
 }
 

@@ -61,7 +61,7 @@ describe('blocks in the disk engine', () => {
 
     it('fail the checkpoint if none becomes free', async () => {
       skipFlushes(Number.POSITIVE_INFINITY);
-      await assert.rejects(engine.checkpoint(), { code: 'ENGINE_FULL' });
+      await assert.rejects(engine.checkpoint(), { code: 'ENGINE_FULL', message: /out of file descriptors/ });
     });
   });
 
