@@ -6,7 +6,7 @@ import { RateLimits } from './rate-limits.ts';
 export type SecondaryStorageOptions = KeyStoreOptions;
 
 /** The part of Better Auth's hook context that `confirmSignOut` uses. */
-export interface HookContext {
+interface HookContext {
   readonly path: string;
   readonly context: {
     readonly secret: string;
