@@ -36,7 +36,7 @@ export async function proveSentinel(rounds: number): Promise<boolean> {
     await first.node.stop();
     await first.node.start();
     for (let round = 0; round < rounds; round += 1) {
-      for (const fault of ['kill', 'drain'] as const) await failOverAll(fault, nodes, writers);
+      for (const fault of ['kill', 'drain', 'freeze'] as const) await failOverAll(fault, nodes, writers);
     }
   } finally {
     await Promise.all(writers.map((writer) => writer.stop()));
@@ -57,7 +57,7 @@ async function drain({ name, address }: NodeProcess): Promise<void> {
 
 /** Takes each node out in turn, until every client has lost the node that it was using. */
 async function failOverAll(
-  fault: 'kill' | 'drain',
+  fault: 'kill' | 'drain' | 'freeze',
   nodes: readonly SentinelNode[],
   writers: readonly Writer[],
 ): Promise<void> {
@@ -68,13 +68,14 @@ async function failOverAll(
       await Promise.all(writers.map((writer) => writer.progress()));
       const affected = writers.filter(({ port }) => port === redis);
       for (const writer of affected) unaffected.delete(writer);
-      await (fault === 'kill' ? node.kill() : drain(node));
+      await (fault === 'drain' ? drain(node) : node[fault]());
       const startMs = performance.now();
       const recoveries = writers.map(async (writer) => {
         await writer.progress(redis);
         return affected.includes(writer) ? [`${writer.name} ${seconds(performance.now() - startMs)}`] : [];
       });
       print(`${fault} ${node.name}: ${(await Promise.all(recoveries)).flat().join(', ') || 'no client used it'}`);
+      if (fault === 'freeze') node.thaw();
       await node.stop();
       await node.start();
     }

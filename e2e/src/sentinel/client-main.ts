@@ -12,9 +12,11 @@ const sentinels = ports.map((port) => ({ host: '127.0.0.1', port: Number(port) }
 const ignore = (): void => {};
 
 async function connect(): Promise<RedisClient> {
-  if (library === 'ioredis') return new (await import('ioredis')).Redis({ name, sentinels }).on('error', ignore);
-  if (library === 'ioredis6') return new (await import('ioredis6')).Redis({ name, sentinels }).on('error', ignore);
-  const options = { name, sentinelRootNodes: sentinels };
+  const io = { name, sentinels, socketTimeout: 3_000, sentinelCommandTimeout: 1_000 };
+  if (library === 'ioredis') return new (await import('ioredis')).Redis(io).on('error', ignore);
+  if (library === 'ioredis6') return new (await import('ioredis6')).Redis(io).on('error', ignore);
+  const timeouts = { pingInterval: 1_000, socket: { socketTimeout: 3_000 } };
+  const options = { name, sentinelRootNodes: sentinels, nodeClientOptions: timeouts, sentinelClientOptions: timeouts };
   if (library === 'redis5') return (await import('redis5')).createSentinel(options).on('error', ignore).connect();
   return (await import('redis')).createSentinel(options).on('error', ignore).connect();
 }

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"time"
 
 	"gopkg.in/redis.v5"
 )
 
 func main() {
-	options := redis.FailoverOptions{MasterName: "mymaster"}
+	options := redis.FailoverOptions{MasterName: "mymaster", ReadTimeout: 3 * time.Second}
 	for _, port := range os.Args[1:] {
 		options.SentinelAddrs = append(options.SentinelAddrs, "127.0.0.1:"+port)
 	}

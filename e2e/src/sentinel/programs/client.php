@@ -5,8 +5,9 @@ Predis\Autoloader::register();
 
 function predis(array $ports, string $key): string
 {
-    $sentinels = array_map(fn ($port) => "tcp://127.0.0.1:$port", $ports);
-    $client = new Predis\Client($sentinels, ['replication' => 'sentinel', 'service' => 'mymaster']);
+    $sentinels = array_map(fn ($port) => "tcp://127.0.0.1:$port?read_write_timeout=1", $ports);
+    $options = ['replication' => 'sentinel', 'service' => 'mymaster', 'parameters' => ['read_write_timeout' => 3]];
+    $client = new Predis\Client($sentinels, $options);
     $client->set($key, '1');
     return $client->getConnection()->getCurrent()->getParameters()->port;
 }
@@ -16,12 +17,12 @@ function phpredis(array $ports, string $key): string
 {
     foreach ($ports as $port) {
         try {
-            [$host, $masterPort] = (new RedisSentinel('127.0.0.1', $port))->getMasterAddrByName('mymaster');
+            [$host, $masterPort] = (new RedisSentinel('127.0.0.1', $port, 1, null, 0, 1))->getMasterAddrByName('mymaster');
         } catch (RedisException) {
             continue;
         }
         $client = new Redis();
-        $client->connect($host, $masterPort);
+        $client->connect($host, $masterPort, 1, null, 0, 3);
         return $client->set($key, '1') ? $masterPort : throw new Exception($client->getLastError());
     }
     throw new Exception('no Sentinel is available');

@@ -1,7 +1,7 @@
 import sys
 from redis.sentinel import Sentinel
 
-sentinel = Sentinel([("127.0.0.1", int(port)) for port in sys.argv[1:]], socket_timeout=5)
+sentinel = Sentinel([("127.0.0.1", int(port)) for port in sys.argv[1:]], socket_timeout=3)
 master = sentinel.master_for("mymaster")
 for line in sys.stdin:
     try:
