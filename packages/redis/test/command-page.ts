@@ -24,7 +24,7 @@ const collections = `## Collections
 - One command can read a [limited](limits.md) number of members, and fails after 1.5 s (300 ms with lease reads or during
   an upgrade). A failed command writes nothing. Read larger collections in ranges, or with \`HSCAN\`, \`SSCAN\` or
   \`ZSCAN\`, whose cursors work on every node.
-- [Blocking commands](../using/redis.md#blocking-commands) can name 25,000 keys. They wake asynchronously.
+- [Blocking commands](../using/redis-blocking.md) are woken through any node, and pop in a write of their own.
 - Counting, trimming, renaming and deleting work at any size.
 - Small sets of integers are returned in insertion order, whereas Redis sorts them.
 - Scores are printed with the fewest digits that identify them. Redis occasionally prints more.
