@@ -210,6 +210,7 @@ export class CommandRouter {
         onWake,
         onDone,
       });
+      this.#ports.requests.resources.memory.allocated(this.waiter.heldBytes);
     };
     if (this.#replies.length === 0) this.#ports.wake();
   }
