@@ -287,6 +287,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 3,
     load: async () => (await import('./redis-libraries.ts')).proveRedisLibraries,
   },
+  'redis-lock': {
+    does: 'Runs python-redis-lock under contention through both followers, while the leader is killed or frozen SIZE times.',
+    passesIf: 'the lock never has two holders, no thread gets an error, and none stays blocked',
+    minutes: 1,
+    size: 4,
+    load: async () => (await import('./redis-lock.ts')).proveRedisLock,
+  },
   'spring-session': {
     does: "Replays Spring Session's indexed repository with SIZE users at 500 requests a second.",
     passesIf: 'the median round trip takes at most 5 times that of SET at the same command rate',
