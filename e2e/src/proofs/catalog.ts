@@ -49,11 +49,17 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     load: async () => (await import('./short-lived-clients.ts')).proveShortLivedClients,
   },
   sentinel: {
-    does: 'Kills and drains each node under Sentinel clients, SIZE times. Lists the Debian packages it needs.',
+    does: 'Kills, drains and freezes each node under Sentinel clients, SIZE times. Lists the Debian packages it needs.',
     passesIf: 'every client fails over without a restart; no acknowledged write is lost',
-    minutes: 2,
+    minutes: 3,
     size: 1,
     load: async () => (await import('./sentinel.ts')).proveSentinel,
+  },
+  logins: {
+    does: 'Kills, drains and freezes each node under oauth2-proxy and MediaWiki, through HAProxy and Sentinel. Lists the programs it needs. Options: --faults, --roles.',
+    passesIf: 'nobody is logged out and no page fails, except through Sentinel during a freeze',
+    minutes: 6,
+    program: 'e2e/src/logins/main.ts',
   },
   'all-killed': {
     does: 'Kills all three nodes at once under 8 writers, SIZE times.',
