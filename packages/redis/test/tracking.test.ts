@@ -94,6 +94,8 @@ describe('the tracking table', () => {
     table.removeReader('2');
     table.removeReader('1');
     assert.deepEqual([table.take('b'), [...(table.take('c') ?? [])]], [undefined, ['3']]);
+    table.add('d', '3');
+    table.removeReader('3');
     assert.deepEqual([table.keys, table.items, table.sizeBytes, table.hasKeysOf('3')], [0, 0, 0, false]);
   });
 });

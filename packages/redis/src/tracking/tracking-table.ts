@@ -70,13 +70,21 @@ export class TrackingTable<Reader> implements Cache {
   }
 
   removeReader(reader: Reader): void {
-    for (const id of this.#ids.get(reader) ?? []) {
+    const ids = this.#ids.get(reader);
+    this.#ids.delete(reader);
+    // Deleting the keys of a full table one by one would block the node.
+    if (ids?.size === this.items) {
+      this.#readers.clear();
+      this.items = 0;
+      this.sizeBytes = 0;
+      return;
+    }
+    for (const id of ids ?? []) {
       const readers = this.#readers.get(id);
       if (readers instanceof Set && readers.size > 1) readers.delete(reader);
       else this.#readers.delete(id);
       this.#count(id, -1);
     }
-    this.#ids.delete(reader);
   }
 
   #count(id: string, items: 1 | -1): void {

@@ -27,7 +27,7 @@ export class Tracking implements ChangeListener {
     this.#feed = feed;
     this.#requests = requests;
     this.#report = report;
-    this.#tableBytes = requests.resources.memory.share(1 / 16, mebibyte, 128 * mebibyte);
+    this.#tableBytes = requests.resources.memory.share(1 / 16, mebibyte, 64 * mebibyte);
     this.table = new TrackingTable(this.#tableBytes, (id, tracker) => tracker.invalidate(id, {}));
   }
 
