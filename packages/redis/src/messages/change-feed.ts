@@ -6,7 +6,7 @@ import { readView } from '../execution/requests.ts';
 
 const checkIntervalMs = 250;
 /** A check vouches for this long from its start. An election ends within it. */
-export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
+const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
 
 /**
  * Any key may have changed without a report. `bulk`: a restore or a mass expiry. `missed`: the replica has installed a

@@ -19,7 +19,7 @@ export const invalidationChannel = '__redis__:invalidate';
  * Invalidations wait this long for the reply to the connection's own write. Clients expect that reply first, and only it
  * reveals which change NOLOOP must omit.
  */
-export const invalidationHoldMs = 250;
+const invalidationHoldMs = 250;
 
 export interface TrackingOptions {
   readonly mode: 'default' | 'bcast' | 'optin' | 'optout';
