@@ -1,4 +1,6 @@
 /** Utilities that several packages share. */
+
+export * from './accept-backlog.ts';
 export * from './address.ts';
 export * from './byte-buffer.ts';
 export type * from './clock.ts';

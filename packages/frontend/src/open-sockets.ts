@@ -1,4 +1,5 @@
 import type { Server, Socket } from 'node:net';
+import { noteAccepted } from '@holdfast/base';
 import type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
 
 interface OpenSocket {
@@ -18,6 +19,7 @@ export class OpenSockets {
 
   constructor(server: Server, slots: ListenerSlots) {
     server.prependListener('connection', (socket) => {
+      noteAccepted();
       const key = keyOf(socket);
       const slot = slots.take(() => {
         open.onDisplaced?.();

@@ -1,6 +1,6 @@
 import { uptime } from 'node:os';
-import { ElapsedTime } from '@holdfast/base';
-import type { Clock } from '@holdfast/replica';
+import { afterAccepts, ElapsedTime } from '@holdfast/base';
+import type { Clock, Timer } from '@holdfast/replica';
 
 const elapsed = new ElapsedTime({
   awakeMs: () => performance.now(),
@@ -20,7 +20,22 @@ export const systemClock: Clock = {
     return (user + system) / 1_000;
   },
   after(delayMs, run) {
+    if (delayMs === 0) return nextSlice(run);
     const handle = setTimeout(run, delayMs);
     return { cancel: () => clearTimeout(handle) };
   },
 };
+
+/** Long jobs yield with a delay of 0, and new connections go before their next slice. */
+function nextSlice(run: () => void): Timer {
+  let isCancelled = false;
+  const handle = setTimeout(afterAccepts, 0, () => {
+    if (!isCancelled) run();
+  });
+  return {
+    cancel() {
+      isCancelled = true;
+      clearTimeout(handle);
+    },
+  };
+}

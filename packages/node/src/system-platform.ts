@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { afterAccepts } from '@holdfast/base';
 import { RedisPort } from '@holdfast/redis';
 import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
 import { atTurnEnd, createHost, generatePrivateKey, peerIdOf } from '@holdfast/transport';
@@ -21,7 +22,7 @@ export const systemPlatform: Platform = {
   random: Math.random,
   randomBytes: (count) => new Uint8Array(randomBytes(count)),
   soon: atTurnEnd,
-  yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
+  yieldTurn: () => new Promise((resolve) => setImmediate<[() => void]>(afterAccepts, resolve)),
   disk: new NodeDisk(),
   openDirectory: (path) => DataDirectory.open(path),
   setEngineAside,

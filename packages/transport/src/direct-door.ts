@@ -1,6 +1,7 @@
 /** Accepts direct links on the port of libp2p: the first byte tells which of the two is meant. */
 import type { Server, Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
+import { noteAccepted } from '@holdfast/base';
 import { bindingOf, DirectLinks, tuneSocket, tuning } from './direct-link.ts';
 import type { HostLimits } from './limits.ts';
 import type { Channel } from './ports.ts';
@@ -61,6 +62,7 @@ export class DirectDoor {
     const others = server.listeners('connection') as ((socket: Socket) => void)[];
     server.removeAllListeners('connection');
     server.on('connection', (socket) => {
+      noteAccepted();
       this.#accept(socket, () => {
         for (const accept of others) accept.call(server, socket);
       });

@@ -2,6 +2,7 @@
  * The end of a turn of the event loop: after all input that was ready has been handled, before the process looks for
  * more. What many callers wrote during the turn leaves then, in one write.
  */
+import { afterAccepts } from '@holdfast/base';
 import { setImmediate } from './timers.ts';
 
 let flushes: (() => void)[] = [];
@@ -24,7 +25,7 @@ export function afterTurnEnd(uncork: () => void): void {
 function schedule(): void {
   if (scheduled) return;
   scheduled = true;
-  setImmediate(endTurn);
+  setImmediate(afterAccepts, endTurn);
 }
 
 function endTurn(): void {
@@ -38,7 +39,7 @@ function endTurn(): void {
   uncorks = [];
   for (const uncork of uncorking) run(uncork);
   scheduled = flushes.length > 0 || uncorks.length > 0;
-  if (scheduled) setImmediate(endTurn);
+  if (scheduled) setImmediate(afterAccepts, endTurn);
 }
 
 /** One that throws must not keep the others from running. */
