@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Answers, isLinearizable, RequestError, type Session, type StateQuery } from '@holdfast/protocol';
 import type { SessionMachine, SessionRecord } from '@holdfast/sessions';
+import { PageQueue } from '../src/reads/page-queue.ts';
 import { Queries } from '../src/reads/queries.ts';
 import { ReadPacer } from '../src/reads/read-pacer.ts';
 import type { ViewReads } from '../src/reads/view-reads.ts';
@@ -100,6 +101,7 @@ describe('queries', () => {
       pending: () => ({ count: counted.length, lastAccessedAt: 50 }),
     };
     const backups = { read: async () => ({ chunk: null }) };
+    const pageQueue = () => new PageQueue(new ManualClock(), () => undefined);
     queries = new Queries({
       machine: () => machine as unknown as SessionMachine,
       sweeper: sweeper as unknown as Sweeper,
@@ -111,6 +113,7 @@ describe('queries', () => {
       nowMs: () => clockMs,
       notReady: () => undefined,
       pacer: new ReadPacer(new ManualClock(), () => undefined),
+      pages: { scans: pageQueue(), users: pageQueue() },
       engineStats: async () => ({ backend: 'memory' }),
       keys: () => assert.fail(),
     });

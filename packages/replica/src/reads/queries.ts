@@ -25,6 +25,7 @@ import type { ReadCounter } from '../upkeep/read-counter.ts';
 import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { memberPage } from './member-page.ts';
+import type { PageQueue } from './page-queue.ts';
 import { asFailure, isEngineFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 import type { WaitingRead } from './read-rounds.ts';
@@ -44,6 +45,7 @@ export interface QueriesPorts {
   readonly accesses: ReadCounter;
   readonly views: ViewReads;
   readonly pacer: ReadPacer;
+  readonly pages: Readonly<Record<'scans' | 'users', PageQueue>>;
   readonly watches: Watches;
   readonly backups: Backups;
   /** Log time now, for `--stale` reads. */
@@ -71,10 +73,10 @@ export class Queries {
   /** @param nowMs the leader's log time, read after the query arrived */
   serve(read: WaitingRead, nowMs: number): void {
     const { query } = read;
-    if (isSessionQuery(query)) this.#serveSafely(read, () => this.#serveSession(read, query, nowMs));
+    if (isSessionQuery(query)) this.#lookUp(read, query.id, () => this.#serveSession(read, query, nowMs));
     else if (query.type === 'view') this.#serveView(read, query, nowMs);
     else if (query.type === 'watch') this.#ports.watches.submit(query, read.target, read.number);
-    else this.#settle(read, query.type, this.#answer(query, nowMs));
+    else this.#serveOther(read, query, nowMs);
   }
 
   /** Serves without asking the leader. */
@@ -90,10 +92,10 @@ export class Queries {
       return;
     }
     if (!isSessionQuery(query)) {
-      this.#settle(read, query.type, this.#answer(query, nowMs()));
+      this.#serveOther(read, query, nowMs());
       return;
     }
-    this.#serveSafely(read, () => {
+    this.#lookUp(read, query.id, () => {
       const record = this.#ports.machine().get(query.id);
       // Only here may a node's own clock hide a session: nothing better is promised for a stale read.
       if (record?.expiresAt !== undefined && record.expiresAt !== null && record.expiresAt <= nowMs())
@@ -111,6 +113,25 @@ export class Queries {
     } catch (error) {
       throw new RequestError(asReadFailure(error));
     }
+  }
+
+  #lookUp(read: WaitingRead, id: string, serve: () => void): void {
+    const { pacer } = this.#ports;
+    if (pacer.isBehind)
+      pacer.lookUp(
+        read,
+        id,
+        () => this.#serveSafely(read, serve),
+        () => this.#lookUp(read, id, serve),
+      );
+    else this.#serveSafely(read, serve);
+  }
+
+  #serveOther(read: WaitingRead, query: OtherQuery, nowMs: number): void {
+    const serve = (): Promise<void> => this.#settle(read, query.type, this.#answer(query, nowMs));
+    // The sessions of one user are found without a scan, and must not wait behind slow scans.
+    if (query.type === 'list') this.#ports.pages[query.filter.user === undefined ? 'scans' : 'users'].add(read, serve);
+    else void serve();
   }
 
   /** Looking a session up may show that the engine is damaged: that ends the node by itself, and the read goes elsewhere. */
@@ -212,7 +233,7 @@ export class Queries {
     const sizeBytes = isSkipped ? 0 : record.data.length + record.collectionBytes;
     if (pacer.mustWait(sizeBytes)) {
       const isStale = 'stale' in query && query.stale;
-      pacer.postpone(read, sizeBytes, () => (isStale ? this.serveLocally(read) : this.serve(read, nowMs)));
+      pacer.postpone(read, sizeBytes, () => (isStale ? this.serveLocally(read) : this.serve(read, nowMs)), id);
       return;
     }
     pacer.spend(sizeBytes);
@@ -227,10 +248,7 @@ export class Queries {
     read.target.reply(read.number, 'get', session);
   }
 
-  async #answer(
-    query: Exclude<StateQuery, SessionQuery | RequestOf<'watch'>>,
-    nowMs: number,
-  ): Promise<Answers[Operation]> {
+  async #answer(query: OtherQuery, nowMs: number): Promise<Answers[Operation]> {
     const { machine, sweeper, backups, engineStats, keys } = this.#ports;
     switch (query.type) {
       case 'keys':
@@ -283,8 +301,8 @@ export class Queries {
     return { removed, removedSinceLastCleanup };
   }
 
-  #settle<O extends Operation>(read: WaitingRead, operation: O, answer: Promise<Answers[Operation]>): void {
-    answer.then(
+  #settle<O extends Operation>(read: WaitingRead, operation: O, answer: Promise<Answers[Operation]>): Promise<void> {
+    return answer.then(
       (value) => read.target.reply(read.number, operation, value),
       (error) => read.target.fail(read.number, operation === 'cleanup' ? asFailure(error) : asReadFailure(error)),
     );
@@ -292,6 +310,7 @@ export class Queries {
 }
 
 type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' | 'read-members' }>;
+type OtherQuery = Exclude<StateQuery, SessionQuery | RequestOf<'watch'>>;
 
 function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
   return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due' || query.type === 'read-members';

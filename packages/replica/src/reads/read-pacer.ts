@@ -5,26 +5,39 @@ import type { WaitingRead } from './read-rounds.ts';
 
 /** Large reads yield to the event loop after this many bytes. */
 const sliceBytes = new Threshold('replica.readSliceBytes', 4 * 1_048_576, [1, 2_048]);
-/** Smaller reads never wait, and are not counted. */
+/** Smaller reads never wait for large ones, and are not counted. */
 const SMALL_SHARE = 1 / 1_024;
+/** The size of a session is known only once it is loaded. After this long of loading, further reads wait for a turn. */
+const loadSliceMs = new Threshold('replica.loadSliceMs', 20, [0, 1]);
+/**
+ * A turn that takes longer, as when values come from disk and memory is short, is followed by as long a pause, up to a
+ * limit. Heartbeats, handshakes and small requests need several turns each, and get short ones then.
+ */
+const slowTurnMs = new Threshold('replica.slowReadTurnMs', 50, [0, 1]);
+const PAUSE_MS_MAX = 250;
 
 const tooLate: Failure = { code: 'OVERLOADED', problem: 'this node has too many pending reads of large values' };
 
 interface PostponedRead {
   readonly read: WaitingRead;
+  /** 0 if unknown. */
   readonly sizeBytes: number;
   readonly serve: () => void;
 }
 
 /**
- * Bounds the data that reads copy in one turn of the event loop. Between turns, replies reach their connections, where
- * the memory budget sees them. Any state at or after a read's index will do, so a read may be postponed.
+ * Bounds the data that reads load and copy in one turn of the event loop. Between turns, replies reach their
+ * connections, where the memory budget sees them. Any state at or after a read's index will do, so a read may be
+ * postponed.
  */
 export class ReadPacer {
   readonly #clock: Clock;
   readonly #notReady: () => Failure | undefined;
   readonly #postponed: PostponedRead[] = [];
+  /** Of the sessions that have made a read wait in this turn. A cache that is too small would load them again. */
+  readonly #sizesById = new Map<string, number>();
   #spentBytes = 0;
+  #loadedMs = 0;
   #isScheduled = false;
 
   constructor(clock: Clock, notReady: () => Failure | undefined) {
@@ -36,29 +49,60 @@ export class ReadPacer {
     return sizeBytes >= SMALL_SHARE * sliceBytes.value && sliceBytes.isReachedBy(this.#spentBytes);
   }
 
+  /** Reads are waiting, so a session must be looked up through `lookUp`. */
+  get isBehind(): boolean {
+    return this.#postponed.length > 0;
+  }
+
+  /** Only while `isBehind`. Calls `serve`, which looks the session up, now, or else `retry` in a later turn. */
+  lookUp(read: WaitingRead, id: string, serve: () => void, retry: () => void): void {
+    const sizeBytes = this.#sizesById.get(id) ?? (loadSliceMs.isReachedBy(this.#loadedMs) ? 0 : undefined);
+    if (sizeBytes !== undefined) this.#postponed.push({ read, sizeBytes, serve: retry });
+    else this.#serveTimed(serve);
+  }
+
   spend(sizeBytes: number): void {
     if (sizeBytes < SMALL_SHARE * sliceBytes.value) return;
     this.#spentBytes += sizeBytes;
     // Early, so that steady traffic never has to wait for the timer.
-    if (this.#isScheduled || 2 * this.#spentBytes < sliceBytes.value) return;
-    this.#isScheduled = true;
-    this.#clock.after(0, this.#resume);
+    if (2 * this.#spentBytes >= sliceBytes.value) this.#schedule();
   }
 
   /** Only while `mustWait`. Smaller reads go first, so that a backlog of huge values does not hold up sessions. */
-  postpone(read: WaitingRead, sizeBytes: number, serve: () => void): void {
+  postpone(read: WaitingRead, sizeBytes: number, serve: () => void, id?: string): void {
+    if (id !== undefined) this.#sizesById.set(id, sizeBytes);
     this.#postponed.push({ read, sizeBytes, serve });
+  }
+
+  #serveTimed(serve: () => void): void {
+    const [startMs, waiting] = [this.#clock.monotonicMs(), this.#postponed.length];
+    serve();
+    if (this.#postponed.length > waiting) this.#loadedMs += this.#clock.monotonicMs() - startMs;
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    const startMs = this.#clock.monotonicMs();
+    this.#clock.after(0, () => {
+      const tookMs = this.#clock.monotonicMs() - startMs;
+      this.#loadedMs = 0;
+      if (!this.isBehind || !slowTurnMs.isReachedBy(tookMs)) this.#resume();
+      else this.#clock.after(Math.min(tookMs, PAUSE_MS_MAX), this.#resume);
+    });
   }
 
   readonly #resume = (): void => {
     this.#isScheduled = false;
     this.#spentBytes = 0;
+    this.#loadedMs = 0;
+    this.#sizesById.clear();
     const nowMs = this.#clock.monotonicMs();
     for (const postponed of this.#postponed.splice(0).sort((a, b) => a.sizeBytes - b.sizeBytes)) {
-      const { read, serve } = postponed;
+      const { read, sizeBytes, serve } = postponed;
       const failure = read.deadlineMs <= nowMs ? tooLate : this.#notReady();
       if (failure !== undefined) read.target.fail(read.number, failure);
-      else if (sliceBytes.isReachedBy(this.#spentBytes)) this.#postponed.push(postponed);
+      else if (sizeBytes > 0 && sliceBytes.isReachedBy(this.#spentBytes)) this.#postponed.push(postponed);
       else serve();
     }
   };

@@ -3,6 +3,7 @@ import type { ReplicaParts } from '../replica-parts.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
 import type { Upkeep } from '../upkeep/upkeep.ts';
 import type { Writes } from '../writes/writes.ts';
+import { PageQueue } from './page-queue.ts';
 import { Queries } from './queries.ts';
 import { ReadPacer } from './read-pacer.ts';
 import { ReadRounds } from './read-rounds.ts';
@@ -47,6 +48,7 @@ export class Reads {
       accesses,
       views: new ViewReads({ clock, machine, accesses, pacer, notReady }),
       pacer,
+      pages: { scans: new PageQueue(clock, notReady), users: new PageQueue(clock, notReady) },
       notReady,
       watches: this.watches,
       backups: state.backups,

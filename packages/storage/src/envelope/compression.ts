@@ -106,7 +106,7 @@ function brotliOptions(payload: Uint8Array): BrotliOptions {
 /** Undefined when the bytes are no compressed payload of at most that size. */
 function expand(codec: 'deflate' | 'brotli', compressed: Uint8Array, sizeBytes: number): Uint8Array | undefined {
   // Zero is no limit to zlib. Nothing empty is ever compressed.
-  const limit = { maxOutputLength: Math.max(sizeBytes, 1) };
+  const limit = { maxOutputLength: Math.max(sizeBytes, 1), chunkSize: sizeBytes + OUTPUT_SLACK_BYTES };
   try {
     return plainView(codec === 'deflate' ? inflateRawSync(compressed, limit) : brotliDecompressSync(compressed, limit));
   } catch {

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { PageQueue } from '../src/reads/page-queue.ts';
+import { ReadPacer } from '../src/reads/read-pacer.ts';
+import type { WaitingRead } from '../src/reads/read-rounds.ts';
+import { ManualClock, settled } from './manual-clock.ts';
+import { RecordingTarget } from './recording-target.ts';
+
+const MEBIBYTE = 1_048_576;
+
+function readOf(target: RecordingTarget, number: number, deadlineMs = 1e9): WaitingRead {
+  return { query: { type: 'stats' }, deadlineMs, target, number };
+}
+
+describe('the read pacer', () => {
+  /** Sessions that are never cached, so that each lookup takes 8 ms. Returns the lookups of each turn. */
+  function readAll(ids: readonly string[]): { readonly loads: number[]; readonly served: string[] } {
+    let nowMs = 0;
+    const timers: (() => void)[] = [];
+    const after = (_: number, run: () => void) => {
+      timers.push(run);
+      return { cancel: () => {} };
+    };
+    const pacer = new ReadPacer({ monotonicMs: () => nowMs, wallMs: () => 0, after }, () => undefined);
+    const read = readOf(new RecordingTarget(), 1);
+    const served: string[] = [];
+    const serve = (id: string): void => {
+      const sizeBytes = id === 'small' ? 100 : MEBIBYTE;
+      if (id !== 'small') nowMs += 8;
+      if (pacer.mustWait(sizeBytes)) pacer.postpone(read, sizeBytes, () => lookUp(id), id);
+      else {
+        pacer.spend(sizeBytes);
+        served.push(id);
+      }
+    };
+    const lookUp = (id: string): void => {
+      if (pacer.isBehind)
+        pacer.lookUp(
+          read,
+          id,
+          () => serve(id),
+          () => lookUp(id),
+        );
+      else serve(id);
+    };
+    for (const id of ids) lookUp(id);
+    const loads = [nowMs / 8];
+    for (let timer = timers.shift(); timer !== undefined; timer = timers.shift()) {
+      const beforeMs = nowMs;
+      timer();
+      loads.push((nowMs - beforeMs) / 8);
+    }
+    return { loads, served };
+  }
+
+  it('does not load one large session for each read that waits, and serves small ones at once', () => {
+    const { loads, served } = readAll([...Array(300).fill('large'), 'small']);
+    assert.deepEqual([Math.max(...loads), served.length, served.indexOf('small')], [5, 301, 4]);
+  });
+
+  it('loads only a few of many large sessions in one turn', () => {
+    const { loads, served } = readAll(Array.from({ length: 300 }, (_, index) => `large:${index}`));
+    assert.deepEqual([Math.max(...loads), new Set(served).size], [8, 300]);
+  });
+});
+
+describe('the page queue', () => {
+  it('builds 16 pages at once, and refuses those whose deadline passes while they wait', async () => {
+    const clock = new ManualClock();
+    const target = new RecordingTarget();
+    const queue = new PageQueue(clock, () => undefined);
+    const running = new Map<number, () => void>();
+    for (let number = 0; number < 20; number += 1) {
+      const read = readOf(target, number, number === 16 ? 50 : 1e9);
+      queue.add(read, () => new Promise((resolve) => running.set(number, resolve)));
+    }
+    assert.equal(running.size, 16);
+    await clock.pass(100);
+    running.get(0)?.();
+    await settled();
+    assert.deepEqual([[...running.keys()].slice(16), target.outcome(16)], [[17], 'OVERLOADED']);
+  });
+});
