@@ -8,22 +8,33 @@ import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
 const GARBAGE_SHARE = 1 / 16;
 /** Below this share of the limit, V8's own schedule is good enough. */
 const COLLECT_FROM = 0.5;
+/** Below this share, full collections may take only a part of the time. Large replies can call for one in every turn. */
+const URGENT_FROM = 0.75;
+const PAUSE_PER_COLLECTION_MS = 5;
 
 type Collect = (options?: { readonly type: 'minor' }) => void;
 
 export function processMemoryGauge(limitBytes: number): MemoryGauge {
   setFlagsFromString('--expose-gc');
   const collect: Collect = runInNewContext('gc');
+  const garbageBytesMax = GARBAGE_SHARE * limitBytes;
   /** The least that was allocated since the last full collection. */
   let liveBytes = 0;
+  /** The same since the last collection of any kind. */
+  let survivedBytes = 0;
+  let pausedUntilMs = 0;
   const collectGarbage = (): void => {
+    const startMs = performance.now();
     collect();
+    pausedUntilMs = performance.now() + PAUSE_PER_COLLECTION_MS * (performance.now() - startMs);
     liveBytes = allocatedBytes();
+    survivedBytes = liveBytes;
   };
-  const hasMuchGarbage = (share: number): boolean => {
+  const hasMuchGarbage = (): boolean => {
     const sizeBytes = allocatedBytes();
     liveBytes = Math.min(liveBytes, sizeBytes);
-    return sizeBytes - liveBytes > share * limitBytes;
+    survivedBytes = Math.min(survivedBytes, sizeBytes);
+    return sizeBytes - liveBytes > garbageBytesMax && sizeBytes - survivedBytes > garbageBytesMax / 4;
   };
   // A full heap ends the process too, however much other memory is free.
   const orHeapShare = (sizeBytes: number): number => {
@@ -35,9 +46,11 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     allocatedBytes: () => orHeapShare(allocatedBytes()),
     usedBytes() {
       const sizeBytes = anonymousMemoryBytes() ?? residentMemoryBytes();
-      if (hasMuchGarbage(GARBAGE_SHARE) && sizeBytes > COLLECT_FROM * limitBytes) {
+      const collectFrom = performance.now() < pausedUntilMs ? URGENT_FROM : COLLECT_FROM;
+      if (hasMuchGarbage() && sizeBytes > collectFrom * limitBytes) {
         collect({ type: 'minor' });
-        if (hasMuchGarbage(GARBAGE_SHARE / 2)) collectGarbage();
+        survivedBytes = allocatedBytes();
+        if (survivedBytes - liveBytes > garbageBytesMax) collectGarbage();
       }
       return orHeapShare(sizeBytes);
     },
