@@ -1,15 +1,20 @@
 /** The limits and caches of this package that follow the node's memory budget. */
 import type { MemoryBudget } from '@holdfast/frontend';
 import type { SharedState } from './cluster/shared-state.ts';
-import { valueBytesMax } from './execution/memory-use.ts';
+import { type ValueLimits, valueBytesMax } from './execution/memory-use.ts';
 import { lua } from './lua/engine.ts';
 import { limitLuaMemory } from './lua/machine.ts';
 
 const mebibyte = 1_048_576;
+/** A value is loaded, decompressed, copied for the command, and copied into the reply. */
+const copiesPerValue = 4;
 
 /** Of the values that one command, transaction or script reads, and of its reply. The largest transaction still fits. */
-export function valueBytesWithin(memory: MemoryBudget): number {
-  return memory.share(1 / 12, 20 * mebibyte, valueBytesMax);
+export function valueBytesWithin(memory: MemoryBudget): ValueLimits {
+  return {
+    sizeBytesMax: memory.share(1 / 12, 20 * mebibyte, valueBytesMax),
+    affordableBytes: () => Math.floor(memory.measureFreeBytes() / copiesPerValue),
+  };
 }
 
 /** @returns a function that takes the caches out of the budget again */

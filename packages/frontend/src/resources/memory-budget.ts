@@ -13,6 +13,8 @@ const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
+/** Large reads get no memory beyond this, and clients keep only a quarter of their minimum. */
+const CRITICAL_AT = 0.9;
 /** Clients may always hold this share together, so that reads go on when data has taken the rest. */
 const CLIENT_SHARE_MIN = 1 / 16;
 /** The same in bytes, if that is less. */
@@ -99,6 +101,12 @@ export class MemoryBudget implements MemoryPressure {
     if (this.#uncheckedBytes >= this.#checkBytes || checkBytes.isReachedBy(this.#uncheckedBytes)) this.#check();
   }
 
+  /** For work that is about to allocate much in one step. Any client may be destroyed during the call. */
+  measureFreeBytes(): number {
+    this.#check();
+    return Math.max(0, CRITICAL_AT * this.limitBytes - this.#ports.meter.usedBytes);
+  }
+
   start(): void {
     if (this.#ports.limit === undefined) return;
     this.#timer = this.#ports.clock.after(CHECK_MS, () => this.start());
@@ -162,7 +170,8 @@ export class MemoryBudget implements MemoryPressure {
   #disconnectClients(nowMs: number): void {
     const { meter, log } = this.#ports;
     const excessBytes = ((this.#expectedShare - DISCONNECT_AT) * this.limitBytes) / 2;
-    const shareBytes = CLIENT_SHARE_MIN * this.limitBytes;
+    const isCritical = meter.usedBytes >= CRITICAL_AT * this.limitBytes;
+    const shareBytes = (CLIENT_SHARE_MIN * this.limitBytes) / (isCritical ? 4 : 1);
     if (excessBytes <= 0 || (meter.clientBytes <= shareBytes && !clientBytesMin.isExceededBy(meter.clientBytes)))
       return;
     const allowedBytes = Math.max(Math.min(shareBytes, clientBytesMin.value), meter.clientBytes - excessBytes);

@@ -34,6 +34,8 @@ const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
 /** The same while the node has more than `busyUnits` for all connections. */
 const openMaxWhenBusy = 16;
 const busyUnits = 32_768;
+/** A small memory budget lowers that to one unit, of about 1 KiB, for each 32 KiB. */
+const busyUnitsPerByte = 1 / 32_768;
 /** The same in bytes, of what was asked. */
 const openBytesMax = 8 * 1_048_576;
 /** Who needs a password and has not given it by then loses its place. */
@@ -80,6 +82,7 @@ export class Connection implements ClientSession, BufferHolder {
   readonly #ports: ConnectionPorts;
   readonly #replies: ReplyQueue;
   readonly #router: CommandRouter;
+  readonly #busyUnits: number;
   #requester: Requester | undefined;
   #receivedAtMs: number;
   /** An estimate for the commands that are pending or in a transaction. */
@@ -95,6 +98,7 @@ export class Connection implements ClientSession, BufferHolder {
     this.#socket = new ClientSocket(socket, (sizeBytes) => this.#received(sizeBytes), wake);
     this.#ports = ports;
     this.#replies = new ReplyQueue(ports.requests.resources.memory, wake);
+    this.#busyUnits = ports.requests.resources.memory.share(busyUnitsPerByte, 1_024, busyUnits);
     this.#receivedAtMs = ports.requests.clock.monotonicMs();
     const isClosing = (): boolean => this.#isEnding || this.#isClosed;
     this.#router = new CommandRouter(this, this.#socket.reader, this.#replies, { ...ports, wake, isClosing });
@@ -226,8 +230,9 @@ export class Connection implements ClientSession, BufferHolder {
   #received(sizeBytes: number): void {
     const { clock, resources } = this.#ports.requests;
     this.#receivedAtMs = clock.monotonicMs();
+    const overheadBefore = this.#commandOverheadBytes;
     this.#readOn();
-    resources.memory.allocated(sizeBytes);
+    resources.memory.allocated(sizeBytes + this.#commandOverheadBytes - overheadBefore);
   }
 
   #readOn(): void {
@@ -262,7 +267,7 @@ export class Connection implements ClientSession, BufferHolder {
   }
 
   #mayRead(): boolean {
-    const isBusy = this.#ports.dispatcher.openUnits > busyUnits && this.#replies.length >= openMaxWhenBusy;
+    const isBusy = this.#ports.dispatcher.openUnits > this.#busyUnits && this.#replies.length >= openMaxWhenBusy;
     const isFull =
       isBusy ||
       openCommands.isReachedBy(this.#replies.length) ||

@@ -18,7 +18,7 @@ import {
 } from '../values/value.ts';
 import { type Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import { copyOf, type Key, newKey, sizeOf, treesOf } from './key.ts';
-import { MemoryUse } from './memory-use.ts';
+import { MemoryUse, type ValueLimits } from './memory-use.ts';
 import { type Plan, planOf } from './plan.ts';
 import { pastByteLimit, pastMemberLimit, wrongType } from './problems.ts';
 import { requestStall } from './stalls.ts';
@@ -35,7 +35,7 @@ export interface ExecutionEnvironment {
   /** The page size of new collections. All their thresholds derive from it, so tests lower it. */
   readonly collectionPageBytes?: number | undefined;
   /** Of the values that one unit reads, and of its reply, if the node's memory budget lowers these limits. */
-  readonly valueBytesMax?: number | undefined;
+  readonly valueBytesMax?: ValueLimits | undefined;
   readonly random: () => number;
   readonly subscriberCount: (channel: Buffer, database: number) => number;
 }

@@ -1,3 +1,4 @@
+import { limits } from '@holdfast/protocol';
 import { Abort } from './interruptions.ts';
 import { pastByteLimit } from './problems.ts';
 
@@ -6,16 +7,27 @@ export const valueBytesMax = 512 * 1_048_576;
 /** Of new data at one time. It is above what can be logged, because a script may delete its temporary keys. */
 const newBytesMax = 64 * 1_048_576;
 
+/** The limits that a node's memory budget puts on the values of one unit. */
+export interface ValueLimits {
+  readonly sizeBytesMax: number;
+  /** How much more fits into memory now. It measures, so it is asked only beyond `alwaysAllowedBytes`. */
+  readonly affordableBytes: () => number;
+}
+
+/** Any command on one value works, however little memory is free. */
+const alwaysAllowedBytes = limits.valueBytesMax + 1_048_576;
+
 /** Bounds the memory of a keyspace. Sizes are approximate. */
 export class MemoryUse {
   sizeBytes = 0;
   #newBytes = 0;
   #deletedBytes = 0;
-  readonly #heldBytesMax: number;
+  readonly #limits: ValueLimits | undefined;
+  #affordableBytes: number | undefined;
 
-  /** @param heldBytesMax a lower limit, from which deleted values are exempt: deletions must work when memory is low */
-  constructor(heldBytesMax = valueBytesMax) {
-    this.#heldBytesMax = heldBytesMax;
+  /** @param limits deleted values are exempt from them: deletions must work when memory is low */
+  constructor(limits?: ValueLimits) {
+    this.#limits = limits;
   }
 
   /** @throws {Abort} */
@@ -27,10 +39,14 @@ export class MemoryUse {
   /** @throws {Abort} */
   count(sizeBytes: number): void {
     this.sizeBytes += sizeBytes;
-    if (this.sizeBytes <= valueBytesMax && this.sizeBytes - this.#deletedBytes <= this.#heldBytesMax) return;
-    const sizeBytesMax = this.sizeBytes > valueBytesMax ? valueBytesMax : this.#heldBytesMax;
+    if (this.sizeBytes > valueBytesMax) throw tooMuch(valueBytesMax);
+    const heldBytes = this.sizeBytes - this.#deletedBytes;
+    if (heldBytes <= alwaysAllowedBytes || this.#limits === undefined) return;
+    if (heldBytes > this.#limits.sizeBytesMax) throw tooMuch(this.#limits.sizeBytesMax);
+    this.#affordableBytes ??= heldBytes + this.#limits.affordableBytes();
+    if (heldBytes <= this.#affordableBytes) return;
     throw new Abort(
-      `ERR the values involved exceed ${sizeBytesMax} bytes, and nothing was written: use fewer keys at once`,
+      `OOM the node is low on memory, the values involved exceed ${this.#affordableBytes} bytes, and nothing was written: use fewer keys at once`,
     );
   }
 
@@ -40,4 +56,10 @@ export class MemoryUse {
     holder.newBytes = newBytes;
     if (this.#newBytes > newBytesMax) throw pastByteLimit();
   }
+}
+
+function tooMuch(sizeBytesMax: number): Abort {
+  return new Abort(
+    `ERR the values involved exceed ${sizeBytesMax} bytes, and nothing was written: use fewer keys at once`,
+  );
 }

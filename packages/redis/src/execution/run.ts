@@ -131,7 +131,7 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
 /** Refuses replies before they are copied. The leader logs them, so its limit is lower. */
 function checkReplyBytes(sizeBytes: number, { view, environment }: Keyspace): void {
   if (view.leader !== undefined && sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-  const sizeBytesMax = Math.min(replyBytesMax, environment.valueBytesMax ?? replyBytesMax);
+  const sizeBytesMax = Math.min(replyBytesMax, environment.valueBytesMax?.sizeBytesMax ?? replyBytesMax);
   if (sizeBytes > sizeBytesMax) {
     throw new Abort(`ERR the reply exceeds the limit of ${sizeBytesMax} bytes: request less data at once`);
   }

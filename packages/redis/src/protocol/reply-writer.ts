@@ -14,6 +14,7 @@ import {
   Status,
   VerbatimText,
 } from './reply.ts';
+import { replyBytes } from './reply-size.ts';
 
 export type ProtocolVersion = 2 | 3;
 
@@ -22,6 +23,8 @@ const startBytes = 65_536;
 const keptBytesMax = 1_048_576;
 /** The longest head: a sign, twenty digits and a line end. */
 const headBytesMax = 32;
+/** What `replyBytes` leaves out of a string, at most. */
+const itemFramingBytes = 12;
 
 /** Writes replies one after the other into one piece of memory, which all connections share. */
 export class ReplyWriter {
@@ -74,7 +77,19 @@ export class ReplyWriter {
 
   #list(sign: string, count: number, items: readonly Reply[], version: ProtocolVersion): void {
     this.#head(sign, count);
-    for (const item of items) this.write(item, version);
+    const start = this.#length;
+    let isReserved = false;
+    for (const item of items) {
+      this.write(item, version);
+      if (isReserved || this.#length - start <= keptBytesMax) continue;
+      // At once: doubling would allocate a large reply up to four times over.
+      isReserved = true;
+      const endBytes = Math.min(
+        replyBytesMax,
+        start + replyBytes(items) + itemFramingBytes * items.length + headBytesMax,
+      );
+      this.#reserve(endBytes - this.#length);
+    }
   }
 
   #text(sign: string, text: string): void {
