@@ -1,10 +1,17 @@
 /** The start sequence of a node. */
 
 import { Meters } from '@holdfast/monitoring';
-import { CopyGuard, createLog, openStorage, type StorageBootPorts, type Stored } from '@holdfast/replica';
+import {
+  CopyGuard,
+  createLog,
+  electionTimeoutMs,
+  openStorage,
+  type StorageBootPorts,
+  type Stored,
+} from '@holdfast/replica';
 import { previousVersion } from '@holdfast/sessions';
 import { type DataDirectory, type NodeRecord, settleRecovery } from '@holdfast/storage';
-import type { Host } from '@holdfast/transport';
+import { defaultHostLimits, type Host } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
@@ -140,7 +147,10 @@ async function start(
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
   const { handshakesMax, linksMax } = gateways.requests.resources.connections;
-  const limits = { pendingConnectionsMax: handshakesMax, connectionsMax: linksMax };
+  // It must outlast a stall that the leader has announced, and those grow with the election timeout.
+  const slowness = Math.max(1, electionTimeoutMs(config.tickMs) / electionTimeoutMs());
+  const streamTimeoutMs = Math.round(slowness * defaultHostLimits.streamTimeoutMs);
+  const limits = { pendingConnectionsMax: handshakesMax, connectionsMax: linksMax, streamTimeoutMs };
   const host = await platform.createHost({ listen, privateKey, gossip: true, limits });
   opened.push(() => host.close());
   probe.answerOn(host);
