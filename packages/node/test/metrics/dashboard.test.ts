@@ -21,8 +21,9 @@ describe('the Grafana dashboard', () => {
     try {
       const page = await scrape(nodes.first.http);
       const told = new Set([...page.matchAll(/^[a-z_]+/gm)].map(([name]) => name));
-      // This counter has no series before the first command.
-      if (page.includes('# TYPE holdfast_redis_commands_total ')) told.add('holdfast_redis_commands_total');
+      // These have no series before the first Redis command, or without a memory budget or a quota.
+      const optional = /^# TYPE (holdfast_(?:redis_commands|memory|quota)_[a-z_]+) /gm;
+      for (const [, name = ''] of page.matchAll(optional)) told.add(name);
       assert.ok(queries.length > 20);
       for (const { title, expr } of queries) {
         const names = expr.match(/\b(holdfast|process)_[a-z_]+/g) ?? [];
