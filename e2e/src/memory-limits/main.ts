@@ -12,9 +12,13 @@ import { LimitedCluster } from './limited-cluster.ts';
 import { floodPrefix, largeKeys, loads } from './loads.ts';
 import type { LoadRequest } from './loads-main.ts';
 
-const SESSIONS_MIN = 400_000;
+const capacities = [
+  { name: 'capacity', flags: [], sizeBytes: 512, sessionsMin: 400_000 },
+  { name: 'memory-backend', flags: ['--backend', 'memory'], sizeBytes: 20_000, sessionsMin: 3_000 },
+];
+type Capacity = (typeof capacities)[number];
 const SESSIONS_MAX = 20_000_000;
-const singleNodeScenarios = ['capacity', 'no-descriptors'];
+const singleNodeScenarios = [...capacities.map(({ name }) => name), 'no-descriptors'];
 const { values } = parseArgs({
   options: {
     seconds: { type: 'string', default: '300' },
@@ -95,18 +99,18 @@ async function runLoads(limitBytes: number, names: readonly string[]): Promise<v
 }
 
 /** Fills one node until it refuses, reads the sessions back, and deletes them. It must then accept writes again. */
-async function runCapacity(limitBytes: number): Promise<void> {
-  await using nodes = await LimitedCluster.start(1, limitBytes, []);
+async function runCapacity(limitBytes: number, { name, flags, sizeBytes, sessionsMin }: Capacity): Promise<void> {
+  await using nodes = await LimitedCluster.start(1, limitBytes, flags);
   running = nodes;
   await using client = new Client({ nodes: nodes.cluster.addresses, timeoutMs: 60_000 });
   const idOf = (index: number): string => `${floodPrefix}${index.toString(16).padStart(26, '0')}`;
-  const data = randomBytes(512);
+  const data = randomBytes(sizeBytes);
   const store = (index: number) => client.store(idOf(index), data, { ttlMs: 86_400_000, user: `user-${index >> 1}` });
   const inParallel = (work: () => Promise<void>) => Promise.all(Array.from({ length: 256 }, work));
   const problems: string[] = [];
   const refused = new Set<number>();
   let count = 0;
-  let text = 'capacity';
+  let text = name;
   try {
     await inParallel(async () => {
       while (refused.size === 0 && count < SESSIONS_MAX) {
@@ -115,8 +119,8 @@ async function runCapacity(limitBytes: number): Promise<void> {
         await store(index).catch((error) => (error.code === 'NO_SPACE' ? refused.add(index) : Promise.reject(error)));
       }
     });
-    text += `: refused after ${count - refused.size} sessions of 512 bytes`;
-    if (count - refused.size < SESSIONS_MIN) problems.push(`expected at least ${SESSIONS_MIN}`);
+    text += `: refused after ${count - refused.size} sessions of ${sizeBytes} bytes`;
+    if (count - refused.size < sessionsMin) problems.push(`expected at least ${sessionsMin}`);
     trace(text);
     let next = 0;
     await inParallel(async () => {
@@ -173,6 +177,8 @@ async function runWithoutDescriptors(limitBytes: number): Promise<void> {
 const limitsBytes = values.limits.split(',').map((limit) => Number(limit) * 1_048_576);
 const loadNames = scenarios.filter((name) => !singleNodeScenarios.includes(name));
 if (loadNames.length > 0) for (const limitBytes of limitsBytes) await runLoads(limitBytes, loadNames);
-if (scenarios.includes('capacity')) await runCapacity(Math.min(...limitsBytes));
+for (const capacity of capacities) {
+  if (scenarios.includes(capacity.name)) await runCapacity(Math.min(...limitsBytes), capacity);
+}
 if (scenarios.includes('no-descriptors')) await runWithoutDescriptors(Math.max(...limitsBytes));
 process.exitCode = hasFailed ? 1 : 0;

@@ -67,7 +67,12 @@ export class Member {
     this.#network = network;
     this.#cluster = new ClusterServices(context, network, (forMs) => this.observation.drain(forMs));
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
-    this.redisPeers = new RedisPeers(network.queries, () => network.connectedPeers(), parts.redis);
+    this.redisPeers = new RedisPeers(
+      network.queries,
+      () => network.connectedPeers(),
+      parts.redis,
+      parts.environment.memory?.queueScale,
+    );
     this.sentinels = new SentinelGroup({
       clock: environment.clock,
       log,

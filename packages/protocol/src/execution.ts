@@ -61,6 +61,8 @@ export interface ViewQuery {
   readonly stale: boolean;
   /** The number of client commands in it, for metrics. */
   readonly commands: number;
+  /** Shared by the queries of one connection. The node predicts the size of the next from that of the last. */
+  readonly history?: { readBytes: number | undefined };
   /** May be called twice. Its last result is the answer. */
   readonly read: (view: StateView) => object;
 }

@@ -13,7 +13,7 @@ const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
-/** Large reads get no memory beyond this, and clients keep only a quarter of their minimum. */
+/** Large reads get no memory beyond this. */
 const CRITICAL_AT = 0.9;
 /** Clients may always hold this share together, so that reads go on when data has taken the rest. */
 const CLIENT_SHARE_MIN = 1 / 16;
@@ -22,6 +22,8 @@ const clientBytesMin = new Threshold('frontend.clientBytesMin', 256 * 1_048_576,
 /** Sockets can fill memory within one turn of the event loop, so a check also follows each such share of traffic. */
 const CHECK_SHARE = 1 / 128;
 const checkBytes = new Threshold('frontend.memoryCheckBytes', 32 * 1_048_576, [1, 8_192]);
+/** Below this limit, the queues between clients and the state machine shrink in proportion. */
+const FULL_QUEUES_BYTES = 1_024 * 1_048_576;
 const CHECK_MS = 250;
 /** The session cache returns its memory only after a checkpoint. */
 const SHRINK_INTERVAL_MS = 2_000;
@@ -57,6 +59,7 @@ export interface MemoryBudgetPorts {
 export class MemoryBudget implements MemoryPressure {
   /** Infinite without a budget. */
   readonly limitBytes: number;
+  readonly queueScale: number;
   isExhausted = false;
   readonly #ports: MemoryBudgetPorts;
   readonly #caches = new CacheSizes();
@@ -73,6 +76,7 @@ export class MemoryBudget implements MemoryPressure {
   constructor(ports: MemoryBudgetPorts) {
     this.#ports = ports;
     this.limitBytes = ports.limit?.sizeBytes ?? Number.POSITIVE_INFINITY;
+    this.queueScale = Math.min(1, this.limitBytes / FULL_QUEUES_BYTES);
     this.#checkBytes = CHECK_SHARE * this.limitBytes;
     ports.meter.limitBytes = this.limitBytes;
   }
@@ -94,7 +98,7 @@ export class MemoryBudget implements MemoryPressure {
     this.#clients.delete(client);
   }
 
-  /** Call after a client's buffers have grown. Any client may be destroyed during the call, also that one. */
+  /** Call after buffers have grown. Any client may be destroyed during the call, also the one that holds them. */
   allocated(sizeBytes: number): void {
     if (this.#ports.limit === undefined) return;
     this.#uncheckedBytes += sizeBytes;
@@ -170,8 +174,7 @@ export class MemoryBudget implements MemoryPressure {
   #disconnectClients(nowMs: number): void {
     const { meter, log } = this.#ports;
     const excessBytes = ((this.#expectedShare - DISCONNECT_AT) * this.limitBytes) / 2;
-    const isCritical = meter.usedBytes >= CRITICAL_AT * this.limitBytes;
-    const shareBytes = (CLIENT_SHARE_MIN * this.limitBytes) / (isCritical ? 4 : 1);
+    const shareBytes = CLIENT_SHARE_MIN * this.limitBytes;
     if (excessBytes <= 0 || (meter.clientBytes <= shareBytes && !clientBytesMin.isExceededBy(meter.clientBytes)))
       return;
     const allowedBytes = Math.max(Math.min(shareBytes, clientBytesMin.value), meter.clientBytes - excessBytes);

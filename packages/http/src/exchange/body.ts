@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { finished } from 'node:stream';
 import { RequestError } from '@holdfast/protocol';
+import { ClientBuffers } from './client-buffers.ts';
 
 /** What all bodies take that are held at once. */
 export const HELD_BYTES_MAX = 256 * 1_048_576;
@@ -32,6 +33,7 @@ export class Bodies {
   async read(request: IncomingMessage, sizeBytesMax: number): Promise<Uint8Array> {
     const told = Number(request.headers['content-length'] ?? 0);
     if (told > sizeBytesMax) throw tooLarge(told, sizeBytesMax);
+    ClientBuffers.of(request.socket)?.expectBody(told);
     const chunks: Buffer[] = [];
     await new Promise<void>((resolve, reject) => {
       const end = (error?: Error | null): void => {

@@ -20,6 +20,8 @@ export class ClientBuffers implements BufferHolder {
   #answeredBytes = 0;
   /** Of responses that wait behind another one. */
   #queuedBytes = 0;
+  /** Of the body that is arriving. */
+  #announcedBytes = 0;
   #isStreaming = false;
 
   private constructor(socket: Socket, memory: MemoryBudget) {
@@ -42,12 +44,20 @@ export class ClientBuffers implements BufferHolder {
   get bufferBytes(): number {
     const { bytesRead, writableLength, writableNeedDrain } = this.#socket;
     const streamBytes = this.#isStreaming && writableNeedDrain ? STALLED_STREAM_BYTES : 0;
-    return bytesRead - this.#answeredBytes + writableLength + this.#queuedBytes + streamBytes;
+    return (
+      Math.max(bytesRead - this.#answeredBytes, this.#announcedBytes) + writableLength + this.#queuedBytes + streamBytes
+    );
+  }
+
+  /** An upload that will not fit is then disconnected before it has been read. */
+  expectBody(sizeBytes: number): void {
+    this.#announcedBytes = sizeBytes;
   }
 
   /** Call after the whole response was written. */
   onResponse(response: ServerResponse, sizeBytes: number): void {
     this.#answeredBytes = this.#socket.bytesRead;
+    this.#announcedBytes = 0;
     this.#isStreaming = false;
     if (response.socket === null) {
       this.#queuedBytes += sizeBytes;

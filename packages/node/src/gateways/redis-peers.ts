@@ -26,13 +26,15 @@ interface Batch {
 }
 
 export class RedisPeers {
+  readonly #waitingBytesMax: number;
   readonly #queries: PeerQueries;
   readonly linked: () => readonly NodeId[];
   /** Of members to which a batch is on its way. */
   readonly #waiting = new Map<NodeId, Batch[]>();
 
   /** @param linked the other members that can be reached now */
-  constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined) {
+  constructor(queries: PeerQueries, linked: () => readonly NodeId[], own: OwnRedisPort | undefined, queueScale = 1) {
+    this.#waitingBytesMax = queueScale * WAITING_BYTES_MAX;
     this.#queries = queries;
     this.linked = linked;
     if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.answer(from, body));
@@ -57,7 +59,7 @@ export class RedisPeers {
     const [channel, message] = published;
     for (const nodeId of this.linked()) {
       const batches = this.#waiting.get(nodeId) ?? [];
-      if (batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > WAITING_BYTES_MAX) continue;
+      if (batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > this.#waitingBytesMax) continue;
       let batch = batches.at(-1);
       if (batch === undefined || batch.sizeBytes > BATCH_BYTES) {
         batch = { messages: [], sizeBytes: 0 };

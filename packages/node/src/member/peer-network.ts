@@ -81,7 +81,12 @@ export class PeerNetwork {
 
   start(onLinkDown: (nodeId: NodeId) => void): void {
     const { replica } = this.#context;
-    this.links.onMessages = (from, messages, facts) => replica.onMessages(from, messages, facts);
+    this.links.onMessages = (from, messages, facts) => {
+      replica.onMessages(from, messages, facts);
+      let sizeBytes = 0;
+      for (const { entries } of messages) for (const { data } of entries) sizeBytes += data.length;
+      if (sizeBytes > 0) this.#context.parts.environment.memory?.allocated(sizeBytes);
+    };
     this.links.onUnreachable = (nodeId) => replica.onUnreachable(nodeId);
     this.links.onRefused = (by, refusal) => this.#onRefused(by, refusal);
     this.links.onLinkDown = (nodeId) => {

@@ -10,6 +10,8 @@ const GARBAGE_SHARE = 1 / 16;
 const COLLECT_FROM = 0.5;
 /** Below this share, full collections may take only a part of the time. Large replies can call for one in every turn. */
 const URGENT_FROM = 0.75;
+/** From this share on, only half as much garbage is tolerated. */
+const CRITICAL_FROM = 0.88;
 const PAUSE_PER_COLLECTION_MS = 5;
 
 type Collect = (options?: { readonly type: 'minor' }) => void;
@@ -17,7 +19,6 @@ type Collect = (options?: { readonly type: 'minor' }) => void;
 export function processMemoryGauge(limitBytes: number): MemoryGauge {
   setFlagsFromString('--expose-gc');
   const collect: Collect = runInNewContext('gc');
-  const garbageBytesMax = GARBAGE_SHARE * limitBytes;
   /** The least that was allocated since the last full collection. */
   let liveBytes = 0;
   /** The same since the last collection of any kind. */
@@ -30,7 +31,7 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     liveBytes = allocatedBytes();
     survivedBytes = liveBytes;
   };
-  const hasMuchGarbage = (): boolean => {
+  const hasMuchGarbage = (garbageBytesMax: number): boolean => {
     const sizeBytes = allocatedBytes();
     liveBytes = Math.min(liveBytes, sizeBytes);
     survivedBytes = Math.min(survivedBytes, sizeBytes);
@@ -47,7 +48,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     usedBytes() {
       const sizeBytes = anonymousMemoryBytes() ?? residentMemoryBytes();
       const collectFrom = performance.now() < pausedUntilMs ? URGENT_FROM : COLLECT_FROM;
-      if (hasMuchGarbage() && sizeBytes > collectFrom * limitBytes) {
+      const garbageBytesMax = (GARBAGE_SHARE * limitBytes) / (sizeBytes > CRITICAL_FROM * limitBytes ? 2 : 1);
+      if (hasMuchGarbage(garbageBytesMax) && sizeBytes > collectFrom * limitBytes) {
         collect({ type: 'minor' });
         survivedBytes = allocatedBytes();
         if (survivedBytes - liveBytes > garbageBytesMax) collectGarbage();

@@ -7,13 +7,16 @@ import { isResultDropped } from './problems.ts';
 export const timeoutMs = 3_000;
 
 const noOutput = new Uint8Array(0);
+const histories = new WeakMap<Requester, { readBytes: number | undefined }>();
 
 export function readView<T extends object>(
   requester: Requester,
   read: (view: StateView) => T,
   { stale = false, commands = 1 } = {},
 ): Promise<T> {
-  return requester.request({ type: 'view', stale, commands, read });
+  const history = histories.get(requester) ?? { readBytes: undefined };
+  if (history.readBytes === undefined) histories.set(requester, history);
+  return requester.request({ type: 'view', stale, commands, history, read });
 }
 
 /** For writes that depend on no state. Resolves once they are applied. */

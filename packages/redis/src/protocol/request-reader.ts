@@ -63,11 +63,12 @@ export class RequestReader {
     return this.#bytes.length - this.#at + this.#laterBytes;
   }
 
-  /** Its memory, including the arguments of an incomplete request. */
+  /** Its memory, including the arguments of an incomplete request and the announced rest of its last one. */
   get heldBytes(): number {
     const count = this.#arguments.length;
     const keptBytes = count === 0 ? 0 : Math.min(this.requestBytes - Math.max(0, this.#argumentBytes), requestBytesMax);
-    return this.#bytes.length + this.#laterBytes + keptBytes + count * argumentOverheadBytes;
+    const comingBytes = this.isCut ? 0 : Math.max(0, this.#argumentBytes - this.waitingBytes);
+    return this.#bytes.length + this.#laterBytes + comingBytes + keptBytes + count * argumentOverheadBytes;
   }
 
   /** Drops all input, when the connection has closed. */

@@ -7,6 +7,8 @@ import { raftLogView } from './raft-log-view.ts';
 /** With ticks of 50 ms an election timeout lies between 500 and 950 ms: event-loop pauses under load stay below it. */
 const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
+const UNCOMMITTED_BYTES_MAX = 32 * 1_048_576;
+const UNAPPLIED_BYTES_MAX = 16 * 1_048_576;
 
 /** The shortest that a follower draws. */
 export function electionTimeoutMs(tickMs = TICK_MS): number {
@@ -18,7 +20,12 @@ export function raftConfig(
   { identity, environment, stored, settings }: ReplicaParts,
   machine: () => SessionMachine,
 ): RaftConfig {
-  const { leaseReads, uncommittedBytesMax, unappliedBytesMax } = settings;
+  const scale = environment.memory?.queueScale ?? 1;
+  const {
+    leaseReads,
+    uncommittedBytesMax = Math.ceil(scale * UNCOMMITTED_BYTES_MAX),
+    unappliedBytesMax = Math.ceil(scale * UNAPPLIED_BYTES_MAX),
+  } = settings;
   return {
     id: identity.nodeId,
     electionTicks: ELECTION_TICKS,
@@ -28,7 +35,7 @@ export function raftConfig(
     random: environment.random,
     readPolicy: leaseReads === true ? 'lease' : 'readIndex',
     askerConfirmsRead: true,
-    ...(uncommittedBytesMax === undefined ? {} : { uncommittedBytesMax }),
-    ...(unappliedBytesMax === undefined ? {} : { applyingBytesMax: unappliedBytesMax }),
+    uncommittedBytesMax,
+    applyingBytesMax: unappliedBytesMax,
   };
 }

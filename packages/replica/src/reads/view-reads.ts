@@ -9,7 +9,7 @@ import type { WaitingRead } from './read-rounds.ts';
 
 /** Views run scripts. After this long they yield to the event loop, so that heartbeats are sent. */
 const SLICE_MS = 20;
-/** How much a view reads is known only afterwards. Among postponed reads, it ranks as this large. */
+/** How much a view reads is known only afterwards. The first one of a connection ranks as this large. */
 const ASSUMED_BYTES = 65_536;
 
 interface ViewReadsPorts {
@@ -41,8 +41,9 @@ export class ViewReads {
 
   serve(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits = {}): void {
     const { clock, machine, accesses, pacer, notReady } = this.#ports;
-    if (pacer.mustWait(ASSUMED_BYTES)) {
-      pacer.postpone(read, ASSUMED_BYTES, () => this.serve(read, query, nowMs, waits));
+    const expectedBytes = query.history?.readBytes ?? ASSUMED_BYTES;
+    if (pacer.mustWait(expectedBytes)) {
+      pacer.postpone(read, expectedBytes, () => this.serve(read, query, nowMs, waits));
       return;
     }
     if (this.#spentMs >= SLICE_MS) {
@@ -60,6 +61,7 @@ export class ViewReads {
       failure = asFailure(error);
     }
     pacer.spend(view.readBytes);
+    if (query.history !== undefined) query.history.readBytes = view.readBytes;
     this.#spentMs += clock.monotonicMs() - startedMs;
     if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
     if (failure !== undefined) read.target.fail(read.number, failure);

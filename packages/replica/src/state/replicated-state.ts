@@ -58,6 +58,7 @@ export class ReplicatedState {
         this.#keeper.onApplied(entryBytes, applied.replies.length);
         this.waiters.onApplied();
         listener.onApplied(applied);
+        environment.memory?.allocated(Math.max(entryBytes, applied.workBytes));
       },
       finishRestore: (isStopped) => this.#keeper.exclusively(() => machine().restores.finish(isStopped)),
       onRestored: () => listener.onRestored(),

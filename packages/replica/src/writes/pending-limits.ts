@@ -25,6 +25,12 @@ export function isLarge(sizeBytes: number): boolean {
 export class PendingLimits {
   commands = 0;
   readonly #sizeBytes = { small: 0, large: 0 };
+  readonly #largeFactor: number;
+
+  /** @param queueScale see `MemoryPressure` */
+  constructor(queueScale = 1) {
+    this.#largeFactor = Math.max(1, LARGE_BUDGET_FACTOR * queueScale);
+  }
 
   get sizeBytes(): number {
     return this.#sizeBytes.small + this.#sizeBytes.large;
@@ -53,7 +59,7 @@ export class PendingLimits {
     if (commandsMax.isReachedBy(this.commands / factor)) return false;
     const budget = budgetOf(command);
     const pendingBytes = this.#sizeBytes[budget];
-    const bytesFactor = budget === 'large' ? factor * LARGE_BUDGET_FACTOR : factor;
+    const bytesFactor = budget === 'large' ? factor * this.#largeFactor : factor;
     return pendingBytes === 0 || !bytesMax.isExceededBy((pendingBytes + command.body.length) / bytesFactor);
   }
 }

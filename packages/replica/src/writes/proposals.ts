@@ -58,6 +58,8 @@ export type ProposeOutcome = 'appended' | 'forwarded' | 'no-leader' | 'overloade
 export interface ProposalsPorts {
   readonly self: { readonly nodeId: number; readonly incarnation: number };
   readonly nowMs: () => number;
+  /** See `MemoryPressure`. */
+  readonly queueScale?: number;
   /** The version of the state machine in force, and the one that a command needs. */
   readonly activeVersion: () => number;
   readonly versionOf: (operationCode: number, body: Uint8Array) => number;
@@ -85,11 +87,12 @@ export class Proposals {
   #queue: Batch[] = [];
   readonly #inFlight = new Map<number, Batch>();
   #nextNumber = 1;
-  readonly #pending = new PendingLimits();
+  readonly #pending: PendingLimits;
   #isClosed = false;
 
   constructor(ports: ProposalsPorts) {
     this.#ports = ports;
+    this.#pending = new PendingLimits(ports.queueScale);
   }
 
   /** What was taken in and has no outcome yet. */

@@ -10,6 +10,8 @@ const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256,
 
 export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> {
   readonly isReady: () => boolean;
+  /** See `MemoryPressure`. */
+  readonly queueScale?: number;
 }
 
 /** Batches in order of arrival, by origin and number, so that a resent one is held once. */
@@ -77,7 +79,7 @@ export class Sequencer {
     const { originNode, originIncarnation, batchNumber } = decodeBatchHeader(payload);
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
-    if (held.has(key) || heldBytesMax.isExceededBy(this.#heldBytes)) return;
+    if (held.has(key) || heldBytesMax.isExceededBy(this.#heldBytes / (this.#ports.queueScale ?? 1))) return;
     held.set(key, payload);
     this.#heldBytes += payload.length;
   }

@@ -33,11 +33,13 @@ export class Writes {
     const { clock, meters, report } = environment;
     const { raft, driver, machine } = core;
     const isFull = () => this.gate.refusal(operationCodes.store) !== undefined;
-    this.sequencer = new Sequencer({ ...core, clock, report, executor, accesses, isReady, isFull });
+    const queueScale = environment.memory?.queueScale ?? 1;
+    this.sequencer = new Sequencer({ ...core, clock, report, executor, accesses, isReady, isFull, queueScale });
     const { versions } = machine();
     this.proposals = new Proposals({
       self: { nodeId: identity.nodeId, incarnation: life },
       nowMs: () => clock.monotonicMs(),
+      queueScale,
       activeVersion: () => machine().version,
       versionOf: versions.ofCommand,
       awaitedMembers,
