@@ -14,7 +14,7 @@ import type { LoadRequest } from './loads-main.ts';
 
 const capacities = [
   { name: 'capacity', flags: [], sizeBytes: 512, sessionsMin: 400_000 },
-  { name: 'memory-backend', flags: ['--backend', 'memory'], sizeBytes: 20_000, sessionsMin: 3_000 },
+  { name: 'memory-backend', flags: ['--backend', 'memory'], sizeBytes: 20_000, sessionsMin: 2_000 },
 ];
 type Capacity = (typeof capacities)[number];
 const SESSIONS_MAX = 20_000_000;

@@ -78,7 +78,7 @@ describe('the memory budget', () => {
   });
 
   it('refuses writes from 85% until 80%, and keeps clients with small buffers', async () => {
-    connect('reader', 900);
+    connect('reader', 240);
     await use(0.84);
     assert.equal(budget.isExhausted, false);
     await use(0.99);
@@ -87,6 +87,22 @@ describe('the memory budget', () => {
     await use(0.79);
     assert.deepEqual([budget.isExhausted, destroyed], [false, []]);
     assert.equal(logged.at(-1), 'memory is available again: accepting writes');
+  });
+
+  it('lets clients hold a sixteenth while it refuses writes, and a quarter of that from 88%', async () => {
+    connect('reader', 900);
+    await use(0.87);
+    assert.deepEqual([budget.isExhausted, destroyed], [true, []]);
+    await use(0.89);
+    assert.deepEqual(destroyed, ['reader']);
+  });
+
+  it('refuses writes earlier by a reserve', async () => {
+    budget.reserve(LIMIT / 4);
+    await use(0.63);
+    assert.equal(budget.isExhausted, false);
+    await use(0.64);
+    assert.equal(budget.isExhausted, true);
   });
 
   describe('when the allocator keeps freed memory', () => {

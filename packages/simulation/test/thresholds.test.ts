@@ -5,6 +5,11 @@ import { checkSeed } from './run-seeds.ts';
 
 /** Several times what is needed. The search ends as soon as every threshold was reached. */
 const SEEDS_MAX = 200;
+const PACED_READS: ProfileOptions = {
+  workload: 'sessions',
+  faults: [],
+  thresholds: ['replica.readSliceBytes', 'replica.loadSliceMs', 'replica.slowReadTurnMs'],
+};
 /** Thresholds that need one particular workload or fault. They get every seed once nothing else is unreached. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.scriptMs': { workload: 'counters', faults: [] },
@@ -15,6 +20,9 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.pendingInvalidationBytes': { workload: 'caching', faults: [] },
   'redis.trackedKeys': { workload: 'caching', faults: [] },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
+  'replica.loadSliceMs': PACED_READS,
+  'replica.slowReadTurnMs': PACED_READS,
+  'replica.listPagesMax': { workload: 'sessions', faults: [] },
 };
 
 describe('thresholds in a simulated cluster', () => {

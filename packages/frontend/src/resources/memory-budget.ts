@@ -13,8 +13,8 @@ const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
-/** Large reads get no memory beyond this. */
-const CRITICAL_AT = 0.9;
+/** Large reads get no memory beyond this, and clients keep only a quarter of their minimum. */
+const CRITICAL_AT = 0.88;
 /** Clients may always hold this share together, so that reads go on when data has taken the rest. */
 const CLIENT_SHARE_MIN = 1 / 16;
 /** The same in bytes, if that is less. */
@@ -65,6 +65,7 @@ export class MemoryBudget implements MemoryPressure {
   readonly #caches = new CacheSizes();
   readonly #clients = new Set<BufferHolder>();
   readonly #checkBytes: number;
+  #reservedBytes = 0;
   #uncheckedBytes = 0;
   #isChecking = false;
   #timer: Timer | undefined;
@@ -84,6 +85,11 @@ export class MemoryBudget implements MemoryPressure {
   /** For a limit that follows the budget. */
   share(share: number, sizeBytesMin: number, sizeBytesMax: number): number {
     return Math.min(sizeBytesMax, Math.max(sizeBytesMin, Math.floor(share * this.limitBytes)));
+  }
+
+  /** Writes are refused as if the limit were lower by this much. */
+  reserve(sizeBytes: number): void {
+    this.#reservedBytes = sizeBytes;
   }
 
   addCache(cache: Cache, sizeBytesMax: number): () => void {
@@ -174,7 +180,8 @@ export class MemoryBudget implements MemoryPressure {
   #disconnectClients(nowMs: number): void {
     const { meter, log } = this.#ports;
     const excessBytes = ((this.#expectedShare - DISCONNECT_AT) * this.limitBytes) / 2;
-    const shareBytes = CLIENT_SHARE_MIN * this.limitBytes;
+    const isCritical = meter.usedBytes >= CRITICAL_AT * this.limitBytes;
+    const shareBytes = (CLIENT_SHARE_MIN * this.limitBytes) / (isCritical ? 4 : 1);
     if (excessBytes <= 0 || (meter.clientBytes <= shareBytes && !clientBytesMin.isExceededBy(meter.clientBytes)))
       return;
     const allowedBytes = Math.max(Math.min(shareBytes, clientBytesMin.value), meter.clientBytes - excessBytes);
@@ -202,19 +209,20 @@ export class MemoryBudget implements MemoryPressure {
 
   #gateWrites(gauge: MemoryGauge, nowMs: number): void {
     const { meter, log } = this.#ports;
+    const limitBytes = this.limitBytes - this.#reservedBytes;
     const allocatedBytes = (): number => gauge.allocatedBytes?.() ?? meter.usedBytes;
-    if (meter.usedBytes < ACCEPT_BELOW * this.limitBytes) this.#retained = undefined;
+    if (meter.usedBytes < ACCEPT_BELOW * limitBytes) this.#retained = undefined;
     if (this.isExhausted) {
       if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === false) return;
       this.isExhausted = false;
       log('warn', 'memory is available again: accepting writes', this.#fields());
-    } else if (meter.usedBytes >= REFUSE_AT * this.limitBytes) {
+    } else if (meter.usedBytes >= REFUSE_AT * limitBytes) {
       if (this.#retained?.mayContinue(meter.usedBytes, allocatedBytes()) === true) return;
       this.#measureWithoutGarbage(gauge);
       // With a margin, or every check would collect garbage.
-      if (meter.usedBytes < ACCEPT_BELOW * this.limitBytes) return;
+      if (meter.usedBytes < ACCEPT_BELOW * limitBytes) return;
       if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === true) return;
-      this.#retained ??= new RetainedMemory(this.limitBytes, nowMs);
+      this.#retained ??= new RetainedMemory(limitBytes, nowMs);
       this.isExhausted = true;
       meter.writeRefusals += 1;
       log(

@@ -120,6 +120,8 @@ async function send(request: IncomingMessage, response: ServerResponse, answer: 
     'cache-control': String(headers['cache-control'] ?? 'no-store'),
   });
   if (request.method === 'HEAD') response.end();
+  // A socket that cannot send a string at once keeps both the string and its bytes.
+  else if (typeof body === 'string' && sizeBytes > 65_536) response.end(Buffer.from(body));
   else if (isWhole) response.end(body);
   else {
     // The first bit may be long in coming.

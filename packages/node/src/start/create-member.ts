@@ -11,6 +11,9 @@ import type { Platform } from '../platform.ts';
 import { processFacts } from '../status/process-facts.ts';
 import { version } from '../version.ts';
 
+/** With the memory backend, a deletion frees memory only after it has filled the event log and been compacted. */
+const DELETION_RESERVE_BYTES = 48 * 1_048_576;
+
 export function createMember(
   platform: Platform,
   config: NodeConfig,
@@ -29,6 +32,7 @@ export function createMember(
   const { clock, random, randomBytes, soon, placesOf, canConnect, instruments } = platform;
   gateways.meters.facts.provide('process', processFacts(platform, config));
   const { memory } = gateways.requests.resources;
+  if (record.backend === 'memory') memory.reserve(DELETION_RESERVE_BYTES);
   return new Member({
     identity: { clusterId, epoch, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version },
     environment: { clock, random, randomBytes, soon, report: config.log, meters: gateways.meters, memory },
