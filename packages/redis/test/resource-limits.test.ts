@@ -67,6 +67,7 @@ describe('a Redis listener with few descriptors and little memory', () => {
 
   it('serves only administration beyond its limit, and displaces idle connections first', async () => {
     while (clients.length < SLOTS) assert.deepEqual(await connect().send([['PING']]), ['+PONG']);
+    const id = String(await clients[1]?.send([['CLIENT', 'ID']])).slice(1);
     const refusal = '-ERR max number of clients reached';
     assert.deepEqual(await connect().send([['GET', 'key']]), [refusal]);
 
@@ -76,7 +77,7 @@ describe('a Redis listener with few descriptors and little memory', () => {
     const displaced = await Promise.all(idle.slice(0, SLOTS).map((socket) => text(socket)));
     for (const socket of idle) socket.destroy();
     assert.deepEqual(displaced, Array(SLOTS).fill(`${refusal}\r\n`));
-    assert.deepEqual(await administrator.send([['CLIENT', 'KILL', 'ID', '2']]), [':1']);
+    assert.deepEqual(await administrator.send([['CLIENT', 'KILL', 'ID', id]]), [':1']);
     assert.deepEqual(await clients[0]?.send([['PING']]), ['+PONG']);
   });
 });
