@@ -121,7 +121,7 @@ export class BalancedCluster implements AsyncDisposable {
     const balanced = `127.0.0.1:${await freePort()}`;
     this.replacements = { ...addresses, 'haproxy:6379': balanced, TOKEN: await cluster.createToken('web') };
     const file = join(this.directory, 'haproxy.cfg');
-    await writeFile(file, haproxyConfiguration({ ...addresses, 'bind :6379': `bind ${balanced}` }));
+    await writeFile(file, haproxyConfiguration({ '127.0.0.1:6379': balanced, ...addresses }));
     const token = (await cluster.run('token', 'create', 'haproxy', '--role', 'monitor')).trim();
     this.#haproxy = new Program(['haproxy', '-f', file], { env: { ...process.env, HOLDFAST_MONITOR_TOKEN: token } });
     const port = Number(balanced.split(':')[1]);
