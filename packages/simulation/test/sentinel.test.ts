@@ -88,8 +88,9 @@ describe('the master that Sentinels name', () => {
     assert.deepEqual([(await cluster.master()).name, events], [master.name, []]);
   });
 
-  it('is agreed on again after all nodes restart, also if one has no Sentinel port', async () => {
+  it('is agreed on again after all nodes restart, and is a node with a Sentinel port if possible', async () => {
     await open(4, 3, ['m1']);
+    assert.notEqual(master.name, 'm1');
     const all = cluster.up;
     for (const machine of all) machine.crash();
     for (const machine of all) machine.start();
@@ -98,7 +99,7 @@ describe('the master that Sentinels name', () => {
     master = await cluster.master();
     master.kill();
     await cluster.run(1_000);
-    assert.notEqual((await cluster.master()).name, master.name);
+    assert.deepEqual([master.name, (await cluster.master()).name].sort(), ['m2', 'm3']);
   });
 
   it('is announced by a node that stops, and a drained one disconnects its clients after the switch', async () => {

@@ -170,14 +170,21 @@ export class SentinelGroup {
   }
 
   #isInService({ nodeId, address }: MasterChoice): boolean {
-    if (nodeId === this.#ports.selfNodeId) return this.#endpoints().redis === address;
-    const heard = this.#heard();
-    return Boolean(heard.get(nodeId)?.redis) || [...heard.values()].some((peer) => peer.inService?.includes(nodeId));
+    const candidate = this.#candidates().find((one) => one.nodeId === nodeId);
+    if (nodeId === this.#ports.selfNodeId) return candidate?.address === address;
+    if (candidate !== undefined) return true;
+    return [...this.#heard().values()].some((peer) => peer.inService?.includes(nodeId));
   }
 
-  /** The nodes that have told this one that they are in service, by ID, so that concurrent choices agree. */
+  /**
+   * The nodes that have told this one that they are in service, by ID, so that concurrent choices agree. A node without a
+   * Sentinel port is a last resort, because its Redis port may not be meant for applications.
+   */
   #candidates(): Omit<MasterChoice, 'epoch'>[] {
-    return [[this.#ports.selfNodeId, this.#endpoints()] as const, ...this.#heard()]
+    const all = [[this.#ports.selfNodeId, this.#endpoints()] as const, ...this.#heard()];
+    const hasSentinel = all.some(([, { redis, sentinel }]) => redis !== null && sentinel !== null);
+    return all
+      .filter(([, { sentinel }]) => sentinel !== null || !hasSentinel)
       .flatMap(([nodeId, { redis }]) => (redis === null ? [] : [{ nodeId, address: redis }]))
       .sort((left, right) => left.nodeId - right.nodeId);
   }
