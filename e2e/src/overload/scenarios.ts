@@ -37,15 +37,12 @@ const scriptMs = 60;
 /** The limit for the p99 latency of a client beside others that saturate the cluster. */
 const fairMs = 1_000;
 
-/** The best of several closed loops, in writes per second, so that a cold start does not make the test easier. */
+/** The writes per second of a closed loop, after a warm-up. */
 async function capacityOf(target: Target): Promise<number> {
-  let best = 0;
-  for (let round = 0; round < 4; round += 1) {
-    const startMs = performance.now();
-    const { ok } = await closedLoop(target, saturatingRequests, 2);
-    best = Math.max(best, (1_000 * ok) / (performance.now() - startMs));
-  }
-  return Math.round(best);
+  await closedLoop(target, saturatingRequests, 3);
+  const startMs = performance.now();
+  const { ok } = await closedLoop(target, saturatingRequests, 6);
+  return Math.round((1_000 * ok) / (performance.now() - startMs));
 }
 
 async function overload(given: Target, { seconds, doctor }: Setup): Promise<boolean> {
@@ -142,7 +139,7 @@ async function greedyClients(setup: Setup): Promise<boolean> {
   await using native = nativeTarget(pinnedClients(setup.addresses.slice(0, 1), 12));
   await using redis = await redisTarget(setup.redisPorts.slice(0, 1), 1, hashCommand);
   const load = Promise.all([closedLoop(native, 12 * 1_024, seconds), closedLoop(redis, 2_048, seconds)]);
-  return beside(load, await probesOf(setup), seconds);
+  return await beside(load, await probesOf(setup), seconds);
 }
 
 /** The client holds 66,560 requests and refuses the others. What it holds must succeed while its timeout allows. */

@@ -13,16 +13,18 @@ export interface Target extends AsyncDisposable {
   send(done: Done): void;
 }
 
-const keys = 20_000;
+/** A prime, so that every client writes all of them. */
+const keys = 20_011;
 /** With much smaller values, one core cannot generate three times the capacity through the native client. */
-const value = 'session data '.repeat(150);
+const nativeValue = 'session data '.repeat(150);
+const value = 'session data '.repeat(70);
 
 export function nativeTarget(clients: readonly Client[]): Target {
   let sent = 0;
   return {
     send(done) {
       sent += 1;
-      clients[sent % clients.length]?.store(`native:${sent % keys}`, value).then(
+      clients[sent % clients.length]?.store(`native:${sent % keys}`, nativeValue).then(
         () => done('ok'),
         (error) => done(isRequestError(error) && !mayBeApplied(error.failure) ? 'refused' : 'unknown'),
       );

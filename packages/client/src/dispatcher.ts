@@ -138,6 +138,7 @@ export class Dispatcher implements LinkEvents {
     if (signal !== undefined) this.#signals.add(request, signal);
     this.#deadlines.add(request);
     if (this.#order.enter(request)) this.#makeReady(request);
+    else if (request.isWrite) this.#readyWrites.blocked++;
   }
 
   /** Why a new request cannot be taken in. */
@@ -156,6 +157,11 @@ export class Dispatcher implements LinkEvents {
     this.#queueOf(request).push(request);
     this.#scheduleFlush();
   }
+
+  readonly #unblock = (request: OpenRequest): void => {
+    if (request.isWrite) this.#readyWrites.blocked--;
+    this.#makeReady(request);
+  };
 
   #queueOf({ isWrite }: OpenRequest): ReadyQueue {
     return isWrite ? this.#readyWrites : this.#readyReads;
@@ -351,7 +357,8 @@ export class Dispatcher implements LinkEvents {
       } else if (request.sequence > 0) request.identity?.answered(request.sequence, keptBytes);
       // There may be room for one that waited for it.
       if (!this.#readyWrites.isEmpty) this.#scheduleFlush();
-      this.#order.leave(request, (next) => this.#makeReady(next));
+      if (request.blockers > 0) this.#readyWrites.blocked--;
+      this.#order.leave(request, this.#unblock);
     }
     if (this.#open.size === 0) this.#link.rest();
   }

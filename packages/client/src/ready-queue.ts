@@ -25,6 +25,8 @@ const shed = notExecuted('this client makes more requests than the cluster can c
 
 /** Requests to be sent at the next opportunity, in this order. Under overload it refuses some of them instead. */
 export class ReadyQueue {
+  /** Requests that will join it when earlier writes of their sessions have ended. */
+  blocked = 0;
   #requests: OpenRequest[] = [];
   readonly #clock: ClientClock;
   readonly #reject: (request: OpenRequest, error: RequestError) => void;
@@ -111,7 +113,9 @@ export class ReadyQueue {
 
   #shed(nowMs: number): void {
     const shedder = this.#shedder;
-    shedder.observe(nowMs, this.#requests.length, this.#requests[0]?.timeoutMs ?? 0);
+    // Writes that wait only for their own session do not show that the cluster is overloaded.
+    const waiting = this.isEmpty ? 0 : this.#requests.length + this.blocked;
+    shedder.observe(nowMs, waiting, this.#requests[0]?.timeoutMs ?? 0);
     if (!shedder.isShedding) return;
     const [excess, kept] = shedder.split(this.#requests, (request) =>
       mayBeShed(request) && !isDeletion(request.operation) ? request.timeoutMs : undefined,

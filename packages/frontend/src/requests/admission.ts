@@ -5,7 +5,7 @@ import { MovingAverage, sampleMs } from '@holdfast/protocol';
 /** The window is what the cluster completes in one sample, but at least this. */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
 /** A write costs 1, and 1 more for each this many bytes. */
-const COST_BYTES = 2_048;
+const COST_BYTES = 1_024;
 /** In samples. A longer estimate describes a stall that is over. */
 const LATENCY_MAX = 2.5;
 const SAMPLE_LENGTH_MAX = 5;
