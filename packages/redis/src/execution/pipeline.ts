@@ -15,6 +15,9 @@ const shed: Outcome = {
   reply: new ReplyError('LOADING not executed: the node receives more commands than the cluster can complete'),
 };
 
+/** Before a run, at most this many times its length is refused, so that shedding a long backlog does not stall the node. */
+const REFUSALS_PER_UNIT = 16;
+
 const skipped: Outcome = { reply: null };
 
 /** Excludes scripts and PUBLISH, which can count as reads and still send messages. */
@@ -49,6 +52,8 @@ export class Pipeline implements Share, RunHistory {
   #running = 0;
   /** Of the units behind that run. */
   #waitingBytes = 0;
+  /** Since the last run started. */
+  #refused = 0;
 
   /** @param input has the connection's commands that are not parsed yet */
   constructor(dispatcher: Dispatcher, service: RequestService, input: { readonly waitingBytes: number }) {
@@ -98,6 +103,7 @@ export class Pipeline implements Share, RunHistory {
       cost += costOf(unit);
     }
     this.#running = units.length;
+    this.#refused = 0;
     this.#waitingBytes -= sizeBytes;
     admission.setWaiting(this, cost >= room);
     admission.start(this, cost);
@@ -121,11 +127,14 @@ export class Pipeline implements Share, RunHistory {
   /** Refuses the oldest units, except deletions. No run is in flight. */
   #shed(excessBytes: number): void {
     const refused: QueuedUnit[] = [];
+    const countMax = REFUSALS_PER_UNIT * Math.max(1, this.#service.admission.roomOf(this)) - this.#refused;
     let leftBytes = excessBytes;
     for (const unit of this.#queue.splice(0)) {
       leftBytes -= unit.sizeBytes;
-      (leftBytes < 0 || soleCall(unit)?.command.inParts === deleteMany ? this.#queue : refused).push(unit);
+      const isKept = leftBytes < 0 || refused.length >= countMax || soleCall(unit)?.command.inParts === deleteMany;
+      (isKept ? this.#queue : refused).push(unit);
     }
+    this.#refused += refused.length;
     for (const unit of refused) this.#service.countShed(unit.requester.principal, isRead(unit));
     this.#drop(refused, shed);
   }
