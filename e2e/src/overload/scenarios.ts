@@ -32,7 +32,7 @@ const recoverySeconds = 2;
 /** Enough for full batches on every node. */
 const saturatingRequests = 3_072;
 const redisConnections = 96;
-const redisRunLength = 8;
+const runLength = 8;
 const scriptMs = 60;
 /** The limit for the p99 latency of a client beside others that saturate the cluster. */
 const fairMs = 1_000;
@@ -190,12 +190,12 @@ async function redisBulk(port: number, connections: number): Promise<boolean> {
 
 export const scenarios: Readonly<Record<string, (setup: Setup) => Promise<boolean>>> = {
   native: (setup) => overload(nativeTarget([new Client({ nodes: setup.addresses })]), setup),
-  'native-followers': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 12)), setup),
-  'native-crowd': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 96)), setup),
+  'native-followers': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 12), runLength), setup),
+  'native-crowd': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 48), runLength), setup),
   'redis-set': async (setup) =>
-    overload(await redisTarget(setup.redisPorts, redisConnections, setCommand, redisRunLength), setup),
+    overload(await redisTarget(setup.redisPorts, redisConnections, setCommand, runLength), setup),
   'redis-hset': async (setup) =>
-    overload(await redisTarget(setup.redisPorts, redisConnections, hashCommand, redisRunLength), setup),
+    overload(await redisTarget(setup.redisPorts, redisConnections, hashCommand, runLength), setup),
   scripts: (setup) => slowScripts(setup, setup.redisPorts.slice(0, 1)),
   'scripts-everywhere': (setup) => slowScripts(setup, setup.redisPorts),
   greedy: greedyClients,

@@ -19,12 +19,13 @@ const keys = 20_011;
 const nativeValue = 'session data '.repeat(150);
 const value = 'session data '.repeat(70);
 
-export function nativeTarget(clients: readonly Client[]): Target {
+/** @param runLength so many consecutive writes go to one client, which saves system calls */
+export function nativeTarget(clients: readonly Client[], runLength = 1): Target {
   let sent = 0;
   return {
     send(done) {
       sent += 1;
-      clients[sent % clients.length]?.store(`native:${sent % keys}`, nativeValue).then(
+      clients[Math.floor(sent / runLength) % clients.length]?.store(`native:${sent % keys}`, nativeValue).then(
         () => done('ok'),
         (error) => done(isRequestError(error) && !mayBeApplied(error.failure) ? 'refused' : 'unknown'),
       );

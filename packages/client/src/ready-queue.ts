@@ -18,7 +18,7 @@ const LATENCIES_NEEDED = 3;
 const TIMEOUT_SHARE_NEEDED = 0.25;
 /** While load is shed, this many times as many writes are in flight as may wait, so that they do not queue in the node. */
 const IN_FLIGHT_PER_WAITING = 1.5;
-const IN_FLIGHT_MIN = 32;
+const IN_FLIGHT_MIN = 16;
 
 const tooLate = notExecuted("the request waited in the client's queue until it could not complete within its timeout");
 const shed = notExecuted('this client makes more requests than the cluster can complete');
@@ -99,23 +99,25 @@ export class ReadyQueue {
   }
 
   #roomWhileShedding(connection: Connection): number {
-    if (!this.#shedder.isShedding || this.#shedder.isIdle || this.#requests[0]?.isWrite !== true) {
-      return Number.POSITIVE_INFINITY;
-    }
+    if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
     return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * this.#shedder.waitingMax) - connection.writesUnderWay;
   }
 
   /** A write that is sent too late ends with an unknown outcome. One that is not sent has a definite one. */
   #isLate(request: OpenRequest, nowMs: number): boolean {
-    const neededMs = Math.min(LATENCIES_NEEDED * this.#latencyMs, TIMEOUT_SHARE_NEEDED * request.timeoutMs);
-    return request.deadlineMs - nowMs < neededMs && mayBeShed(request);
+    return request.deadlineMs - nowMs < this.#neededMs(request.timeoutMs) && mayBeShed(request);
+  }
+
+  #neededMs(timeoutMs: number): number {
+    return Math.min(LATENCIES_NEEDED * this.#latencyMs, TIMEOUT_SHARE_NEEDED * timeoutMs);
   }
 
   #shed(nowMs: number): void {
     const shedder = this.#shedder;
     // Writes that wait only for their own session do not show that the cluster is overloaded.
     const waiting = this.isEmpty ? 0 : this.#requests.length + this.blocked;
-    shedder.observe(nowMs, waiting, this.#requests[0]?.timeoutMs ?? 0);
+    const timeoutMs = this.#requests[0]?.timeoutMs ?? 0;
+    shedder.observe(nowMs, waiting, timeoutMs, this.#neededMs(timeoutMs));
     if (!shedder.isShedding) return;
     const [excess, kept] = shedder.split(this.#requests, (request) =>
       mayBeShed(request) && !isDeletion(request.operation) ? request.timeoutMs : undefined,

@@ -65,7 +65,7 @@ describe('the write queues of native connections', () => {
     const { connect, clock } = newNode();
     const { send, counts } = connect();
     send(1_030, 1_000);
-    await clock.pass(999);
+    await clock.pass(700);
     assert.deepEqual(counts, { started: 1_024, ok: 0, shed: 6, failed: 0 });
   });
 

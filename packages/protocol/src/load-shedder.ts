@@ -92,8 +92,9 @@ export class LoadShedder {
   /**
    * Called whenever the queue has sent what it can.
    * @param timeoutMs of its oldest request
+   * @param neededMs the part of it that a request needs after it has left the queue
    */
-  observe(nowMs: number, waiting: number, timeoutMs: number): void {
+  observe(nowMs: number, waiting: number, timeoutMs: number, neededMs = 0): void {
     if (waiting === 0) {
       if (!this.isIdle) this.#emptySinceMs = nowMs;
       this.#backlogSinceMs = undefined;
@@ -110,7 +111,8 @@ export class LoadShedder {
     if (this.#served === 0 || elapsedMs < sampleMs.value) return;
     this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
     this.#usuallyWaiting.add(waiting, elapsedMs);
-    const isOutgrowing = waiting > this.#usuallyWaiting.value && waiting > this.#servedPerMs.value * timeoutMs;
+    const servable = this.#servedPerMs.value * (timeoutMs - neededMs);
+    const isOutgrowing = waiting > this.#usuallyWaiting.value && waiting > servable;
     const failingMs = isOutgrowing ? timeoutMs : this.#missedTimeoutMs;
     this.#failingSamples = failingMs > 0 ? this.#failingSamples + 1 : 0;
     const hasStood = nowMs - this.#backlogSinceMs >= failingMs / 2;

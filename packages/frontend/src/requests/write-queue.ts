@@ -15,6 +15,8 @@ import { type Admission, type Share, writeCost } from './admission.ts';
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
 /** What a waiting write takes in memory besides its bytes, about. */
 const OVERHEAD_BYTES = 512;
+/** A write that had to wait starts only with this many samples left, or half its timeout, since latency varies under load. */
+const MARGIN_SAMPLES = 5;
 /** A client sends the time that is left, so writes with the default timeout arrive with any time up to it. */
 const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', 5_000, [20, 200]);
 
@@ -100,7 +102,8 @@ export class WriteQueue implements Share {
     let room = admission.roomOf(this);
     for (const write of this.#waiting) {
       const leftMs = write.deadlineMs - nowMs;
-      if (leftMs <= (room > 0 ? neededMs : Math.max(neededMs, sampleMs.value))) late.push(write);
+      const marginMs = Math.min(write.timeoutMs / 2, MARGIN_SAMPLES * sampleMs.value);
+      if (leftMs <= Math.max(neededMs, marginMs)) late.push(write);
       else if (room <= 0) waiting.push(write);
       else {
         starting.push(write);
@@ -108,7 +111,8 @@ export class WriteQueue implements Share {
       }
     }
     for (const { timeoutMs } of late) shedder.missed(Math.max(timeoutMs, defaultTimeoutMs.value));
-    shedder.observe(nowMs, waiting.length, Math.max(waiting[0]?.timeoutMs ?? 0, defaultTimeoutMs.value));
+    const timeoutMs = Math.max(waiting[0]?.timeoutMs ?? 0, defaultTimeoutMs.value);
+    shedder.observe(nowMs, waiting.length, timeoutMs, Math.min(timeoutMs / 2, MARGIN_SAMPLES * sampleMs.value));
     const [excess, kept] = shedder.split(waiting, ({ operation, timeoutMs }) =>
       isDeletion(operation) ? undefined : timeoutMs,
     );
