@@ -41,6 +41,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 30,
     program: 'e2e/src/memory-limits/main.ts',
   },
+  overload: {
+    does: 'Sends three times the capacity, natively and over Redis; then slow scripts, greedy clients and bulk loads. Options: --seconds, --only.',
+    passesIf:
+      '70% of the capacity completes within 1 s, no outcome is unknown, latency is normal 2 s later, other clients wait at most 1 s, and bulk loads succeed',
+    minutes: 6,
+    program: 'e2e/src/overload/main.ts',
+  },
   'short-lived-clients': {
     does: 'Sends SIZE simulated callers with request IDs through a restart and a snapshot, then thousands through real followers.',
     passesIf: 'no new client is refused, and no retry is applied twice',

@@ -100,7 +100,7 @@ export class ReadyQueue {
 
   #roomWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
-    return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * this.#shedder.waitingMax) - connection.writesUnderWay;
+    return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * this.#shedder.servedPerSample) - connection.writesUnderWay;
   }
 
   /** A write that is sent too late ends with an unknown outcome. One that is not sent has a definite one. */

@@ -65,6 +65,8 @@ export class LoadShedder {
   #sampledAtMs = 0;
   #missedTimeoutMs = 0;
   #failingSamples = 0;
+  /** It was empty during the last sample's time. */
+  #isRecent = true;
 
   get isShedding(): boolean {
     return this.failingTimeoutMs > 0;
@@ -75,9 +77,13 @@ export class LoadShedder {
     return this.#backlogSinceMs === undefined;
   }
 
-  /** How much the queue may hold. */
+  get servedPerSample(): number {
+    return this.#servedPerMs.value * sampleMs.value;
+  }
+
+  /** How much the queue may hold. One that has just been empty holds nothing old. */
   get waitingMax(): number {
-    return this.isShedding ? this.#servedPerMs.value * sampleMs.value : Number.POSITIVE_INFINITY;
+    return this.isShedding && !this.#isRecent ? this.servedPerSample : Number.POSITIVE_INFINITY;
   }
 
   served(amount: number): void {
@@ -104,6 +110,7 @@ export class LoadShedder {
       this.#backlogSinceMs = nowMs;
       if (!this.isShedding || nowMs - this.#emptySinceMs >= EMPTY_SAMPLES * sampleMs.value) this.#reset(nowMs);
     }
+    this.#isRecent = nowMs - this.#backlogSinceMs < sampleMs.value;
     if (!this.isShedding || waiting > this.waitingMax) this.#tooLongAtMs = nowMs;
     else if (nowMs - this.#tooLongAtMs >= SHORT_SAMPLES * sampleMs.value) this.#reset(nowMs);
     const elapsedMs = nowMs - this.#sampledAtMs;

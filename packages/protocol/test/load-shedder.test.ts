@@ -44,6 +44,11 @@ describe('load shedding', () => {
     assert.equal(refusedAtMs.at(-1), 6_000 - stepMs);
   });
 
+  it('ends although short bursts follow the overload closely', () => {
+    const { refusedAtMs } = simulate((atMs) => (atMs < 6_000 ? 300 : atMs % 400 === 0 ? 1_500 : 0));
+    assert.ok((refusedAtMs.at(-1) ?? 0) < 7_000, `until ${refusedAtMs.at(-1)} ms`);
+  });
+
   it('refuses the oldest requests, except those with a longer timeout than the one that is missed', () => {
     const shedder = new LoadShedder();
     for (let atMs = 0; atMs <= 600; atMs += 200) {

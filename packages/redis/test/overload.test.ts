@@ -90,6 +90,13 @@ describe('slow Redis runs', () => {
     assert.deepEqual(events, ['a at 0', 'new at 60', 'short at 61', 'short too at 61', 'b at 71', 'c at 131']);
   });
 
+  it('do not lose turns for one long measurement', async () => {
+    const { clock, events, add } = newQueue();
+    for (const [name, costMs] of Object.entries({ a: 60, b: 400, c: 60 })) add(name, costMs, 60);
+    await clock.pass(1_000);
+    assert.deepEqual(events, ['a at 0', 'b at 60', 'c at 120']);
+  });
+
   it('are refused after waiting five seconds', async () => {
     const { clock, events, add } = newQueue();
     for (const name of ['a', 'b', 'c']) add(name, 60, 2_600);

@@ -30,7 +30,7 @@ interface WaitingRun {
 
 /**
  * The leader executes runs one at a time, in order of arrival. So a node sends it only a few slow runs at once, and the
- * others wait here, where each connection gets an equal part of the leader's time (self-clocked fair queueing). Runs that
+ * others wait here, where connections take turns, and shorter runs get more of them (self-clocked fair queueing). Runs that
  * are not slow go straight to the leader. A run is judged by the last one of its connection, and of its script.
  */
 export class SlowRuns {
@@ -53,7 +53,8 @@ export class SlowRuns {
 
   /** A run of unknown cost is next, but runs alone. */
   add(clock: Clock, costMs: number | undefined, run: Pick<WaitingRun, 'start' | 'refuse'>): void {
-    const tag = this.#virtualMs + (costMs ?? 0);
+    // One measurement that a pause has lengthened must not cost a connection several turns.
+    const tag = this.#virtualMs + Math.min(costMs ?? 0, budgetMs.value);
     const at = this.#waiting.findLastIndex((other) => other.tag <= tag) + 1;
     this.#waiting.splice(at, 0, { ...run, tag, costMs: costMs ?? budgetMs.value, sinceMs: clock.monotonicMs() });
     this.#advance(clock);
