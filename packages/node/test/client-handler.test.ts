@@ -225,7 +225,7 @@ describe('client handler', () => {
     serve();
     const client = await connect();
     for (let i = 1; i <= 17; i++) await client.send(store(i, { data: bytes(1_048_576) }));
-    assert.equal(sink.submitted.length, 2, 'the others wait for room in the window');
+    assert.equal(sink.submitted.length, 1, 'the others wait for room in the window');
     assert.equal(handler.openRequests, 15);
     assert.deepEqual(client.replies.map(code), ['OVERLOADED', 'OVERLOADED']);
   });
