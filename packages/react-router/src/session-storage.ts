@@ -30,7 +30,10 @@ export interface HoldfastSessionStorageOptions extends SessionStoreOptions {
 
 /** The functions can be destructured. They reject with a `RequestError` on failure or timeout. */
 export interface HoldfastSessionStorage<Data = SessionData, FlashData = Data> extends SessionStorage<Data, FlashData> {
-  /** Destroys a session and returns a copy of it, which gets a new ID when it is committed. Call it at login. */
+  /**
+   * Destroys a session and returns a copy of it, which gets a new ID when it is committed. Call it at login. The copy is
+   * empty if the session has ended since it was read.
+   */
   regenerateSession(session: Session<Data, FlashData>): Promise<Session<Data, FlashData>>;
   /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number>;
@@ -77,6 +80,10 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
     return chain;
   }
 
+  async function exists(id: string): Promise<boolean> {
+    return (await store.read(id)) !== undefined;
+  }
+
   async function destroy(session: Session<Data, FlashData>): Promise<void> {
     // React Router leaves `id` empty for a new session, even after a commit.
     const id = chains.get(session)?.sessionId ?? session.id;
@@ -106,8 +113,11 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
       // First, so that invalid cookie options change nothing.
       const header = await cookie.serialize(chain.sessionId, serializeOptions);
       if (ttlMs <= 0) return destroy(session).then(() => header);
+      const { baseline } = chain;
       const saved = await store.save(chain.sessionId, session.data, ttlMs, chain);
-      return saved === undefined ? UNCHANGED_COOKIE : header;
+      // A save without changes may be skipped, and then does not notice that the session has ended.
+      const isLive = saved !== undefined && (saved !== baseline || (await exists(chain.sessionId)));
+      return isLive ? header : UNCHANGED_COOKIE;
     },
 
     async destroySession(session, serializeOptions) {
@@ -117,8 +127,10 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
     },
 
     async regenerateSession(session) {
+      // A copy of a session that has ended would undo its logout.
+      const hasEnded = session.id !== '' && !(await exists(session.id));
       await destroy(session);
-      return createSession<Data, FlashData>(session.data as Data);
+      return createSession<Data, FlashData>(hasEnded ? undefined : (session.data as Data));
     },
 
     destroyByUser: (user) => store.destroyByUser(user),

@@ -46,11 +46,20 @@ describe('a React Router session storage', () => {
   it('moves the data to a new ID at login, whose cookie a slow request does not replace', async () => {
     const { getSession, commitSession, regenerateSession, login } = open();
     const before = await login();
-    const slow = await getSession(before);
+    const [slow, unchanged] = await Promise.all([getSession(before), getSession(before)]);
+    assert.equal(cookieOf(await commitSession(unchanged)), before);
     const after = cookieOf(await commitSession(await regenerateSession(await getSession(before))));
     slow.set('late', true);
-    assert.doesNotMatch(await commitSession(slow), /__session/);
+    for (const session of [slow, unchanged]) assert.doesNotMatch(await commitSession(session), /__session/);
     assert.deepEqual([(await getSession(before)).data, (await getSession(after)).data], [{}, { user: 'ada' }]);
+  });
+
+  it('does not move a session to a new ID after its logout', async () => {
+    const { getSession, destroySession, regenerateSession, login } = open();
+    const cookie = await login();
+    const slow = await getSession(cookie);
+    await destroySession(await getSession(cookie));
+    assert.deepEqual((await regenerateSession(slow)).data, {});
   });
 
   it('never adopts an ID that it does not know, whatever the cookie holds', async () => {

@@ -49,7 +49,8 @@ export class SaveChain {
     return this.#base instanceof Creation ? this.#base : undefined;
   }
 
-  get #baseline(): Baseline | undefined {
+  /** A save or touch that is skipped resolves to this same object. */
+  get baseline(): Baseline | undefined {
     return this.#base instanceof Creation ? undefined : this.#base;
   }
 
@@ -73,7 +74,7 @@ export class SaveChain {
     if (this.creation?.isEnded === true) this.#inDoubt = undefined;
     if (this.#inDoubt !== undefined) await this.#repeat(this.#inDoubt, untilMs);
     const send = prepare(this.#base);
-    return send === undefined ? this.#baseline : this.#send(send, { timeoutMs: timeLeft(untilMs) });
+    return send === undefined ? this.baseline : this.#send(send, { timeoutMs: timeLeft(untilMs) });
   }
 
   /** Finds out whether a save was applied: sent again as what it was, it is applied once. */
@@ -102,7 +103,7 @@ export class SaveChain {
       if (isResultDropped(error)) {
         // Of a touch, which leaves the baseline as it is. Saves read the session instead.
         this.#inDoubt = undefined;
-        return this.#baseline;
+        return this.baseline;
       }
       const failure = failureOf(error);
       if (failure?.code === 'OUTCOME_UNKNOWN') this.#inDoubt = { send, requestId: failure.requestId };
