@@ -10,13 +10,17 @@ import { RespClient } from '../src/redis/resp-client.ts';
 export class SentinelCluster extends VirtualCluster {
   readonly #ports = new Map<Machine, SentinelPort>();
 
-  /** @param without the names of machines that have no Sentinel port */
-  static async open(seed = 1, nodes = 3, without: readonly string[] = []): Promise<SentinelCluster> {
+  /**
+   * @param without the names of machines that have no Sentinel port
+   * @param isWildcard listen on all interfaces, and advertise nothing. Clients connect to the host `dialed`.
+   */
+  static async open(seed = 1, nodes = 3, without: string[] = [], isWildcard = false): Promise<SentinelCluster> {
     const cluster = new SentinelCluster({ seed, nodes, hasDiskEngine: false });
     for (const machine of cluster.machines) {
       const { name } = machine;
       const sentinel = without.includes(name) ? {} : { sentinel: `${name}:26379` };
-      machine.config = { redis: { listen: '127.0.0.1:6379', advertise: `${name}:6379`, ...sentinel } };
+      const address = isWildcard ? { listen: '0.0.0.0:6379' } : { listen: '127.0.0.1:6379', advertise: `${name}:6379` };
+      machine.config = { redis: { ...address, ...sentinel } };
       machine.adapt = (platform) => ({
         ...platform,
         async openSentinelPort(listen, backend) {
@@ -92,7 +96,8 @@ export class SentinelCluster extends VirtualCluster {
       receive(undefined);
     };
     const write = (bytes: Buffer): void => receive(bytes.toString());
-    const socket = Object.assign(new EventEmitter(), { writable: true, write, end: close, destroy: close });
+    const fields = { localAddress: 'dialed', writable: true, write, end: close, destroy: close };
+    const socket = Object.assign(new EventEmitter(), fields);
     this.#ports.get(machine)?.accept(socket as unknown as Socket);
     return (text) => void machine.life?.after(0, () => socket.emit('data', Buffer.from(text)));
   }

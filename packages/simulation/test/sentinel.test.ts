@@ -102,6 +102,11 @@ describe('the master that Sentinels name', () => {
     assert.deepEqual([master.name, (await cluster.master()).name].sort(), ['m2', 'm3']);
   });
 
+  it('has the host that the client connected to, if it listens on all interfaces and is the only Sentinel', async () => {
+    cluster = await SentinelCluster.open(1, 1, [], true);
+    assert.deepEqual(await cluster.masters(), ['dialed']);
+  });
+
   it('is announced by a node that stops, and a drained one disconnects its clients after the switch', async () => {
     await open();
     const client = connectRedis(master);

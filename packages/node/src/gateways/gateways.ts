@@ -214,8 +214,13 @@ export class Gateways {
 
   #topology(ownAddress: string): Topology {
     const topology = this.#current.member?.sentinels.topology() ?? { masters: [], sentinels: [] };
+    const [master] = topology.masters;
     // A master on another host may listen on the same loopback address.
-    return topology.masters[0] === ownAddress && this.#health() !== 'ready' ? { ...topology, masters: [] } : topology;
+    if (master === ownAddress && this.#health() !== 'ready') return { ...topology, masters: [] };
+    // The only Sentinel has no others to agree with, so its own wildcard stays.
+    const { node } = this.#current;
+    const isOwn = node !== undefined && master === this.#masterAddress(node.advertised);
+    return isOwn && topology.sentinels.length === 0 ? { ...topology, masters: [ownAddress] } : topology;
   }
 
   readonly #health = (): Health => {
