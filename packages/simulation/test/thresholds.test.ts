@@ -6,9 +6,9 @@ import { checkSeed } from './run-seeds.ts';
 /** Several times what is needed. The search ends as soon as every threshold was reached. */
 const SEEDS_MAX = 200;
 const PACED_READS: ProfileOptions = {
-  workload: 'sessions',
+  workload: 'crowd',
   faults: [],
-  thresholds: ['replica.readSliceBytes', 'replica.loadSliceMs', 'replica.slowReadTurnMs'],
+  thresholds: ['replica.readSliceBytes', 'replica.loadSliceMs', 'replica.slowReadTurnMs', 'replica.listPagesMax'],
 };
 /** Thresholds that need one particular workload or fault. They get every seed once nothing else is unreached. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
@@ -22,7 +22,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
   'replica.loadSliceMs': PACED_READS,
   'replica.slowReadTurnMs': PACED_READS,
-  'replica.listPagesMax': { workload: 'sessions', faults: [] },
+  'replica.listPagesMax': PACED_READS,
 };
 
 describe('thresholds in a simulated cluster', () => {
