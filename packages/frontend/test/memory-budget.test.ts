@@ -97,8 +97,10 @@ describe('the memory budget', () => {
     assert.deepEqual(destroyed, ['reader']);
   });
 
-  it('refuses writes earlier by a reserve', async () => {
+  it('takes its steps earlier by a reserve', async () => {
     budget.reserve(LIMIT / 4);
+    await use(0.57);
+    assert.equal(meter.step, 'shrinking-caches');
     await use(0.63);
     assert.equal(budget.isExhausted, false);
     await use(0.64);

@@ -87,7 +87,7 @@ export class MemoryBudget implements MemoryPressure {
     return Math.min(sizeBytesMax, Math.max(sizeBytesMin, Math.floor(share * this.limitBytes)));
   }
 
-  /** Writes are refused as if the limit were lower by this much. */
+  /** The steps begin as if the limit were lower by this much. */
   reserve(sizeBytes: number): void {
     this.#reservedBytes = sizeBytes;
   }
@@ -151,7 +151,7 @@ export class MemoryBudget implements MemoryPressure {
   /** Buffers count twice, because they are about to be copied: requests into the log, replies into sockets. */
   get #expectedShare(): number {
     const { usedBytes, clientBytes } = this.#ports.meter;
-    return (usedBytes + clientBytes) / this.limitBytes;
+    return (usedBytes + clientBytes) / (this.limitBytes - this.#reservedBytes);
   }
 
   #sizeCaches(gauge: MemoryGauge, nowMs: number): void {
