@@ -25,6 +25,9 @@ const { values } = parseArgs({
     limits: { type: 'string', default: '256,512' },
     nodes: { type: 'string', default: '3' },
     only: { type: 'string', default: [...Object.keys(loads), 'all', ...singleNodeScenarios].join() },
+    // For a host with fewer cores than nodes and clients.
+    'election-timeout': { type: 'string', default: '500ms' },
+    'load-nice': { type: 'string', default: '0' },
     verbose: { type: 'boolean', default: false },
   },
 });
@@ -67,6 +70,7 @@ async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string):
     names: isAll ? Object.keys(loads) : [name],
     nodes: nodes.ports,
     seconds: durationSeconds,
+    nice: Number(values['load-nice']),
   });
   await sleep(700 * durationSeconds);
   for (const address of addresses.slice(0, 2)) {
@@ -85,7 +89,8 @@ async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string):
 }
 
 async function runLoads(limitBytes: number, names: readonly string[]): Promise<void> {
-  await using nodes = await LimitedCluster.start(Number(values.nodes), limitBytes, []);
+  const flags = ['--election-timeout', values['election-timeout']];
+  await using nodes = await LimitedCluster.start(Number(values.nodes), limitBytes, flags);
   running = nodes;
   print(`${mebibytes(limitBytes)} per node, ${nodes.hasCgroups ? 'in cgroups' : 'by --max-memory'}`);
   await using client = new Client({ nodes: nodes.cluster.addresses, timeoutMs: 120_000 });
