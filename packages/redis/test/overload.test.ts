@@ -70,7 +70,9 @@ describe('slow Redis runs', () => {
     const runs = new SlowRuns();
     const events: string[] = [];
     const add = (name: string, costMs: number | undefined, tookMs = costMs ?? 1): void =>
-      runs.add(clock, costMs, {
+      runs.add(clock, {
+        costMs: () => costMs,
+        bypass: () => void events.push(`${name} bypassed`),
         start() {
           events.push(`${name} at ${clock.monotonicMs()}`);
           return new Promise<void>((resolve) => clock.after(tookMs, resolve));
@@ -102,6 +104,26 @@ describe('slow Redis runs', () => {
     for (const name of ['a', 'b', 'c']) add(name, 60, 2_600);
     await clock.pass(10_000);
     assert.deepEqual(events, ['a at 0', 'b at 2600', 'c refused']);
+  });
+
+  it('stop taking turns once their new script proves fast', async () => {
+    const { clock, runs } = newQueue();
+    const counts = { started: 0, bypassed: 0, refused: 0 };
+    for (let connection = 0; connection < 500; connection += 1) {
+      const history = { lastRunMs: undefined };
+      runs.add(clock, {
+        costMs: () => runs.costMs(history, 'limiter'),
+        async start() {
+          counts.started += 1;
+          await new Promise<void>((resolve) => clock.after(20, resolve));
+          runs.record(history, 'limiter', 0);
+        },
+        bypass: () => void counts.bypassed++,
+        refuse: () => void counts.refused++,
+      });
+    }
+    await clock.pass(6_000);
+    assert.deepEqual(counts, { started: 1, bypassed: 499, refused: 0 });
   });
 
   it('are recognized by their connection or their script', () => {

@@ -98,18 +98,17 @@ export class Dispatcher {
     const done: OnOutcomes = (outcomes) => {
       const tookMs = Math.round(outcomes.length * (outcomes[0]?.tookMs ?? 0));
       const hasRunScript = script !== undefined && units.slice(0, outcomes.length).some(hasScript);
-      this.#slowRuns.record(history, hasRunScript ? script : undefined, tookMs);
+      // A run that timed out has no measurement, and must not count as fast.
+      const isMeasured = !(outcomes[0]?.reply instanceof OutcomeUnknown);
+      if (isMeasured) this.#slowRuns.record(history, hasRunScript ? script : undefined, tookMs);
       given.done(outcomes);
     };
     const run = { ...given, done };
-    const costMs = this.#slowRuns.costMs(history, script);
-    if (costMs === 0) {
-      this.#join(run);
-      return;
-    }
     const { service, principal } = requester;
-    this.#slowRuns.add(service.clock, costMs, {
+    this.#slowRuns.add(service.clock, {
+      costMs: () => this.#slowRuns.costMs(history, script),
       start: () => executeRuns(requester, [run]),
+      bypass: () => this.#join(run),
       refuse() {
         for (const unit of units) service.countShed(principal, isRead(unit));
         given.done(units.map(() => starved));

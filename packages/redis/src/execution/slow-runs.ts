@@ -19,13 +19,20 @@ export interface RunHistory {
   lastRunMs: number | undefined;
 }
 
+interface LeaderRun {
+  /** The current estimate, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
+  readonly costMs: () => number | undefined;
+  readonly start: () => Promise<unknown>;
+  /** Sends it without a turn, because it is not slow. */
+  readonly bypass: () => void;
+  readonly refuse: () => void;
+}
+
 interface WaitingRun {
   /** Its finish time in fair queueing: the lowest starts first. */
   readonly tag: number;
-  readonly costMs: number;
   readonly sinceMs: number;
-  readonly start: () => Promise<unknown>;
-  readonly refuse: () => void;
+  readonly run: LeaderRun;
 }
 
 /**
@@ -52,33 +59,43 @@ export class SlowRuns {
   }
 
   /** A run of unknown cost is next, but runs alone. */
-  add(clock: Clock, costMs: number | undefined, run: Pick<WaitingRun, 'start' | 'refuse'>): void {
+  add(clock: Clock, run: LeaderRun): void {
+    const costMs = run.costMs();
+    if (costMs === 0) {
+      run.bypass();
+      return;
+    }
     // One measurement that a pause has lengthened must not cost a connection several turns.
     const tag = this.#virtualMs + Math.min(costMs ?? 0, budgetMs.value);
     const at = this.#waiting.findLastIndex((other) => other.tag <= tag) + 1;
-    this.#waiting.splice(at, 0, { ...run, tag, costMs: costMs ?? budgetMs.value, sinceMs: clock.monotonicMs() });
+    this.#waiting.splice(at, 0, { run, tag, sinceMs: clock.monotonicMs() });
     this.#advance(clock);
   }
 
   #advance(clock: Clock): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
-      const { tag, costMs, start } = next;
+      const { tag, run } = next;
+      const costMs = run.costMs() ?? budgetMs.value;
       if (this.#inFlightMs > 0 && budgetMs.isExceededBy(this.#inFlightMs + costMs)) return;
       this.#waiting.shift();
       this.#virtualMs = tag;
       this.#inFlightMs += costMs;
-      void start().then(() => this.#finish(clock, costMs));
+      void run.start().then(() => this.#finish(clock, costMs));
     }
   }
 
   #finish(clock: Clock, costMs: number): void {
     this.#inFlightMs -= costMs;
     const nowMs = clock.monotonicMs();
-    const isLate = ({ sinceMs }: WaitingRun): boolean => waitMsMax.isReachedBy(nowMs - sinceMs);
-    const late = this.#waiting.filter(isLate);
-    if (late.length > 0) this.#waiting = this.#waiting.filter((run) => !isLate(run));
+    const leaving: (() => void)[] = [];
+    for (const waiting of this.#waiting.splice(0)) {
+      const { run, sinceMs } = waiting;
+      if (waitMsMax.isReachedBy(nowMs - sinceMs)) leaving.push(run.refuse);
+      else if (run.costMs() === 0) leaving.push(run.bypass);
+      else this.#waiting.push(waiting);
+    }
     this.#advance(clock);
-    for (const { refuse } of late) refuse();
+    for (const leave of leaving) leave();
   }
 }
 
