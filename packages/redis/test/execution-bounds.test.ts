@@ -73,7 +73,8 @@ describe('a run of Redis commands on the leader', () => {
     const outcomes = await new Promise((done) =>
       new Dispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),
     );
-    assert.deepEqual(outcomes, [{ reply: new EncodedReply(Buffer.from(':7\r\n')), publications: [] }]);
+    const reply = new EncodedReply(Buffer.from(':7\r\n'));
+    assert.deepEqual(outcomes, [{ reply, publications: [], reads: undefined }]);
   });
 
   it('ends after a large reply of any shape', () => {
