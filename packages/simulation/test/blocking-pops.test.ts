@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
 import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
@@ -14,7 +15,7 @@ describe('blocking pops in virtual time', function () {
   let third: Machine;
 
   beforeEach(async () => {
-    cluster = await VirtualCluster.start({ cleanupIntervalMs: 0 });
+    cluster = await VirtualCluster.start({ cleanupIntervalMs: 0, faults: new Set(['memory-pressure']) });
     leader = cluster.leader?.machine ?? assert.fail();
     const followers = cluster.running.map(({ machine }) => machine).filter((machine) => machine !== leader);
     [follower = assert.fail(), third = assert.fail()] = followers;
@@ -126,6 +127,28 @@ describe('blocking pops in virtual time', function () {
     await cluster.run(10_000);
     await ask(third, 'ZADD', 'z', '1', 'a');
     assert.deepEqual(await cluster.complete(reply), ['z', 'a', '1']);
+  });
+
+  it('stay blocked while their node is overloaded, which refuses only new commands', async () => {
+    const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '0');
+    await withThresholds({ 'replica.pendingReadsMax': 0 }, async () => {
+      await ask(leader, 'RPUSH', 'q', 'a');
+      assert.match(String(await ask(follower, 'BLPOP', 'other', '0')), /LOADING/);
+      await cluster.run(4_000);
+    });
+    assert.deepEqual(await cluster.complete(reply), ['q', 'a']);
+  });
+
+  it('are disconnected when memory is low, the one with the most keys first', async () => {
+    const large = connectRedis(follower);
+    await block(large, 'BLPOP', 'q', ...Array.from({ length: 500 }, (_, i) => `k${i}`), '0');
+    const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '0');
+    await withThresholds({ 'frontend.clientBytesMin': 100_000 }, async () => {
+      follower.memoryShare = 0.82;
+      await cluster.until(() => large.isClosed);
+    });
+    await ask(leader, 'RPUSH', 'q', 'a');
+    assert.deepEqual(await cluster.complete(reply), ['q', 'a']);
   });
 
   it('are woken through a peer on a node that cannot reach the leader', async () => {
