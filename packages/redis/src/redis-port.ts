@@ -16,6 +16,7 @@ import type { Publication } from './execution/keyspace.ts';
 import { valueBytesWithin } from './memory-limits.ts';
 import { ChangeFeed } from './messages/change-feed.ts';
 import { KeyEvents } from './messages/key-events.ts';
+import { nullList } from './protocol/reply.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
@@ -120,7 +121,11 @@ export class RedisPort {
       }
     }
     const untilMs = performance.now() + movingSeconds * 1_000;
-    while (moving.some(({ id }) => this.#connections.has(id)) && performance.now() < untilMs) await sleep(pollMs);
+    while (moving.some(({ id }) => this.#connections.has(id)) && performance.now() < untilMs) {
+      // Clients move only once they have all replies. Those behind a load balancer can simply reconnect.
+      for (const connection of moving) if (connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
+      await sleep(pollMs);
+    }
     for (const connection of moving) connection.close();
   }
 

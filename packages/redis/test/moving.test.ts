@@ -24,6 +24,8 @@ describe('a node that is stopped', () => {
     const url = `redis://${leaving.node.redis}/2`;
     const io = new Redis(url, { retryStrategy: () => null });
     const nodeRedis = await createClient({ url, socket: { reconnectStrategy: false } }).connect();
+    const blocked = io.duplicate();
+    const popping = blocked.blpop('jobs', 0);
     const balanced = await connected(leaving, 'HELLO 3', `${ask} none`);
     const staying = await Promise.all([
       connected(leaving, 'HELLO 3'),
@@ -41,6 +43,7 @@ describe('a node that is stopped', () => {
     });
     const stop = async (): Promise<void> => {
       await until('both count', async () => counts.every((count) => count > 0));
+      await until('one is blocked', async () => (await io.info('clients')).includes('blocked_clients:1'));
       const stopped = leaving.node.stop();
       assert.match(await balanced.ask('', '_\r\n'), /^>4\r\n\$6\r\nMOVING\r\n:\d+\r\n:2\r\n_\r\n$/);
       balanced.close();
@@ -51,9 +54,12 @@ describe('a node that is stopped', () => {
       await Promise.all([...counting, stop()]);
       assert.equal((await nodeRedis.clientInfo()).laddr, address);
       assert.equal(`127.0.0.1:${io.stream.remotePort}`, address);
+      assert.equal(await popping, null);
+      assert.equal(`127.0.0.1:${blocked.stream.remotePort}`, address);
       for (const wire of staying) assert.equal(await wire.rest(), '');
     } finally {
       io.disconnect();
+      blocked.disconnect();
       nodeRedis.destroy();
     }
   });
