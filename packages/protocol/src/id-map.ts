@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 /** V8 hashes a longer string by its length alone, so a Map compares it with every key of that length. */
-const hashedLengthMax = 16_383;
+export const hashedLengthMax = 16_383;
 
 type LongKey = { readonly id: string };
 type Key = string | LongKey;

@@ -236,6 +236,23 @@ describe('client-side caching', function () {
       });
     });
 
+    it('invalidates everything if one write has too many keys and readers, and tracks again afterwards', async () => {
+      await withThresholds({ 'redis.entryInvalidations': 4 }, async () => {
+        const [reader, broadcast] = [await track('', 'MGET a b c'), await track('BCAST')];
+        assert.deepEqual(await invalidatedBy(reader, 'MSET a 1 b 1 c 1'), [null]);
+        await send(reader, 'GET c');
+        assert.deepEqual(await invalidatedBy(reader, 'SET c 2'), ['c']);
+        assert.deepEqual(broadcast.takeInvalidated(), [null, 'c']);
+      });
+    });
+
+    it('invalidates a key that is too long for the table right after its read', async () => {
+      const [longest, tooLong] = ['k'.repeat(16_383), 'k'.repeat(16_384)];
+      const reader = await track('', `MGET ${longest} ${tooLong}`);
+      assert.deepEqual(await invalidatedBy(reader), [tooLong]);
+      assert.deepEqual(await invalidatedBy(reader, `MSET ${longest} 1 ${tooLong} 1`), [longest]);
+    });
+
     it("reveals no key outside a token's scope", async () => {
       for (const name of ['ours', 'theirs']) {
         const rights = { name, role: 'app', prefix: `${name}:`, db: null, validMs: null } as const;

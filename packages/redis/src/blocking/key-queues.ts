@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { hashedLengthMax } from '@holdfast/protocol';
 import type { BlockingPop } from '../commands/call.ts';
 
 /** The waiters for one key and type. */
@@ -8,9 +9,6 @@ export interface KeyQueue<Waiter> {
   /** In the order of arrival. */
   readonly waiters: Set<Waiter>;
 }
-
-/** V8 hashes a longer string by its length alone. */
-const hashedLengthMax = 16_383;
 
 /** The keys that have waiters, and which of them may have elements. */
 export class KeyQueues<Waiter> {

@@ -142,7 +142,7 @@ export class Call {
     // A script's lookups are those of the commands that it calls.
     const isLookup = this.isRead && this.command.name !== 'eval_ro';
     // Before it runs, because a client may cache an error.
-    if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.add(id);
+    if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
     const reply = this.command.run(keyspace, this);
     if (isLookup) {
       for (const id of this.keys) this.requester.service.meter.countLookup(keyspace.has(id));

@@ -65,7 +65,7 @@ export class Keyspace {
   readonly view: StateView;
   readonly environment: ExecutionEnvironment;
   /** Collects the keys that read-only commands name, while a unit is tracked. */
-  readIds: Set<string> | undefined;
+  readIds: IdMap<true> | undefined;
   readonly #memory: MemoryUse;
   readonly #listings: Listings | undefined;
   readonly #keys = new IdMap<Key>();

@@ -1,6 +1,6 @@
 /** Executes consecutive units on one view of the state. Both local reads and the leader use it. */
 import { type Clock, Threshold } from '@holdfast/base';
-import { limits, type StateView } from '@holdfast/protocol';
+import { IdMap, limits, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
 import { workOf } from '../commands/collections/work-limit.ts';
 import { replyBytesMax } from '../protocol/limits.ts';
@@ -79,7 +79,7 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
   let repliesBytes = 0;
   for (const unit of units) {
     let reply: Reply;
-    keyspace.readIds = unit.tracking && new Set();
+    keyspace.readIds = unit.tracking && new IdMap();
     try {
       reply = executeUnit(unit, keyspace, clock);
     } catch (error) {
@@ -93,7 +93,7 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
     startMs = endMs;
     const sizeBytes = replyBytes(reply);
     checkReplyBytes(sizeBytes, keyspace);
-    const reads = keyspace.readIds && { ids: [...keyspace.readIds], revision: keyspace.view.revision };
+    const reads = keyspace.readIds && { ids: [...keyspace.readIds.keys()], revision: keyspace.view.revision };
     outcomes.push({ reply, publications: keyspace.takePublications(), reads });
     firstBytes ??= keyspace.sizeBytes;
     repliesBytes += sizeBytes;

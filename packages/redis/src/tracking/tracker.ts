@@ -7,6 +7,7 @@
  */
 import type { Clock, Timer } from '@holdfast/base';
 import { hasAccess, mayUseKey, type Principal } from '@holdfast/frontend';
+import { hashedLengthMax } from '@holdfast/protocol';
 import type { ReadSet } from '../execution/unit.ts';
 import type { Subscriber } from '../messages/channels.ts';
 import { Push, type Reply } from '../protocol/reply.ts';
@@ -127,7 +128,10 @@ export class Tracker {
     const { table, isStale } = this.#ports;
     for (const id of ids) {
       if (this.isLost || isStale(id, revision)) this.invalidate(id, {});
-      else if (this.options.mode !== 'bcast') table.add(id, this);
+      else if (this.options.mode === 'bcast') continue;
+      // The table would compare it with every other ID of its length.
+      else if (id.length > hashedLengthMax) this.invalidate(id, {});
+      else table.add(id, this);
     }
   }
 

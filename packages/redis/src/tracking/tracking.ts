@@ -1,5 +1,5 @@
 /** Client-side caching at one node: turns the changes of keys into invalidations for its tracking connections. */
-import type { Logger } from '@holdfast/base';
+import { type Logger, Threshold } from '@holdfast/base';
 import type { RequestService } from '@holdfast/frontend';
 import type { SessionChange } from '@holdfast/protocol';
 import type { ChangeFeed, ChangeListener, Gap } from '../messages/change-feed.ts';
@@ -10,6 +10,8 @@ import { type TrackedClient, Tracker, type TrackingOptions } from './tracker.ts'
 import { TrackingTable } from './tracking-table.ts';
 
 const mebibyte = 1_048_576;
+/** Keys times their readers, for one log entry. From here on all caches are emptied instead, so that the node does not stall. */
+const entryInvalidations = new Threshold('redis.entryInvalidations', 100_000, [1, 3]);
 
 export class Tracking implements ChangeListener {
   readonly needsExpiries = true;
@@ -66,6 +68,7 @@ export class Tracking implements ChangeListener {
     const { state } = this.#requests;
     /** The trackers that a flush in this entry has not reached yet. */
     let unflushed: Tracker[] | undefined;
+    let count = 0;
     for (const change of changes) {
       const { id, revision } = change;
       this.#active?.recent.note(id, revision);
@@ -76,8 +79,15 @@ export class Tracking implements ChangeListener {
           return !isAffected;
         });
       }
-      for (const tracker of this.table.take(id) ?? []) tracker.invalidate(id, { revision });
-      if (!this.prefixes.isEmpty) this.#broadcast(change);
+      for (const tracker of this.table.take(id) ?? []) {
+        tracker.invalidate(id, { revision });
+        count += 1;
+      }
+      if (!this.prefixes.isEmpty) count += this.#broadcast(change);
+      if (entryInvalidations.isReachedBy(count)) {
+        this.onGap('bulk');
+        return;
+      }
     }
   }
 
@@ -98,12 +108,16 @@ export class Tracking implements ChangeListener {
     );
   }
 
-  #broadcast({ id, revision }: SessionChange): void {
+  /** Returns the number of matches. */
+  #broadcast({ id, revision }: SessionChange): number {
     const key = keyOf(databaseOf(id), id);
-    if (key === undefined) return;
+    if (key === undefined) return 0;
+    let matches = 0;
     this.prefixes.forEachMatch(key.toString('latin1'), (tracker, prefix) => {
       if (tracker.mayRead(id)) tracker.invalidate(id, { revision, prefix });
+      matches += 1;
     });
+    return matches;
   }
 
   readonly #isStale = (id: string, revision: number): boolean =>
