@@ -295,6 +295,16 @@ describe('client-side caching', function () {
       assert.equal(reader.client.isClosed, false);
     });
 
+    it('empties caches but keeps connections while expired keys are removed slowly', async () => {
+      await start();
+      await send(writer, 'SET a 1 PX 500');
+      const reader = await track('', 'GET a');
+      const { requests } = follower.node?.replica ?? assert.fail();
+      requests.removeExpired = () => new Promise(() => {});
+      await cluster.run(2 * boundMs);
+      assert.deepEqual([reader.takeInvalidated(), reader.client.isClosed], [[null], false]);
+    });
+
     it('closes the connections that may cache something on a node without a quorum', async () => {
       await start();
       const target = new Reader(follower);

@@ -101,7 +101,7 @@ export class ChangeFeed {
     const needsExpiries = [...this.#listeners].some((listener) => listener.needsExpiries === true);
     try {
       const { nowMs } = await readView(this.#requester, (view) => ({ nowMs: view.nowMs }), { commands: 0 });
-      if (needsExpiries && (await state.removeExpired?.(nowMs)) === false) this.#report('bulk');
+      if (needsExpiries && (await this.#removeExpired(state, nowMs)) === false) this.#report('bulk');
     } catch {
       // The deadline reports it, unless a later check succeeds.
       return;
@@ -112,6 +112,15 @@ export class ChangeFeed {
     if (leftMs <= 0 || state !== this.#observed || state !== this.#requests.state) return;
     this.isBehind = false;
     this.#setDeadline(leftMs);
+  }
+
+  /** False: some remain. A long sweep is not awaited, or a healthy replica would count as behind. */
+  #removeExpired(state: RequestService['state'], nowMs: number): Promise<boolean | undefined> {
+    let timer: Timer | undefined;
+    const late = new Promise<boolean>((resolve) => {
+      timer = this.#requests.clock.after(changeLagMs.value / 3, () => resolve(false));
+    });
+    return Promise.race([state.removeExpired?.(nowMs), late]).finally(() => timer?.cancel());
   }
 
   #setDeadline(leftMs: number): void {
