@@ -19,6 +19,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
   'redis.pendingInvalidationBytes': { workload: 'caching', faults: [] },
   'redis.trackedKeys': { workload: 'caching', faults: [] },
+  'redis.entryInvalidations': { workload: 'caching', faults: [] },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
   'replica.loadSliceMs': PACED_READS,
   'replica.slowReadTurnMs': PACED_READS,
