@@ -27,6 +27,8 @@ export class Operator {
   /** Those whose last start had `--expect`. */
   readonly #expecting = new Set<Machine>();
   #busyUntilMs = 0;
+  /** A machine other than the initial ones has been started. */
+  #hasGrown = false;
 
   constructor(world: World, cluster: Cluster) {
     this.#world = world;
@@ -102,7 +104,8 @@ export class Operator {
   /** `--expect` stays in place, as in a deployment file, until the set of machines changes. */
   get #keepsExpect(): boolean {
     const { profile, counts } = this.#world;
-    if (profile.expect === undefined || counts.losslessRecoveries + counts.lossyRecoveries > 0) return false;
+    if (this.#hasGrown || profile.expect === undefined) return false;
+    if (counts.losslessRecoveries + counts.lossyRecoveries > 0) return false;
     return this.wanted.size === this.#initial.length && this.#initial.every((machine) => this.wanted.has(machine));
   }
 
@@ -115,6 +118,7 @@ export class Operator {
       return { join: this.#initial.map(({ hostAddress }) => hostAddress), expect: profile.expect };
     }
     this.#expecting.delete(machine);
+    this.#hasGrown ||= !this.#initial.includes(machine);
     const others = this.#cluster.machines.filter((other) => other !== machine && other.member !== undefined);
     // Without data and without `--join`, it would bootstrap a cluster.
     const mayBeAlone = machine.member !== undefined || (!isBootstrapped && machine === this.#initial[0]);
