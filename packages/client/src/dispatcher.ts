@@ -222,7 +222,7 @@ export class Dispatcher implements LinkEvents {
 
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void {
     if (this.#hasReady()) this.#scheduleFlush();
-    this.#queueOf(request).onReply(request, reply, connection.heardAtMs);
+    this.#queueOf(request).onReply(connection, request, reply);
     if (!reply.ok) {
       this.#refused(connection, request, reply.failure);
       return;

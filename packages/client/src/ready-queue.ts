@@ -2,6 +2,7 @@ import {
   type Failure,
   isDeletion,
   isQuick,
+  isShed,
   LoadShedder,
   notExecuted,
   RequestError,
@@ -19,6 +20,8 @@ const TIMEOUT_SHARE_NEEDED = 0.25;
 /** While load is shed, this many times as many writes are in flight as may wait, so that they do not queue in the node. */
 const IN_FLIGHT_PER_WAITING = 1.5;
 const IN_FLIGHT_MIN = 16;
+/** The congestion window grows by this much with each successful write. */
+const WINDOW_GROWTH = 1 / 16;
 
 const tooLate = notExecuted("the request waited in the client's queue until it could not complete within its timeout");
 const shed = notExecuted('this client makes more requests than the cluster can complete');
@@ -32,6 +35,12 @@ export class ReadyQueue {
   readonly #reject: (request: OpenRequest, error: RequestError) => void;
   readonly #shedder = new LoadShedder();
   #latencyMs = 0;
+  /**
+   * The limit for writes in flight, halved when a node has no room for them. The others wait here, where they can be
+   * refused for certain. Sent again and again, they would take the node's time and end with an unknown outcome.
+   */
+  #window = Number.POSITIVE_INFINITY;
+  #halvedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: ClientClock, reject: (request: OpenRequest, error: RequestError) => void) {
     this.#clock = clock;
@@ -61,7 +70,14 @@ export class ReadyQueue {
     this.#shedder.missed(timeoutMs);
   }
 
-  onReply(request: OpenRequest, reply: WireReply, nowMs: number): void {
+  onReply(connection: Connection, request: OpenRequest, reply: WireReply): void {
+    const nowMs = connection.heardAtMs;
+    const isDrained = this.isEmpty && connection.writesUnderWay === 0;
+    if (reply.ok) this.#window = isDrained ? Number.POSITIVE_INFINITY : this.#window + WINDOW_GROWTH;
+    else if (request.isWrite && isFull(reply.failure) && request.sentAtMs > this.#halvedAtMs) {
+      this.#window = Math.max(IN_FLIGHT_MIN, Math.min(this.#window, connection.writesUnderWay) / 2);
+      this.#halvedAtMs = nowMs;
+    }
     if (!reply.ok && retryRules[reply.failure.code]?.applied !== 'no') return;
     this.#shedder.served(1);
     if (request.isWrite || isQuick(request.operation)) this.#latencyMs = nowMs - request.sentAtMs;
@@ -79,6 +95,7 @@ export class ReadyQueue {
     const held: OpenRequest[] = [];
     const late: OpenRequest[] = [];
     let room = Math.min(inFlightMax - connection.underWay, this.#roomWhileShedding(connection));
+    room = Math.min(room, this.#window - connection.writesUnderWay);
     let roomBytes = connection.roomBytes;
     let at = 0;
     for (; at < ready.length && room > 0 && roomBytes > 0; at++) {
@@ -132,6 +149,10 @@ export class ReadyQueue {
     const error = new RequestError(failure);
     for (const request of requests) if (!request.settled) this.#reject(request, error);
   }
+}
+
+function isFull(failure: Failure): boolean {
+  return failure.code === 'OVERLOADED' && !isShed(failure);
 }
 
 /** It has certainly had no effect, and waits because of the load, not because of an outage. */

@@ -154,6 +154,15 @@ describe('fail-over', () => {
     assert.deepEqual(node.sequences, [1, 1, 1, 1]);
   });
 
+  it('sends fewer writes at once to a node that has no room, and completes them all', async () => {
+    const node = await startNode();
+    node.decide = ({ frame }) => (frame <= 4 ? { code: 'OVERLOADED', problem: 'full' } : { answer: metadata });
+    const client = clientOf([node]);
+    await Promise.all(Array.from({ length: 400 }, (_, i) => client.store(`s${i}`, 1)));
+    const [first = 0, second = 0] = [1, 2].map((number) => node.got.filter(({ frame }) => frame === number).length);
+    assert.ok(second <= first / 2, `${first} writes, then ${second}`);
+  });
+
   it('comes back to a node that was restarted', async () => {
     const first = await startNode();
     const client = clientOf([first]);
