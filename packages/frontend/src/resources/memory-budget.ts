@@ -25,6 +25,9 @@ const checkBytes = new Threshold('frontend.memoryCheckBytes', 32 * 1_048_576, [1
 /** Below this limit, the queues between clients and the state machine shrink in proportion. */
 const FULL_QUEUES_BYTES = 1_024 * 1_048_576;
 const CHECK_MS = 250;
+/** From this share on, more often: a checkpoint of large values copies each of them several times within that interval. */
+const FREQUENT_FROM = 0.65;
+const FREQUENT_CHECK_MS = 25;
 /** The session cache returns its memory only after a checkpoint. */
 const SHRINK_INTERVAL_MS = 2_000;
 /** Between other changes of the cache sizes, and between log entries about disconnected clients. */
@@ -119,7 +122,8 @@ export class MemoryBudget implements MemoryPressure {
 
   start(): void {
     if (this.#ports.limit === undefined) return;
-    this.#timer = this.#ports.clock.after(CHECK_MS, () => this.start());
+    const delayMs = this.#expectedShare < FREQUENT_FROM ? CHECK_MS : FREQUENT_CHECK_MS;
+    this.#timer = this.#ports.clock.after(delayMs, () => this.start());
     this.#check();
   }
 

@@ -1,4 +1,4 @@
-import { Threshold } from '@holdfast/base';
+import { type MemoryPressure, Threshold } from '@holdfast/base';
 import type { ReplyTarget } from '@holdfast/protocol';
 import { type EventPlace, type Failure, limits, RequestError, type RequestOf } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
@@ -10,11 +10,14 @@ const watchesMax = new Threshold('replica.waitingWatchesMax', 16_384, [1, 2]);
 const CHECK_MS = 250;
 /** Telling watchers may hold the event loop this long; the others are told in a later turn. */
 const SLICE_MS = 4;
+/** What a decoded event takes in memory besides its data, about. */
+const EVENT_BYTES = 512;
 const pageBounds = { events: limits.eventsPerPageMax, bytes: limits.eventPageBytesMax };
 
 export interface WatchesPorts {
   readonly machine: () => SessionMachine;
   readonly clock: Clock;
+  readonly memory?: MemoryPressure;
   /** Runs at the end of this turn of the event loop: what is applied until then is told together. */
   readonly soon: (run: () => void) => void;
 }
@@ -113,6 +116,8 @@ export class Watches {
       watch.from = page.next;
       if (page.events.length === 0) return false;
       target.reply(number, 'watch', page);
+      // A connection reports only what it sends, and hundreds of watchers may belong to one that has closed.
+      this.#ports.memory?.allocated(page.events.reduce((sum, { data }) => sum + EVENT_BYTES + (data?.length ?? 0), 0));
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       target.fail(number, error.failure);
