@@ -17,7 +17,7 @@ const options = {
 
 /** @type {import('node:module').LoadHook} */
 export async function load(url, context, nextLoad) {
-  if (!new URL(url).pathname.endsWith('.ts')) return nextLoad(url, context);
+  if (!/\.m?ts$/.test(new URL(url).pathname)) return nextLoad(url, context);
   const { source } = await nextLoad(url, { ...context, format: 'module' });
   return { format: 'module', source: await compile(source, { ...options, sourcefile: fileURLToPath(url) }) };
 }

@@ -134,7 +134,11 @@ describe('roles', function () {
 
   /** On a connection of its own, since a command may change or close it. */
   async function replyTo({ redis: { options } }: TokenHolder, line: string): Promise<string> {
-    const replies = await new Wire(options.port!).end(`auth ${options.password}\r\n${line}\r\n`);
+    const wire = new Wire(options.port!);
+    const request = `auth ${options.password}\r\n${line}\r\n`;
+    // A blocked client that closes its half gets no reply.
+    const isBlocking = /^b(z|l|r)(pop|mpop|move)/.test(line);
+    const replies = await (isBlocking ? wire.ask(`${request}quit\r\n`, '\r\n+OK\r\n') : wire.end(request));
     assert.match(replies, /^\+OK\r\n./, line);
     return replies.slice('+OK\r\n'.length);
   }
