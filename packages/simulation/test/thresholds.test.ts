@@ -3,27 +3,30 @@ import { type ProfileOptions, workloadKinds } from '../src/faults/profile.ts';
 import { loadSimulator } from '../src/patching/load-simulator.ts';
 import { checkSeed } from './run-seeds.ts';
 
-/** Several times what is needed. The search ends as soon as every threshold was reached. */
-const SEEDS_MAX = 200;
+/** Several times what is needed. A search ends as soon as its thresholds were reached. */
+const SEEDS_MAX = 100;
+const SMALL = { nodes: 3, seconds: 5, faults: [] } as const;
 const PACED_READS: ProfileOptions = {
   workload: 'crowd',
-  faults: [],
+  seconds: 1,
   thresholds: ['replica.readSliceBytes', 'replica.loadSliceMs', 'replica.slowReadTurnMs', 'replica.listPagesMax'],
 };
-/** Thresholds that need one particular workload or fault. They get every seed once nothing else is unreached. */
+/** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
-  'redis.scriptMs': { workload: 'counters', faults: [] },
-  'redis.slowRunMs': { workload: 'counters', faults: [] },
-  'redis.slowRunBudgetMs': { workload: 'counters', faults: [] },
-  'frontend.defaultTimeoutMs': { workload: 'overload', faults: [] },
+  'redis.scriptMs': { workload: 'counters', nodes: 1, seconds: 3 },
+  'redis.slowRunMs': { workload: 'counters' },
+  'redis.slowRunBudgetMs': { workload: 'counters', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
+  'frontend.defaultTimeoutMs': { workload: 'overload' },
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
-  'redis.pendingInvalidationBytes': { workload: 'caching', faults: [] },
-  'redis.trackedKeys': { workload: 'caching', faults: [] },
-  'redis.entryInvalidations': { workload: 'caching', faults: [] },
+  'redis.pendingInvalidationBytes': { workload: 'caching' },
+  'redis.trackedKeys': { workload: 'caching' },
+  'redis.entryInvalidations': { workload: 'caching' },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
   'replica.loadSliceMs': PACED_READS,
   'replica.slowReadTurnMs': PACED_READS,
   'replica.listPagesMax': PACED_READS,
+  'sessions.keptTouches': { workload: 'sessions', nodes: 1, seconds: 20 },
+  'sessions.restoreFlushBytes': { workload: 'restores', seconds: 10 },
 };
 
 describe('thresholds in a simulated cluster', () => {
@@ -33,18 +36,19 @@ describe('thresholds in a simulated cluster', () => {
     const workloads = workloadKinds.filter((kind) => kind !== 'crowd' && kind !== 'reads');
     let unreached = thresholdNames();
     assert.ok(unreached.includes('replica.heartbeatPauseBytes'));
-    for (let seed = 1; seed <= SEEDS_MAX && unreached.length > 0; seed += 1) {
-      // One low limit can keep the load from reaching another, so those that were reached return to their defaults.
-      const options: ProfileOptions = {
-        thresholds: unreached,
-        workload: workloads[seed % workloads.length],
-        nodes: 3,
-        seconds: 5,
-        faults: seed % 3 === 0 ? ['lost-quorum'] : seed % 3 === 1 ? ['memory-pressure'] : [],
-        ...(unreached.every((name) => name in RARE) && RARE[unreached[0] ?? '']),
-      };
-      const { thresholdHits } = await checkSeed(seed, options);
+    const run = async (seed: number, options: ProfileOptions): Promise<void> => {
+      const { thresholdHits } = await checkSeed(seed, { ...SMALL, ...options });
       unreached = unreached.filter((name) => thresholdHits[name] === 0);
+    };
+    for (let seed = 1; seed <= SEEDS_MAX && unreached.some((name) => !(name in RARE)); seed += 1) {
+      const faults = ([['lost-quorum'], ['memory-pressure'], []] as const)[seed % 3];
+      // One low limit can keep the load from reaching another, so those that were reached return to their defaults.
+      await run(seed, { thresholds: unreached, workload: workloads[seed % workloads.length], faults });
+    }
+    for (const [name, options] of Object.entries(RARE)) {
+      for (let seed = 1; seed <= SEEDS_MAX && unreached.includes(name); seed += 1) {
+        await run(seed, { thresholds: [name], ...options });
+      }
     }
     assert.deepEqual(unreached, [], 'extend a workload, or lower the simulated range of these thresholds');
   });
