@@ -101,11 +101,11 @@ async function drain(runs, niceness) {
   while (runs.length > 0) await run({ niceness, ...runs.shift() });
 }
 
-/** Four lanes keep two cores busy, because tests of nodes wait more than half of the time. */
+/** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
 async function runAll() {
   const quick = drain([...checks, unit], BACKGROUND_NICENESS);
   const quiet = run(network);
-  const starts = [Promise.all([quick, quiet]), quiet, quiet, quiet.then(() => drain(inProcess, 0))];
+  const starts = [Promise.all([quick, quiet]), quiet, quiet.then(() => drain(inProcess, 0))];
   await Promise.all(starts.map((start) => start.then(() => drain(queue, BACKGROUND_NICENESS))));
 }
 

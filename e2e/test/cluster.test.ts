@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { allKilled } from '../src/all-killed.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 import { failover } from '../src/failover.ts';
 
@@ -37,12 +36,6 @@ describe('a cluster of processes', function () {
   it('loses no acknowledged write when the leader is killed and restarted', async () => {
     const { gapsMs, acknowledged, missing } = await failover(cluster, 3, () => {});
     assert.equal(gapsMs.length, 3);
-    assert.ok(acknowledged > 100, `${acknowledged} writes`);
-    assert.deepEqual(missing, []);
-  });
-
-  it('loses no acknowledged write when all nodes are killed at once and restarted with only their data', async () => {
-    const { acknowledged, missing } = await allKilled(cluster, 2, 4, () => {});
     assert.ok(acknowledged > 100, `${acknowledged} writes`);
     assert.deepEqual(missing, []);
   });

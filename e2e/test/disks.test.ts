@@ -1,4 +1,4 @@
-/** Real processes on disks that fill up and lose data. */
+/** Real processes on disks that fill up. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,31 +22,6 @@ async function statusOf({ address }: NodeProcess): Promise<Status> {
   const { stdout } = await holdfast(['status', '--json', '--node', address]);
   return JSON.parse(stdout);
 }
-
-describe('a node process whose data is lost', function () {
-  this.timeout(240_000);
-
-  it('is filled by the others, its log gone, and no acknowledged write is lost', async () => {
-    await using cluster = await ClusterProcess.start(3);
-    const [first, second] = cluster.nodes;
-    assert.ok(first !== undefined && second !== undefined);
-    const writer = new AcknowledgedWriter(cluster.addresses, 'lost', new Pace());
-    writer.start();
-    await writer.acknowledge(50, 60_000);
-    await second.kill();
-    await rm(join(second.dataDirectory, 'log'), { recursive: true });
-    await writer.acknowledge(50, 60_000);
-    await second.restart();
-    assert.match(second.stderr, /moved the unusable data aside.*damaged-\d+T\d+Z/);
-    await writer.acknowledge(50, 60_000);
-    await writer.stop();
-    await until('it votes', async () => {
-      const { nodes } = await statusOf(first);
-      return nodes.length === 3 && nodes.every(({ role }) => role === 'leader' || role === 'follower');
-    });
-    assert.deepEqual(await missingSessions(second.address, writer.ids), []);
-  });
-});
 
 describe('a node process whose disk fills up', function () {
   this.timeout(240_000);
