@@ -97,7 +97,7 @@ export class Connection {
         clusterId,
         clientPeerId: channel.selfId ?? dialler.peerId ?? '',
         credentials: options.token(),
-        extensions: { memberUpdates: true, largeFrames: true },
+        extensions: { memberUpdates: true, largeFrames: true, wallMs: environment.wallMs() },
         signal,
       });
       return new Connection(channel, address, welcome, sentAtMs, options);

@@ -11,6 +11,7 @@ export interface Environment {
   readonly clock: ClientClock;
   /** A monotonic clock that also counts the time for which the machine sleeps. */
   readonly steadyMs: () => number;
+  readonly wallMs: () => number;
   /** 0 <= x < 1. */
   readonly random: () => number;
   readonly randomBytes: (count: number) => Uint8Array;
@@ -38,6 +39,7 @@ export function systemEnvironment(): Environment {
   return {
     clock: systemClock,
     steadyMs: () => elapsed.nowMs(),
+    wallMs: () => Date.now(),
     random: Math.random,
     randomBytes: (count) => new Uint8Array(randomBytes(count)),
     soon: atTurnEnd,

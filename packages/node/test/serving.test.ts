@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { RequestError } from '@holdfast/protocol';
+import { limits, RequestError } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ClientProcess } from '../../simulation/src/workload/native-client.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { untilServing } from '../src/start/serving.ts';
 import { TestClient } from './client-fixtures.ts';
@@ -115,6 +116,21 @@ describe('a node that starts', () => {
     const client = await TestClient.connect(cluster, 'm3:7400');
     const aheadMs = (client.welcome?.logTimeMs ?? Number.NaN) - cluster.node(1).machine.clock.wallMs;
     assert.ok(aheadMs <= 0, `${aheadMs} ms in the future`);
+  });
+
+  it('gives a client an ID with which it can retry a write, however long the cluster was down', async () => {
+    const cluster = await new ScriptedCluster().grow(3);
+    const [first, second, third] = [cluster.node(1), cluster.node(2), cluster.node(3)];
+    for (const { machine } of [first, second, third]) machine.kill();
+    await cluster.run(2 * limits.clientIdleMs);
+    await cluster.boot(third);
+    const client = new ClientProcess(cluster.world, [third.machine]);
+    await cluster.complete(client.call({ type: 'status' }, 1_000));
+    const write = client.call({ type: 'delete', ids: ['session'] }, 20_000);
+    third.machine.kill();
+    await cluster.boot(first, second, third);
+    const outcome = await cluster.complete(write);
+    assert.ok(outcome.ok, JSON.stringify(outcome));
   });
 
   it('misses no majority while it commits, and only waits for its vote', async () => {

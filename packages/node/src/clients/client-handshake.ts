@@ -35,7 +35,9 @@ export interface HandshakePorts {
   readonly authenticator: Authenticator;
   readonly randomBytes: (size: number) => Uint8Array;
   /** The current state of this node and the cluster, for a new client. */
-  readonly welcome: () => Pick<Welcome, 'name' | 'logTimeMs' | 'leader' | 'members' | 'extensions'>;
+  readonly welcome: (
+    clientWallMs?: number,
+  ) => Pick<Welcome, 'name' | 'logTimeMs' | 'leader' | 'members' | 'extensions'>;
 }
 
 /** The result of a successful handshake. */
@@ -112,7 +114,8 @@ export class ClientHandshake {
       );
       this.#authenticate(credentials, ({ principal, verifier }) => {
         const proof = verifier === undefined ? null : nodeProof(verifier, transcript);
-        const welcome = this.#ports.welcome();
+        const { wallMs } = extensions;
+        const welcome = this.#ports.welcome(Number.isFinite(wallMs) ? Math.floor(Number(wallMs)) : undefined);
         const about = { ...welcome, extensions: { ...welcome.extensions, largeFrames: true } };
         this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, proof }));
         this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });

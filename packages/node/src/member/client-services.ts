@@ -47,7 +47,7 @@ export class ClientServices {
       probe: (timeoutMs) => readThrough(replica, timeoutMs),
     });
     this.#failover = failover;
-    parts.requests.attach(failover, () => clientBirthTimeMs(context), localStateOf(context, failover), reception);
+    parts.requests.attach(failover, () => replica.clusterClock.nowMs(), localStateOf(context, failover), reception);
     authenticator.useTokens(tokenSourceOf(context, failover));
     this.native = new ClientHandler({
       host,
@@ -59,9 +59,9 @@ export class ClientServices {
       randomBytes,
       requests: parts.requests,
       log,
-      welcome: () => ({
+      welcome: (clientWallMs) => ({
         name: identity.name,
-        logTimeMs: clientBirthTimeMs(context),
+        logTimeMs: clientBirthTimeMs(context, clientWallMs),
         leader: directory.get(replica.raft.lead)?.address ?? null,
         members: directory.members(),
         extensions: { epoch: identity.epoch },
@@ -82,11 +82,12 @@ export class ClientServices {
 }
 
 /**
- * The creation time for a new client id. In an idle cluster, an id created at the last applied time may count as expired
- * already. But a starting node has no better time: its clock may be wrong, and an id from the future is refused.
+ * The creation time for a native client's ID. The cluster refuses an ID that is too old or from the future, and a write that
+ * is in doubt cannot take another. A starting node's clock may be wrong, so it counts only as far as the client's confirms it.
  */
-function clientBirthTimeMs({ replica, isServing }: MemberContext): number {
-  return isServing() ? replica.clusterClock.nowMs() : replica.machine.logTimeMs;
+function clientBirthTimeMs({ replica, isServing }: MemberContext, clientWallMs = 0): number {
+  const nowMs = replica.clusterClock.nowMs();
+  return isServing() ? nowMs : Math.max(replica.machine.logTimeMs, Math.min(nowMs, clientWallMs));
 }
 
 function localStateOf({ replica: { requests }, notReady }: MemberContext, failover: Failover): LocalState {

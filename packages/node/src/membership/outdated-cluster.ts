@@ -71,7 +71,8 @@ export async function refuseJoiningOutdated(
   secret: Uint8Array | undefined,
 ): Promise<void> {
   const steadyMs = (): number => clock.monotonicMs();
-  const environment: Environment = { clock, steadyMs, random: () => 0, randomBytes, soon: queueMicrotask };
+  const wallMs = (): number => clock.wallMs();
+  const environment: Environment = { clock, steadyMs, wallMs, random: () => 0, randomBytes, soon: queueMicrotask };
   const options = { nodes: [address], host, ...(secret && { token: secret }), [environmentOption]: environment };
   const client = new Client(options);
   const query = { type: 'meta', id: 'x'.repeat(legacyLimits.idBytesMax + 1), stale: true } as const;

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '@holdfast/replica';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { Life } from './life.ts';
 
-const WALL_START_MS = 1_700_000_000_000;
+export const WALL_START_MS = 1_700_000_000_000;
 /** The uptime is told in whole seconds, as by the coarsest systems. */
 const UPTIME_STEP_MS = 1_000;
 /** A wall clock is wrong when it is off by more. */

@@ -3,6 +3,7 @@ import { type Environment, environmentOption } from '@holdfast/client/internal';
 import { type Answers, type Failure, isRequestError, type Request } from '@holdfast/protocol';
 import { type Host, TransportError } from '@holdfast/transport';
 import type { Machine } from '../cluster/machine.ts';
+import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { Random } from '../world/random.ts';
@@ -65,6 +66,7 @@ export class ClientProcess {
     const environment: Environment = {
       clock: { monotonicMs: () => scheduler.nowMs, after: (delayMs, run) => scheduler.after(delayMs, run) },
       steadyMs: () => scheduler.nowMs,
+      wallMs: () => WALL_START_MS + scheduler.nowMs,
       random: random.next,
       randomBytes: random.bytes,
       soon: (run) => void endOfTurn.then(run),
