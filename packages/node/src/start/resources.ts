@@ -29,6 +29,11 @@ export function sessionCacheBytes({ process }: Platform, config: MemoryConfig): 
   return Math.floor(Math.min(defaults.sessionMemoryBytes, totalBytes / (totalBytes < 1_024 * 1_048_576 ? 6 : 3)));
 }
 
+/** A thread for compression takes about 15 MiB, which a small node cannot spare. */
+export function compressesOffThread({ process }: Platform, config: MemoryConfig): boolean {
+  return (limitOf(process, config) ?? process.machineMemoryBytes()) >= 512 * 1_048_576;
+}
+
 function limitOf(process: Platform['process'], { memoryBytesMax }: MemoryConfig): number | undefined {
   if (memoryBytesMax === undefined || memoryBytesMax === 0) return undefined;
   return Math.min(memoryBytesMax === 'auto' ? Number.POSITIVE_INFINITY : memoryBytesMax, process.machineMemoryBytes());

@@ -3,7 +3,7 @@ import type { StorageBootPorts } from '@holdfast/replica';
 import { checksum, type DataDirectory, defaultCompression, Keyring, readKeyFile } from '@holdfast/storage';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
-import { sessionCacheBytes } from './resources.ts';
+import { compressesOffThread, sessionCacheBytes } from './resources.ts';
 
 type StorageConfig = Omit<NodeConfig, 'join'>;
 
@@ -28,6 +28,7 @@ export function storagePorts(
     compression: {
       codec: config.compression ?? defaultCompression.codec,
       thresholdBytes: config.compressionThresholdBytes ?? defaultCompression.thresholdBytes,
+      offThread: compressesOffThread(platform, config),
     },
     keyring,
     sessionMemoryBytes: sessionCacheBytes(platform, config),

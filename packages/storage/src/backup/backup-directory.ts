@@ -172,7 +172,8 @@ export class BackupDirectory {
   }
 
   #envelope(keyring: Keyring | undefined): SnapshotEnvelope {
-    return { compression: defaultCompression, offThread: true, keyring, randomBytes: this.#ports.randomBytes };
+    const compression = { ...defaultCompression, offThread: true };
+    return { compression, keyring, randomBytes: this.#ports.randomBytes };
   }
 
   #dataPath(number: number): string {

@@ -1,10 +1,10 @@
-import { type Compression, unpack } from '../envelope/compression.ts';
+import { unpack } from '../envelope/compression.ts';
 import type { EnginePair } from './engine.ts';
 import { EngineBook } from './engine-book.ts';
 import { SealedRecords } from './engine-seal.ts';
 import { unwrapValue, wrapInPassing } from './engine-values.ts';
 import type { LevelDatabase } from './level-port.ts';
-import { packValue, type RecordFormat, type RecordOptions } from './record-format.ts';
+import type { RecordFormat, RecordOptions } from './record-format.ts';
 
 /**
  * @param isNew the database holds nothing
@@ -13,29 +13,24 @@ import { packValue, type RecordFormat, type RecordOptions } from './record-forma
 export async function openRecords(
   database: LevelDatabase,
   directory: string,
-  { compression, sealing }: RecordOptions,
+  { sealing }: RecordOptions,
   isNew: boolean,
 ): Promise<RecordFormat> {
   const book = await EngineBook.open(database, directory, sealing?.keyring, isNew);
-  if (book === undefined || sealing === undefined) return new PlainRecords(compression);
-  return new SealedRecords(book, sealing.secretParts ?? (() => []), compression);
+  if (book === undefined || sealing === undefined) return new PlainRecords();
+  return new SealedRecords(book, sealing.secretParts ?? (() => []));
 }
 
 /** Keys as they are, values with a checksum. */
 class PlainRecords implements RecordFormat {
   readonly book = undefined;
-  readonly #compression: Compression;
-
-  constructor(compression: Compression) {
-    this.#compression = compression;
-  }
 
   storedKey(key: Uint8Array): Uint8Array {
     return key;
   }
 
-  encode(storedKey: Uint8Array, _key: Uint8Array, value: Uint8Array, recordBytes?: number): Uint8Array {
-    return wrapInPassing(storedKey, packValue(value, this.#compression, recordBytes));
+  encode(storedKey: Uint8Array, _key: Uint8Array, packed: readonly Uint8Array[]): Uint8Array {
+    return wrapInPassing(storedKey, packed);
   }
 
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string {

@@ -1,9 +1,9 @@
 import { createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
-import { type Compression, unpack } from '../envelope/compression.ts';
+import { unpack } from '../envelope/compression.ts';
 import type { EnginePair, KeyPart, SecretParts } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
-import { packValue, type RecordFormat } from './record-format.ts';
+import type { RecordFormat } from './record-format.ts';
 
 /** u32 epoch, counter; what is sealed follows. */
 const HEAD_BYTES = 12;
@@ -19,16 +19,14 @@ const KEY_LENGTH_BYTES = 2;
 export class SealedRecords implements RecordFormat {
   readonly book: EngineBook;
   readonly #secretParts: SecretParts;
-  readonly #compression: Compression;
   readonly #nameKey: KeyObject;
   /** Of the last record sealed in this epoch. */
   #number = 0;
   #epochNumber: number;
 
-  constructor(book: EngineBook, secretParts: SecretParts, compression: Compression) {
+  constructor(book: EngineBook, secretParts: SecretParts) {
     this.book = book;
     this.#secretParts = secretParts;
-    this.#compression = compression;
     this.#nameKey = createSecretKey(book.nameKey);
     this.#epochNumber = book.current.number;
   }
@@ -53,7 +51,7 @@ export class SealedRecords implements RecordFormat {
     return stored;
   }
 
-  encode(storedKey: Uint8Array, key: Uint8Array, value: Uint8Array, recordBytes?: number): Uint8Array {
+  encode(storedKey: Uint8Array, key: Uint8Array, packed: readonly Uint8Array[]): Uint8Array {
     const { number: epoch, sealer } = this.book.current;
     if (epoch !== this.#epochNumber) {
       this.#epochNumber = epoch;
@@ -61,11 +59,7 @@ export class SealedRecords implements RecordFormat {
     }
     this.#number += 1;
     const keyLength = Uint8Array.of(key.length & 0xff, key.length >>> 8);
-    const sealed = sealer.seal(this.#number, storedKey, [
-      keyLength,
-      key,
-      ...packValue(value, this.#compression, recordBytes),
-    ]);
+    const sealed = sealer.seal(this.#number, storedKey, [keyLength, key, ...packed]);
     let length = HEAD_BYTES;
     for (const part of sealed) length += part.length;
     const stored = new Uint8Array(length);

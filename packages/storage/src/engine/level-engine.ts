@@ -10,13 +10,14 @@ import { damaged, failed, translate, translateWrite } from './level-failures.ts'
 import { checkedMarkers, type LevelEngineOptions, openDatabase } from './level-opening.ts';
 import { type LevelDatabase, type LevelSnapshot, VIEWS } from './level-port.ts';
 import type { RecordFormat } from './record-format.ts';
+import { ValuePacker } from './value-packer.ts';
 
 /** Pairs fetched in one go; the database itself stops earlier at the byte mark. */
 const PAIRS_PER_READ = 1_000;
 /** A large batch is put together over many turns: each operation takes some 2 µs, one that is sealed 20. */
 const OPERATIONS_PER_TURN = 1_024;
 const SEALED_OPERATIONS_PER_TURN = 96;
-/** As much as is compressed in a turn. */
+/** As much as is packed on this thread in a turn. */
 const VALUE_BYTES_PER_TURN = 393_216;
 const READ_AHEAD_BYTES_MAX = 262_144;
 
@@ -27,6 +28,7 @@ export class LevelEngine implements Engine {
   readonly #options: LevelEngineOptions;
   #database: LevelDatabase;
   #records: RecordFormat;
+  readonly #packer: ValuePacker;
   /** Memory keeps nothing that could be lost apart, hence needs no markers. */
   readonly #hasMarkers: boolean;
   /** Of the last batch that was written. */
@@ -43,6 +45,7 @@ export class LevelEngine implements Engine {
     this.#options = options;
     this.#database = database;
     this.#records = records;
+    this.#packer = new ValuePacker(options.records.compression);
     this.#hasMarkers = database.supports.permanence !== false;
   }
 
@@ -188,6 +191,7 @@ export class LevelEngine implements Engine {
   async close(): Promise<void> {
     await this.#last.catch(() => {});
     this.#failure ??= this.#failed('it is closed');
+    await this.#packer.close();
     if (this.#database.status !== 'closed') await this.#database.close();
   }
 
@@ -202,6 +206,12 @@ export class LevelEngine implements Engine {
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
       // A marker would make every table of blocks overlap all later ones.
       let needsMarker = !ordersBlocks;
+      const packer = this.#packer;
+      const put = (key: Uint8Array, packed: readonly Uint8Array[]): void => {
+        const storedKey = records.storedKey(key);
+        const stored = records.encode(storedKey, key, packed);
+        chained.put(storedKey, copiesValues ? stored : stored.slice(), encoding);
+      };
       let count = 0;
       let valueBytes = 0;
       for (const operation of batch) {
@@ -214,13 +224,16 @@ export class LevelEngine implements Engine {
           await this.#options.yieldTurn();
         }
         if (isReserved(key)) throw new RangeError('keys that begin with ff ff ff ff are reserved');
-        const storedKey = records.storedKey(key);
-        if (operation.type === 'put') {
+        const isGrouped = operation.type === 'put' && packer.add(key, operation.value, operation.recordBytes);
+        // The operations keep their order.
+        if (isGrouped ? packer.isFull : !packer.isEmpty) await packer.drain(put);
+        if (operation.type === 'del') chained.del(records.storedKey(key), encoding);
+        else if (!isGrouped) {
           valueBytes += operation.value.length;
-          const stored = records.encode(storedKey, key, operation.value, operation.recordBytes);
-          chained.put(storedKey, copiesValues ? stored : stored.slice(), encoding);
-        } else chained.del(storedKey, encoding);
+          put(key, packer.pack(operation.value, operation.recordBytes));
+        }
       }
+      if (!packer.isEmpty) await packer.drain(put);
       if (this.#hasMarkers && needsMarker) {
         const key = markerKey(sequence);
         chained.put(key, wrapValue(key, new Uint8Array(0)), encoding);

@@ -1,4 +1,4 @@
-import { type Compression, noCompression, pack } from '../envelope/compression.ts';
+import type { Compression } from '../envelope/compression.ts';
 import type { Keyring } from '../envelope/keyring.ts';
 import type { EnginePair, SecretParts } from './engine.ts';
 import type { EngineBook } from './engine-book.ts';
@@ -10,7 +10,7 @@ export interface RecordFormat {
   /** Also of the bounds of a range. */
   storedKey(key: Uint8Array): Uint8Array;
   /** Good until anything else is encoded. */
-  encode(storedKey: Uint8Array, key: Uint8Array, value: Uint8Array, recordBytes?: number): Uint8Array;
+  encode(storedKey: Uint8Array, key: Uint8Array, packed: readonly Uint8Array[]): Uint8Array;
   /** The record, or which proof of it fails. */
   decode(storedKey: Uint8Array, stored: Uint8Array): EnginePair | string;
 }
@@ -24,9 +24,4 @@ export interface EngineSealing {
 export interface RecordOptions {
   readonly compression: Compression;
   readonly sealing: EngineSealing | undefined;
-}
-
-/** Compresses a value if the records in it reach the threshold. */
-export function packValue(value: Uint8Array, compression: Compression, recordBytes = value.length): Uint8Array[] {
-  return pack(value, recordBytes >= compression.thresholdBytes ? compression : noCompression);
 }

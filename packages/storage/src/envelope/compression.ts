@@ -8,6 +8,7 @@ import {
   constants,
   deflateRawSync,
   inflateRawSync,
+  type ZlibOptions,
 } from 'node:zlib';
 import { plainView, viewOf } from '../bytes/bytes.ts';
 
@@ -18,6 +19,8 @@ export interface Compression {
   readonly codec: Codec;
   /** Payloads below this stay as they are. */
   readonly thresholdBytes: number;
+  /** Compresses in other threads. Their timing is not deterministic, so the simulator leaves it off. */
+  readonly offThread?: boolean;
 }
 
 /** Why brotli at quality 1: docs/internals/decisions.md, "Encryption and compression". */
@@ -31,8 +34,8 @@ const HEAD_BYTES = 1;
 const PLAIN_HEAD = Uint8Array.of(FORMAT);
 /** Behind the head of a compressed payload: its size, u32. */
 const COMPRESSED_HEAD_BYTES = 5;
-/** Larger payloads are stored as they are: compressing them would block the event loop for too long. */
-const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
+/** Larger payloads are stored as they are: reading them would block the event loop for too long. */
+export const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
 /** Larger payloads were never compressed; a size that speaks of one is damaged. */
 const PAYLOAD_BYTES_MAX = 16 * 1_048_576;
 const OFF_THREAD_BYTES_MIN = 65_536;
@@ -42,18 +45,28 @@ const DEFLATE_LEVEL = 1;
 const BROTLI_QUALITY = 1;
 
 /** A payload as it is stored: compressed when that makes it smaller. The payload is not copied when it is not. */
-export function pack(payload: Uint8Array, { codec, thresholdBytes }: Compression): Uint8Array[] {
-  if (codec !== 'none' && payload.length >= thresholdBytes && payload.length <= COMPRESSIBLE_BYTES_MAX) {
-    return smallerOf(payload, codec, codec === 'deflate' ? deflate(payload) : brotli(payload));
-  }
-  return [PLAIN_HEAD, payload];
+export function pack(payload: Uint8Array, compression: Compression): Uint8Array[] {
+  if (!isCompressible(payload, compression)) return [PLAIN_HEAD, payload];
+  const { codec } = compression;
+  return smallerOf(payload, codec, codec === 'deflate' ? deflate(payload) : brotli(payload));
+}
+
+export function isCompressible(payload: Uint8Array, { codec, thresholdBytes }: Compression): boolean {
+  return codec !== 'none' && payload.length >= thresholdBytes && payload.length <= COMPRESSIBLE_BYTES_MAX;
+}
+
+/** How another thread gets the result that `pack` would. */
+export function zlibCallOf(codec: 'deflate' | 'brotli') {
+  return codec === 'deflate'
+    ? ({ method: 'deflateRawSync', optionsFor: deflateOptions } as const)
+    : ({ method: 'brotliCompressSync', optionsFor: brotliOptions } as const);
 }
 
 /** Like `pack`, but compresses large payloads with brotli in the thread pool. */
 export async function packOffThread(payload: Uint8Array, compression: Compression): Promise<Uint8Array[]> {
-  if (!suitsThreadPool(compression.codec, payload.length)) return pack(payload, compression);
-  const options = { ...brotliOptions(payload), chunkSize: payload.length + OUTPUT_SLACK_BYTES };
-  return smallerOf(payload, 'brotli', await promisify(brotliCompress)(payload, options));
+  const isSuited = isCompressible(payload, compression) && suitsThreadPool(compression.codec, payload.length);
+  if (!isSuited) return pack(payload, compression);
+  return smallerOf(payload, 'brotli', await promisify(brotliCompress)(payload, brotliOptions(payload)));
 }
 
 /** Like `unpack`, but decompresses large brotli payloads in the thread pool. */
@@ -70,7 +83,7 @@ function suitsThreadPool(codec: Codec | undefined, sizeBytes: number): boolean {
   return codec === 'brotli' && sizeBytes >= OFF_THREAD_BYTES_MIN && sizeBytes <= COMPRESSIBLE_BYTES_MAX;
 }
 
-function smallerOf(payload: Uint8Array, codec: Codec, compressed: Uint8Array): Uint8Array[] {
+export function smallerOf(payload: Uint8Array, codec: Codec, compressed: Uint8Array): Uint8Array[] {
   if (compressed.length + COMPRESSED_HEAD_BYTES >= payload.length + HEAD_BYTES) return [PLAIN_HEAD, payload];
   const head = new Uint8Array(COMPRESSED_HEAD_BYTES);
   head[0] = FORMAT | codecs.indexOf(codec);
@@ -91,7 +104,11 @@ export function unpack(packed: Uint8Array): Uint8Array {
 }
 
 function deflate(payload: Uint8Array): Uint8Array {
-  return deflateRawSync(payload, { level: DEFLATE_LEVEL });
+  return deflateRawSync(payload, deflateOptions(payload));
+}
+
+function deflateOptions(payload: Uint8Array): ZlibOptions {
+  return { level: DEFLATE_LEVEL, chunkSize: payload.length + OUTPUT_SLACK_BYTES };
 }
 
 function brotli(payload: Uint8Array): Uint8Array {
@@ -100,7 +117,8 @@ function brotli(payload: Uint8Array): Uint8Array {
 
 function brotliOptions(payload: Uint8Array): BrotliOptions {
   const { BROTLI_PARAM_QUALITY, BROTLI_PARAM_SIZE_HINT } = constants;
-  return { params: { [BROTLI_PARAM_QUALITY]: BROTLI_QUALITY, [BROTLI_PARAM_SIZE_HINT]: payload.length } };
+  const params = { [BROTLI_PARAM_QUALITY]: BROTLI_QUALITY, [BROTLI_PARAM_SIZE_HINT]: payload.length };
+  return { params, chunkSize: payload.length + OUTPUT_SLACK_BYTES };
 }
 
 /** Undefined when the bytes are no compressed payload of at most that size. */

@@ -13,8 +13,6 @@ import { StorageError } from '../errors.ts';
 /** How the chunks of snapshot files are stored. */
 export interface SnapshotEnvelope {
   readonly compression: Compression;
-  /** Compress and decompress in the thread pool. Replicas do not, because their scheduling is injected. */
-  readonly offThread?: boolean;
   /** Seals each file with its newest key. Given when, and only when, snapshots are sealed. */
   readonly keyring: Keyring | undefined;
   readonly randomBytes: (count: number) => Uint8Array;
@@ -69,7 +67,7 @@ export class ChunkCodec {
   }
 
   get isOffThread(): boolean {
-    return this.#envelope.offThread === true;
+    return this.#envelope.compression.offThread === true;
   }
 
   /** Several calls may be in flight. */
@@ -78,8 +76,8 @@ export class ChunkCodec {
       this.#chunksToSkip -= 1;
       return pack(chunk, noCompression);
     }
-    const { compression, offThread } = this.#envelope;
-    const packed = offThread ? await packOffThread(chunk, compression) : pack(chunk, compression);
+    const { compression } = this.#envelope;
+    const packed = this.isOffThread ? await packOffThread(chunk, compression) : pack(chunk, compression);
     const isPoor = chunk.length >= compression.thresholdBytes && totalBytes(packed) > POOR_RATIO * chunk.length;
     this.#chunksToSkip = isPoor ? SKIPPED_CHUNKS : 0;
     return packed;
@@ -94,7 +92,7 @@ export class ChunkCodec {
     const packed = this.#sealer === undefined ? stored : this.#sealer.open(number, this.#header, stored);
     if (packed === undefined) return 'a chunk failed authentication';
     try {
-      return this.#envelope.offThread ? await unpackOffThread(packed) : unpack(packed);
+      return this.isOffThread ? await unpackOffThread(packed) : unpack(packed);
     } catch (error) {
       if (error instanceof RangeError) return error.message;
       throw error;

@@ -1,0 +1,82 @@
+/**
+ * A worker thread that compresses many payloads per request. The thread pool cannot do this: starting one of its jobs
+ * costs the event loop as much as compressing a block of 8 KiB.
+ */
+import { Worker } from 'node:worker_threads';
+
+/** An idle thread ends, which frees about 15 MiB. */
+const IDLE_MS = 30_000;
+
+export interface CompressionJob {
+  /** The function of `node:zlib`, and the options of each call. */
+  readonly method: 'brotliCompressSync' | 'deflateRawSync';
+  readonly options: readonly object[];
+  /** Shared memory. Payload `i` ends at `ends[i]`, and its result begins at the same offset of `output`. */
+  readonly input: Uint8Array;
+  readonly output: Uint8Array;
+  readonly ends: readonly number[];
+}
+
+/** Source text, so that it needs no file in a bundle. */
+const source = `
+const { parentPort } = process.getBuiltinModule('node:worker_threads');
+const zlib = process.getBuiltinModule('node:zlib');
+parentPort.on('message', ({ method, options, input, output, ends }) => {
+  parentPort.postMessage(ends.map((end, i) => {
+    const start = ends[i - 1] ?? 0;
+    const compressed = zlib[method](input.subarray(start, end), options[i]);
+    if (compressed.length <= end - start) output.set(compressed, start);
+    return compressed.length;
+  }));
+});
+`;
+
+/** Runs one job at a time. */
+export class CompressionThread {
+  #worker: Worker | undefined;
+  #idle: NodeJS.Timeout | undefined;
+  #finish: (lengths: readonly number[] | undefined) => void = () => {};
+  #hasFailed = false;
+
+  /**
+   * @returns the length of each result, which is in `output` unless it is longer than its payload. Undefined if the
+   * system refuses the thread: the caller must then compress by itself.
+   */
+  run(job: CompressionJob): Promise<readonly number[] | undefined> {
+    clearTimeout(this.#idle);
+    const worker = this.#hasFailed ? undefined : (this.#worker ?? this.#start());
+    if (worker === undefined) return Promise.resolve(undefined);
+    worker.ref();
+    worker.postMessage(job);
+    return new Promise((resolve) => {
+      this.#finish = (lengths) => {
+        worker.unref();
+        this.#idle = setTimeout(() => void this.close(), IDLE_MS).unref();
+        resolve(lengths);
+      };
+    });
+  }
+
+  /** No job may be running. A later one starts the thread again. */
+  async close(): Promise<void> {
+    clearTimeout(this.#idle);
+    const worker = this.#worker;
+    this.#worker = undefined;
+    await worker?.terminate();
+  }
+
+  #start(): Worker | undefined {
+    try {
+      this.#worker = new Worker(source, { eval: true, execArgv: [], resourceLimits: { maxYoungGenerationSizeMb: 1 } });
+    } catch {
+      this.#hasFailed = true;
+      return undefined;
+    }
+    this.#worker.on('message', (lengths: readonly number[]) => this.#finish(lengths));
+    this.#worker.on('error', () => {
+      this.#hasFailed = true;
+      this.#finish(undefined);
+    });
+    return this.#worker;
+  }
+}
