@@ -148,7 +148,7 @@ function modesOf(value: string): readonly Mode[] {
   }
 }
 
-function number(option: string, value: string, min: number, max: number): number {
+export function number(option: string, value: string, min: number, max: number): number {
   const parsed = value.trim() === '' ? Number.NaN : Number(value);
   if (!(parsed >= min && parsed <= max)) {
     throw new UsageError(`${option} takes a number from ${min} to ${max}, not "${value}"`);

@@ -1,30 +1,16 @@
 /** A client process: connects, then runs what the parent orders. Talks to the parent over the IPC channel. */
 import { loadAll, runClosedLoop } from './closed-loop.ts';
-import type { Answer, Driver, Order, RunReport, SystemName } from './model.ts';
+import { connect } from './drivers/connect.ts';
+import type { Answer, Driver, Order, RunReport } from './model.ts';
 import { runArrivals } from './realistic/arrivals.ts';
 import { Visitors } from './realistic/visitors.ts';
+import { TrafficClient } from './traffic/client.ts';
 import { idsOf } from './workload.ts';
 
 const drivers: Driver[] = [];
 let visitors: Visitors | undefined;
+const traffic = new TrafficClient();
 let ids: string[] = [];
-
-/** Only the driver in use is loaded. */
-async function connect(system: SystemName, addresses: readonly string[]): Promise<Driver> {
-  switch (system) {
-    case 'holdfast':
-    case 'sealed':
-    case 'packed':
-    case 'other':
-      return (await import('./drivers/holdfast.ts')).connect(addresses);
-    case 'etcd':
-      return (await import('./drivers/etcd.ts')).connect(addresses);
-    case 'redis':
-      return (await import('./drivers/redis.ts')).connect(addresses);
-    case 'nats':
-      return (await import('./drivers/nats.ts')).connect(addresses);
-  }
-}
 
 function idsFor(count: number): string[] {
   if (ids.length !== count) ids = idsOf(count);
@@ -54,6 +40,11 @@ async function carryOut(order: Order): Promise<RunReport | undefined> {
     case 'run-visitors':
       if (visitors === undefined) throw new Error('no visitors were loaded');
       return runArrivals(visitors.request.bind(visitors), order);
+    case 'prepare-traffic':
+      await traffic.prepare(order.traffic);
+      return undefined;
+    case 'run-traffic':
+      return runArrivals(() => traffic.request(), order);
     case 'close':
       await Promise.allSettled(drivers.map((driver) => driver.close()));
       return undefined;

@@ -9,17 +9,21 @@ import type { Answer, Order, RunReport, SystemName } from './model.ts';
 
 const here = dirname(fileURLToPath(import.meta.url));
 
+/** @param clone whose client of Holdfast it has. Default: this one */
+export function buildClient(clone?: string): Promise<string> {
+  return buildProgram('client-main.ts', clone === undefined ? 'client' : 'other-client', clone);
+}
+
 /**
- * Makes plain JavaScript of the client process, as an application would run it: what a loader adds to functions at run
- * time would count as the client's CPU time.
- * @param clone whose client of Holdfast it has. Default: this one
+ * Makes plain JavaScript of a program, as an application would run it: what a loader adds to functions at run time
+ * would count as its CPU time.
  * @returns the file to run
  */
-export async function buildClient(clone?: string): Promise<string> {
-  const outdir = join(here, '..', 'dist', clone === undefined ? 'client' : 'other-client');
+export async function buildProgram(source: string, folder: string, clone?: string): Promise<string> {
+  const outdir = join(here, '..', 'dist', folder);
   await rm(outdir, { recursive: true, force: true });
   await build({
-    entryPoints: [join(here, 'client-main.ts')],
+    entryPoints: { main: join(here, source) },
     outdir,
     bundle: true,
     splitting: true,
@@ -34,7 +38,7 @@ export async function buildClient(clone?: string): Promise<string> {
     },
     logLevel: 'warning',
   });
-  return join(outdir, 'client-main.js');
+  return join(outdir, 'main.js');
 }
 
 /** One client process; obeys one order at a time. */

@@ -1,44 +1,16 @@
 /** `npm run bench`: a real three-node cluster, measured beside the peers that are installed. */
-import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { commandIn } from '../../e2e/src/cluster-process.ts';
-import { type Options, parseArguments, UsageError, usage } from './arguments.ts';
+import { dirname } from 'node:path';
+import { type Options, parseArguments, usage } from './arguments.ts';
 import { buildClient } from './client-pool.ts';
 import { measureSystem } from './measure.ts';
 import type { Measurement, SystemName } from './model.ts';
 import { findProgram, Scene } from './processes.ts';
 import { measureRealistic } from './realistic/measure.ts';
 import { machineLine, mediansOf, ratioLine, ratiosOf, tableHead, tableRow } from './report.ts';
-import type { System } from './systems/system.ts';
+import { runBenchmark } from './run-benchmark.ts';
+import { systemOf } from './systems/catalog.ts';
 import { type Contender, measureInTurns } from './turns.ts';
-
-/** Loads one system's part only. */
-async function systemOf(name: SystemName, { otherClone = '' }: Options): Promise<System> {
-  switch (name) {
-    case 'holdfast':
-      return (await import('./systems/holdfast.ts')).holdfast('holdfast');
-    case 'sealed':
-      return (await import('./systems/holdfast.ts')).holdfast('sealed', async (directory) => {
-        const keyFile = join(directory, 'keys');
-        await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
-        return ['--encryption-key-file', keyFile];
-      });
-    case 'packed':
-      return (await import('./systems/holdfast.ts')).holdfast('packed', async () => ['--compression-threshold', '1']);
-    case 'other':
-      return (await import('./systems/holdfast.ts')).holdfast('other', undefined, commandIn(otherClone));
-    case 'etcd':
-      return (await import('./systems/etcd.ts')).etcd;
-    case 'redis':
-      return (await import('./systems/redis.ts')).redis;
-    case 'nats':
-      return (await import('./systems/nats.ts')).nats;
-  }
-}
-
-/** What runs now, so that Ctrl-C leaves nothing behind. */
-const scenes = new Set<Scene>();
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
@@ -51,7 +23,7 @@ async function run(
   started: readonly Contender[] = [],
 ): Promise<Measurement[]> {
   if (name === undefined) return measure(started, options);
-  const system = await systemOf(name, options);
+  const system = await systemOf(name, options.otherClone);
   const program = system.program === undefined ? process.execPath : findProgram(system.program);
   if (program === undefined) {
     print(`${name}: not installed, skipped`);
@@ -59,14 +31,12 @@ async function run(
   }
   const clientFile = await buildClient(name === 'other' ? options.otherClone : undefined);
   await using scene = await Scene.create(name, options.directory);
-  scenes.add(scene);
   const running = await system.start(scene, program);
   print(`${name}: three nodes; an acknowledged write is ${running.durability}`);
   try {
     return await run(others, options, [...started, { system: running, scene, clientFile }]);
   } finally {
     await running.close?.();
-    scenes.delete(scene);
   }
 }
 
@@ -136,19 +106,4 @@ async function main(): Promise<number> {
   return failures.length > 0 || broken ? 1 : 0;
 }
 
-for (const [signal, code] of [
-  ['SIGINT', 130],
-  ['SIGTERM', 143],
-] as const) {
-  process.once(signal, () => {
-    void Promise.allSettled([...scenes].map((scene) => scene[Symbol.asyncDispose]())).finally(() => process.exit(code));
-  });
-}
-
-try {
-  process.exitCode = await main();
-} catch (error) {
-  if (!(error instanceof UsageError)) throw error;
-  process.stderr.write(`error: ${error.message}\n\n${usage}`);
-  process.exitCode = 2;
-}
+await runBenchmark(main, usage);

@@ -3,7 +3,8 @@
 /** `sealed` is Holdfast with encryption at rest, `packed` with every payload compressed, `other` that of another clone. */
 export const systemNames = ['holdfast', 'sealed', 'packed', 'other', 'etcd', 'redis', 'nats'] as const;
 export const peerNames = ['etcd', 'redis', 'nats'] as const satisfies readonly SystemName[];
-export type SystemName = (typeof systemNames)[number];
+/** `floor` is the bare Node.js cluster of the traffic benchmark. */
+export type SystemName = (typeof systemNames)[number] | 'floor';
 
 export const workloads = ['store', 'get', 'mix'] as const;
 /** mix: nine gets to one store. */
@@ -32,13 +33,33 @@ export type Order =
   | ({ readonly type: 'run' } & RunOrder)
   | { readonly type: 'load-visitors'; readonly address: string; readonly keys: number; readonly inFlight: number }
   | ({ readonly type: 'run-visitors' } & Arrivals)
+  | { readonly type: 'prepare-traffic'; readonly traffic: Traffic }
+  | ({ readonly type: 'run-traffic' } & Arrivals)
   | { readonly type: 'close' };
+
+export type RedisCommand = 'SET' | 'GET' | 'EXPIRE' | 'GETEX' | 'HSET';
+export type NativeOperation = 'store' | 'get' | 'save';
+
+/** One kind of request on random keys. */
+export interface Traffic {
+  readonly system: SystemName;
+  readonly request: RedisCommand | NativeOperation;
+  /** Connections are spread over them. */
+  readonly addresses: readonly string[];
+  readonly connections: number;
+  /** Redis commands that are sent at once. */
+  readonly pipeline: number;
+  readonly keys: number;
+  readonly valueBytes: number;
+}
 
 export interface Arrivals {
   /** Undefined: as fast as `inFlightMax` allows. */
   readonly perSecond: number | undefined;
   readonly seconds: number;
   readonly inFlightMax: number;
+  /** With a seed, the intervals are exponentially distributed, as between independent users. Otherwise they are equal. */
+  readonly seed?: number;
 }
 
 export interface RunOrder {
@@ -71,7 +92,8 @@ export type Answer =
 export interface Measurement {
   readonly system: SystemName;
   readonly mode: Mode | 'open-loop';
-  readonly workload: Workload | 'realistic';
+  /** A `Workload`, `realistic`, or a row of the traffic benchmark. */
+  readonly workload: string;
   /** Operations in flight over all clients; in an open loop, their limit. */
   readonly inFlight: number;
   readonly seconds: number;

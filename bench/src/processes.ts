@@ -5,6 +5,7 @@ import { delimiter, join } from 'node:path';
 import type { NodeProcess } from '../../e2e/src/cluster-process.ts';
 import { Program } from '../../e2e/src/program.ts';
 import { until } from '../../e2e/src/waiting.ts';
+import { type Relay, startRelay } from './relay.ts';
 
 /** Where the program is on PATH (or in the places of system programs); undefined when it is not installed. */
 export function findProgram(name: string): string | undefined {
@@ -22,21 +23,54 @@ export function findProgram(name: string): string | undefined {
     });
 }
 
-/** Everything one system's run leaves behind: processes and a temporary directory. */
+/** Whole milliseconds that are added to each round trip between two servers, and to each fsync. */
+export interface Delays {
+  readonly roundTripMs: number;
+  readonly fsyncMs: number;
+}
+
+/** Everything one system's run leaves behind: processes, relays and a temporary directory. */
 export class Scene {
+  /** Those not yet disposed of, so that Ctrl-C leaves nothing behind. */
+  static readonly open = new Set<Scene>();
   readonly directory: string;
   readonly servers: (Program | NodeProcess)[] = [];
+  readonly #delays: Delays;
+  readonly #relays: Relay[] = [];
 
-  private constructor(directory: string) {
+  private constructor(directory: string, delays: Delays) {
     this.directory = directory;
+    this.#delays = delays;
+    Scene.open.add(this);
   }
 
-  static async create(name: string, parentDirectory: string | undefined): Promise<Scene> {
-    return new Scene(await mkdtemp(join(parentDirectory ?? tmpdir(), `holdfast-bench-${name}-`)));
+  static async create(
+    name: string,
+    parentDirectory: string | undefined,
+    delays: Delays = { roundTripMs: 0, fsyncMs: 0 },
+  ): Promise<Scene> {
+    return new Scene(await mkdtemp(join(parentDirectory ?? tmpdir(), `holdfast-bench-${name}-`)), delays);
+  }
+
+  /** The address at which other servers reach the one that listens on `address`. */
+  async peerAddress(address: string): Promise<string> {
+    if (this.#delays.roundTripMs === 0) return address;
+    const relay = await startRelay(address, this.#delays.roundTripMs);
+    this.#relays.push(relay);
+    return relay.address;
+  }
+
+  /** The words before a server's command. Unlike a preloaded library, strace also delays Go programs. */
+  get launcher(): string[] {
+    const { fsyncMs } = this.#delays;
+    if (fsyncMs === 0) return [];
+    // -D keeps the process ID of the server, and --seccomp-bpf leaves its other system calls at full speed.
+    const quiet = ['-D', '-f', '-qq', '--seccomp-bpf', '-o', '/dev/null', '-e', 'trace=fsync,fdatasync'];
+    return ['strace', ...quiet, '-e', `inject=fsync,fdatasync:delay_exit=${1_000 * fsyncMs}`];
   }
 
   start(command: string, args: readonly string[]): void {
-    this.servers.push(new Program([command, ...args], { cwd: this.directory }));
+    this.servers.push(new Program([...this.launcher, command, ...args], { cwd: this.directory }));
   }
 
   /** Ids of the processes that run. */
@@ -47,7 +81,9 @@ export class Scene {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const { hasEnded, stderr } of this.servers) if (hasEnded) console.error(`a server exited early:\n${stderr}`);
     await Promise.all(this.servers.splice(0).map((server) => server.kill()));
+    for (const relay of this.#relays.splice(0)) relay[Symbol.dispose]();
     await rm(this.directory, { recursive: true, force: true, maxRetries: 3 });
+    Scene.open.delete(this);
   }
 }
 

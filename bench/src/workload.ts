@@ -21,8 +21,8 @@ export function userOf(index: number): string {
 }
 
 /** Bytes that do not compress. */
-export function sampleValue(seed: number): Uint8Array {
-  const value = new Uint8Array(valueSizeBytes);
+export function sampleValue(seed: number, sizeBytes = valueSizeBytes): Uint8Array {
+  const value = new Uint8Array(sizeBytes);
   let state = mix(seed + 1) | 1;
   for (let index = 0; index < value.length; index += 1) {
     state = nextRandom(state);
@@ -40,6 +40,10 @@ export class Choice {
   index(count: number): number {
     this.#state = nextRandom(this.#state);
     return this.#state % count;
+  }
+  /** Exponentially distributed, with a mean of 1. */
+  exponential(): number {
+    return -Math.log((this.index(2 ** 24) + 0.5) / 2 ** 24);
   }
   isStore(workload: Workload): boolean {
     if (workload !== 'mix') return workload === 'store';

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Histogram } from '../histogram.ts';
 import type { Arrivals, RunReport } from '../model.ts';
+import { Choice } from '../workload.ts';
 
 interface Clock {
   nowMs(): number;
@@ -16,8 +17,8 @@ const systemClock: Clock = { nowMs: () => performance.now(), tick: () => sleep(1
  * therefore shows in every request that arrived during it. Resolves when all requests have finished.
  */
 export async function runArrivals(
-  request: () => Promise<void>,
-  { perSecond, seconds, inFlightMax }: Arrivals,
+  request: () => Promise<unknown>,
+  { perSecond, seconds, inFlightMax, seed }: Arrivals,
   clock: Clock = systemClock,
 ): Promise<RunReport> {
   const histogram = new Histogram();
@@ -43,10 +44,12 @@ export async function runArrivals(
     };
     await Promise.all(Array.from({ length: inFlightMax }, work));
   } else {
+    const choice = seed === undefined ? undefined : new Choice(seed);
+    let dueMs = startMs;
     for (let sent = 0; sent < perSecond * seconds; sent += 1) {
-      const dueMs = startMs + (1_000 * sent) / perSecond;
       while (clock.nowMs() < dueMs || inFlight >= inFlightMax) await clock.tick();
       void send(dueMs);
+      dueMs += (1_000 * (choice?.exponential() ?? 1)) / perSecond;
     }
     while (inFlight > 0) await clock.tick();
   }

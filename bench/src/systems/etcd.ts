@@ -9,14 +9,15 @@ export const etcd: System = {
   async start(scene, program) {
     const ports = await freePorts(6);
     const addresses = [0, 1, 2].map((index) => `127.0.0.1:${ports[index * 2]}`);
-    const peers = [0, 1, 2].map((index) => `http://127.0.0.1:${ports[index * 2 + 1]}`);
+    const listeners = [0, 1, 2].map((index) => `127.0.0.1:${ports[index * 2 + 1]}`);
+    const peers = await Promise.all(listeners.map(async (address) => `http://${await scene.peerAddress(address)}`));
     const cluster = peers.map((peer, index) => `e${index + 1}=${peer}`).join(',');
     addresses.forEach((address, index) => {
       const peer = peers[index] ?? '';
       scene.start(program, [
         ...['--name', `e${index + 1}`, '--data-dir', `${scene.directory}/e${index + 1}`],
         ...['--listen-client-urls', `http://${address}`, '--advertise-client-urls', `http://${address}`],
-        ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+        ...['--listen-peer-urls', `http://${listeners[index]}`, '--initial-advertise-peer-urls', peer],
         ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
         ...['--logger', 'zap', '--log-level', 'error'],
       ]);

@@ -1,5 +1,7 @@
+import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { ClusterProcess, command } from '../../../e2e/src/cluster-process.ts';
+import { command, NodeProcess } from '../../../e2e/src/cluster-process.ts';
+import { freePorts } from '../free-port.ts';
 import type { SystemName } from '../model.ts';
 import { type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';
@@ -7,18 +9,16 @@ import type { RunningSystem, System } from './system.ts';
 /**
  * @param flagsOf further flags of every node, given a directory that goes with them
  * @param program the command to run. Default: that of this clone
- * @param flagsOfNode further flags of one node, by its place
  */
 export function holdfast(
   name: SystemName,
   flagsOf: (directory: string) => Promise<readonly string[]> = async () => [],
   program = command,
-  flagsOfNode: (index: number) => readonly string[] = () => [],
 ): System {
   return {
     name,
     program: undefined,
-    start: async (scene) => start(name, scene, program, await flagsOf(scene.directory), flagsOfNode),
+    start: async (scene) => start(name, scene, program, await flagsOf(scene.directory)),
   };
 }
 
@@ -27,15 +27,23 @@ async function start(
   scene: Scene,
   program: string,
   flags: readonly string[],
-  flagsOfNode: (index: number) => readonly string[],
 ): Promise<RunningSystem> {
-  const cluster = await ClusterProcess.start(0, [], scene.directory);
-  try {
-    for (const index of [0, 1, 2]) await cluster.add([...flags, ...flagsOfNode(index)], [], program);
-  } finally {
-    scene.servers.push(...cluster.nodes);
+  const listeners = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
+  const addresses = listeners.slice(0, 3);
+  const redisAddresses = listeners.slice(3);
+  const members: { readonly node: NodeProcess; start(): Promise<void> }[] = [];
+  for (const [index, address] of addresses.entries()) {
+    const node = new NodeProcess(`n${index + 1}`, join(scene.directory, `n${index + 1}`), [], scene.launcher);
+    const all = [
+      ...['--name', node.name, '--listen', address, '--advertise', await scene.peerAddress(address)],
+      ...['--redis', redisAddresses[index] ?? ''],
+      ...members.flatMap((member) => ['--join', member.node.address]),
+      ...flags,
+    ];
+    members.push({ node, start: () => node.start(all, program) });
+    scene.servers.push(node);
+    await node.start(all, program);
   }
-  const { addresses } = cluster;
   const client = new Client({ nodes: addresses });
   const status = () => client.execute({ type: 'status' }, { timeoutMs: 5_000 });
   try {
@@ -50,15 +58,21 @@ async function start(
   // Only questions before and after measurements: the client process that is measured has its own connection.
   const leader = () =>
     waitFor('a leader', 30_000, async () => {
-      const { leader, nodes } = await status();
-      const address = nodes.find(({ name }) => name === leader)?.address;
-      const index = addresses.indexOf(address ?? '');
+      const { leader } = await status();
+      const index = members.findIndex(({ node }) => node.name === leader);
       return index < 0 ? undefined : index;
     });
   return {
     name,
     addresses,
+    redisAddresses,
     leader,
+    async kill(index) {
+      const member = members[index];
+      if (member === undefined) throw new Error(`there is no node ${index}`);
+      await member.node.kill();
+      return member.start;
+    },
     durability: 'fsync on a majority',
     close: () => client.close(),
   };

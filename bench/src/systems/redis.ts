@@ -1,22 +1,25 @@
 import { Redis } from 'ioredis';
 import { freePorts } from '../free-port.ts';
-import { type Scene, waitFor } from '../processes.ts';
+import { findProgram, type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';
 
-export const redis = redisWith(2);
+const replicas = 2;
 
-export function redisWith(replicas: number): System {
-  return { name: 'redis', program: 'redis-server', start: (scene, program) => start(scene, program, replicas) };
-}
+export const redis: System = {
+  name: 'redis',
+  program: findProgram('redis-server') === undefined ? 'valkey-server' : 'redis-server',
+  start,
+};
 
-async function start(scene: Scene, program: string, replicas: number): Promise<RunningSystem> {
+async function start(scene: Scene, program: string): Promise<RunningSystem> {
   const ports = await freePorts(1 + replicas);
+  const primary = (await scene.peerAddress(`127.0.0.1:${ports[0]}`)).split(':');
   ports.forEach((port, index) => {
     scene.start(program, [
       ...['--port', `${port}`, '--bind', '127.0.0.1', '--dir', scene.directory, '--save', ''],
       ...['--appendonly', 'yes', '--appendfsync', 'always', '--appenddirname', `aof-${index + 1}`],
       ...['--repl-diskless-sync-delay', '0'],
-      ...(index === 0 ? [] : ['--replicaof', '127.0.0.1', `${ports[0]}`]),
+      ...(index === 0 ? [] : ['--replicaof', ...primary]),
     ]);
   });
   const master = new Redis({ port: ports[0] ?? 0, host: '127.0.0.1', lazyConnect: false });
@@ -34,6 +37,7 @@ async function start(scene: Scene, program: string, replicas: number): Promise<R
   return {
     name: 'redis',
     addresses: [`127.0.0.1:${ports[0]}`],
+    redisAddresses: [`127.0.0.1:${ports[0]}`],
     leader: async () => 0,
     durability: 'fsync on the master, received by one replica (WAIT 1)',
   };

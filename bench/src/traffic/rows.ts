@@ -1,0 +1,99 @@
+/** The workloads of the traffic benchmark. */
+import type { SystemName, Traffic } from '../model.ts';
+
+export const trafficSystems = ['holdfast', 'other', 'redis', 'etcd', 'floor'] as const satisfies readonly SystemName[];
+
+export type Figure = 'round trips' | 'median' | 'p99' | 'CPU' | 'throughput';
+
+export interface Row {
+  readonly name: string;
+  readonly group: string;
+  /** In Markdown. */
+  readonly title: string;
+  readonly request: Traffic['request'] | 'realistic' | 'failover';
+  readonly connections: number;
+  /** Requests in flight at most. Default: one per connection. */
+  readonly inFlight?: number;
+  readonly pipeline?: number;
+  /** Default: a closed loop. */
+  readonly perSecond?: number;
+  readonly keys: number;
+  readonly roundTripMs?: number;
+  /** The share of the sessions that fits into `--session-memory`. Default: all. */
+  readonly cachedShare?: number;
+  /** Starts this clone with `--lease-reads`, but not the other, which may predate that option. */
+  readonly hasLease?: boolean;
+  /** Needs only half the time, because it measures latency and not CPU time. */
+  readonly isShort?: boolean;
+  readonly figures: readonly Figure[];
+}
+
+const distant = {
+  group: 'latency',
+  connections: 32,
+  perSecond: 200,
+  keys: 2_000,
+  roundTripMs: 20,
+  isShort: true,
+  figures: ['round trips', 'p99'],
+} as const;
+const saturated = { group: 'cpu', connections: 64, keys: 10_000, figures: ['CPU', 'throughput'] } as const;
+const multiplexed = { connections: 1, inFlight: 256 } as const;
+const cold = { group: 'cold', connections: 64, keys: 100_000, cachedShare: 0.4, figures: ['CPU', 'p99'] } as const;
+const lone = {
+  group: 'lease',
+  request: 'GET',
+  connections: 1,
+  keys: 10_000,
+  isShort: true,
+  figures: ['median'],
+} as const;
+const failover = { group: 'lease', request: 'failover', connections: 1, keys: 1, figures: ['median'] } as const;
+
+/** Consecutive rows that need the same servers share them. */
+export const rows: readonly Row[] = [
+  { ...distant, name: 'get', title: '`GET`', request: 'GET' },
+  { ...distant, name: 'set', title: '`SET`', request: 'SET' },
+  { ...distant, name: 'expire', title: '`EXPIRE`', request: 'EXPIRE' },
+  { ...distant, name: 'getex', title: '`GETEX`', request: 'GETEX' },
+  { ...distant, name: 'hset', title: '`HSET`', request: 'HSET' },
+  { ...distant, name: 'store', title: 'native `store`', request: 'store' },
+  { ...distant, name: 'save', title: 'native `save`', request: 'save' },
+  { ...saturated, name: 'set-64', title: '`SET`, 64 connections', request: 'SET' },
+  { ...saturated, name: 'expire-64', title: '`EXPIRE`, 64 connections', request: 'EXPIRE' },
+  { ...saturated, name: 'get-64', title: '`GET`, 64 connections', request: 'GET' },
+  { ...saturated, name: 'get-pipelined', title: '`GET`, pipelines of 16', request: 'GET', pipeline: 16 },
+  { ...saturated, ...multiplexed, name: 'store-256', title: 'native `store`, 256 in flight', request: 'store' },
+  { ...saturated, ...multiplexed, name: 'get-256', title: 'native `get`, 256 in flight', request: 'get' },
+  {
+    name: 'realistic',
+    group: 'cpu',
+    title: 'realistic workload',
+    request: 'realistic',
+    connections: 1,
+    inFlight: 16_384,
+    perSecond: 4_000,
+    keys: 20_000,
+    figures: ['CPU', 'median', 'p99'],
+  },
+  { ...lone, name: 'get-1', title: 'lone `GET`' },
+  { ...failover, name: 'failover', title: 'failover' },
+  { ...lone, name: 'get-lease', title: 'lone `GET`, `--lease-reads`', hasLease: true },
+  { ...failover, name: 'failover-lease', title: 'failover, `--lease-reads`', hasLease: true },
+  { ...cold, name: 'get-cold', title: '`GET`, 40% in memory', request: 'GET' },
+  { ...cold, ...multiplexed, name: 'get-256-cold', title: 'native `get`, 40% in memory', request: 'get' },
+];
+
+export function isHoldfast(system: SystemName): boolean {
+  return system === 'holdfast' || system === 'other';
+}
+
+/** Whether the system has an equivalent of the row's workload. */
+export function appliesTo({ request, pipeline, cachedShare, hasLease }: Row, system: SystemName): boolean {
+  if (isHoldfast(system)) return true;
+  if (request === 'realistic' || request === 'failover' || request === 'save') return false;
+  if (system === 'redis') return true;
+  if (cachedShare !== undefined || hasLease === true) return false;
+  if (request === 'SET' || request === 'GET') return system === 'floor' || pipeline === undefined;
+  return system === 'etcd' && (request === 'store' || request === 'get');
+}

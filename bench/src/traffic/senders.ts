@@ -1,0 +1,135 @@
+/** How each kind of request is sent to each system, and which data it needs. */
+import { connect } from '../drivers/connect.ts';
+import type { NativeOperation, RedisCommand, Traffic } from '../model.ts';
+import { idOf, sampleValue, userOf } from '../workload.ts';
+import { encodeCommand, RedisConnection } from './redis-connection.ts';
+
+/** One connection. Keys are numbers from 0. */
+export interface Sender {
+  create(keys: readonly number[]): Promise<unknown>;
+  /** Sends the request for `traffic.pipeline` keys. */
+  send(nextKey: () => number): Promise<unknown>;
+  close(): unknown;
+}
+
+/** Requests on the same data set share their keys. Each has its own range of IDs. */
+const dataSets = ['strings', 'hashes', 'sessions', 'documents'] as const;
+const dataSetOf = {
+  SET: 'strings',
+  GET: 'strings',
+  EXPIRE: 'strings',
+  GETEX: 'strings',
+  HSET: 'hashes',
+  store: 'sessions',
+  get: 'sessions',
+  save: 'documents',
+} as const satisfies Record<RedisCommand | NativeOperation, (typeof dataSets)[number]>;
+
+const TTL_SECONDS = '86400';
+/** Of each document, as the latest response gave it. */
+const revisions = new Map<number, number>();
+let changes = 0;
+
+export function dataSetNumberOf(request: Traffic['request']): number {
+  return dataSets.indexOf(dataSetOf[request]);
+}
+
+export function isRedisCommand(request: Traffic['request']): request is RedisCommand {
+  return request === request.toUpperCase();
+}
+
+/** @param ids of each key */
+export function openSender(traffic: Traffic, address: string, ids: readonly string[]): Promise<Sender> {
+  const { request, system } = traffic;
+  const id = (key: number): string => ids[key] ?? '';
+  if (request === 'save') return openSaver(traffic, address, id);
+  return isRedisCommand(request) && system !== 'etcd'
+    ? openRedisSender(traffic, request, address, id)
+    : openDriverSender(traffic, address, id);
+}
+
+export function idsFor({ request, keys }: Traffic): string[] {
+  return Array.from({ length: keys }, (_, key) => idOf(key * dataSets.length + dataSetNumberOf(request)));
+}
+
+/** Base64, which compresses by a quarter. */
+function textOf(bytes: number): string {
+  return Buffer.from(sampleValue(0, bytes)).toString('base64').slice(0, bytes);
+}
+
+/** Differs each time, so that no system can skip the write. */
+function nextChange(): string {
+  changes += 1;
+  return `${changes}`;
+}
+
+async function openRedisSender(
+  { system, pipeline, valueBytes }: Traffic,
+  command: RedisCommand,
+  address: string,
+  idOf: (key: number) => string,
+): Promise<Sender> {
+  const connection = await RedisConnection.open(address);
+  const value = textOf(valueBytes);
+  const bulk = `$${valueBytes}\r\n${value}\r\n`;
+  const set = (id: string) => encodeCommand('SET', id, value, 'EX', TTL_SECONDS);
+  const shapes: Record<RedisCommand, readonly [encode: (id: string) => string, reply: string]> = {
+    SET: [set, '+OK\r\n'],
+    GET: [(id) => encodeCommand('GET', id), bulk],
+    EXPIRE: [(id) => encodeCommand('EXPIRE', id, TTL_SECONDS), ':1\r\n'],
+    GETEX: [(id) => encodeCommand('GETEX', id, 'EX', TTL_SECONDS), bulk],
+    HSET: [(id) => encodeCommand('HSET', id, 'seen', nextChange()), ':0\r\n'],
+  };
+  const [encode, reply] = shapes[command];
+  const replies = Buffer.from(reply.repeat(pipeline), 'latin1');
+  const [create, created] =
+    command === 'HSET' ? [(id: string) => encodeCommand('HSET', id, 'data', value, 'seen', '0'), ':2\r\n'] : shapes.SET;
+  const waits = system === 'redis';
+  return {
+    create: (keys) =>
+      connection.exchange(
+        keys.map((key) => create(idOf(key))).join(''),
+        Buffer.from(created.repeat(keys.length)),
+        waits,
+      ),
+    send(nextKey) {
+      let commands = '';
+      for (let count = 0; count < pipeline; count += 1) commands += encode(idOf(nextKey()));
+      return connection.exchange(commands, replies, waits && command !== 'GET');
+    },
+    close: () => connection.close(),
+  };
+}
+
+async function openDriverSender(traffic: Traffic, address: string, idOf: (key: number) => string): Promise<Sender> {
+  const driver = await connect(traffic.system, [address]);
+  const value = sampleValue(0, traffic.valueBytes);
+  const store = (key: number) => driver.store(idOf(key), value, userOf(key));
+  const isRead = traffic.request === 'get' || traffic.request === 'GET';
+  return {
+    create: (keys) => Promise.all(keys.map(store)),
+    send: (nextKey) => (isRead ? driver.get(idOf(nextKey())) : store(nextKey())),
+    close: () => driver.close(),
+  };
+}
+
+async function openSaver({ valueBytes }: Traffic, address: string, idOf: (key: number) => string): Promise<Sender> {
+  const { Client } = await import('@holdfast/client');
+  const client = new Client({ nodes: [address] });
+  await client.status();
+  const document = { data: textOf(valueBytes), seen: '0' };
+  const create = async (key: number): Promise<void> => {
+    const { revision } = await client.store(idOf(key), document, { ttlMs: 1_000 * Number(TTL_SECONDS) });
+    revisions.set(key, revision);
+  };
+  return {
+    create: (keys) => Promise.all(keys.map(create)),
+    async send(nextKey) {
+      const key = nextKey();
+      const { metadata } = await client.save(idOf(key), revisions.get(key) ?? 0, { set: { seen: nextChange() } });
+      if (metadata === null) throw new Error(`the save of ${idOf(key)} was dropped`);
+      revisions.set(key, metadata.revision);
+    },
+    close: () => client.close(),
+  };
+}

@@ -1,0 +1,54 @@
+/** The results as Markdown: a line for each row and figure, and a column for each system. */
+import type { Measurement, SystemName } from '../model.ts';
+import { markdownTable, rounded } from '../report.ts';
+import { type Figure, type Row, trafficSystems } from './rows.ts';
+
+const titles: Partial<Record<SystemName, string>> = { holdfast: 'Holdfast', redis: 'Redis' };
+const units: Record<Figure, string> = {
+  'round trips': 'median, round trips',
+  median: 'median, ms',
+  p99: 'p99, ms',
+  CPU: 'CPU, µs',
+  throughput: 'per second',
+};
+
+function figureOf(figure: Figure, measurement: Measurement, row: Row): number {
+  switch (figure) {
+    case 'round trips':
+      return measurement.p50Ms / (row.roundTripMs ?? Number.NaN);
+    case 'median':
+      return measurement.p50Ms;
+    case 'p99':
+      return measurement.p99Ms;
+    case 'CPU':
+      return measurement.serverCpuUs;
+    case 'throughput':
+      return measurement.operationsPerSecond;
+  }
+}
+
+/** The ratios are Holdfast's figure divided by the other clone's and by Redis's. */
+export function trafficTable(rows: readonly Row[], measurements: readonly Measurement[]): string {
+  const ours = measurements.filter(({ workload }) => rows.some(({ name }) => name === workload));
+  const systems = trafficSystems.filter((name) => ours.some(({ system }) => system === name));
+  const bases = systems.includes('holdfast') ? systems.filter((name) => name === 'other' || name === 'redis') : [];
+  const titleOf = (system: SystemName): string => titles[system] ?? system;
+  const lines = rows.flatMap((row) =>
+    row.figures.map((wanted, index) => {
+      const figure = wanted === 'round trips' && !row.roundTripMs ? 'median' : wanted;
+      const find = (name: SystemName) => ours.find(({ system, workload }) => system === name && workload === row.name);
+      const resultOf = (name: SystemName): number => {
+        const measurement = find(name);
+        return measurement === undefined || measurement.errors > 0 ? Number.NaN : figureOf(figure, measurement, row);
+      };
+      return [
+        index === 0 ? row.title : '',
+        units[figure],
+        ...systems.map((name) => ((find(name)?.errors ?? 0) > 0 ? 'errors' : rounded(resultOf(name)))),
+        ...bases.map((name) => rounded(resultOf('holdfast') / resultOf(name))),
+      ];
+    }),
+  );
+  const head = ['workload', 'figure', ...systems.map(titleOf), ...bases.map((name) => `ratio to ${titleOf(name)}`)];
+  return markdownTable([head, ...lines], 2);
+}
