@@ -1,5 +1,25 @@
 import type { LogIndex, LogView, NodeId } from './types.ts';
 
+/**
+ * Measures leases with a clock instead of ticks, which makes them short and safe across process pauses. Both clocks are
+ * monotonic, and the leader's must advance at least 0.8 times as fast as any follower's.
+ */
+export interface LeaseTiming {
+  /** How long a follower refuses to vote after a heartbeat that asks for it. Must be the same on all members. */
+  readonly promiseMs: number;
+  /** The tick interval. */
+  readonly tickMs: number;
+  /** The time by which a lease expires. A forward jump is safe. */
+  readonly leaderNowMs: () => number;
+  /** The time by which a promise expires. Standing still is safe. */
+  readonly followerNowMs: () => number;
+  /**
+   * Whether every member has `leaseTiming`; once true, it must stay true. Until then, this node takes no lease, and
+   * with `readPolicy: 'lease'` it promises a whole election timeout, as a leader that counts ticks expects.
+   */
+  readonly isSupportedByAll: () => boolean;
+}
+
 /** Configuration of a Raft node. Times are in ticks; the driver chooses the tick interval. */
 export interface RaftConfig {
   readonly id: NodeId;
@@ -21,11 +41,13 @@ export interface RaftConfig {
   /** A leader that is no longer a voter steps down. Default true. */
   readonly stepDownOnRemoval?: boolean;
   /**
-   * `lease` serves reads without a ReadIndex round while the leader holds a lease. It assumes that all nodes tick at
-   * the same rate: a paused leader may return stale data. All members must use the same policy and `electionTicks`.
-   * Default `readIndex`.
+   * `lease` serves reads without a ReadIndex round while the leader holds a lease. Without `leaseTiming`, it assumes
+   * that all nodes tick at the same rate: a paused leader may return stale data, and all members must use the same
+   * policy and `electionTicks`. Default `readIndex`.
    */
   readonly readPolicy?: 'readIndex' | 'lease';
+  /** With this, followers grant leases on request, whatever their own `readPolicy`. Default: leases count ticks. */
+  readonly leaseTiming?: LeaseTiming;
   /**
    * Skips the ReadIndex heartbeat round when the requesting voter and the leader form a quorum, as in a three-node
    * cluster. Reads remain linearizable and do not depend on clocks. Default false.
@@ -48,7 +70,7 @@ export interface RaftConfig {
   readonly applyUnstableEntries?: boolean;
 }
 
-export type CheckedConfig = Required<RaftConfig>;
+export type CheckedConfig = Required<Omit<RaftConfig, 'leaseTiming'>> & Pick<RaftConfig, 'leaseTiming'>;
 
 const MIB = 1_048_576;
 
@@ -76,5 +98,7 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
   if (checked.electionTicks <= checked.heartbeatTicks) throw new RangeError('electionTicks must exceed heartbeatTicks');
   if (checked.inflightMessagesMax < 1) throw new RangeError('inflightMessagesMax must be at least 1');
   if (checked.readPolicy === 'lease' && !checked.checkQuorum) throw new RangeError('lease reads need checkQuorum');
+  const promiseMs = checked.leaseTiming?.promiseMs ?? 1;
+  if (!Number.isSafeInteger(promiseMs) || promiseMs < 1) throw new RangeError('promiseMs must be a positive integer');
   return checked;
 }

@@ -1,7 +1,7 @@
 import { ConfChanger } from './conf-changer.ts';
 import type { CheckedConfig } from './config.ts';
 import { Inflights } from './inflights.ts';
-import { Lease } from './lease.ts';
+import { Lease, VotePromise } from './lease.ts';
 import { createMessage } from './message.ts';
 import { Progress } from './progress.ts';
 import { RaftLog } from './raft-log.ts';
@@ -44,6 +44,7 @@ export class Core {
   readonly reads = new ReadRequests();
   /** Leader only, with lease reads. */
   readonly lease: Lease;
+  readonly promise: VotePromise;
 
   term: Term = 0;
   vote: NodeId = NONE;
@@ -54,11 +55,6 @@ export class Core {
   electionElapsed = 0;
   heartbeatElapsed = 0;
   randomizedElectionTicks = 0;
-  /**
-   * With lease reads: a node that was restarted, or that a later term made forget its leader, may just have answered
-   * one, and keeps silent toward candidates for as long as that leader may count on it.
-   */
-  silentTicks = 0;
 
   /** Leader only. Where leadership is being transferred to. */
   leadTransferee: NodeId = NONE;
@@ -85,8 +81,9 @@ export class Core {
     this.tracker = new Tracker({ messagesMax: config.inflightMessagesMax, bytesMax: config.inflightBytesMax });
     const { config: members, progress } = new ConfChanger(this.tracker, this.log.lastIndex()).restore(conf);
     this.tracker.use(members, progress);
-    this.lease = new Lease(config.electionTicks);
-    if (config.readPolicy === 'lease' && hardState.term > 0) this.silentTicks = config.electionTicks;
+    this.lease = new Lease(config);
+    this.promise = new VotePromise(config);
+    this.promise.onStart(hardState.term > 0);
     this.term = hardState.term;
     this.vote = hardState.vote;
     this.log.commitTo(hardState.commit);
@@ -109,16 +106,8 @@ export class Core {
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
   }
 
-  /** With lease reads: what binds a follower to its leader goes on without it. */
-  keepSilence(): void {
-    const { readPolicy, electionTicks } = this.config;
-    if (readPolicy !== 'lease' || this.state !== 'StateFollower' || this.lead === NONE) return;
-    this.silentTicks = Math.max(this.silentTicks, electionTicks - this.electionElapsed);
-  }
-
-  /** It may have promised a leader to help nobody else for now (thesis §4.2.3). */
+  /** It has heard from a leader within the election timeout (thesis §4.2.3). */
   get isBoundToLeader(): boolean {
-    if (this.silentTicks > 0) return true;
     return this.config.checkQuorum && this.lead !== NONE && this.electionElapsed < this.config.electionTicks;
   }
 
@@ -190,7 +179,6 @@ export class Core {
       leadTransferee: this.leadTransferee,
       pendingConfIndex: this.pendingConfIndex,
       uncommittedBytes: this.uncommittedBytes,
-      silentTicks: this.silentTicks,
       messages: this.messages.slice(),
       messagesAfterAppend: this.messagesAfterAppend.slice(),
       readStates: this.readStates.slice(),
@@ -198,6 +186,7 @@ export class Core {
       tracker: this.tracker.save(isLeader),
       reads: this.reads.save(),
       lease: this.lease.save(),
+      promise: this.promise.save(),
     };
   }
 
@@ -212,7 +201,6 @@ export class Core {
     this.leadTransferee = saved.leadTransferee;
     this.pendingConfIndex = saved.pendingConfIndex;
     this.uncommittedBytes = saved.uncommittedBytes;
-    this.silentTicks = saved.silentTicks;
     this.messages = saved.messages.slice();
     this.messagesAfterAppend = saved.messagesAfterAppend.slice();
     this.readStates = saved.readStates.slice();
@@ -222,6 +210,7 @@ export class Core {
     this.tracker.load(saved.tracker);
     this.reads.load(saved.reads);
     this.lease.load(saved.lease);
+    this.promise.load(saved.promise);
   }
 }
 

@@ -15,7 +15,7 @@ const SCAN_BYTES = 1_048_576;
 export function startCampaign(core: Core, campaign: Campaign): void {
   if (core.state === 'StateLeader' || !core.isPromotable || hasUnappliedConfChange(core)) return;
   // Its own vote, too, would break what a leader with lease reads counts on.
-  if (core.config.readPolicy === 'lease' && core.isBoundToLeader && campaign !== 'transfer') return;
+  if (campaign !== 'transfer' && core.promise.isBinding) return;
   runCampaign(core, campaign);
 }
 

@@ -23,8 +23,8 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
       if (core.lead !== NONE) core.send('MsgTransferLeader', core.lead, { from: message.from });
       return;
     case 'MsgForgetLeader':
-      // With lease reads the leader counts on our silence toward others: it must stay remembered.
-      if (core.config.readPolicy !== 'lease') core.lead = NONE;
+      // A promise in ticks lasts as long as the election timeout, so forgetting the leader would gain nothing.
+      if (core.config.readPolicy !== 'lease' || core.config.leaseTiming !== undefined) core.lead = NONE;
       return;
     case 'MsgTimeoutNow':
       // The leader asked for it: no pre-vote, and no lease holds it up (thesis §3.10).
@@ -81,8 +81,9 @@ function handleAppend(core: Core, { from, index, logTerm, entries, commit }: Mes
   core.send('MsgAppResp', from, { index, reject: true, rejectHint: hint.index, logTerm: hint.term });
 }
 
-function handleHeartbeat(core: Core, { from, commit, context }: Message): void {
+function handleHeartbeat(core: Core, { from, commit, context, index }: Message): void {
   core.log.commitTo(commit);
+  core.promise.onHeartbeat(index);
   core.send('MsgHeartbeatResp', from, { context });
 }
 

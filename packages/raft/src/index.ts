@@ -2,7 +2,7 @@
 
 export { confAfter } from './conf-after.ts';
 export { decodeConfChange, encodeConfChange } from './conf-change.ts';
-export type { RaftConfig } from './config.ts';
+export type { LeaseTiming, RaftConfig } from './config.ts';
 export type { StepProblem } from './core.ts';
 export { createMessage } from './message.ts';
 export type { Progress } from './progress.ts';

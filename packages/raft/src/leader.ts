@@ -143,6 +143,6 @@ function transferLeader(core: Core, { from: target }: Message, progress: Progres
 }
 
 function askToCampaign(core: Core, target: NodeId): void {
-  core.lease.break();
+  core.lease.revoke();
   core.send('MsgTimeoutNow', target);
 }

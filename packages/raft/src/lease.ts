@@ -1,61 +1,176 @@
 /**
- * How long a leader may answer reads without asking anybody (thesis §6.4.1). Only for `readPolicy: 'lease'`; nobody's
- * lease is held otherwise. Times are ticks of this node.
+ * Lease reads (thesis §6.4.1). A follower that acknowledges a heartbeat promises not to vote or campaign for a while. With
+ * promises from a quorum, no other leader can be elected, so the leader may serve reads without a ReadIndex round.
  *
- * A majority that answered a heartbeat refuses every other candidate for an election timeout. That promise runs from
- * when the heartbeat was *sent*: when the answer came says nothing about when it was given.
+ * Times are milliseconds if the configuration has `leaseTiming`, and ticks otherwise.
  */
-export class Lease {
-  readonly #lengthTicks: number;
-  #nowTicks = 0;
-  #endTicks = 0;
-  #isBroken = false;
+import type { CheckedConfig, LeaseTiming } from './config.ts';
 
-  constructor(electionTicks: number) {
-    // A tick less, since heartbeats are sent and heard between two ticks, and a tenth for clocks that run apart.
-    this.#lengthTicks = electionTicks - 1 - Math.floor(electionTicks / 10);
+/** The share of a promise that the leader relies on. The rest allows for clocks that run at different rates. */
+const LEASE_SHARE = 0.8;
+/** A short lease is renewed for this many ticks after the last read that needed it. */
+const IDLE_TICKS = 20;
+
+/** The leader's side. It runs from when a heartbeat was sent: the time of the response says nothing about the promise. */
+export class Lease {
+  readonly #isEnabled: boolean;
+  readonly #timing: LeaseTiming | undefined;
+  readonly #length: number;
+  #nowTicks = 0;
+  #wantedUntilTicks = 0;
+  #end = Number.NEGATIVE_INFINITY;
+  #isRevoked = false;
+
+  constructor({ readPolicy, leaseTiming, electionTicks }: CheckedConfig) {
+    this.#isEnabled = readPolicy === 'lease';
+    this.#timing = leaseTiming;
+    // A tick less, since heartbeats are sent and received between two ticks, and a tenth for clock drift.
+    const lengthTicks = electionTicks - 1 - Math.floor(electionTicks / 10);
+    this.#length = leaseTiming === undefined ? lengthTicks : LEASE_SHARE * leaseTiming.promiseMs;
   }
 
   get isHeld(): boolean {
-    return !this.#isBroken && this.#nowTicks < this.#endTicks;
+    return this.#remaining() > 0;
   }
 
-  /** Ticks since this node became leader. */
-  get nowTicks(): number {
-    return this.#nowTicks;
+  /** A short lease is kept only while there are reads, because promises delay a failover. */
+  get isWanted(): boolean {
+    return this.#isAvailable() && (this.#timing === undefined || this.#nowTicks < this.#wantedUntilTicks);
   }
 
-  tick(): void {
-    this.#nowTicks += 1;
+  /** The promise that heartbeats ask for; 0 for none. Without `leaseTiming`, every heartbeat implies one. */
+  get requestMs(): number {
+    return this.#timing !== undefined && this.#isAvailable() ? this.#timing.promiseMs : 0;
   }
 
-  /** A majority confirmed what was sent at that time. */
-  extend(sentAtTicks: number): void {
-    this.#endTicks = Math.max(this.#endTicks, sentAtTicks + this.#lengthTicks);
+  /** Called for a read that needs confirmation. `expiring`: the lease covers it, but should be renewed now. */
+  use(): 'held' | 'expiring' | 'none' {
+    if (!this.#isAvailable()) return 'none';
+    this.#wantedUntilTicks = this.#nowTicks + IDLE_TICKS;
+    const remaining = this.#remaining();
+    if (remaining <= 0) return 'none';
+    return this.#timing !== undefined && remaining < this.#length / 2 ? 'expiring' : 'held';
+  }
+
+  /** When the lease would end if a quorum acknowledged a heartbeat sent now; undefined if that would grant none. */
+  nextEnd(): number | undefined {
+    return this.#isAvailable() ? this.#now() + this.#length : undefined;
+  }
+
+  extend(end: number): void {
+    this.#end = Math.max(this.#end, end);
+  }
+
+  /** The voters changed, so those who promised may no longer be a quorum. */
+  expire(): void {
+    this.#end = Number.NEGATIVE_INFINITY;
   }
 
   /**
-   * Somebody was asked to campaign, and everyone will vote for him. The request may arrive at any later time, also
-   * when the transfer was given up: there is no lease any more in this term (etcd-io/raft#99).
+   * A follower was asked to campaign, and promises do not apply to that election. The request may arrive at any later
+   * time, even after the transfer was aborted, so there is no further lease in this term (etcd-io/raft#99).
    */
-  break(): void {
-    this.#isBroken = true;
+  revoke(): void {
+    this.#isRevoked = true;
+  }
+
+  tick(): void {
+    if (this.#isEnabled) this.#nowTicks += 1;
   }
 
   /** The role or term changed. */
   reset(): void {
     this.#nowTicks = 0;
-    this.#endTicks = 0;
-    this.#isBroken = false;
+    this.#wantedUntilTicks = 0;
+    this.#isRevoked = false;
+    this.expire();
   }
 
   save() {
-    return { nowTicks: this.#nowTicks, endTicks: this.#endTicks, isBroken: this.#isBroken };
+    return {
+      nowTicks: this.#nowTicks,
+      wantedUntilTicks: this.#wantedUntilTicks,
+      end: Number.isFinite(this.#end) ? this.#end : null,
+      isRevoked: this.#isRevoked,
+    };
   }
 
-  load({ nowTicks, endTicks, isBroken }: ReturnType<Lease['save']>): void {
+  load({ nowTicks, wantedUntilTicks, end, isRevoked }: ReturnType<Lease['save']>): void {
     this.#nowTicks = nowTicks;
-    this.#endTicks = endTicks;
-    this.#isBroken = isBroken;
+    this.#wantedUntilTicks = wantedUntilTicks;
+    this.#end = end ?? Number.NEGATIVE_INFINITY;
+    this.#isRevoked = isRevoked;
+  }
+
+  #isAvailable(): boolean {
+    return this.#isEnabled && !this.#isRevoked && (this.#timing?.isSupportedByAll() ?? true);
+  }
+
+  #now(): number {
+    return this.#timing?.leaderNowMs() ?? this.#nowTicks;
+  }
+
+  #remaining(): number {
+    return this.#isAvailable() ? this.#end - this.#now() : 0;
+  }
+}
+
+/** The follower's side. It outlasts changes of term and role, since the leader that relies on it may not know of them. */
+export class VotePromise {
+  readonly #config: CheckedConfig;
+  /** Without `leaseTiming`. */
+  #remainingTicks = 0;
+  /** With `leaseTiming`. Null once it has passed, which saves reading the clock. */
+  #endMs: number | null = null;
+
+  constructor(config: CheckedConfig) {
+    this.#config = config;
+  }
+
+  get isBinding(): boolean {
+    return this.#remainingTicks > 0 || this.remainingMs() > 0;
+  }
+
+  remainingMs(): number {
+    const { leaseTiming } = this.#config;
+    if (this.#endMs === null || leaseTiming === undefined) return 0;
+    const remainingMs = this.#endMs - leaseTiming.followerNowMs();
+    if (remainingMs <= 0) this.#endMs = null;
+    return Math.max(0, remainingMs);
+  }
+
+  /**
+   * Promises are not stored, so a node assumes that it made one just before it started. A short one is assumed whatever
+   * the read policy and the stored term: it depends on neither.
+   */
+  onStart(hasTerm: boolean): void {
+    const { leaseTiming } = this.#config;
+    if (leaseTiming !== undefined || hasTerm) this.onHeartbeat(leaseTiming?.promiseMs ?? 0);
+  }
+
+  onHeartbeat(requestMs: number): void {
+    const { readPolicy, leaseTiming, electionTicks } = this.#config;
+    const isImplied = readPolicy === 'lease' && leaseTiming?.isSupportedByAll() !== true;
+    if (leaseTiming === undefined) {
+      if (isImplied) this.#remainingTicks = electionTicks;
+      return;
+    }
+    const lengthMs = Math.max(requestMs, isImplied ? electionTicks * leaseTiming.tickMs : 0);
+    if (lengthMs === 0) return;
+    const endMs = leaseTiming.followerNowMs() + lengthMs;
+    this.#endMs = Math.max(this.#endMs ?? endMs, endMs);
+  }
+
+  tick(): void {
+    this.#remainingTicks = Math.max(0, this.#remainingTicks - 1);
+  }
+
+  save() {
+    return { remainingTicks: this.#remainingTicks, endMs: this.#endMs };
+  }
+
+  load({ remainingTicks, endMs }: ReturnType<VotePromise['save']>): void {
+    this.#remainingTicks = remainingTicks;
+    this.#endMs = endMs;
   }
 }

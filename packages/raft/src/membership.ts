@@ -29,6 +29,7 @@ function afterChange(core: Core): void {
   const isCandidate = core.state === 'StateCandidate' || core.state === 'StatePreCandidate';
   if (isCandidate && !core.isPromotable) becomeFollower(core, core.term, NONE);
   if (core.state !== 'StateLeader') return;
+  core.lease.expire();
   const own = core.tracker.progress.get(core.id);
   if (own === undefined || own.isLearner) {
     if (core.config.stepDownOnRemoval) becomeFollower(core, core.term, NONE);

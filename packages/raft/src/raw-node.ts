@@ -97,6 +97,14 @@ export class RawNode {
   get hasPendingConfChange(): boolean {
     return this.#core.pendingConfIndex > this.#core.log.applied;
   }
+  /** Whether this node leads and would serve a read now without a ReadIndex round, under its lease. */
+  get hasLease(): boolean {
+    return this.#core.leadTransferee === NONE && this.#core.lease.isHeld;
+  }
+  /** With `leaseTiming`: for how much longer this node refuses to vote or campaign, because a leader may hold a lease. */
+  get promiseRemainingMs(): number {
+    return this.#core.promise.remainingMs();
+  }
   get lastIndex(): LogIndex {
     return this.#core.log.lastIndex();
   }

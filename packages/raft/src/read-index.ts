@@ -11,14 +11,27 @@ export function requestRead(core: Core, request: ReadRequest): void {
     core.reads.postpone(request);
     return;
   }
-  const isLeased = core.lease.isHeld && core.leadTransferee === NONE;
   const isAlone = core.tracker.isSingleton && core.tracker.isVoter(core.id);
-  if (isAlone || isLeased || isConfirmedByAsker(core, request)) {
+  if (isAlone || isConfirmedByAsker(core, request)) {
     answerRead(core, request, core.log.committed);
     return;
   }
-  if (!core.reads.open(request, core.log.committed, core.lease.nowTicks)) return;
-  askForConfirmation(core);
+  const lease = core.leadTransferee === NONE ? core.lease.use() : 'none';
+  if (lease === 'none') {
+    openRound(core, request);
+    return;
+  }
+  answerRead(core, request, core.log.committed);
+  if (lease === 'expiring') renewLease(core);
+}
+
+/** Extends the lease with a round that serves no read, unless a round is open already. */
+export function renewLease(core: Core): void {
+  if (core.reads.lastRound === 0) openRound(core, undefined);
+}
+
+function openRound(core: Core, request: ReadRequest | undefined): void {
+  if (core.reads.open(request, core.log.committed, core.lease.nextEnd())) askForConfirmation(core);
 }
 
 /**
@@ -56,8 +69,8 @@ export function confirmReads(core: Core, from: number, round: number): void {
   const confirmed = core.tracker.quorumOf((id) =>
     id === core.id ? core.reads.lastRound : core.reads.acknowledgedBy(id),
   );
-  for (const { request, index, sentAtTicks } of core.reads.advance(confirmed)) {
-    if (core.config.readPolicy === 'lease') core.lease.extend(sentAtTicks);
+  for (const { request, index, leaseEnd } of core.reads.advance(confirmed)) {
+    if (leaseEnd !== undefined) core.lease.extend(leaseEnd);
     if (request !== undefined) answerRead(core, request, index);
   }
 }

@@ -13,8 +13,8 @@ export interface Round {
   readonly request: ReadRequest | undefined;
   /** The commit index when the request came: what the read must see. */
   readonly index: LogIndex;
-  /** When its first heartbeats went out, by the leader's lease. */
-  readonly sentAtTicks: number;
+  /** When the lease ends that its confirmation grants, if any. */
+  readonly leaseEnd: number | undefined;
 }
 
 /** Requests kept at most; a driver batches its reads, so that more only means it is flooded. */
@@ -52,9 +52,9 @@ export class ReadRequests {
   }
 
   /** False when too many wait: the request is dropped, and its sender asks again. */
-  open(request: ReadRequest | undefined, index: LogIndex, sentAtTicks: number): boolean {
+  open(request: ReadRequest | undefined, index: LogIndex, leaseEnd: number | undefined): boolean {
     if (this.#rounds.length >= PENDING_MAX) return false;
-    this.#rounds.push({ id: this.#nextRound, request, index, sentAtTicks });
+    this.#rounds.push({ id: this.#nextRound, request, index, leaseEnd });
     this.#nextRound += 1;
     return true;
   }

@@ -4,11 +4,13 @@ import { answerVote, startCampaign } from './election.ts';
 import { stepCandidate, stepFollower } from './follower.ts';
 import { stepLeader } from './leader.ts';
 import { CAMPAIGN_BY_TRANSFER, createMessage } from './message.ts';
+import { renewLease } from './read-index.ts';
 import { becomeFollower } from './roles.ts';
 import { onAppendDone, onApplyDone, onSnapshotDone } from './storage-work.ts';
 import { type Message, NONE } from './types.ts';
 
 export function step(core: Core, message: Message): StepProblem | undefined {
+  if (breaksPromise(core, message)) return;
   if (message.term > core.term && !enterTerm(core, message)) return;
   if (message.term !== 0 && message.term < core.term) {
     answerOldTerm(core, message);
@@ -43,10 +45,10 @@ export function step(core: Core, message: Message): StepProblem | undefined {
 /** One tick of time. */
 export function tick(core: Core): void {
   core.electionElapsed += 1;
-  core.silentTicks = Math.max(0, core.silentTicks - 1);
+  core.promise.tick();
   if (core.state === 'StateLeader') {
     tickLeader(core);
-  } else if (core.isPromotable && core.electionElapsed >= core.randomizedElectionTicks) {
+  } else if (core.isPromotable && core.electionElapsed >= core.randomizedElectionTicks && !core.promise.isBinding) {
     step(core, createMessage('MsgHup', core.id, { from: core.id }));
     core.electionElapsed = 0;
   }
@@ -54,7 +56,7 @@ export function tick(core: Core): void {
 
 function tickLeader(core: Core): void {
   core.heartbeatElapsed += 1;
-  if (core.config.readPolicy === 'lease') core.lease.tick();
+  core.lease.tick();
   if (core.electionElapsed >= core.config.electionTicks) {
     core.electionElapsed = 0;
     if (core.config.checkQuorum) stepLeader(core, createMessage('MsgCheckQuorum', core.id, { from: core.id }));
@@ -65,6 +67,17 @@ function tickLeader(core: Core): void {
     core.heartbeatElapsed = 0;
     stepLeader(core, createMessage('MsgBeat', core.id, { from: core.id }));
   }
+  // A short lease would expire between two heartbeats.
+  if (core.config.leaseTiming !== undefined && core.lease.isWanted) renewLease(core);
+}
+
+/**
+ * Applies to this node's own term too: a late response may have moved it there while its leader still holds a lease. A
+ * leader revokes its lease before it starts a transfer, so that campaign is exempt.
+ */
+function breaksPromise(core: Core, { type, term, context }: Message): boolean {
+  const isVoteRequest = (type === 'MsgVote' || type === 'MsgPreVote') && term >= core.term;
+  return isVoteRequest && context !== CAMPAIGN_BY_TRANSFER && core.promise.isBinding;
 }
 
 /** A message of a later term: false when it must be ignored. */
@@ -76,8 +89,6 @@ function enterTerm(core: Core, { type, term, from, reject, context }: Message): 
   // A pre-vote is about a term nobody has entered yet; only a refusal shows that somebody is ahead.
   if (type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !reject)) return true;
   const isFromLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap';
-  // An answer from a later term does not say that somebody won it: the leader here may still count on its lease.
-  if (!isFromLeader && type !== 'MsgVote') core.keepSilence();
   becomeFollower(core, term, isFromLeader ? from : NONE);
   return true;
 }

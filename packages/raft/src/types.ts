@@ -91,6 +91,7 @@ export interface Message {
   readonly term: Term;
   /** Term of the entry before `entries` (MsgApp), of the last entry (votes), of the hint (rejections). */
   readonly logTerm: Term;
+  /** In MsgHeartbeat: for how many milliseconds the follower is asked not to vote, for a lease. */
   readonly index: LogIndex;
   readonly entries: readonly Entry[];
   /**

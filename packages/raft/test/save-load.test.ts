@@ -182,7 +182,7 @@ describe('a saved node', () => {
     raw.reportUnreachable(3);
     const { core } = raw.save();
     assert(core.log.applying > core.log.applied && core.log.isApplyingPaused);
-    assert(core.lease.isBroken && core.lease.endTicks > 0 && core.reads.nextRound > 1 && core.readStates.length > 0);
+    assert(core.lease.isRevoked && core.lease.end !== null && core.reads.nextRound > 1 && core.readStates.length > 0);
     const saved = raw.save();
     cluster.node(1).reload();
     assert.notEqual(cluster.node(1).raw, raw);

@@ -65,11 +65,10 @@ export interface ReplicaSettings {
   readonly tickMs?: number | undefined;
   /** A write of the log that takes longer than this means that the disk hangs. Default 2,000. */
   readonly diskStallMaxMs?: number | undefined;
-  /**
-   * Answers reads on the leader without a round while a majority is bound to it (Raft thesis §6.4.1): trusts that
-   * clocks run alike. All nodes or none. Default false.
-   */
+  /** While this node leads, it serves reads under a lease, which relies on clocks (Raft thesis §6.4.1). Default false. */
   readonly leaseReads?: boolean | undefined;
+  /** How long a follower refuses to vote after it grants a lease. The same on all nodes. Default 80. */
+  readonly leasePromiseMs?: number | undefined;
   /** Keeps the cluster at its current state machine version. Default false. */
   readonly holdUpgrade?: boolean | undefined;
   /** Proposed and not yet applied by the leader; more is refused with OVERLOADED. Default 32 MiB. */

@@ -216,8 +216,7 @@ export class Replica {
 
   onLinkDown(nodeId: NodeId): void {
     this.#writes.gate.forget(nodeId);
-    // With leases the leader counts on not being forgotten.
-    if (this.#parts.settings.leaseReads !== true) this.#members.onLinkDown(nodeId);
+    this.#members.onLinkDown(nodeId);
   }
 
   /**

@@ -4,14 +4,14 @@ import { ManualClock } from './manual-clock.ts';
 
 describe('the fast election', () => {
   let clock: ManualClock;
-  let raft: { lead: number; state: string; isPromotable: boolean };
+  let raft: { lead: number; state: string; isPromotable: boolean; promiseRemainingMs: number };
   let campaigns: number[];
   let random: number;
   let election: FastElection;
 
   beforeEach(() => {
     clock = new ManualClock();
-    raft = { lead: 1, state: 'StateFollower', isPromotable: true };
+    raft = { lead: 1, state: 'StateFollower', isPromotable: true, promiseRemainingMs: 0 };
     campaigns = [];
     random = 0.5;
     election = new FastElection({
@@ -41,6 +41,13 @@ describe('the fast election', () => {
       assert.ok((campaigns[0] ?? 0) - startMs <= 20);
       election.stop();
     }
+  });
+
+  it('waits until the leader can no longer hold a lease', async () => {
+    raft.promiseRemainingMs = 70;
+    election.onLinkDown(1);
+    await clock.pass(100);
+    assert.deepEqual(campaigns, [80]);
   });
 
   it('tries again every 30 to 50 ms for a second', async () => {

@@ -73,6 +73,9 @@ describe('lease reads', () => {
   beforeEach(async () => {
     cluster = await new ScriptedCluster({ seed: 43, leaseReads: true }).grow(3);
     client = new TestClient(cluster);
+    // The long promises from before the version switch end, and the first read takes the lease.
+    await cluster.run(600);
+    await client.read(cluster.needLeader(), 's');
   });
 
   it('are answered by the leader without asking anybody', async () => {
@@ -118,12 +121,26 @@ describe('lease reads', () => {
     assert.equal(await new TestClient(alone).read(node, 's'), undefined);
   });
 
-  it('do not make followers forget a leader whose link broke: it counts on them', async () => {
+  it('delay the election after a crash of the leader by no more than the promise', async () => {
+    const old = cluster.needLeader();
+    assert.equal(old.replica.raft.hasLease, true);
+    const { followers } = cluster;
+    const { term } = old.replica.raft;
+    const hasElection = () => followers.some(({ replica }) => replica.raft.term > term);
+    old.machine.kill();
+    await cluster.run(25);
+    assert.equal(hasElection(), false);
+    await cluster.run(80);
+    assert.equal(hasElection(), true);
+  });
+
+  it('do not trust a lease after a suspension that is too short for the monotonic clock to notice', async () => {
     const leader = cluster.needLeader();
-    const [follower] = cluster.followers;
-    assert.ok(follower !== undefined);
-    follower.replica.onLinkDown(leader.nodeId);
-    assert.equal(follower.replica.raft.lead, leader.nodeId);
+    assert.equal(leader.replica.raft.hasLease, true);
+    const wake = leader.machine.sleep();
+    await cluster.run(100);
+    wake();
+    assert.equal(leader.replica.raft.hasLease, false);
   });
 });
 

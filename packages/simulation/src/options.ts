@@ -20,6 +20,7 @@ npm run simulate -- --seeds A..B [--processes P]          run a range in P proce
   --nodes N      initial number of voters, at most ${NODES_MAX} (default: derived from the seed)
   --seconds S    duration of the fault phase (default: derived from the seed)
   --redis        use only workloads with Redis clients
+  --lease-reads  turn lease reads on (default: derived from the seed)
   --workload W   use only one workload: ${workloadKinds.join(' ')}
   --faults LIST  comma-separated faults to inject, or "none": ${faultKinds.join(' ')}
   --fault-every MS   mean time between two faults of one kind, at most (default: derived from the seed)
@@ -56,6 +57,7 @@ export function readOptions(args: readonly string[]): Replay | Search {
       nodes: { type: 'string' },
       seconds: { type: 'string' },
       redis: { type: 'boolean' },
+      'lease-reads': { type: 'boolean' },
       workload: { type: 'string' },
       faults: { type: 'string' },
       'fault-every': { type: 'string' },
@@ -74,6 +76,7 @@ export function readOptions(args: readonly string[]): Replay | Search {
     thresholds: thresholdsOf(values.thresholds),
     inputBytes: inputBytes === undefined ? undefined : wholeNumber(inputBytes, 'input-bytes', 16, INPUT_BYTES_MAX),
     ...(values.redis === true && { redis: true }),
+    ...(values['lease-reads'] === true && { leaseReads: true }),
   };
   const { seed, seeds, processes, trace, history } = values;
   if (seed !== undefined && seeds === undefined) {

@@ -40,6 +40,7 @@ function replayOptions(options: ProfileOptions): string {
   const parts: string[] = [];
   if (nodes !== undefined) parts.push(`--nodes ${nodes}`);
   if (redis === true) parts.push('--redis');
+  if (options.leaseReads === true) parts.push('--lease-reads');
   if (workload !== undefined) parts.push(`--workload ${workload}`);
   if (seconds !== undefined) parts.push(`--seconds ${seconds}`);
   if (faults !== undefined) parts.push(`--faults ${faults.join(',') || 'none'}`);

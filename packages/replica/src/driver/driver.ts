@@ -28,8 +28,6 @@ import { StallNotices } from './stall-notices.ts';
 
 /** One Raft tick, unless told otherwise; elections and heartbeats count in it. */
 export const TICK_MS = 50;
-/** After so many ticks without an answer no lease is left, however long the process stood still. */
-const CATCH_UP_TICKS_MAX = 100;
 
 /** What the loop has others do. */
 export interface DriverWork {
@@ -66,7 +64,7 @@ export interface DriverPorts {
   /** Hands messages to the peers; may drop any of them. */
   readonly send: (messages: readonly Message[]) => void;
   readonly work: DriverWork;
-  readonly settings: Pick<ReplicaSettings, 'tickMs' | 'leaseReads' | 'diskStallMaxMs'>;
+  readonly settings: Pick<ReplicaSettings, 'tickMs' | 'diskStallMaxMs'>;
 }
 
 /**
@@ -87,7 +85,6 @@ export class Driver {
   readonly #notes: CommitNotes;
   readonly #watchdog: DiskWatchdog;
   readonly #tickMs: number;
-  #tickedAtMs: number;
   readonly #promise = new OwnPromise();
   /** Another node's write was given to the core since the last `Ready`. */
   #hasForeignProposal = false;
@@ -99,9 +96,8 @@ export class Driver {
     const { environment, raft, send, settings } = ports;
     const { clock, report } = environment;
     this.#tickMs = settings.tickMs ?? TICK_MS;
-    this.#tickedAtMs = clock.monotonicMs();
     this.heartbeats = new HeartbeatPauses(environment, raft, () => this.wake());
-    this.stalls = new StallNotices(raft, this.heartbeats, settings.leaseReads === true);
+    this.stalls = new StallNotices(raft, this.heartbeats);
     this.#notes = new CommitNotes(clock, send);
     this.#watchdog = new DiskWatchdog({
       clock,
@@ -231,7 +227,6 @@ export class Driver {
   readIndex(context: number): boolean {
     const { raft } = this.#ports;
     if (raft.lead === NONE) return false;
-    this.#catchUp();
     raft.readIndex(context);
     return true;
   }
@@ -247,37 +242,20 @@ export class Driver {
   }
 
   #tick(): void {
-    this.#input(({ environment: { clock }, raft, work, settings: { leaseReads = false } }) => {
+    this.#input(({ environment: { clock }, raft, work }) => {
       this.#ticker = clock.after(this.#tickMs, () => this.#tick());
       this.#watchdog.onTick();
       const isLeaderBusy = this.stalls.tick();
       // Without ticks no election timeout runs out; what this node would say to candidates waits for the disk anyway.
-      if (!(leaseReads && raft.isLeader)) {
-        if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) raft.tick();
-        this.#tickedAtMs = clock.monotonicMs();
-      }
+      if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) raft.tick();
       work.onTick();
     });
-  }
-
-  /**
-   * With lease reads a leader's ticks follow the clock, not the timer, and come before anything is taken in: a process
-   * that stood still must notice that its lease has ended.
-   */
-  #catchUp(): void {
-    const { raft, environment, settings } = this.#ports;
-    if (settings.leaseReads !== true) return;
-    const nowMs = environment.clock.monotonicMs();
-    const tickMs = this.#tickMs;
-    this.#tickedAtMs = Math.max(this.#tickedAtMs, nowMs - CATCH_UP_TICKS_MAX * tickMs);
-    for (; raft.isLeader && nowMs - this.#tickedAtMs >= tickMs; this.#tickedAtMs += tickMs) raft.tick();
   }
 
   /** Whatever the core cannot take, such as a log that was lost, must stop the node, not only the caller. */
   #input(give: (ports: DriverPorts) => void): void {
     if (this.#stopped) return;
     try {
-      this.#catchUp();
       give(this.#ports);
     } catch (error) {
       this.#fail(error);

@@ -1,12 +1,17 @@
 import type { RaftConfig } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { ReplicaParts } from '../replica-parts.ts';
+import { LeaseClock } from '../time/lease-clock.ts';
 import { TICK_MS } from './driver.ts';
 import { raftLogView } from './raft-log-view.ts';
 
 /** With ticks of 50 ms an election timeout lies between 500 and 950 ms: event-loop pauses under load stay below it. */
 const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
+/** The most that a lease adds to a failover. The lease itself, 64 ms, outlasts a tick, at which it is renewed. */
+const LEASE_PROMISE_MS = 80;
+/** From this state machine version on, every member makes the promise that a heartbeat asks for. */
+const SHORT_LEASE_SINCE = 4;
 const UNCOMMITTED_BYTES_MAX = 32 * 1_048_576;
 const UNAPPLIED_BYTES_MAX = 16 * 1_048_576;
 
@@ -23,9 +28,12 @@ export function raftConfig(
   const scale = environment.memory?.queueScale ?? 1;
   const {
     leaseReads,
+    leasePromiseMs = LEASE_PROMISE_MS,
+    tickMs = TICK_MS,
     uncommittedBytesMax = Math.ceil(scale * UNCOMMITTED_BYTES_MAX),
     unappliedBytesMax = Math.ceil(scale * UNAPPLIED_BYTES_MAX),
   } = settings;
+  const leaseClock = new LeaseClock(environment.clock);
   return {
     id: identity.nodeId,
     electionTicks: ELECTION_TICKS,
@@ -34,6 +42,13 @@ export function raftConfig(
     applied: stored.machine.appliedIndex,
     random: environment.random,
     readPolicy: leaseReads === true ? 'lease' : 'readIndex',
+    leaseTiming: {
+      promiseMs: leasePromiseMs,
+      tickMs,
+      leaderNowMs: () => leaseClock.leaderNowMs(),
+      followerNowMs: () => leaseClock.followerNowMs(),
+      isSupportedByAll: () => machine().version >= SHORT_LEASE_SINCE,
+    },
     askerConfirmsRead: true,
     uncommittedBytesMax,
     applyingBytesMax: unappliedBytesMax,

@@ -14,24 +14,22 @@ const NOTICE_TICKS = 10;
 export class StallNotices {
   readonly #raft: RawNode;
   readonly #heartbeats: HeartbeatPauses;
-  readonly #hasLease: boolean;
   /** The term in which the notice was sent or received. */
   #term = 0;
   #ticksLeft = 0;
 
-  constructor(raft: RawNode, heartbeats: HeartbeatPauses, hasLease: boolean) {
+  constructor(raft: RawNode, heartbeats: HeartbeatPauses) {
     this.#raft = raft;
     this.#heartbeats = heartbeats;
-    this.#hasLease = hasLease;
   }
 
   get isActive(): boolean {
     return this.#ticksLeft > 0 && this.#term === this.#raft.term && this.#raft.lead !== NONE;
   }
 
-  /** See `LeaderView.requestStall`. A leader with a lease steps down after any long stall, so it is refused. */
+  /** See `LeaderView.requestStall`. */
   request(): boolean | Promise<void> {
-    if (!this.#raft.isLeader || this.#hasLease) return false;
+    if (!this.#raft.isLeader) return false;
     const wasActive = this.isActive;
     this.#term = this.#raft.term;
     this.#ticksLeft = NOTICE_TICKS;

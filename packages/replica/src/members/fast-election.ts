@@ -17,6 +17,7 @@ export interface FastElectionPorts {
     readonly lead: NodeId;
     readonly state: string;
     readonly isPromotable: boolean;
+    readonly promiseRemainingMs: number;
   };
   readonly forgetLeader: () => void;
   readonly campaign: () => void;
@@ -41,8 +42,10 @@ export class FastElection {
     const { raft, clock, random, forgetLeader } = this.#ports;
     if (nodeId !== raft.lead || raft.state !== 'StateFollower') return;
     forgetLeader();
-    this.#untilMs = clock.monotonicMs() + GIVE_UP_AFTER_MS;
-    this.#after(random() * FIRST_DELAY_MS);
+    // The leader may be alive and hold a lease.
+    const { promiseRemainingMs } = raft;
+    this.#untilMs = clock.monotonicMs() + promiseRemainingMs + GIVE_UP_AFTER_MS;
+    this.#after(promiseRemainingMs + random() * FIRST_DELAY_MS);
   }
 
   stop(): void {

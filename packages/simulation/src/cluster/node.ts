@@ -3,6 +3,7 @@ import { NONE } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { Seen } from '../invariants/checker.ts';
 import { watchCopies } from '../invariants/copies.ts';
+import { checkLease } from '../invariants/leases.ts';
 import { watchAnswers } from '../invariants/one-answer.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
@@ -54,6 +55,7 @@ export class RunningNode {
     const seen = this.#seen;
     if (this.replica.machine !== seen.machine) counts.statesSent += 1;
     checker.look(seen);
+    checkLease(this.replica.raft, checker.committed);
     trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
     if (this.replica.raft.lead !== this.#lead) this.#leaderChanged();
   }

@@ -46,7 +46,7 @@ export function configOf({ profile }: World, hardware: Hardware): Omit<NodeConfi
     cleanupIntervalMs: profile.cleanupIntervalMs,
     snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
     tickMs: profile.tickMs,
-    leaseReads: profile.leaseReads,
+    leaseReads: profile.leaseReads && !profile.leaselessMachines.includes(hardware.name),
     // The budget's timer would slow down every other seed.
     ...(profile.faults.has('memory-pressure') && { memoryBytesMax: 'auto' as const }),
     ...(profile.redis && { redis: { listen: '127.0.0.1:6379' } }),
@@ -116,6 +116,7 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
         diskSpace: { disk, directory: DATA_DIRECTORY, reserveBytes: RESERVE_BYTES, ballast },
         logKeepBytes: profile.logKeepBytes,
         sweepBatchSize: 3,
+        ...(profile.leaseReads && { leasePromiseMs: profile.leasePromiseMs }),
         checkpointBytes: profile.checkpointBytes,
       },
       collectionPageBytes: profile.pageBytes,

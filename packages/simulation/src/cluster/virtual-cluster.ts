@@ -17,6 +17,8 @@ const quiet: Partial<Profile> = {
   stallMsMax: 0,
   yieldMsMax: 0,
   leaseReads: false,
+  leaselessMachines: [],
+  leasePromiseMs: 80,
   redis: true,
   cleanupIntervalMs: 10_000,
   hasDiskEngine: true,

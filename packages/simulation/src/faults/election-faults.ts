@@ -99,7 +99,7 @@ export const electionFaults = {
 } satisfies Record<string, Fault>;
 
 /** Until the returned function is called, or the network heals. */
-function intercept({ world: { network } }: Target, interceptor: Interceptor): () => void {
+export function intercept({ world: { network } }: Target, interceptor: Interceptor): () => void {
   network.interceptor = interceptor;
   return () => {
     if (network.interceptor === interceptor) network.interceptor = undefined;

@@ -3,6 +3,7 @@ import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
 import { electionFaults } from './election-faults.ts';
 import type { Fault, Target } from './fault.ts';
+import { leaseFaults } from './lease-faults.ts';
 import { networkFaults } from './network-faults.ts';
 import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
@@ -14,6 +15,7 @@ type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'bootstrap'>;
 const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...networkFaults,
   ...electionFaults,
+  ...leaseFaults,
   ...processFaults,
   ...diskFaults,
   ...copyFaults,

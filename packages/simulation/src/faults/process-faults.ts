@@ -110,7 +110,8 @@ export const processFaults = {
   'clock-drift': (target) => {
     const { nemesis } = target.world.random;
     const machine = nemesis.pick(target.cluster.machines);
-    machine.clock.drift(nemesis.pick([0.5, 0.9, 1.1, 2]));
+    // Leases assume that no clock is more than 20% slower than another.
+    machine.clock.drift(nemesis.pick(target.world.profile.leaseReads ? [0.89, 1.11] : [0.5, 0.9, 1.1, 2]));
     return () => machine.clock.drift(1);
   },
 } satisfies Record<string, Fault>;

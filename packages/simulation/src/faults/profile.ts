@@ -45,6 +45,8 @@ export const faultKinds = [
   'split-vote',
   'deposal',
   'stalled-change',
+  'early-election',
+  'late-transfer',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -109,6 +111,9 @@ export interface Profile {
   /** 0: no session expires. */
   readonly ttlMsMax: number;
   readonly leaseReads: boolean;
+  /** With lease reads: the names of the machines that run without the option. */
+  readonly leaselessMachines: readonly string[];
+  readonly leasePromiseMs: number;
   readonly workload: WorkloadKind;
   /** Nodes have a Redis listener. */
   readonly redis: boolean;
@@ -135,6 +140,8 @@ export interface ProfileOptions {
   readonly workload?: WorkloadKind | undefined;
   /** Draws one of the Redis workloads. */
   readonly redis?: boolean | undefined;
+  /** Turns lease reads on, whatever the seed says. */
+  readonly leaseReads?: boolean | undefined;
   /** Exactly these thresholds are lowered, as far as possible. */
   readonly thresholds?: readonly string[] | undefined;
   readonly inputBytes?: number | undefined;
@@ -223,6 +230,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
   const edges = random.stream('edges');
+  const leases = new Random(seed, 'leases');
   const majority = Math.floor(nodes / 2) + 1;
   const profile: Profile = {
     nodes,
@@ -244,8 +252,9 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     waveMs: random.pick([2_000, 5_000, 15_000]),
     valueBytesMax: random.pick([16, 200, 1_000, 3_000]),
     ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),
-    // Leases count on clocks that run alike and on processes that do not stand still.
-    leaseReads: random.chance(0.2) && !faults.has('pause') && !faults.has('clock-drift'),
+    leaseReads: random.chance(0.3) || options.leaseReads === true,
+    leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
+    leasePromiseMs: leases.pick([20, 80, 80, 300]),
     firstVersion: faults.has('upgrade') ? machineVersionMax - 1 : machineVersionMax,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),

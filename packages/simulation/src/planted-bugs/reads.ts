@@ -10,8 +10,8 @@ export const readBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/raft/src/read-index.ts',
-        find: 'if (isAlone || isLeased ||',
-        replace: 'if (isAlone || isLeased || core.config.checkQuorum ||',
+        find: 'if (isAlone || isConfirmedByAsker',
+        replace: 'if (isAlone || core.config.checkQuorum || isConfirmedByAsker',
       },
     ],
     options: aimedAt(['isolation']),
@@ -60,12 +60,38 @@ export const readBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/raft/src/read-index.ts',
-        find: 'const isLeased = core.lease.isHeld && core.leadTransferee === NONE;',
-        replace: 'const isLeased = core.tracker.isQuorumActive() && core.leadTransferee === NONE;',
+        find: 'core.leadTransferee === NONE ? core.lease.use()',
+        replace: "core.leadTransferee === NONE && core.tracker.isQuorumActive() ? String('held')",
       },
     ],
     options: aimedAt(['isolation']),
     foundBy: ['linearizability'],
+  },
+  {
+    name: 'a lease that outlives a restart',
+    source: 'Raft thesis §6.4.1',
+    breaks: 'a restarted follower votes although the leader still relies on its promise',
+    patches: [
+      { file: 'packages/raft/src/core.ts', find: '    this.promise.onStart(hardState.term > 0);\n', replace: '' },
+    ],
+    options: { ...aimedAt(['early-election']), leaseReads: true },
+    foundBy: ['exclusive lease', 'linearizability'],
+  },
+  {
+    name: 'a lease that outlives a transfer',
+    source: 'etcd-io/raft#99, tikv#4688',
+    breaks: 'a leader resumes its lease after an aborted transfer, whose target is then elected by a late request',
+    patches: [{ file: 'packages/raft/src/leader.ts', find: '  core.lease.revoke();\n', replace: '' }],
+    options: { ...aimedAt(['late-transfer']), leaseReads: true },
+    foundBy: ['exclusive lease', 'linearizability'],
+  },
+  {
+    name: 'a lease that followers do not promise',
+    source: 'Raft thesis §6.4.1',
+    breaks: 'followers that lose their connection to the leader elect another while its lease lasts',
+    patches: [{ file: 'packages/raft/src/follower.ts', find: '  core.promise.onHeartbeat(index);\n', replace: '' }],
+    options: { ...aimedAt(['early-election']), leaseReads: true },
+    foundBy: ['exclusive lease', 'linearizability'],
   },
   {
     name: 'read joins a round that was already sent',

@@ -1,0 +1,45 @@
+import type { Clock } from './clock.ts';
+
+/** The wall clock counts whole milliseconds, so smaller steps between the two clocks mean nothing. */
+const STEP_MS_MIN = 2;
+
+/**
+ * Measures leases. The monotonic clock notices a short suspension of the machine late or not at all, and the wall clock
+ * can be set. Where the two disagree about an interval, a leader counts the longer one and a follower the shorter one.
+ * So either kind of step can only shorten a lease or lengthen a promise.
+ */
+export class LeaseClock {
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
+  #monotonicMs: number;
+  /** Wall time minus monotonic time, as of the last step. */
+  #offsetMs: number;
+  #leaderMs = 0;
+  #followerMs = 0;
+
+  constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>) {
+    this.#clock = clock;
+    this.#monotonicMs = clock.monotonicMs();
+    this.#offsetMs = clock.wallMs() - this.#monotonicMs;
+  }
+
+  leaderNowMs(): number {
+    this.#advance();
+    return this.#leaderMs;
+  }
+
+  followerNowMs(): number {
+    this.#advance();
+    return this.#followerMs;
+  }
+
+  #advance(): void {
+    const monotonicMs = this.#clock.monotonicMs();
+    const elapsedMs = monotonicMs - this.#monotonicMs;
+    const changeMs = this.#clock.wallMs() - monotonicMs - this.#offsetMs;
+    const stepMs = Math.abs(changeMs) < STEP_MS_MIN ? 0 : changeMs;
+    this.#monotonicMs = monotonicMs;
+    this.#offsetMs += stepMs;
+    this.#leaderMs += elapsedMs + Math.max(0, stepMs);
+    this.#followerMs += Math.max(0, elapsedMs + Math.min(0, stepMs));
+  }
+}

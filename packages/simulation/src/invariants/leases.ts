@@ -1,0 +1,12 @@
+import type { RawNode } from '@holdfast/raft';
+import type { CommittedLog } from './committed-log.ts';
+import { Violation } from './violation.ts';
+
+/** A leader would serve stale reads under such a lease, whether or not a client happens to send one. */
+export function checkLease(raft: RawNode, committed: CommittedLog): void {
+  if (!raft.isLeader) return;
+  const term = committed.term(committed.lastIndex) ?? 0;
+  if (term <= raft.term || !raft.hasLease) return;
+  const problem = `node ${raft.id} holds a lease in term ${raft.term}, and the leader of term ${term} has committed`;
+  throw new Violation('exclusive lease', problem);
+}
