@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { electionTimeoutMs } from '../../replica/src/driver/raft-config.ts';
 import { FakeIo } from './fake-io.ts';
 
-describe('start --election-timeout and --slowlog-threshold', () => {
+describe('start --election-timeout, --lease-reads and --slowlog-threshold', () => {
   async function start(options: string) {
     const io = new FakeIo();
     io.node = () => Promise.reject(new Error('not started'));
@@ -19,6 +19,11 @@ describe('start --election-timeout and --slowlog-threshold', () => {
       assert.ok(settings !== undefined, options);
       assert.deepEqual([electionTimeoutMs(settings.tickMs), settings.slowlogThresholdMs], [timeoutMs, thresholdMs]);
     }
+  });
+
+  it('enable lease reads only on request', async () => {
+    assert.equal((await start('')).settings?.leaseReads, undefined);
+    assert.equal((await start('--lease-reads')).settings?.leaseReads, true);
   });
 
   for (const [options, problem] of [

@@ -56,6 +56,7 @@ export class Dispatcher implements LinkEvents {
   #openBytes = 0;
   readonly #readyWrites: ReadyQueue;
   readonly #readyReads: ReadyQueue;
+  readonly #readyLeaderReads: ReadyQueue;
   #flushScheduled = false;
   readonly #retries: Retries;
   #closed = false;
@@ -67,8 +68,8 @@ export class Dispatcher implements LinkEvents {
     this.#settings = settings;
     this.#identity = identity ?? this.#newIdentity(undefined);
     this.#time = new ClusterTime(environment.steadyMs);
-    this.#readyWrites = new ReadyQueue(clock, (request, error) => this.#reject(request, error));
-    this.#readyReads = new ReadyQueue(clock, (request, error) => this.#reject(request, error));
+    const newQueue = () => new ReadyQueue(clock, (request, error) => this.#reject(request, error));
+    [this.#readyWrites, this.#readyReads, this.#readyLeaderReads] = [newQueue(), newQueue(), newQueue()];
     this.#retries = new Retries(environment, (request) => this.#makeReady(request));
     this.#deadlines = new Deadlines({
       clock,
@@ -163,8 +164,10 @@ export class Dispatcher implements LinkEvents {
     this.#makeReady(request);
   };
 
-  #queueOf({ isWrite }: OpenRequest): ReadyQueue {
-    return isWrite ? this.#readyWrites : this.#readyReads;
+  /** Only linearizable reads of a session name IDs. Other queries may depend on the node, as a backup does. */
+  #queueOf({ isWrite, ids }: OpenRequest): ReadyQueue {
+    if (isWrite) return this.#readyWrites;
+    return ids.length > 0 && this.#leader.servesReads ? this.#readyLeaderReads : this.#readyReads;
   }
 
   #scheduleFlush(): void {
@@ -181,8 +184,9 @@ export class Dispatcher implements LinkEvents {
     if (main === undefined) {
       if (this.#open.size > 0) this.#link.want();
     } else this.#readyReads.sendTo(main, inFlightMax, () => true);
-    if (forWrites === undefined || this.#readyWrites.isEmpty) return;
+    if (forWrites === undefined || (this.#readyWrites.isEmpty && this.#readyLeaderReads.isEmpty)) return;
     if (leaderWrites) this.#leader.want();
+    this.#readyLeaderReads.sendTo(forWrites, inFlightMax, () => true);
     let isFull = false;
     this.#readyWrites.sendTo(forWrites, inFlightMax, (request) => {
       // What takes room waits behind what did not find enough, else many small ones would keep out a large one.
@@ -195,7 +199,7 @@ export class Dispatcher implements LinkEvents {
   };
 
   #hasReady(): boolean {
-    return !this.#readyWrites.isEmpty || !this.#readyReads.isEmpty;
+    return !this.#readyWrites.isEmpty || !this.#readyReads.isEmpty || !this.#readyLeaderReads.isEmpty;
   }
 
   /** Numbers a write at its first sending. False when it cannot be sent now, or not at all (it is settled then). */
@@ -310,8 +314,9 @@ export class Dispatcher implements LinkEvents {
     }
     this.#leader.lost(connection);
     // What was under way goes before what has not been sent yet.
-    this.#readyWrites.putFirst(requests.filter(({ settled, isWrite }) => !settled && isWrite));
-    this.#readyReads.putFirst(requests.filter(({ settled, isWrite }) => !settled && !isWrite));
+    for (const queue of [this.#readyWrites, this.#readyReads, this.#readyLeaderReads]) {
+      queue.putFirst(requests.filter((request) => !request.settled && this.#queueOf(request) === queue));
+    }
     if (this.#hasReady()) this.#scheduleFlush();
   }
 
@@ -365,8 +370,7 @@ export class Dispatcher implements LinkEvents {
 
   /** Frees ended requests and leaves silent nodes. Returns whether a node still owes an answer. */
   #check(nowMs: number): boolean {
-    this.#readyWrites.dropSettled();
-    this.#readyReads.dropSettled();
+    for (const queue of [this.#readyWrites, this.#readyReads, this.#readyLeaderReads]) queue.dropSettled();
     return leaveSilentNodes(this.#link, this.#leader.connection, nowMs);
   }
 

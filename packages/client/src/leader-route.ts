@@ -1,8 +1,8 @@
 import type { Connection } from './connection.ts';
 import type { ClientClock } from './environment.ts';
 
-/** The first write goes where reads go: a program that writes once need not dial twice. */
-const writesBefore = 1;
+/** The first request goes to the main node: a program that makes only one need not dial twice. */
+const requestsBefore = 1;
 /** After a failure; doubled with each further one. */
 const retryMsMin = 1_000;
 const retryMsMax = 60_000;
@@ -10,13 +10,13 @@ const retryMsMax = 60_000;
 export interface LeaderRoutePorts {
   readonly clock: ClientClock;
   readonly dial: (address: string, signal: AbortSignal) => Promise<Connection>;
-  /** Writes may go to the leader now. */
+  /** Requests may go to the leader now. */
   readonly onReady: () => void;
 }
 
 /**
  * A second connection, for writes, to the leader itself: it spares them the hop from the node that serves the rest.
- * Nothing depends on it. Without it writes go where reads go, and that node passes them on.
+ * With lease reads, reads of sessions use it too. Nothing depends on it: without it, that node takes every request.
  */
 export class LeaderRoute {
   readonly #ports: LeaderRoutePorts;
@@ -24,7 +24,8 @@ export class LeaderRoute {
   #address: string | null = null;
   #connection: Connection | undefined;
   #connecting: AbortController | undefined;
-  #writes = 0;
+  #requests = 0;
+  #servesReads = false;
   #failures = 0;
   #notBeforeMs = 0;
   #closed = false;
@@ -37,6 +38,11 @@ export class LeaderRoute {
     return this.#connection;
   }
 
+  /** The cluster uses lease reads, so the leader serves a read sooner than a follower does. */
+  get servesReads(): boolean {
+    return this.#servesReads;
+  }
+
   /** A node said who leads. `main`: the one that serves the rest. */
   hear(connection: Connection, main: Connection | undefined): void {
     if (connection === this.#connection) {
@@ -45,6 +51,7 @@ export class LeaderRoute {
       this.drop();
       this.#address = connection.leader;
     } else if (connection === main) {
+      this.#servesReads = connection.welcome.extensions?.leaseReads === true;
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
       // It may be gone without a word; what was under way is asked of the next, and applied once.
@@ -56,11 +63,11 @@ export class LeaderRoute {
     }
   }
 
-  /** There are writes to send: connects, unless there is a connection or one is on its way. */
+  /** There are requests for the leader: connects, unless there is a connection or one is on its way. */
   want(): void {
-    this.#writes += 1;
+    this.#requests += 1;
     const address = this.#address;
-    if (this.#closed || address === null || this.#writes <= writesBefore || this.#connection !== undefined) return;
+    if (this.#closed || address === null || this.#requests <= requestsBefore || this.#connection !== undefined) return;
     if (this.#connecting !== undefined || this.#ports.clock.monotonicMs() < this.#notBeforeMs) return;
     const connecting = new AbortController();
     this.#connecting = connecting;

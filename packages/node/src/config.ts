@@ -94,8 +94,8 @@ export interface NodeConfig {
    */
   readonly tickMs?: number;
   /**
-   * Lets the leader serve reads under a lease, without a quorum round trip. Relies on bounded clock drift. Must be the
-   * same on all nodes. Default false.
+   * Lets the leader serve reads under a lease, without a quorum round trip. Relies on bounded clock drift. Set it on all
+   * nodes, since it applies only while this node leads. Default false.
    */
   readonly leaseReads?: boolean;
   /**

@@ -21,7 +21,7 @@ is disabled. \`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions 
 
 const collections = `## Collections
 
-- One command can read a [limited](limits.md) number of members, and fails after 1.5 s (300 ms with lease reads or during
+- One command can read a [limited](limits.md) number of members, and fails after 1.5 s (300 ms during
   an upgrade). A failed command writes nothing. Read larger collections in ranges, or with \`HSCAN\`, \`SSCAN\` or
   \`ZSCAN\`, whose cursors work on every node.
 - [Blocking commands](../using/redis-blocking.md) are woken through any node, and pop in a write of their own.

@@ -52,6 +52,7 @@ export interface StartOptions {
   readonly backupEvery?: number;
   readonly backupKeep?: number;
   readonly electionTimeout?: number;
+  readonly leaseReads?: true;
   readonly slowlogThreshold?: number;
   readonly logLevel: LogLevel;
   readonly json?: true;
@@ -203,6 +204,7 @@ export function withStartOptions(command: Command): Command {
         'how long followers wait for a silent leader; raise it on slow hosts, equally on all nodes (default 500ms)',
         electionTimeout,
       )
+      .option('--lease-reads', 'let the leader serve reads without a round trip to a quorum; relies on clocks')
       .option(
         '--slowlog-threshold <duration>',
         'record requests that take this long in the slow log (default 100ms)',

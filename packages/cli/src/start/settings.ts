@@ -48,6 +48,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
     ...(cleanupInterval === undefined ? {} : { cleanupIntervalMs: cleanupInterval }),
     // The election timeout is ten ticks.
     ...(options.electionTimeout === undefined ? {} : { tickMs: options.electionTimeout / 10 }),
+    ...(options.leaseReads ? { leaseReads: true } : {}),
     ...(options.slowlogThreshold === undefined ? {} : { slowlogThresholdMs: options.slowlogThreshold }),
     ...(options.backupEvery === undefined ? {} : { backupEveryMs: options.backupEvery }),
   };

@@ -64,7 +64,7 @@ export class ClientServices {
         logTimeMs: clientBirthTimeMs(context, clientWallMs),
         leader: directory.get(replica.raft.lead)?.address ?? null,
         members: directory.members(),
-        extensions: { epoch: identity.epoch },
+        extensions: { epoch: identity.epoch, ...(parts.settings.leaseReads === true && { leaseReads: true }) },
       }),
     });
   }
