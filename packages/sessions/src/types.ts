@@ -38,7 +38,11 @@ export interface SessionRecord {
   readonly dataHash: number;
   readonly labelsHash: number;
   readonly fieldsHash: number;
+  /** What its row holds, if the fields above include later reads. The state's hashes cover only this. */
+  readonly storedReads?: SessionReads | undefined;
 }
+
+export type SessionReads = Pick<SessionRecord, 'accessCount' | 'lastAccessedAt'>;
 
 /** When a top-level field of the data was last changed. */
 export interface FieldRevision {

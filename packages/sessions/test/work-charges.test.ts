@@ -71,12 +71,12 @@ describe("the charge for users' lists of sessions", () => {
 });
 
 describe('the charge for field revisions', () => {
-  it('counts for reads and deletions', async () => {
+  it('counts for deletions, and not for reads, which load no session', async () => {
     const node = await openAtVersion(4);
     for (const id of ['a', 'b']) storeLongNames(node, id);
     const accesses = AccessRows.of([]);
     accesses.add('a', node.machine.get('a')?.createdRevision ?? 0);
-    assert.ok(node.applyAll(2, [{ type: 'access', accesses }]).workBytes > 200_000);
+    assert.ok(node.applyAll(2, [{ type: 'access', accesses }]).workBytes < 2_000);
     const answer = await withThresholds(small, () => node.done(2, { type: 'delete', ids: ['a', 'b'] }));
     assert.deepEqual(answer, { deleted: 1, left: 1 });
   });

@@ -36,6 +36,8 @@ describe('the bound on the work of an entry', () => {
 
   it('allows a counted read to rewrite the names of removed fields, and nothing of that size besides', async () => {
     const set = fieldsOf(200, 500);
+    // Only during a merge are reads counted in the sessions.
+    await apply({ type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null });
     await apply(store('s', { data: encodeValue({}) }));
     await apply(patchCommand('s', { set }));
     await apply(patchCommand('s', { unset: Object.keys(set) }));

@@ -71,6 +71,11 @@ export class RunSet {
     return findInRuns(runs, hash % this.format.partitions, hash, key.subarray(from, to));
   }
 
+  /** False if no row has this hash. It reads no block. */
+  has(hash: number): boolean {
+    return this.#index.has(hash);
+  }
+
   /** The location of the live row with this hash, or 0 unless there is exactly one. */
   onlyLocation(hash: number): number {
     return this.#index.only(hash);

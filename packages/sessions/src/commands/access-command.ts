@@ -1,6 +1,7 @@
 /** Counted reads are too many to be changes like others, and nobody but the counters need know. */
 import { type AccessCommand, type AccessRow, type AccessRows, limits, type SystemAnswers } from '@holdfast/protocol';
 import { hashIdAt } from '../hash.ts';
+import { type AccessTable, accessTableSince } from '../records/access-table.ts';
 import { groupLength } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
@@ -8,6 +9,28 @@ import type { Context } from './context.ts';
 import { lookupBytes } from './work-meter.ts';
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
+  const { state, records } = context;
+  // A merge into an empty cluster copies each change to its own generation, which has no access table.
+  const isMerging = state.restore?.mode === 'merge' && state.restore.generation !== null;
+  const table = state.version >= accessTableSince && !isMerging ? records.accesses : undefined;
+  const counted = table === undefined ? countInSessions(context, accesses) : countInTable(context, table, accesses);
+  if (counted > 0) state.revision += 1;
+  const answer: SystemAnswers['access'] = { counted };
+  return { ok: true, operation: 'access', answer };
+}
+
+/** Whether a session still exists may be unknown, so neither the result nor the charged work depends on it. */
+function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
+  work.charge(lookupBytes * accesses.length);
+  for (let row = 0; row < accesses.end; row = accesses.after(row)) {
+    // Such a row would count for a session that is created later.
+    if (accesses.createdRevision(row) > state.revision) continue;
+    table.add(records.table, accesses, row, hashIdAt(accesses.view, accesses.idFrom(row), accesses.after(row)));
+  }
+  return accesses.length;
+}
+
+function countInSessions(context: Context, accesses: AccessRows): number {
   const { work } = context;
   const from = work.bytes;
   let counted = 0;
@@ -21,9 +44,7 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
       row = accesses.after(row);
     }
   }
-  if (counted > 0) context.state.revision += 1;
-  const answer: SystemAnswers['access'] = { counted };
-  return { ok: true, operation: 'access', answer };
+  return counted;
 }
 
 function hashesOfGroup(accesses: AccessRows, first: AccessRow): number[] {

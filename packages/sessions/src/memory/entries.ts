@@ -65,6 +65,8 @@ export interface EntriesOptions {
 
 export class Entries {
   memoryBytes: number;
+  /** Its entries count against `memoryBytes` too. */
+  sharesWith: Entries | undefined;
   readonly #options: EntriesOptions;
   readonly heap = new Heap();
   readonly #table = new PlaceTable((place) => this.#hasWantedKey(place));
@@ -318,7 +320,7 @@ export class Entries {
     if (this.heap.usedBytes === 0) return;
     this.#stepsOwed += extraSteps;
     this.#giveBack(freedPerTurn + this.#stepsOwed);
-    if (this.#isFull() && this.#currentBytes > this.#options.changedBytes()) {
+    if (this.#excessBytes() > 0 && this.#currentBytes > this.#options.changedBytes()) {
       const steps = clockStepsPerTurn + this.#stepsOwed;
       this.#clock = this.#table.walk(this.#clock, steps, (place) => this.#letGo(place));
     }
@@ -345,13 +347,14 @@ export class Entries {
   }
 
   /** What was given up does not count: it goes by itself, once nobody reads it. */
-  #isFull(): boolean {
-    return this.#currentBytes > this.memoryBytes;
+  #excessBytes(): number {
+    return this.#currentBytes + (this.sharesWith?.currentBytes ?? 0) - this.memoryBytes;
   }
 
   #letGo(place: Place): void {
-    if (!this.#isFull() || this.hasMark(place, marks.changed)) return;
-    const isNearBudget = this.#currentBytes - this.memoryBytes < Math.max(excessBytesMin, this.memoryBytes / 64);
+    const excessBytes = this.#excessBytes();
+    if (excessBytes <= 0 || this.hasMark(place, marks.changed)) return;
+    const isNearBudget = excessBytes < Math.max(excessBytesMin, this.memoryBytes / 64);
     if (isNearBudget && this.hasMark(place, marks.used)) this.mark(place, marks.used, false);
     else this.remove(place);
   }

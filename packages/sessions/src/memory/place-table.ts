@@ -35,6 +35,13 @@ export class PlaceTable {
     }
   }
 
+  has(hash: number): boolean {
+    const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
+    const mask = slots.length - 1;
+    for (let at = homeOf(hash) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) if (slots[at] === hash) return true;
+    return false;
+  }
+
   /** The place with this hash, or 0 unless there is exactly one. */
   only(hash: number): Place {
     const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;

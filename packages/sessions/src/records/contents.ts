@@ -1,5 +1,6 @@
 import type { MachineState } from '../machine-state.ts';
 import type { TableStore } from '../tables/table-store.ts';
+import { AccessTable } from './access-table.ts';
 import { RecordStore } from './record-store.ts';
 import { UserRosters } from './user-rosters.ts';
 
@@ -13,11 +14,13 @@ export class Contents {
   readonly live: Generation;
   readonly staged: Generation;
   readonly #store: TableStore;
+  readonly #accesses: AccessTable;
 
   constructor(store: TableStore, state: Pick<MachineState, 'version'>) {
     const { sessions, rosters, stagedSessions, stagedRosters } = store.tables;
     this.#store = store;
-    this.live = { records: new RecordStore(sessions, state), rosters: new UserRosters(rosters) };
+    this.#accesses = new AccessTable(store.tables.accesses);
+    this.live = { records: new RecordStore(sessions, state, this.#accesses), rosters: new UserRosters(rosters) };
     this.staged = { records: new RecordStore(stagedSessions, state), rosters: new UserRosters(stagedRosters) };
   }
 
@@ -25,6 +28,7 @@ export class Contents {
     const store = this.#store;
     store.replace('sessions', store.tables.stagedSessions);
     store.replace('rosters', store.tables.stagedRosters);
+    store.replace('accesses');
     this.clearStaged();
   }
 
@@ -37,12 +41,14 @@ export class Contents {
   clearLive(): void {
     this.#store.replace('sessions');
     this.#store.replace('rosters');
+    this.#store.replace('accesses');
     this.#rebind();
   }
 
   #rebind(): void {
     const { tables } = this.#store;
     this.live.records.table = tables.sessions;
+    this.#accesses.table = tables.accesses;
     this.live.rosters.table = tables.rosters;
     this.staged.records.table = tables.stagedSessions;
     this.staged.rosters.table = tables.stagedRosters;

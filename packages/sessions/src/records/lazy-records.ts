@@ -48,6 +48,13 @@ export class LazyRecords {
 
   /** Charges the lookup and the record's head, but not its data. */
   get(id: string, idHash: number): SessionRecord | undefined {
+    const record = this.#find(id, idHash)?.including(this.#records.accesses?.readsOf);
+    // The command may still use the record after it has replaced it.
+    record?.laterReads();
+    return record;
+  }
+
+  #find(id: string, idHash: number): StoredRecord | undefined {
     const { table, hasLegacyFields } = this.#records;
     const { entries, stored, format } = table;
     const { bytes, view, length } = utf8OfId(id);

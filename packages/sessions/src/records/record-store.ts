@@ -5,6 +5,7 @@ import { marks } from '../memory/entries.ts';
 import type { Place } from '../memory/heap.ts';
 import type { Table } from '../tables/table.ts';
 import type { SessionRecord } from '../types.ts';
+import type { AccessTable } from './access-table.ts';
 import { boundedFieldsSince } from './field-history.ts';
 import { headAt, headBytesOf, isApart, type ViewedBytes, writeHead } from './record-codec.ts';
 import { recordHeadAt, StoredRecord, writePreface } from './stored-record.ts';
@@ -18,10 +19,13 @@ const prefetched = new Uint32Array(1_024);
 export class RecordStore {
   /** Replaced by a restore. */
   table: Table;
+  /** Only the live sessions have one. */
+  readonly accesses: AccessTable | undefined;
   readonly #state: Pick<MachineState, 'version'>;
 
-  constructor(table: Table, state: Pick<MachineState, 'version'>) {
+  constructor(table: Table, state: Pick<MachineState, 'version'>, accesses?: AccessTable) {
     this.table = table;
+    this.accesses = accesses;
     this.#state = state;
   }
 
@@ -37,11 +41,12 @@ export class RecordStore {
 
   get memory(): { readonly usedBytes: number; readonly budgetBytes: number } {
     const { currentBytes, memoryBytes } = this.table.entries;
-    return { usedBytes: currentBytes, budgetBytes: memoryBytes };
+    return { usedBytes: currentBytes + (this.accesses?.table.entries.currentBytes ?? 0), budgetBytes: memoryBytes };
   }
 
   /** Invalidates all records that were returned so far. Not allowed while a log entry is applied. */
   tidy(): void {
+    this.accesses?.table.entries.tidy();
     this.table.entries.tidy();
   }
 
@@ -49,10 +54,10 @@ export class RecordStore {
   get(id: string, idHash: number): StoredRecord | undefined {
     const { bytes, view, length } = utf8OfId(id);
     const place = this.table.find(idHash, bytes, view, 0, length);
-    return place === 0 ? undefined : this.#recordAt(place, id, idHash);
+    return place === 0 ? undefined : this.#recordAt(place, id, idHash).including(this.accesses?.readsOf);
   }
 
-  /** Like `get`, for an encoded ID. The `id` of the result is empty. */
+  /** Like `get`, for an encoded ID. The `id` of the result is empty, and it ignores the access table. */
   getByBytes({ bytes, view }: ViewedBytes, from: number, to: number, idHash: number): StoredRecord | undefined {
     const place = this.table.find(idHash, bytes, view, from, to);
     return place === 0 ? undefined : this.#recordAt(place, '', idHash);
@@ -68,7 +73,7 @@ export class RecordStore {
 
   /** Like `get`, between log entries. It also evicts, so that a read-only workload stays within the budget. */
   look(id: string, idHash: number): StoredRecord | undefined {
-    if (this.table.entries.hasNew) this.tidy();
+    if (this.table.entries.hasNew || this.accesses?.table.entries.hasNew) this.tidy();
     return this.get(id, idHash);
   }
 
@@ -90,13 +95,15 @@ export class RecordStore {
     slab.bytes.set(data, dataAt);
     const mayShareData = isApart(record) && old !== 0 && !entries.hasMark(old, marks.gone);
     this.table.insert(place, old, mayShareData && this.#recordAt(old, id, idHash).isData(data));
+    this.accesses?.remove(record);
   }
 
-  remove({ id, idHash }: SessionRecord): void {
-    this.table.set(utf8OfId(id), undefined, idHash);
+  remove(record: SessionRecord): void {
+    this.table.set(utf8OfId(record.id), undefined, record.idHash);
+    this.accesses?.remove(record);
   }
 
-  /** Records a counted read, in place if possible. */
+  /** Counts reads in the session's own row, in place if possible. */
   countAccess(record: StoredRecord, lastAccessedAt: number, accessCount: number): void {
     const { entries } = this.table;
     const place = this.table.edit(record.place);

@@ -67,7 +67,8 @@ export class ShardCounters {
     if (record.lifetimeMs !== null) even = mix(even, fold(record.lifetimeMs));
     this.#lane1[shard] = (this.#lane1[shard] ?? 0) + sign * finish(even + Math.imul(odd, 0x85ebca77));
     this.#lane2[shard] = (this.#lane2[shard] ?? 0) + sign * finish(odd ^ Math.imul(even, 0xc2b2ae3d));
-    this.#countAccess(shard, record.idHash | 0, fold(record.lastAccessedAt), fold(record.accessCount), sign);
+    const { lastAccessedAt, accessCount } = record.storedReads ?? record;
+    this.#countAccess(shard, record.idHash | 0, fold(lastAccessedAt), fold(accessCount), sign);
   }
 
   /**

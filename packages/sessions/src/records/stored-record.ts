@@ -2,7 +2,7 @@
 import type { Row } from '../blocks/row.ts';
 import { textOf } from '../bytes.ts';
 import type { Place } from '../memory/heap.ts';
-import type { FieldRevision, SessionRecord } from '../types.ts';
+import type { FieldRevision, SessionReads, SessionRecord } from '../types.ts';
 import { fieldRangeIn, hasOverflowed, readFieldRevisions, readLegacyFieldRevisions } from './field-history.ts';
 import { headAt, headFlags, labelsAt, tagsIn, type ViewedBytes } from './record-codec.ts';
 
@@ -10,6 +10,9 @@ const at = { labelsHash: 0, fieldsHash: 4, headBytes: 8 } as const;
 /** Where the head begins. */
 export const recordHeadAt = 12;
 const noFields: readonly FieldRevision[] = [];
+
+/** Looks up the reads that a record's row does not have yet. */
+export type ReadsOf = (record: StoredRecord) => SessionReads | undefined;
 
 /** Reads a session where it lies. Good until the next entry is applied: then its place may hold another. */
 export class StoredRecord implements SessionRecord {
@@ -22,6 +25,9 @@ export class StoredRecord implements SessionRecord {
   readonly #head: number;
   readonly #hasLegacyFields: boolean;
   #user: string | null | undefined;
+  /** Until it has been asked. */
+  #readsOf: ReadsOf | undefined;
+  #laterReads: SessionReads | undefined;
 
   /**
    * @param start of the entry's value
@@ -46,12 +52,36 @@ export class StoredRecord implements SessionRecord {
     this.#head = start + recordHeadAt;
   }
 
+  /** Includes later reads in `accessCount` and `lastAccessedAt`. They are looked up when first needed. */
+  including(readsOf: ReadsOf | undefined): this {
+    this.#readsOf = readsOf;
+    return this;
+  }
+
+  /** Call before the source of `including` changes. */
+  laterReads(): SessionReads | undefined {
+    if (this.#readsOf !== undefined) this.#laterReads = this.#readsOf(this);
+    this.#readsOf = undefined;
+    return this.#laterReads;
+  }
+
+  get storedReads(): SessionReads | undefined {
+    if (this.laterReads() === undefined) return undefined;
+    const { view } = this.#slab;
+    return {
+      accessCount: view.getFloat64(this.#head + headAt.accessCount),
+      lastAccessedAt: view.getFloat64(this.#head + headAt.lastAccessedAt),
+    };
+  }
+
   get createdAt(): number {
     return this.#slab.view.getFloat64(this.#head + headAt.createdAt);
   }
 
   get lastAccessedAt(): number {
-    return this.#slab.view.getFloat64(this.#head + headAt.lastAccessedAt);
+    const stored = this.#slab.view.getFloat64(this.#head + headAt.lastAccessedAt);
+    const later = this.laterReads();
+    return later === undefined ? stored : Math.max(stored, later.lastAccessedAt);
   }
 
   get expiresAt(): number | null {
@@ -67,7 +97,9 @@ export class StoredRecord implements SessionRecord {
   }
 
   get accessCount(): number {
-    return this.#slab.view.getFloat64(this.#head + headAt.accessCount);
+    const stored = this.#slab.view.getFloat64(this.#head + headAt.accessCount);
+    const later = this.laterReads();
+    return later === undefined ? stored : Math.min(stored + later.accessCount, Number.MAX_SAFE_INTEGER);
   }
 
   get createdRevision(): number {

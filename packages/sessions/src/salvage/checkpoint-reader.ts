@@ -10,8 +10,9 @@ import { hiddenIdByte, textOf, utf8Copy } from '../bytes.ts';
 import { clientRange, keyPrefixBytes, stagedRange } from '../engine/keys.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
+import { isAccessOf } from '../records/access-table.ts';
 import { tombstoneBytes } from '../restore/tombstones.ts';
-import { writeRosterItem, writeSessionItem, writeTombstoneItem } from '../snapshots/row-items.ts';
+import { writeFixedItem, writeRosterItem, writeSessionItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
 import { generationsOf } from '../snapshots/state-audit.ts';
 import { overflowBytesOf } from '../tables/table-parts.ts';
@@ -94,12 +95,15 @@ export class Checkpoint {
     }
     for (const row of this.#rowsOf(tombstones.stored)) {
       const kind = row.end - row.valueAt > tombstoneBytes ? itemKinds.timedTombstone : itemKinds.tombstone;
-      yield item(kind, writeTombstoneItem, row);
+      yield item(kind, writeFixedItem, row);
     }
     for (const { sessions, rosters, sessionKind, rosterKind } of generationsOf(this.state)) {
       for (const row of this.#rowsOf(tables[rosters].stored)) yield item(rosterKind, writeRosterItem, row);
       const { stored, overflow, format } = tables[sessions];
       for (const row of this.#rowsOf(stored)) {
+        const findAccess = () => tables.accesses.stored.find(row.hash, row.bytes, row.keyAt, row.valueAt);
+        const access = sessions === 'sessions' ? unlessDamaged(findAccess) : undefined;
+        if (access !== undefined && isAccessOf(access, row)) yield item(itemKinds.access, writeFixedItem, access);
         const find = () => overflow.find(row.hash, row.bytes, row.keyAt, row.valueAt)?.value;
         yield item(
           sessionKind,

@@ -14,9 +14,13 @@ export function matches(head: SessionHead, filter: Narrowed<ListFilter>, nowMs: 
     logicalBytes(head) >= (filter.sizeBytesMin ?? 0) &&
     logicalBytes(head) <= (filter.sizeBytesMax ?? Number.POSITIVE_INFINITY) &&
     isBetween(head.createdAt, filter.createdAfter, filter.createdBefore) &&
-    isBetween(head.lastAccessedAt, filter.accessedAfter, filter.accessedBefore) &&
+    (!filtersByAccess(filter) || isBetween(head.lastAccessedAt, filter.accessedAfter, filter.accessedBefore)) &&
     isExpiryBetween(head.expiresAt, filter.expiresAfter, filter.expiresBefore)
   );
+}
+
+export function filtersByAccess({ accessedAfter, accessedBefore }: ListFilter): boolean {
+  return accessedAfter !== undefined || accessedBefore !== undefined;
 }
 
 function isBetween(value: number, after: number | undefined, before: number | undefined): boolean {

@@ -1,18 +1,21 @@
 /** `list` and `count`, each over a point-in-time view taken at the call. */
 import { type Answers, type ListFilter, type ListItem, limits, RequestError, type RequestOf } from '@holdfast/protocol';
+import type { Row } from '../blocks/row.ts';
 import { compareBytes, copyOf, hiddenIdByte, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
 import { nativeData } from '../collections/native-data.ts';
 import { hashId, shardOf } from '../hash.ts';
 import { invariant } from '../invariant.ts';
 import { Pacer } from '../pacer.ts';
+import { readsIn } from '../records/access-table.ts';
 import { isApart, type SessionHead } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { logicalBytes, metadataOf, plain } from '../records/session-record.ts';
-import { recordOf, StoredRecord } from '../records/stored-record.ts';
+import { type ReadsOf, recordOf, StoredRecord } from '../records/stored-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { ScanPosition, TableView } from '../tables/table-view.ts';
+import type { SessionReads } from '../types.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
-import { matches } from './list-filter.ts';
+import { filtersByAccess, matches } from './list-filter.ts';
 import { inListOrder, positionOf, scanStartOf } from './long-ids.ts';
 
 export type ListPage = Omit<RequestOf<'list'>, 'type'>;
@@ -38,6 +41,12 @@ interface Query {
   readonly nowMs: number;
   readonly after?: ScanPosition | undefined;
   readonly sliceLength?: number;
+}
+
+/** Opened in the same turn. */
+interface Views {
+  readonly sessions: TableView;
+  readonly accesses: TableView | undefined;
 }
 
 type Slices = AsyncIterable<readonly SessionHead[]>;
@@ -95,29 +104,47 @@ export class Lister {
     // A read-only workload must evict too.
     rosters.tidy();
     const roster = user === undefined ? undefined : rosters.get(user);
-    const view = records.table.openView();
+    const views = { sessions: records.table.openView(), accesses: records.accesses?.table.openView() };
     const pacer = new Pacer(yieldTurn, records.table.stored.io.options.batchBytes);
     try {
-      const found = roster?.untracked === 0 ? lookUp(view, roster.ids, shards, query, pacer) : scan(view, query, pacer);
-      return await use(found, view, pacer);
+      const found =
+        roster?.untracked === 0 ? lookUp(views, roster.ids, shards, query, pacer) : scan(views, query, pacer);
+      return await use(found, views.sessions, pacer);
     } finally {
-      view.close();
+      views.sessions.close();
+      views.accesses?.close();
     }
   }
 }
 
-function scan(view: TableView, { filter, nowMs, ...paging }: Query, pacer: Pacer): Slices {
+function scan({ sessions, accesses }: Views, { filter, nowMs, ...paging }: Query, pacer: Pacer): Slices {
   const from = utf8Copy(filter.prefix ?? '');
   const to = from.length === 0 || from[0] === hiddenIdByte ? firstHiddenKey : prefixEnd(from);
   const label = filter.user ?? filter.tag;
   const labelHash = label === undefined ? undefined : hashId(label);
-  return view.scan({ ...paging, partition: filter.shard, from, to, labelHash }, pacer, (row) => {
+  // A label skips most sessions, and then it is cheaper to look up the reads of those on the page.
+  const join = label === undefined || filtersByAccess(filter) ? accesses : undefined;
+  const lookedUp = join === undefined ? readsFrom(accesses, pacer) : undefined;
+  return sessions.scan({ ...paging, partition: filter.shard, from, to, labelHash, join }, pacer, (row, access) => {
     const head = recordOf(row, textOf(row.bytes, row.keyAt, row.valueAt));
+    const reads = readsAt(access, head);
+    head.including(reads === undefined ? lookedUp : () => reads);
     return matches(head, filter, nowMs) ? head : undefined;
   });
 }
 
-async function* lookUp(view: TableView, ids: readonly string[], shards: number, query: Query, pacer: Pacer): Slices {
+function readsAt(access: Row | undefined, { createdRevision }: SessionHead): SessionReads | undefined {
+  return access && readsIn(access.view, access.valueAt, createdRevision);
+}
+
+function readsFrom(accesses: TableView | undefined, pacer: Pacer): ReadsOf {
+  return (head) => {
+    pacer.spend(lookupCost);
+    return readsAt(accesses?.get(utf8Copy(head.id)), head);
+  };
+}
+
+async function* lookUp(views: Views, ids: readonly string[], shards: number, query: Query, pacer: Pacer): Slices {
   const { filter, nowMs, after } = query;
   const positions = ids
     .map((id) => ({ id, partition: shardOf(id, shards), key: utf8Copy(id) }))
@@ -125,10 +152,10 @@ async function* lookUp(view: TableView, ids: readonly string[], shards: number, 
     .sort(comparePositions);
   let heads: SessionHead[] = [];
   for (const { id, key } of positions) {
-    const row = view.get(key);
+    const row = views.sessions.get(key);
     invariant(row !== undefined, 'a roster lists existing sessions');
     // Copied, because the row may be evicted.
-    const head = plain(recordOf(row, id));
+    const head = plain(recordOf(row, id).including(readsFrom(views.accesses, pacer)));
     if (matches(head, filter, nowMs)) heads.push(head);
     if (!pacer.spend(lookupCost)) continue;
     yield heads;

@@ -17,7 +17,7 @@ interface RecoveredState {
   readonly dropSessions: boolean;
 }
 
-const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.roster];
+const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.roster, itemKinds.access];
 
 /**
  * Everything that `recovered` does not name is kept, so a retried write is still applied once and tokens stay valid.

@@ -47,8 +47,8 @@ export function writeRosterItem(out: ByteBuffer, { bytes, view, keyAt, valueAt, 
   }
 }
 
-/** The value, then the ID. */
-export function writeTombstoneItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row): void {
+/** For tombstones and reads: the value, then the ID. */
+export function writeFixedItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row): void {
   out.append(bytes, valueAt, end);
   out.append(bytes, keyAt, valueAt);
 }
@@ -144,8 +144,9 @@ export class ItemLoader {
     return this.#insert(table, row);
   }
 
-  tombstone(table: Table, item: Uint8Array, valueBytes: number): void {
-    this.#begin(item, 'a tombstone');
+  /** See `writeFixedItem`. */
+  fixed(table: Table, item: Uint8Array, valueBytes: number, what: string): void {
+    this.#begin(item, what);
     const value = this.#take(valueBytes);
     const idBytes = item.length - valueBytes;
     if (idBytes === 0 || idBytes > limits.idBytesMax) throw this.#damaged('is malformed');

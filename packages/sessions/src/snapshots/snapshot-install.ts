@@ -3,6 +3,7 @@ import type { Engine, EnginePair } from '@holdfast/storage';
 import { viewOf } from '../bytes.ts';
 import { clientKey, stagedKey } from '../engine/keys.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
+import { accessValueBytes } from '../records/access-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { isStaged } from '../restore/restore-state.ts';
 import { timedTombstoneBytes, tombstoneBytes } from '../restore/tombstones.ts';
@@ -100,9 +101,11 @@ class Installation {
       if (kind === rosterKind) audit.roster(this.#loader.roster(tables[rosters], payload));
       if (kind === sessionKind || kind === rosterKind) return;
     }
-    if (kind === itemKinds.tombstone) this.#loader.tombstone(tables.tombstones, payload, tombstoneBytes);
-    else if (kind === itemKinds.timedTombstone) this.#loader.tombstone(tables.tombstones, payload, timedTombstoneBytes);
-    else if (kind === itemKinds.client) {
+    if (kind === itemKinds.access) this.#loader.fixed(tables.accesses, payload, accessValueBytes, 'a read count');
+    else if (kind === itemKinds.tombstone || kind === itemKinds.timedTombstone) {
+      const valueBytes = kind === itemKinds.tombstone ? tombstoneBytes : timedTombstoneBytes;
+      this.#loader.fixed(tables.tombstones, payload, valueBytes, 'a tombstone');
+    } else if (kind === itemKinds.client) {
       tables.system.set(keyOf(clientKey(payload.subarray(0, clientIdBytes))), payload.subarray(clientIdBytes));
     } else if (kind === itemKinds.spilledClient) {
       if (payload.length <= clientIdBytes + 8) throw damagedSnapshot('a spilled client is too short');

@@ -24,6 +24,8 @@ export const itemKinds = {
   stagedRoster: 11,
   spilledClient: 12,
   timedTombstone: 13,
+  /** The row of the access table for the session in the next item. */
+  access: 14,
 } as const;
 export const chunkBytesMax = 262_144;
 export const itemHeadBytes = 5;

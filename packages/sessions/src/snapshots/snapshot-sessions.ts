@@ -1,7 +1,9 @@
 import { RequestError } from '@holdfast/protocol';
-import { hiddenIdByte } from '../bytes.ts';
+import { compareBytes, copyOf, hiddenIdByte, viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { decodeState, factsOf, type StateFacts } from '../machine-state.ts';
+import { accessValueBytes, readsIn } from '../records/access-table.ts';
+import { headAt, labelsAt } from '../records/record-codec.ts';
 import { sealedBatches, sealedItems } from './sealed-items.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
@@ -11,26 +13,45 @@ export const itemIdAt = 6;
 const stateKinds: ReadonlySet<number> = new Set(Object.values(itemKinds).filter((kind) => kind !== itemKinds.entry));
 
 /**
- * The session items of a snapshot, including hidden records. They are verified only once the iteration has ended.
+ * The session items of a snapshot, including hidden records, with all their reads. They are verified only once the
+ * iteration has ended.
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export async function* sessionBatches(
   chunks: AsyncIterable<Uint8Array>,
   hashBytes: HashBytes,
 ): AsyncGenerator<Uint8Array[]> {
+  let access: Uint8Array | undefined;
   for await (const items of sealedBatches(preambles.state, chunks, hashBytes)) {
     const batch: Uint8Array[] = [];
     for (const { kind, payload } of items) {
-      if (kind === itemKinds.session) batch.push(payload);
+      if (kind === itemKinds.session) batch.push(access === undefined ? payload : withReads(payload, access));
       else if (!stateKinds.has(kind)) {
         throw new RequestError({
           code: 'UPGRADE_REQUIRED',
           problem: `the state contains items of unknown kind ${kind}`,
         });
       }
+      access = kind === itemKinds.access ? payload : undefined;
     }
     yield batch;
   }
+}
+
+/** A malformed item is left as it is. After a salvage, the reads may be those of a session that was dropped. */
+function withReads(item: Uint8Array, access: Uint8Array): Uint8Array {
+  const id = access.subarray(accessValueBytes);
+  const head = itemIdAt + id.length;
+  if (id.length === 0 || item.length < head + labelsAt || viewOf(item).getUint16(0) !== id.length) return item;
+  const reads = readsIn(viewOf(access), 0, viewOf(item).getFloat64(head + headAt.createdRevision));
+  if (reads === undefined || compareBytes(id, item.subarray(itemIdAt, head)) !== 0) return item;
+  const merged = copyOf(item);
+  const view = viewOf(merged);
+  const accessCount = view.getFloat64(head + headAt.accessCount) + reads.accessCount;
+  const lastAccessedAt = Math.max(view.getFloat64(head + headAt.lastAccessedAt), reads.lastAccessedAt);
+  view.setFloat64(head + headAt.accessCount, Math.min(accessCount, Number.MAX_SAFE_INTEGER));
+  view.setFloat64(head + headAt.lastAccessedAt, lastAccessedAt);
+  return merged;
 }
 
 /** Reads only the beginning of a snapshot. @throws {RequestError} CORRUPT, UPGRADE_REQUIRED */

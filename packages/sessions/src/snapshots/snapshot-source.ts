@@ -7,13 +7,14 @@ import type { HashBytes } from '../hash.ts';
 import { decodeState, encodeState, factsOf, type MachineState, type StateFacts } from '../machine-state.ts';
 import { MemberTable } from '../member-table.ts';
 import { Pacer } from '../pacer.ts';
+import { isAccessOf } from '../records/access-table.ts';
 import { isMoving, isStaged } from '../restore/restore-state.ts';
 import { tombstoneBytes } from '../restore/tombstones.ts';
 import type { CheckpointView } from '../tables/table-store.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
 import { ItemWriter } from './item-writer.ts';
-import { writeRosterItem, writeSessionItem, writeTombstoneItem } from './row-items.ts';
+import { writeFixedItem, writeRosterItem, writeSessionItem } from './row-items.ts';
 import { itemKinds } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
 import { generationsOf } from './state-audit.ts';
@@ -107,14 +108,16 @@ async function* readRows(
   if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged));
   yield* tables.tombstones.scan({}, pacer, (row) => {
     const isTimed = row.end - row.valueAt > tombstoneBytes;
-    emit(isTimed ? itemKinds.timedTombstone : itemKinds.tombstone, writeTombstoneItem, row);
+    emit(isTimed ? itemKinds.timedTombstone : itemKinds.tombstone, writeFixedItem, row);
   });
   for (const { sessions, sessionKind, audit } of generations) {
     const view = tables[sessions];
-    yield* view.scan({}, pacer, (row) => {
+    const join = sessions === 'sessions' ? tables.accesses : undefined;
+    yield* view.scan({ join }, pacer, (row, access) => {
       const overflow = view.overflowOf(row);
       if (overflow !== undefined) pacer.spend(8, overflow.length);
       audit.session(row, overflow);
+      if (access !== undefined && isAccessOf(access, row)) emit(itemKinds.access, writeFixedItem, access);
       emit(sessionKind, writeSessionItem, row, overflow);
     });
     const problem = audit.problem();

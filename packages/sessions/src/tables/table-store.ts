@@ -6,6 +6,7 @@ import { spilledClientFormat, spillsClientsSince } from '../clients/spilled-form
 import type { HashBytes } from '../hash.ts';
 import { encodeState, type MachineState } from '../machine-state.ts';
 import { Pacer } from '../pacer.ts';
+import { accessTableSince } from '../records/access-table.ts';
 import { sessionFormat } from '../records/session-format.ts';
 import { tombstoneFormat } from '../restore/tombstones.ts';
 import { keyOf, type StoredTable, Table } from './table.ts';
@@ -27,8 +28,14 @@ const tableNames = [
   'tombstones',
   'system',
   'spilledClients',
+  'accesses',
 ] as const;
 type TableName = (typeof tableNames)[number];
+/** The state machine version from which the root has a table. */
+const tableSince: Partial<Record<TableName, number>> = {
+  spilledClients: spillsClientsSince,
+  accesses: accessTableSince,
+};
 type Tables = Record<TableName, Table>;
 type StoredTables = Record<TableName, StoredTable>;
 
@@ -74,10 +81,13 @@ export class TableStore {
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
+      // Taken from the share of the sessions. A miss costs every node a block, and a missing session only one node.
+      accesses: [{ partitions: shards }, 1 / 2],
     };
     const shares = byName((name) => this.#specs[name][1]);
     this.caches = new TableCaches(() => this.tables, shares, memoryBytes);
     this.tables = byName((name) => this.#newTable(name));
+    this.#shareCache();
   }
 
   /** Memory held by changes since the last checkpoint. */
@@ -113,6 +123,11 @@ export class TableStore {
     this.tables[name].freezeViews();
     this.tables[name] = by;
     by.entries.memoryBytes = this.caches.bytesOf(name);
+    this.#shareCache();
+  }
+
+  #shareCache(): void {
+    this.tables.sessions.entries.sharesWith = this.tables.accesses.entries;
   }
 
   #newTable(name: TableName): Table {
@@ -197,6 +212,6 @@ function byName<Value>(make: (name: TableName) => Value): Record<TableName, Valu
 }
 
 function runSetsOf(tables: StoredTables, { version }: EncodedState): RunSet[] {
-  const names = tableNames.filter((name) => name !== 'spilledClients' || version >= spillsClientsSince);
+  const names = tableNames.filter((name) => version >= (tableSince[name] ?? 0));
   return names.flatMap((name) => [tables[name].stored, tables[name].overflow]);
 }

@@ -29,6 +29,8 @@ interface ScanRange {
   readonly labelHash?: number | undefined;
   /** The most results in one slice. */
   readonly sliceLength?: number;
+  /** A table with the same partitions. Each row is visited together with that table's row of the same key. */
+  readonly join?: TableView | undefined;
 }
 
 interface Frozen {
@@ -102,29 +104,31 @@ export class TableView {
   async *scan<Result>(
     range: ScanRange,
     pacer: Pacer,
-    visit: (row: Row) => Result | undefined,
+    visit: (row: Row, joined: Row | undefined) => Result | undefined,
   ): AsyncGenerator<Result[]> {
-    const table = this.#table;
-    const { changes, stored } = this.freeze();
     const { to, after, sliceLength = Number.POSITIVE_INFINITY } = range;
-    const runs = stored.map((run) => new RunCursor(run, pacer, range.labelHash));
-    const last = range.partition ?? table.format.partitions - 1;
+    const runs = this.#runCursors(pacer, range.labelHash);
+    const join = range.join && (range.join.#hasRows() ? range.join : undefined);
+    const joinedRuns = join === undefined ? [] : join.#runCursors(pacer);
+    const last = range.partition ?? this.#table.format.partitions - 1;
     let results: Result[] = [];
     for (let partition = Math.max(range.partition ?? 0, after?.partition ?? 0); partition <= last; partition += 1) {
-      const from = startOf(range, partition);
-      const isInRange = (entries: Entries, place: Place) =>
-        entries.compareKey(place, from) >= 0 && (to === undefined || entries.compareKey(place, to) < 0);
-      const lists = changes?.lists[partition];
-      const changed = lists === undefined ? [] : await changeCursors(table, lists, pacer, isInRange);
-      const cursor = new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from))]);
+      const cursor = await this.#cursorIn(partition, range, runs, pacer);
+      const others = join && (await join.#cursorIn(partition, range, joinedRuns, pacer));
+      let [row, other] = [cursor.next(), others?.next()];
       for (let isDone = false; !isDone; ) {
-        const row = cursor.next();
+        const keyBytes = row === undefined ? undefined : row.valueAt - row.keyAt;
+        const order = row === undefined || other === undefined ? 1 : other.compare(row);
         if (row === undefined || (to !== undefined && row.compareKey(to) >= 0)) isDone = true;
-        else if (row.place === 0 || !table.changes.entries.hasMark(row.place, marks.gone)) {
-          const result = visit(row);
+        else if (order < 0) other = others?.next();
+        else {
+          const joined =
+            order === 0 && join !== undefined && other !== undefined && join.#isLive(other) ? other : undefined;
+          const result = this.#isLive(row) ? visit(row, joined) : undefined;
           if (result !== undefined) results.push(result);
+          row = cursor.next();
         }
-        const mustPause = row === undefined ? pacer.spend(runs.length) : pacer.spend(1, row.valueAt - row.keyAt);
+        const mustPause = keyBytes === undefined ? pacer.spend(runs.length) : pacer.spend(1, keyBytes);
         if (!mustPause && results.length < sliceLength) continue;
         yield results;
         results = [];
@@ -134,6 +138,29 @@ export class TableView {
       }
     }
     yield results;
+  }
+
+  #hasRows(): boolean {
+    const { changes, stored } = this.freeze();
+    return stored.length > 0 || (changes?.lists.length ?? 0) > 0;
+  }
+
+  #runCursors(pacer: Pacer, labelHash?: number): RunCursor[] {
+    return this.freeze().stored.map((run) => new RunCursor(run, pacer, labelHash));
+  }
+
+  async #cursorIn(partition: number, range: ScanRange, runs: readonly RunCursor[], pacer: Pacer): Promise<MergeCursor> {
+    const from = startOf(range, partition);
+    const { to } = range;
+    const isInRange = (entries: Entries, place: Place) =>
+      entries.compareKey(place, from) >= 0 && (to === undefined || entries.compareKey(place, to) < 0);
+    const lists = this.#frozen?.changes?.lists[partition];
+    const changed = lists === undefined ? [] : await changeCursors(this.#table, lists, pacer, isInRange);
+    return new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from))]);
+  }
+
+  #isLive({ place }: Row): boolean {
+    return place === 0 || !this.#table.changes.entries.hasMark(place, marks.gone);
   }
 
   #findEntry(partition: number, hash: number, key: Uint8Array): Place {

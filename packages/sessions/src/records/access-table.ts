@@ -1,0 +1,99 @@
+/**
+ * The reads of each session since its last write, so that counting them loads no session. A row has the session's ID as
+ * its key, and the value f64 `createdRevision`, f64 count, f64 time of the last read. Records add it to their own
+ * values, and the next write of the session stores the sum and deletes the row.
+ *
+ * A row whose session is gone, or was created again, has no effect. Nodes may differ in which of these they have, so
+ * snapshots omit them, and the state's hashes cover reads only once they are in a record.
+ */
+import type { AccessRow, AccessRows } from '@holdfast/protocol';
+import type { Row } from '../blocks/row.ts';
+import { utf8OfId } from '../bytes.ts';
+import { marks } from '../memory/entries.ts';
+import type { Place } from '../memory/heap.ts';
+import type { Table } from '../tables/table.ts';
+import type { SessionReads, SessionRecord } from '../types.ts';
+import { headAt } from './record-codec.ts';
+import { type ReadsOf, recordHeadAt } from './stored-record.ts';
+
+/** The state machine version from which the table is used. */
+export const accessTableSince = 4;
+export const accessValueBytes = 24;
+const at = { createdRevision: 0, count: 8, lastAccessedAt: 16 } as const;
+
+/** The reads in a value, unless they are those of another session with the same ID. */
+export function readsIn(view: DataView, valueAt: number, createdRevision: number): SessionReads | undefined {
+  if (view.getFloat64(valueAt + at.createdRevision) !== createdRevision) return undefined;
+  return {
+    accessCount: view.getFloat64(valueAt + at.count),
+    lastAccessedAt: view.getFloat64(valueAt + at.lastAccessedAt),
+  };
+}
+
+/** Whether a row of this table belongs to that row of the session table. Their keys are equal. */
+export function isAccessOf(access: Row, { view, valueAt }: Row): boolean {
+  return access.view.getFloat64(access.valueAt + at.createdRevision) === createdRevisionAt(view, valueAt);
+}
+
+export class AccessTable {
+  /** Replaced by a restore. */
+  table: Table;
+
+  constructor(table: Table) {
+    this.table = table;
+  }
+
+  readonly readsOf: ReadsOf = (record) => {
+    const { entries } = this.table;
+    const { bytes, view, length } = utf8OfId(record.id);
+    const place = this.table.find(record.idHash, bytes, view, 0, length);
+    if (place === 0) return undefined;
+    return readsIn(entries.slabOf(place).view, entries.valueAt(place), record.createdRevision);
+  };
+
+  /** Adds the reads of one row of an `access` command. */
+  add(sessions: Table, accesses: AccessRows, row: AccessRow, idHash: number): void {
+    const { table } = this;
+    const { entries } = table;
+    const [from, to] = [accesses.idFrom(row), accesses.after(row)];
+    const createdRevision = accesses.createdRevision(row);
+    const found = table.find(idHash, accesses.bytes, accesses.view, from, to);
+    const known =
+      found === 0 ? undefined : readsIn(entries.slabOf(found).view, entries.valueAt(found), createdRevision);
+    let place: Place;
+    if (known !== undefined) place = table.edit(found);
+    else {
+      // Only the session can tell which of two rows is its own. That takes a key that was deleted and created again.
+      const session =
+        found === 0
+          ? sessions.entries.find(idHash, accesses.view, to - from, from)
+          : sessions.find(idHash, accesses.bytes, accesses.view, from, to);
+      const mayExist =
+        session === 0 ? found === 0 && sessions.stored.has(idHash) : isAt(sessions, session, createdRevision);
+      if (!mayExist) return;
+      place = table.make(idHash, accesses.bytes, to - from, accessValueBytes, from);
+    }
+    const { view } = entries.slabOf(place);
+    const valueAt = entries.valueAt(place);
+    const count = Math.min((known?.accessCount ?? 0) + accesses.count(row), Number.MAX_SAFE_INTEGER);
+    view.setFloat64(valueAt + at.createdRevision, createdRevision);
+    view.setFloat64(valueAt + at.count, count);
+    view.setFloat64(valueAt + at.lastAccessedAt, Math.max(known?.lastAccessedAt ?? 0, accesses.lastAccessedAt(row)));
+    if (known === undefined) table.insert(place, entries.find(idHash, accesses.view, to - from, from));
+  }
+
+  /** The session is being replaced or removed. */
+  remove({ id, idHash }: SessionRecord): void {
+    const key = utf8OfId(id);
+    if (this.table.find(idHash, key.bytes, key.view, 0, key.length) !== 0) this.table.set(key, undefined, idHash);
+  }
+}
+
+function isAt({ entries }: Table, session: Place, createdRevision: number): boolean {
+  if (entries.hasMark(session, marks.gone)) return false;
+  return createdRevisionAt(entries.slabOf(session).view, entries.valueAt(session)) === createdRevision;
+}
+
+function createdRevisionAt(view: DataView, valueAt: number): number {
+  return view.getFloat64(valueAt + recordHeadAt + headAt.createdRevision);
+}
