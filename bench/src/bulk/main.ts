@@ -12,6 +12,7 @@ import { HoldfastServer } from './holdfast-server.ts';
 import { type Options, type Path, parseOptions, type SystemName, usage } from './options.ts';
 import { RedisServer } from './redis-server.ts';
 import { type Figures, Scenario, type ScenarioPorts } from './scenario.ts';
+import { sizingTable, timesTable } from './tables.ts';
 
 const thisCloneOnly: readonly Path[] = ['replace', 'expiry', 'reclaim', 'merge'];
 
@@ -103,6 +104,9 @@ async function run(options: Options): Promise<boolean> {
     await scenario.discardServers();
     rmSync(directory, { recursive: true, force: true });
   }
+  const resultsOf = (name: SystemName) => results.filter(({ system }) => system === name);
+  const ours = resultsOf('holdfast');
+  if (ours.length > 0) print(`\n${sizingTable(ours, options.sessions)}\n\n${timesTable(ours, resultsOf('redis'))}`);
   return failures.length === 0;
 }
 

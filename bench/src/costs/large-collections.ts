@@ -6,6 +6,7 @@ import { memoryOf } from '../../../e2e/src/memory-of.ts';
 import { print } from '../../../e2e/src/proofs/telling.ts';
 import { sleep } from '../../../e2e/src/waiting.ts';
 import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
+import { markdownTable } from '../report.ts';
 import { quantile, timed } from './timing.ts';
 
 type Command = readonly [name: string, ...argumentsAfterKey: (string | number)[]];
@@ -26,15 +27,19 @@ const memberOf = (index: number): string => `member:${String(index).padStart(13,
 
 export async function proveLargeCollections(size: number): Promise<boolean> {
   let holds = true;
+  const table = [['type', 'Holdfast', 'Redis']];
   for (const [type, operations] of Object.entries(types)) {
     print(`${type} of ${size} members of 20 bytes`);
-    if (!(await measure(operations, size))) holds = false;
+    const { passes, memberBytes } = await measure(operations, size);
+    holds &&= passes;
+    table.push([type, ...memberBytes.map((bytes) => `${bytes} B`)]);
   }
+  print(`resident memory per member:\n${markdownTable(table, 1)}`);
   return holds;
 }
 
 /** On one fresh node, so that neither replication nor memory freed earlier hides a cost. */
-async function measure(operations: Operations, size: number): Promise<boolean> {
+async function measure(operations: Operations, size: number): Promise<{ passes: boolean; memberBytes: number[] }> {
   await using cluster = await ClusterProcess.start(0);
   await using reference = await startRedisServer();
   const node = await addNode(cluster);
@@ -45,10 +50,7 @@ async function measure(operations: Operations, size: number): Promise<boolean> {
   const before = pids.map((pid) => memoryOf(pid));
   await fill([redis, reference.redis], 'large', operations, size);
   const ratio = await compare(redis, operations, size);
-  const [ours, theirs] = pids
-    .map((pid) => memoryOf(pid))
-    .map((bytes, i) => Math.round((bytes - (before[i] ?? 0)) / size));
-  print(`  resident memory per member: ${ours} bytes; Redis: ${theirs} bytes`);
+  const memberBytes = pids.map((pid, i) => Math.round((memoryOf(pid) - (before[i] ?? 0)) / size));
 
   const waitsMs: number[] = [];
   // Pages are freed in the background after the reply.
@@ -57,7 +59,7 @@ async function measure(operations: Operations, size: number): Promise<boolean> {
   while (performance.now() < untilMs) await timed(waitsMs, () => other.incr('other'));
   assert.equal(await deleted, 1);
   print(`  longest wait of another client during deletion: ${quantile(waitsMs, 1).toFixed(1)} ms`);
-  return ratio <= 3 && quantile(waitsMs, 1) < 250;
+  return { passes: ratio <= 3 && quantile(waitsMs, 1) < 250, memberBytes };
 }
 
 async function fill(clients: readonly Redis[], key: string, { add }: Operations, size: number): Promise<void> {

@@ -1,4 +1,5 @@
 /** `npm run bench:traffic`: session traffic on Holdfast, another clone, Redis, etcd and a bare Node.js cluster. */
+import { writeFile } from 'node:fs/promises';
 import { buildClient, ClientPool } from '../client-pool.ts';
 import type { Measurement, SystemName } from '../model.ts';
 import { findProgram, Scene } from '../processes.ts';
@@ -77,6 +78,18 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
   }
 }
 
+/** One table for each group. */
+function tablesOf(rows: readonly Row[], measurements: readonly Measurement[]): string {
+  const measured = rows.filter(({ name }) => measurements.some(({ workload }) => workload === name));
+  const groups = [...new Set(measured.map(({ group }) => group))];
+  const tableOf = (group: string) =>
+    trafficTable(
+      measured.filter((row) => row.group === group),
+      measurements,
+    );
+  return groups.map((group) => `\n${tableOf(group)}\n`).join('');
+}
+
 async function main(): Promise<number> {
   const options = parseOptions(process.argv.slice(2));
   if (options.help) {
@@ -104,13 +117,14 @@ async function main(): Promise<number> {
       );
     }
   }
-  const measured = rows.filter(({ name }) => measurements.some(({ workload }) => workload === name));
-  for (const group of new Set(measured.map((row) => row.group))) {
-    console.log(
-      `\n${trafficTable(
-        measured.filter((row) => row.group === group),
-        measurements,
-      )}`,
+  process.stdout.write(tablesOf(rows, measurements));
+  if (options.markdownFile !== undefined) {
+    await writeFile(
+      options.markdownFile,
+      tablesOf(
+        rows,
+        measurements.filter(({ system }) => system !== 'other'),
+      ),
     );
   }
   return hasFailed || measurements.some(({ errors }) => errors > 0) ? 1 : 0;

@@ -22,6 +22,7 @@ export interface Options {
   readonly through: (typeof routes)[number];
   readonly valueBytes: number;
   readonly directory: string | undefined;
+  readonly markdownFile: string | undefined;
   readonly help: boolean;
 }
 
@@ -45,6 +46,7 @@ ${groups.map((group) => `  ${group.padEnd(8)} ${namesIn(group).join(' ')}`).join
   --through NODE     where clients connect: ${routes.join(', ')} (default leader)
   --value-size N     bytes per value, except in realistic (default ${valueSizeBytes})
   --directory DIR    parent of the servers' temporary data (default: the system's)
+  --markdown FILE    also write the tables to FILE, without the other clone, for the docs
 `;
 
 const text = { type: 'string' } as const;
@@ -65,6 +67,7 @@ function parse(argv: readonly string[]) {
         through: text,
         'value-size': text,
         directory: text,
+        markdown: text,
         help: { type: 'boolean', short: 'h' },
       },
     });
@@ -105,6 +108,7 @@ export function parseOptions(argv: readonly string[]): Options {
     through,
     valueBytes: integer('--value-size', values['value-size'] ?? `${valueSizeBytes}`, 1, 16_384),
     directory: values.directory,
+    markdownFile: values.markdown,
     help: values.help === true,
   };
 }
