@@ -14,6 +14,8 @@ export interface Clock {
   wallMs(): number;
   /** CPU time that this thread, or else this process, has used. Without it, all elapsed time counts as CPU time. */
   cpuMs?(): number;
+  /** Time that the event loop has spent waiting for events. Without it, the loop counts as idle. */
+  idleMs?(): number;
   /** Calls `run` once, `delayMs` from now, never before this call returned. */
   after(delayMs: number, run: () => void): Timer;
 }

@@ -19,6 +19,7 @@ export const systemClock: Clock = {
     const { user, system } = cpuUsage();
     return (user + system) / 1_000;
   },
+  idleMs: () => performance.nodeTiming.idleTime,
   after(delayMs, run) {
     if (delayMs === 0) return nextSlice(run);
     const handle = setTimeout(run, delayMs);

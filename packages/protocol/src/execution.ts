@@ -40,6 +40,11 @@ export interface LeaderView {
   refuseId?(id: string): Failure | undefined;
   /** Why a quota would refuse these changes; undefined if none would. */
   refuseQuota?(operations: Effects['operations']): Failure | undefined;
+  /**
+   * Present while earlier log entries are unapplied: whether one of them may change this session. If so, or if the request
+   * reads such a session, its result is discarded, and it is executed again later.
+   */
+  isPending?(id: string): boolean;
   /** In pages, in no particular order. */
   listIds(prefix: string): AsyncIterable<readonly string[]>;
   /**
@@ -51,8 +56,11 @@ export interface LeaderView {
   replicasAt(index: number): number;
 }
 
-/** Computes the effects of an `execute` request. It may be called repeatedly for one request, so it has no side effects. */
-export type Executor = (input: Uint8Array, view: StateView) => Effects | Promise<Effects>;
+/**
+ * Computes the effects of an `execute` request. It may be called repeatedly for one request, so it has no side effects.
+ * While `LeaderView.isPending` is present, it returns undefined instead of waiting for anything, and is called again later.
+ */
+export type Executor = (input: Uint8Array, view: StateView) => Effects | Promise<Effects> | undefined;
 
 /** A read of any number of sessions. It has no wire format. */
 export interface ViewQuery {

@@ -32,6 +32,7 @@ export * from './operations/ambiguous-text.ts';
 export type * from './operations/backup/backup.ts';
 export type * from './operations/backup/restore.ts';
 export * from './operations/bodies.ts';
+export * from './operations/changed-ids.ts';
 export type * from './operations/cluster/check.ts';
 export type * from './operations/cluster/drain.ts';
 export type * from './operations/cluster/keys.ts';

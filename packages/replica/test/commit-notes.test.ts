@@ -21,7 +21,7 @@ describe('news of a commit', () => {
   it('waits a moment, and only the newest for a peer is sent', async () => {
     assert.deepEqual(notes.filter([note(2, 4), note(3, 4)]), []);
     assert.deepEqual(notes.filter([note(2, 5)]), []);
-    await clock.pass(2);
+    await clock.pass(5);
     assert.deepEqual(
       sent.map(({ to, commit }) => [to, commit]),
       [
@@ -34,15 +34,18 @@ describe('news of a commit', () => {
   it('is not sent when an append carries it', async () => {
     notes.filter([note(2, 4)]);
     assert.equal(notes.filter([append(2, 5)]).length, 1);
-    await clock.pass(2);
+    await clock.pass(10);
     assert.deepEqual(sent, []);
   });
 
-  it('goes at once when another node waits for its own write', () => {
+  it('goes at once to a peer that waits for its own write, and only to that one', () => {
     notes.filter([append(2, 3)]);
-    notes.await(5);
-    assert.equal(notes.filter([note(2, 5), note(3, 5)]).length, 2);
-    assert.equal(notes.filter([note(2, 6)]).length, 0);
+    notes.await(2, 5);
+    notes.await(2, 6);
+    assert.deepEqual(notes.filter([note(2, 4)]), []);
+    assert.deepEqual(notes.filter([note(2, 5), note(3, 5)]), [note(2, 5)]);
+    assert.deepEqual(notes.filter([note(2, 6)]), [note(2, 6)]);
+    assert.deepEqual(notes.filter([note(2, 7)]), []);
   });
 
   it('goes with the answer to a read of that peer, before it', () => {

@@ -25,6 +25,7 @@ describe('proposals', () => {
   let outcome: ProposeOutcome;
   let proposed: ReturnType<typeof decodeBatch>[];
   let wakes: number;
+  let isBusy: boolean;
   let target: RecordingTarget;
   let proposals: Proposals;
 
@@ -33,10 +34,12 @@ describe('proposals', () => {
     outcome = 'forwarded';
     proposed = [];
     wakes = 0;
+    isBusy = true;
     target = new RecordingTarget();
     proposals = new Proposals({
       self,
       nowMs: () => nowMs,
+      isBusy: () => isBusy,
       activeVersion: () => 1,
       versionOf: (operationCode) => (operationCode === laterCode ? 2 : 1),
       propose: (payload) => {
@@ -114,6 +117,15 @@ describe('proposals', () => {
     apply(0);
     apply(1);
     assert.equal(entriesAfter(0), 4);
+  });
+
+  it('do not wait on a node that has CPU time to spare, up to 32 entries', () => {
+    isBusy = false;
+    for (let number = 1; number <= 40; number += 1) {
+      submit(number);
+      proposals.flush();
+    }
+    assert.equal(proposed.length, 32);
   });
 
   it('of one turn become one entry, answered one by one when it is applied', () => {

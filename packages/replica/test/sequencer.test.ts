@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import {
+  type Command,
   collectionEffect,
   decodeBatchHeader,
   decodeValue,
@@ -9,6 +10,7 @@ import {
   encodeCommandBody,
   encodeValue,
   operationCodes,
+  type StoreSettings,
   stampTime,
   storeCommand,
 } from '@holdfast/protocol';
@@ -21,7 +23,7 @@ import { ManualClock, settled } from './manual-clock.ts';
 const nothing = new Uint8Array(0);
 const nowMs = 1_700_000_000_000;
 
-function batch(batchNumber: number, command: Parameters<typeof encodeCommandBody>[0]): Uint8Array {
+function batch(batchNumber: number, command: Command): Uint8Array {
   const identity = { clientId: new Uint8Array(16), bornMs: nowMs, sequence: batchNumber, lowestUnanswered: 1 };
   const header = { originNode: 1, originIncarnation: 1, batchNumber, timeMs: 0 };
   return encodeBatch(
@@ -37,12 +39,13 @@ function batch(batchNumber: number, command: Parameters<typeof encodeCommandBody
   );
 }
 
-const increment = (batchNumber: number) =>
-  batch(batchNumber, { type: 'execute', input: nothing, commands: 1, reads: 0 });
-const set = (batchNumber: number, value: number) => batch(batchNumber, storeCommand('n', encodeValue(value), {}));
+const increment = (batchNumber: number, id = 'n') =>
+  batch(batchNumber, { type: 'execute', input: Buffer.from(id), commands: 1, reads: 0 });
+const set = (batchNumber: number, value: number, id = 'n', settings: StoreSettings = {}) =>
+  batch(batchNumber, storeCommand(id, encodeValue(value), settings));
 const forwarded = (data: Uint8Array) => ({ entries: [{ type: 'EntryNormal', data }] }) as unknown as Message;
 
-/** A sequencer with a real state machine. Every request increments the session `n`. */
+/** A sequencer with a real state machine. Every request increments a session, by default `n`. */
 async function newLeader(version = 4) {
   const conf = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
   const machine = await SessionMachine.open(await openEngine({ backend: 'memory', directory: '' }), {
@@ -77,11 +80,12 @@ async function newLeader(version = 4) {
     log.push(payload);
     return true;
   };
-  const executor: Executor = (_input, view) => {
+  const executor: Executor = (input, view) => {
+    const id = Buffer.from(input).toString();
     controls.executions += 1;
-    const value = Number(decodeValue(view.read('n', true)?.data ?? encodeValue(0)));
+    const value = Number(decodeValue(view.read(id, true)?.data ?? encodeValue(0)));
     return controls.finish({
-      operations: [storeCommand('n', encodeValue(value + 1), {})],
+      operations: [storeCommand(id, encodeValue(value + 1), { keepTtl: true })],
       causes: [],
       output: nothing,
     });
@@ -92,6 +96,7 @@ async function newLeader(version = 4) {
     driver: {
       propose: (payload: Uint8Array) => (append(payload) ? 'appended' : 'overloaded'),
       appendHeld: append,
+      wake: () => {},
       heartbeats: {
         pauseFor: () => {
           const { pause } = controls;
@@ -114,19 +119,21 @@ async function newLeader(version = 4) {
     sequencer.flush();
     return log.map((payload) => decodeBatchHeader(payload).batchNumber);
   };
-  /** Applies the log, and returns `n`. */
-  const apply = (): unknown => {
-    for (const payload of log.splice(0)) machine.apply({ index: machine.appliedIndex + 1, term: 1, payload });
+  /** Applies the log or its first entries, and returns `n`. */
+  const apply = (count = log.length): unknown => {
+    for (const payload of log.splice(0, count)) machine.apply({ index: machine.appliedIndex + 1, term: 1, payload });
     return decodeValue(machine.get('n')?.data ?? encodeValue(0));
   };
-  return { sequencer, raft, controls, warnings, flush, apply, append, log };
+  return { sequencer, raft, controls, warnings, flush, apply, append, log, machine };
 }
 
 describe('the sequencer', () => {
   it('passes proposals through while no request waits, and on a follower', async () => {
-    const { sequencer, raft } = await newLeader();
+    const { sequencer, raft, flush } = await newLeader();
     assert.equal(sequencer.propose(set(1, 5)), 'appended');
-    assert.equal(sequencer.holdsForwarded(forwarded(set(2, 5))), false);
+    sequencer.holdsForwarded(forwarded(set(2, 5)));
+    assert.equal(raft.lastIndex, 6);
+    assert.deepEqual(flush(), [1, 2]);
     raft.isLeader = false;
     assert.equal(sequencer.holdsForwarded(forwarded(increment(3))), false);
   });
@@ -266,5 +273,103 @@ describe('the sequencer', () => {
     assert.deepEqual(flush(), []);
     controls.isLogFull = false;
     assert.deepEqual(flush(), [2]);
+  });
+});
+
+describe('the sequencer, while entries are unapplied,', () => {
+  it('executes requests on other keys at once, on top of each other', async () => {
+    const { sequencer, flush, apply } = await newLeader();
+    sequencer.propose(set(1, 10));
+    apply();
+    sequencer.propose(set(2, 0, 'other'));
+    sequencer.propose(increment(3));
+    sequencer.propose(increment(4));
+    assert.deepEqual(flush(), [2, 3, 4]);
+    assert.equal(apply(), 12);
+  });
+
+  it('makes every request wait below version 4', async () => {
+    const { sequencer, flush } = await newLeader(3);
+    for (const payload of [set(1, 0, 'other'), increment(2), set(3, 0, 'other')]) sequencer.propose(payload);
+    assert.deepEqual(flush(), [1]);
+  });
+
+  it('makes only the request wait that depends on one of them, and only for that entry', async () => {
+    const { sequencer, controls, flush, apply } = await newLeader();
+    for (const payload of [set(1, 10), increment(2), increment(3, 'a'), set(4, 0, 'b')]) sequencer.propose(payload);
+    assert.deepEqual(flush(), [1, 3, 4]);
+    sequencer.propose(set(5, 0, 'b'));
+    assert.deepEqual(flush(), [1, 3, 4, 5]);
+    assert.equal(controls.executions, 2);
+    apply(1);
+    assert.deepEqual(flush(), [3, 4, 5, 2]);
+    assert.equal(apply(), 11);
+  });
+
+  it('holds all writes after a second conflict, so that the request does not starve', async () => {
+    const { sequencer, flush, apply } = await newLeader();
+    for (const payload of [set(1, 10), increment(2), set(3, 20)]) sequencer.propose(payload);
+    assert.deepEqual(flush(), [1, 3]);
+    apply(1);
+    flush();
+    sequencer.propose(set(4, 30, 'other'));
+    assert.deepEqual(flush(), [3]);
+    apply();
+    assert.deepEqual(flush(), [2, 4]);
+    assert.equal(apply(), 21);
+  });
+
+  const userLimit = { sessions: 1, whenFull: 'drop-oldest' } as const;
+  const barriers: Record<string, (leader: Awaited<ReturnType<typeof newLeader>>) => unknown> = {
+    'a deletion by user': ({ sequencer }) => sequencer.propose(batch(1, { type: 'delete-by-user', user: 'u' })),
+    'a write with a user limit': ({ sequencer }) => sequencer.propose(set(1, 0, 'other', { user: 'u', userLimit })),
+    'an entry that it has not appended itself': ({ append }) => append(set(1, 0, 'other')),
+    'an entry of an earlier term': ({ sequencer, raft }) => {
+      sequencer.propose(set(1, 0, 'other'));
+      raft.term += 2;
+    },
+  };
+  for (const [name, appendBarrier] of Object.entries(barriers)) {
+    it(`executes nothing behind ${name}`, async () => {
+      const leader = await newLeader();
+      appendBarrier(leader);
+      leader.sequencer.propose(increment(2));
+      assert.deepEqual(leader.flush(), [1]);
+      leader.apply();
+      assert.deepEqual(leader.flush(), [2]);
+    });
+  }
+
+  const missedWrites: Record<string, readonly [Command, number]> = {
+    'a new value': [storeCommand('n', encodeValue(20), {}), 20],
+    'a deletion': [{ type: 'delete', ids: ['n'] }, 0],
+    'a touch': [{ type: 'touch', id: 'n', ttlMs: null }, 10],
+  };
+  for (const [name, [command, value]] of Object.entries(missedWrites)) {
+    it(`has its effects refused, with those on top of them, if it misses ${name}`, async () => {
+      const { sequencer, flush, apply, log, machine } = await newLeader();
+      sequencer.propose(set(1, 10, 'n', { ttlMs: 60_000 }));
+      apply();
+      for (const payload of [set(2, 0, 'other'), increment(3), increment(4)]) sequencer.propose(payload);
+      assert.deepEqual(flush(), [2, 3, 4]);
+      log[0] = batch(2, command);
+      stampTime(log[0], nowMs + 1);
+      assert.equal(apply(), value);
+      assert.equal(machine.recent.staleEffects, 1);
+    });
+  }
+
+  it('has effects refused that build on those of a duplicate', async () => {
+    const { sequencer, controls, flush, apply } = await newLeader();
+    sequencer.propose(set(1, 10));
+    apply();
+    controls.finish = (effects) => (controls.executions === 1 ? { ...effects, operations: [] } : effects);
+    sequencer.propose(set(2, 0, 'other'));
+    sequencer.propose(increment(3));
+    flush();
+    sequencer.propose(increment(3));
+    sequencer.propose(increment(4));
+    assert.deepEqual(flush(), [2, 3, 3, 4]);
+    assert.equal(apply(), 10);
   });
 });

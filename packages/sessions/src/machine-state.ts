@@ -41,6 +41,8 @@ export interface MachineState {
   collections: CollectionCounters;
   /** Not encoded while it is empty, as it is before version 4. */
   quotas: QuotaTable;
+  /** The last pipelined execution round with applied effects, and their number. Null, and not encoded, before the first. */
+  lastRound: { readonly round: number; readonly applied: number } | null;
 }
 
 /**
@@ -71,6 +73,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
     tokens: new TokenTable(),
     collections: newCollectionCounters(),
     quotas: new QuotaTable(),
+    lastRound: null,
   };
 }
 
@@ -96,6 +99,7 @@ export function factsOf({ revision, logTimeMs, version, counters }: MachineState
 
 export function encodeState(state: MachineState): Uint8Array {
   const { nextId, firstJob, nextJob } = state.collections;
+  const { lastRound } = state;
   return encodeArray([
     stateFormat,
     state.version,
@@ -111,7 +115,8 @@ export function encodeState(state: MachineState): Uint8Array {
     encodeRestoreState(state.restore),
     encodeHolds(state.holds),
     ...(state.version >= 3 ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
-    ...(state.quotas.all.length > 0 ? [state.quotas.export()] : []),
+    ...(state.quotas.all.length > 0 || lastRound !== null ? [state.quotas.export()] : []),
+    ...(lastRound === null ? [] : [lastRound.round, lastRound.applied]),
   ]);
 }
 
@@ -141,6 +146,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     tokens: version >= 3 ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
     collections: version >= 3 ? readCollectionCounters(fields) : newCollectionCounters(),
     quotas: fields.left > 0 ? QuotaTable.import(fields.list('quotas')) : new QuotaTable(),
+    lastRound: fields.left > 0 ? { round: fields.integer('round'), applied: fields.integer('applied') } : null,
   };
   fields.end();
   return state;

@@ -1,6 +1,7 @@
 /** User names are shared by all scopes, so a write that affects a user's other sessions carries its scope into the log. */
 import {
   type Answers,
+  affectedUsers,
   type ClientCommand,
   type ListedUser,
   limits,
@@ -11,16 +12,6 @@ import {
   type Scope,
   type ScopedCommand,
 } from '@holdfast/protocol';
-
-/** The users whose sessions a command may count or delete without naming them. */
-export function affectedUsers(command: ClientCommand): readonly string[] {
-  if (command.type === 'delete-by-user' || command.type === 'revoke-sessions') return [command.user];
-  if (command.type === 'txn') return [...new Set([...command.thenDo, ...command.elseDo].flatMap(affectedUsers))];
-  const labels = 'labels' in command ? command.labels : command;
-  return labels !== null && 'userLimit' in labels && labels.userLimit !== null && labels.user !== null
-    ? [labels.user]
-    : [];
-}
 
 /**
  * Wraps a command for which `affectedUsers` is not empty.

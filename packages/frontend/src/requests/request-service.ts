@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@holdfast/base';
 import type { RequestMeter } from '@holdfast/monitoring';
 import {
+  affectedUsers,
   type ClientCommand,
   decodeCommandBody,
   decodeQuery,
@@ -28,7 +29,7 @@ import {
 } from '@holdfast/protocol';
 import { accessOf, authorize, type ClientDefinition } from '../authorization/authorize.ts';
 import { scopedIdentity } from '../authorization/scoped-identity.ts';
-import { affectedUsers, scopedCommand } from '../authorization/scoped-users.ts';
+import { scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
 import { Resources } from '../resources/resources.ts';
 import { Admission } from './admission.ts';

@@ -70,6 +70,8 @@ export interface SystemWrite<R extends { readonly type: string }, A> extends Def
   readonly since: number;
   /** As for a client's write. Default false. */
   readonly grows?: boolean;
+  /** See `changedIdsOf`. Default: it may change anything. */
+  readonly changedIdsOf?: (request: R) => readonly string[];
 }
 
 export function write<R extends { readonly type: string }, A>(definition: Omit<Write<R, A>, 'kind'>): Write<R, A> {

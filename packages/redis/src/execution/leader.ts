@@ -37,6 +37,7 @@ export function redisExecutor(service: RequestService, given: ExecutionEnvironme
   const run: Executor = (input, view) => {
     const units = decodeInput(input, service, executableOf);
     const context = { view, clock: service.clock, environment };
+    if (view.leader?.isPending !== undefined) return withoutWaiting(units, context, view.leader.isPending);
     const execute = (): Effects | Promise<Effects> => {
       const result = attempt(units, context);
       if (result instanceof StallNoticePending) return result.sent.then(execute);
@@ -52,6 +53,22 @@ export function redisExecutor(service: RequestService, given: ExecutionEnvironme
       return failFirstUnit(error);
     }
   };
+}
+
+/** Undefined if the units must wait. Checking their declared keys first saves an execution that would be discarded. */
+function withoutWaiting(
+  units: readonly Unit[],
+  context: RunContext,
+  isPending: (id: string) => boolean,
+): Effects | undefined {
+  // Tracking needs the revision of the whole state.
+  if (units.some(({ tracking }) => tracking !== undefined)) return undefined;
+  let hasConflict = false;
+  for (const { calls } of units)
+    for (const { keys } of calls) for (const id of keys) if (isPending(id)) hasConflict = true;
+  if (hasConflict || mustPause(context.clock, units)) return undefined;
+  const result = attempt(units, context);
+  return result instanceof ListingNeeded || result instanceof StallNoticePending ? undefined : result;
 }
 
 /** An exception would drop the whole batch, with the requests of other clients. The other units are sent again. */

@@ -1,57 +1,64 @@
+import { Threshold } from '@holdfast/base';
 import type { LogIndex, Message, NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** How long news of a commit waits for an append that carries it anyway. */
-const DELAY_MS = 1;
+/** How long a new commit index waits for an append that carries it anyway. Watches on followers lag by up to this much. */
+const delayMs = new Threshold('replica.commitDelayMs', 5, [1, 5]);
 
 /**
- * Holds back appends without entries: all they tell is a newer commit index, and under load the next append tells it
- * too. That spares a message and its answer per peer and batch, and lets the client's reply leave first. News of
- * another node's own writes, and whatever a read there waits for, goes at once.
+ * Holds back appends without entries: all they carry is a newer commit index, and under load the next append carries it
+ * too. That saves a message and its response per peer and batch, and lets the client's reply leave first. A peer that waits
+ * for a write of its own, or for a read, gets the commit index at once.
  */
 export class CommitNotes {
   readonly #clock: Clock;
   readonly #send: (messages: readonly Message[]) => void;
   readonly #held = new Map<NodeId, Message>();
   #timer: Timer | undefined;
-  /** The newest entry that another node waits for, and how far the others were told. */
-  #awaitedIndex: LogIndex = 0;
-  #toldIndex: LogIndex = 0;
+  /** The range of the log with a peer's own writes that it does not know to be committed. */
+  readonly #awaited = new Map<NodeId, { first: LogIndex; last: LogIndex }>();
 
   constructor(clock: Clock, send: (messages: readonly Message[]) => void) {
     this.#clock = clock;
     this.#send = send;
   }
 
-  /** Another node's write stands at or before `index`. */
-  await(index: LogIndex): void {
-    this.#awaitedIndex = Math.max(this.#awaitedIndex, index);
+  /** The entry at `index` is a write of this peer. */
+  await(peer: NodeId, index: LogIndex): void {
+    this.#awaited.set(peer, { first: Math.min(this.#awaited.get(peer)?.first ?? index, index), last: index });
   }
 
-  /** What of `messages` leaves now, with what was held back for the same peers where that is due. */
+  /** Returns the messages that leave now, with those that were held back for the same peers and are due. */
   filter(messages: readonly Message[]): readonly Message[] {
     const leaving: Message[] = [];
-    const isAwaited = this.#awaitedIndex > this.#toldIndex;
     for (const message of messages) {
       if (message.type !== 'MsgApp') {
-        // An answer to a read names an index that the peer must get to.
+        // The response to a read names an index that the peer must reach.
         if (message.type === 'MsgReadIndexResp') this.#release(message.to, leaving);
         leaving.push(message);
-      } else if (message.entries.length > 0 || isAwaited) {
+      } else if (this.#endsWait(message) || message.entries.length > 0) {
         this.#held.delete(message.to);
-        this.#toldIndex = Math.max(this.#toldIndex, message.commit);
         leaving.push(message);
-      } else {
-        this.#held.set(message.to, message);
-        this.#timer ??= this.#clock.after(DELAY_MS, () => this.#releaseAll());
-      }
+      } else this.#held.set(message.to, message);
     }
+    if (this.#held.size > 0) this.#timer ??= this.#clock.after(delayMs.value, () => this.#releaseAll());
+    else this.stop();
     return leaving;
   }
 
   stop(): void {
-    this.#timer?.cancel();
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
+    this.#timer = undefined;
     this.#held.clear();
+  }
+
+  #endsWait({ to, commit }: Message): boolean {
+    const awaited = this.#awaited.get(to);
+    if (awaited === undefined || commit < awaited.first) return false;
+    if (commit >= awaited.last) this.#awaited.delete(to);
+    else awaited.first = commit + 1;
+    return true;
   }
 
   #release(peer: NodeId, leaving: Message[]): void {
@@ -62,9 +69,9 @@ export class CommitNotes {
   }
 
   #releaseAll(): void {
-    this.#timer = undefined;
+    delayMs.hits += 1;
     const leaving = [...this.#held.values()];
-    this.#held.clear();
-    if (leaving.length > 0) this.#send(leaving);
+    this.stop();
+    this.#send(leaving);
   }
 }

@@ -33,7 +33,7 @@ export const TICK_MS = 50;
 export interface DriverWork {
   /** Hands writes and reads over that wait: once a turn. */
   flush(): void;
-  /** Whether a follower's proposal is held back, to be passed to `appendHeld` later. */
+  /** Whether a follower's proposal is taken over, to be passed to `appendHeld` now or later. */
   holdsForwarded(message: Message): boolean;
   /** Now and then, with every tick. */
   onTick(): void;
@@ -86,8 +86,6 @@ export class Driver {
   readonly #watchdog: DiskWatchdog;
   readonly #tickMs: number;
   readonly #promise = new OwnPromise();
-  /** Another node's write was given to the core since the last `Ready`. */
-  #hasForeignProposal = false;
   /** While a state is being installed: what was written to the log behind it is told only after it. */
   #installing: Promise<void> | undefined;
 
@@ -146,7 +144,7 @@ export class Driver {
         if (message.type === 'MsgProp') {
           if (raft.isLeader && !admitForwarded(message, work.activeVersion(), clusterClock.nowMs())) continue;
           if (work.holdsForwarded(message)) continue;
-          this.#hasForeignProposal = true;
+          if (raft.isLeader) this.#notes.await(from, raft.lastIndex + 1);
         }
         raft.step(message);
         this.stalls.receive(message);
@@ -219,7 +217,8 @@ export class Driver {
     if (this.#stopped || !raft.isLeader) return false;
     stampTime(payload, timeMs);
     if (!raft.propose(payload).ok) return false;
-    this.#hasForeignProposal ||= decodeBatchHeader(payload).originNode !== raft.id;
+    const { originNode } = decodeBatchHeader(payload);
+    if (originNode !== raft.id) this.#notes.await(originNode, raft.lastIndex);
     this.wake();
     return true;
   }
@@ -282,10 +281,6 @@ export class Driver {
       else if (message.to === APPLY_THREAD) this.#apply(message);
       else outgoing.push(this.stalls.attachTo(message));
       if (message.type === 'MsgSnap') this.#ports.work.onStateNeeded(message.to);
-    }
-    if (this.#hasForeignProposal) {
-      this.#notes.await(ready.entries.at(-1)?.index ?? 0);
-      this.#hasForeignProposal = false;
     }
     const leaving = this.#notes.filter(outgoing);
     if (leaving.length > 0) this.#ports.send(leaving);

@@ -5,20 +5,25 @@ import {
   decodeBatch,
   decodeCommandBody,
   type Effects,
+  type EffectsCommand,
   type ExecuteCommand,
   type Executor,
   encodeBatch,
   encodeCommandBody,
   isRequestError,
+  type LeaderView,
   limits,
   operationCodes,
   refuseAmbiguousId,
 } from '@holdfast/protocol';
+import type { LogIndex } from '@holdfast/raft';
 import { isLive, type Overlay, type SessionMachine } from '@holdfast/sessions';
 import type { Core } from '../core.ts';
 import { MachineView } from '../reads/machine-view.ts';
 import type { Clock } from '../time/clock.ts';
 import type { ReadCounter } from '../upkeep/read-counter.ts';
+import type { PendingWrites } from './pending-writes.ts';
+import { PipelinedView, WHOLE_LOG } from './pipelined-view.ts';
 
 /** A round starts no further batch after this long, or with this many bytes of effects. */
 const roundMs = new Threshold('replica.roundMs', 50, [0, 5]);
@@ -26,8 +31,8 @@ const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048
 /** A command's head and identity, and the body of a deferral. */
 const COMMAND_OVERHEAD_BYTES = 96;
 const LIST_PAGE = 5_000;
-/** The first state machine version whose effects name their log index. */
-const effectsIndexSince = 4;
+/** The first state machine version whose effects name their log index, and may name their dependencies. */
+export const pipelinedSince = 4;
 
 /** Effects that match no revision: the proposer sends its request again. */
 const deferral = encodeCommandBody({
@@ -45,9 +50,22 @@ export interface RoundPorts extends Core {
   readonly isFull: () => boolean;
 }
 
+/** A batch of `execute` requests that the leader holds. */
+export interface HeldRequests {
+  readonly payload: Uint8Array;
+  /** After a conflict, it waits until this index is applied. */
+  awaitedIndex: LogIndex;
+  /** This many requests have been executed before, so their reads are counted already. */
+  executed: number;
+}
+
 /**
  * Executes requests one after the other, at one log time, each on top of the effects of those before it. Its batches must
  * directly follow `baseIndex` in the log, in order.
+ *
+ * An exclusive round starts from a fully applied log, and its effects are guarded by the state's revision. A pipelined round
+ * starts while entries are unapplied, and its effects are guarded by what they read. It never waits, because applying an
+ * entry would invalidate its overlay.
  */
 export class ExecutionRound {
   readonly baseIndex: number;
@@ -56,26 +74,31 @@ export class ExecutionRound {
   readonly #machine: SessionMachine;
   readonly #overlay: Overlay;
   readonly #view: MachineView;
+  readonly #pipelined: PipelinedView | undefined;
   readonly #startedAtMs: number;
   #batches = 0;
+  /** The requests whose effects are in the overlay or in `#lastEffects`. */
+  #position = 0;
+  #isSpoiled = false;
   #sizeBytes = 0;
   /** The time of the slowest request, and the end of the last one. */
   #longestMs = 0;
   #executedAtMs: number;
   /** The last request's effects. The overlay needs them only if another request follows. */
-  #pending: Effects['operations'] = [];
+  #lastEffects: Effects['operations'] = [];
 
-  constructor(ports: RoundPorts) {
+  /** @param pending makes the round pipelined; it must be up to date, and free of barriers */
+  constructor(ports: RoundPorts, pending?: PendingWrites) {
     const { raft, clock, clusterClock } = ports;
     this.#ports = ports;
     this.#machine = ports.machine();
-    this.timeMs = Math.max(clusterClock.nowMs(), this.#machine.logTimeMs);
-    this.baseIndex = this.#machine.appliedIndex;
+    this.timeMs = Math.max(clusterClock.nowMs(), this.#machine.logTimeMs, pending?.timeMs ?? 0);
+    this.baseIndex = pending === undefined ? this.#machine.appliedIndex : raft.lastIndex;
     this.#startedAtMs = clock.monotonicMs();
     this.#executedAtMs = this.#startedAtMs;
     this.#overlay = this.#machine.overlay(this.timeMs);
     this.#view = new MachineView(this.#machine, ports.accesses(), this.timeMs, this.#overlay);
-    this.#view.leader = {
+    const leader: LeaderView = {
       isFull: ports.isFull(),
       refuseId: (id) => refuseAmbiguousId(this.#machine.version, id),
       refuseQuota: (operations) => this.#overlay.quotaRefusal(operations),
@@ -84,6 +107,13 @@ export class ExecutionRound {
       replicasAt: (index) =>
         [...raft.status().progress].filter(([id, { match }]) => id !== raft.id && match >= index).length,
     };
+    this.#view.leader = leader;
+    this.#pipelined = pending && new PipelinedView(this.#view, leader, this.#overlay, pending);
+  }
+
+  /** The overlay holds effects of a batch that was given up, so no other batch may follow. */
+  get isSpoiled(): boolean {
+    return this.#isSpoiled;
   }
 
   get isOver(): boolean {
@@ -99,11 +129,14 @@ export class ExecutionRound {
     return this.#sizeBytes > 0 && (roundBytes.isReachedBy(this.#sizeBytes) || roundMs.isReachedBy(elapsedMs));
   }
 
-  /** Returns the same batch with effects in place of its requests. Yields whatever it has to wait for. */
-  *execute(payload: Uint8Array): Generator<Promise<Effects>, Uint8Array, Effects> {
-    const { header, commands } = decodeBatch(payload);
-    this.#batches += 1;
-    const position = this.#machine.version >= effectsIndexSince && { index: this.baseIndex + this.#batches };
+  /**
+   * Returns the same batch with effects in place of its requests or, after a conflict in a pipelined round, the index that it
+   * must wait for. An exclusive round yields whatever it has to wait for.
+   */
+  *execute(held: HeldRequests): Generator<Promise<Effects>, Uint8Array | LogIndex, Effects> {
+    const { header, commands } = decodeBatch(held.payload);
+    const pipelined = this.#pipelined;
+    const firstPosition = this.#position;
     const replaced: BatchCommand[] = [];
     let freeBytes = limits.entryBytesMax - (commands.length + 1) * COMMAND_OVERHEAD_BYTES;
     for (const { identity, body: request } of commands) {
@@ -111,38 +144,54 @@ export class ExecutionRound {
       // The state machine answers a duplicate from its table, whatever the body.
       if (!this.#mustDefer && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
         const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
-        this.#applyPending();
-        const result = this.#ports.executor(input, this.#view);
+        this.#applyLastEffects();
+        this.#view.isCounted = replaced.length < held.executed;
+        pipelined?.begin();
+        const result = this.#ports.executor(input, pipelined ?? this.#view);
+        if (pipelined !== undefined && (pipelined.awaitedIndex > 0 || result === undefined)) {
+          this.#isSpoiled = this.#position > firstPosition;
+          return pipelined.awaitedIndex || WHOLE_LOG;
+        }
+        if (result === undefined || (pipelined !== undefined && result instanceof Promise)) {
+          throw new Error('the executor must wait in exclusive rounds, and only there');
+        }
         const effects = result instanceof Promise ? yield result : result;
-        const encoded = encodeCommandBody({
-          type: 'effects',
-          revision: this.#overlay.revision,
-          ...effects,
-          ...position,
-        });
+        held.executed = Math.max(held.executed, replaced.length + 1);
+        const encoded = encodeCommandBody({ type: 'effects', ...effects, ...this.#guard() });
         const nowMs = this.#ports.clock.monotonicMs();
         this.#longestMs = Math.max(this.#longestMs, nowMs - this.#executedAtMs);
         this.#executedAtMs = nowMs;
         this.#sizeBytes += encoded.length;
         if (encoded.length <= freeBytes) {
-          this.#pending = effects.operations;
+          this.#lastEffects = effects.operations;
+          this.#position += 1;
           freeBytes -= encoded.length;
           body = encoded;
         }
       }
       replaced.push({ identity, operationCode: operationCodes.effects, body });
     }
+    this.#batches += 1;
     return encodeBatch(header, replaced, this.#machine.version);
   }
 
-  #applyPending(): void {
+  #guard(): Pick<EffectsCommand, 'revision' | 'index' | 'dependencies'> {
+    if (this.#machine.version < pipelinedSince) return { revision: this.#overlay.revision };
+    const index = this.baseIndex + this.#batches + 1;
+    if (this.#pipelined === undefined) return { revision: this.#overlay.revision, index };
+    const dependencies = { round: this.baseIndex, position: this.#position, reads: this.#pipelined.reads };
+    return { revision: this.#machine.revision, index, dependencies };
+  }
+
+  #applyLastEffects(): void {
     try {
-      this.#overlay.apply(this.#pending);
+      this.#overlay.apply(this.#lastEffects);
     } catch (error) {
-      // Nothing has changed, and the state machine will refuse these effects for the same reason.
-      if (!isRequestError(error) || !['VALIDATION', 'TOO_LARGE', 'QUOTA_EXCEEDED'].includes(error.code)) throw error;
+      // In an exclusive round, nothing has changed, and the state machine will refuse these effects for the same reason.
+      const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE', 'QUOTA_EXCEEDED'].includes(error.code);
+      if (!isRefusal || this.#pipelined !== undefined) throw error;
     }
-    this.#pending = [];
+    this.#lastEffects = [];
   }
 
   async *#listIds(prefix: string): AsyncGenerator<readonly string[]> {

@@ -19,7 +19,9 @@ import { isLarge, PendingLimits } from './pending-limits.ts';
 
 const batchBytesMax = new Threshold('replica.batchBytes', limits.batchBytesMax, [64, 4_096]);
 /** Own batches proposed and not yet applied at most. What arrives meanwhile makes the next batch larger. */
-const batchesInFlightMax = new Threshold('replica.batchesInFlight', 4, [1, 2]);
+const batchesInFlightMax = new Threshold('replica.batchesInFlight', 32, [1, 2]);
+/** The same while the event loop is busy. */
+const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 /** With so many commands under way the next batch is let grow, but for no longer than this and a tick. */
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
@@ -58,6 +60,8 @@ export type ProposeOutcome = 'appended' | 'forwarded' | 'no-leader' | 'overloade
 export interface ProposalsPorts {
   readonly self: { readonly nodeId: number; readonly incarnation: number };
   readonly nowMs: () => number;
+  /** CPU time is scarce, so larger batches are worth a wait. */
+  readonly isBusy: () => boolean;
   /** See `MemoryPressure`. */
   readonly queueScale?: number;
   /** The version of the state machine in force, and the one that a command needs. */
@@ -261,10 +265,13 @@ export class Proposals {
 
   /**
    * An entry costs every node as much as dozens of commands in it. So a small one does not follow larger ones at once: it
-   * goes when they are through, or when it is as large. Few writers never wait for each other.
+   * goes when they are through, or when it is as large. Few writers never wait for each other, and no batch waits on a node
+   * that has CPU time to spare.
    */
   #mayGrow(batch: Batch): boolean {
-    if (this.#queue.length > 1 || this.#inFlight.size === 0) return false;
+    if (this.#inFlight.size === 0 || !this.#ports.isBusy()) return false;
+    if (this.#inFlight.size >= BUSY_BATCHES_IN_FLIGHT_MAX) return true;
+    if (this.#queue.length > 1) return false;
     const underWay = this.#pending.commands - batch.commands.length;
     const isSmall = underWay >= COMMANDS_OF_LOAD && batch.commands.length < underWay;
     return isSmall && this.#ports.nowMs() - batch.openedAtMs < GROW_MAX_MS;

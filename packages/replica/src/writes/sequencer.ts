@@ -2,7 +2,9 @@ import { Threshold } from '@holdfast/base';
 import { decodeBatchHeader, firstOperationCode, operationCodes, problemOf } from '@holdfast/protocol';
 import type { Message } from '@holdfast/raft';
 import type { Environment } from '../environment.ts';
-import { ExecutionRound, type RoundPorts } from './execution-round.ts';
+import { ExecutionRound, type HeldRequests, pipelinedSince, type RoundPorts } from './execution-round.ts';
+import { PendingWrites } from './pending-writes.ts';
+import { WHOLE_LOG } from './pipelined-view.ts';
 import type { ProposeOutcome } from './proposals.ts';
 
 /** Further proposals are dropped. Their proposers send them again. */
@@ -14,57 +16,86 @@ export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> 
   readonly queueScale?: number;
 }
 
-/** Batches in order of arrival, by origin and number, so that a resent one is held once. */
-type Held = Map<string, Uint8Array>;
-
 /**
- * On the leader, replaces `execute` requests by their effects. While a request waits, all proposals are held until the log
- * is applied to its end. The requests are then executed and appended first, so the state that they read is exactly the
- * state to which their effects apply. A request stays held until then, so no proposal can overtake its effects. Without
- * such requests, proposals pass straight through.
+ * On the leader, replaces `execute` requests by their effects, which directly follow the last entry that their execution
+ * took into account. A request stays held until they are appended, so no proposal can overtake them.
+ *
+ * A batch of requests is executed at once, in a pipelined round, unless it reads a key that an unapplied entry may change.
+ * It then waits for that entry, while other proposals pass. After a second conflict, behind a barrier, or if it needs the
+ * whole state, all proposals are held until the log is applied to its end, and an exclusive round follows.
  */
 export class Sequencer {
   readonly #ports: SequencerPorts;
-  readonly #requests: Held = new Map();
-  readonly #others: Held = new Map();
+  /** Batches in order of arrival, by origin and number, so that a resent one is held once. */
+  readonly #requests = new Map<string, HeldRequests>();
+  readonly #others = new Map<string, { readonly payload: Uint8Array }>();
+  readonly #pending: PendingWrites;
   #heldBytes = 0;
   #isExecuting = false;
 
   constructor(ports: SequencerPorts) {
     this.#ports = ports;
+    this.#pending = new PendingWrites(ports.raft);
   }
 
   /** Takes a batch of this node. One that is held may be lost, like one that is forwarded. */
   propose(payload: Uint8Array): ProposeOutcome {
-    if (!this.#mustHold(payload)) return this.#ports.driver.propose(payload);
-    this.#hold(payload);
-    return 'forwarded';
+    if (this.#mustHold(payload)) {
+      this.#hold(payload);
+      return 'forwarded';
+    }
+    const outcome = this.#ports.driver.propose(payload);
+    if (outcome === 'appended') this.#pending.add(payload);
+    return outcome;
   }
 
-  /** Takes a follower's proposal; false if it should go to Raft directly. */
+  /** Takes the batches of a follower's proposal; false if it has none, and should go to Raft directly. */
   holdsForwarded({ entries }: Message): boolean {
+    const { raft, clusterClock } = this.#ports;
     const batches = entries.filter(({ type, data }) => type === 'EntryNormal' && data.length > 0);
-    if (!batches.some(({ data }) => this.#mustHold(data))) return false;
-    for (const { data } of batches) this.#hold(data);
+    if (!raft.isLeader || batches.length === 0) return false;
+    for (const { data } of batches) {
+      if (this.#mustHold(data)) this.#hold(data);
+      else this.#append(data, clusterClock.nowMs());
+    }
     return true;
   }
 
   /** Called at the end of each turn. */
   flush(): void {
-    if (this.#heldBytes === 0 || this.#isExecuting) return;
     const { raft, machine, isReady, onFatal } = this.#ports;
+    if (raft.isLeader) this.#pending.release(machine().appliedIndex);
+    else this.#pending.clear();
+    if (this.#heldBytes === 0 || this.#isExecuting) return;
     if (!raft.isLeader) {
       // Their proposers send them to the next leader.
       this.#requests.clear();
       this.#others.clear();
       this.#heldBytes = 0;
-    } else if (this.#requests.size === 0) this.#appendOthers();
-    else if (machine().appliedIndex === raft.lastIndex && isReady()) this.#pauseOrRun().catch(onFatal);
+      return;
+    }
+    const step = this.#requests.size === 0 ? 'pass' : isReady() ? this.#nextStep() : 'hold';
+    if (step === 'pass') this.#appendOthers();
+    else if (step !== 'hold') this.#pauseOrRun(step === 'pipelined' ? this.#pending : undefined).catch(onFatal);
   }
 
-  async #pauseOrRun(): Promise<void> {
+  /** Either a kind of round, or what happens to other proposals while the requests wait. */
+  #nextStep(): 'exclusive' | 'pipelined' | 'hold' | 'pass' {
+    const { appliedIndex, version } = this.#ports.machine();
+    if (appliedIndex === this.#ports.raft.lastIndex) return 'exclusive';
+    if (version < pipelinedSince) return 'hold';
+    let isDue = false;
+    for (const { awaitedIndex } of this.#requests.values()) {
+      if (awaitedIndex === WHOLE_LOG) return 'hold';
+      isDue ||= awaitedIndex <= appliedIndex;
+    }
+    if (!isDue) return 'pass';
+    return this.#pending.update(appliedIndex) ? 'pipelined' : 'hold';
+  }
+
+  async #pauseOrRun(pending: PendingWrites | undefined): Promise<void> {
     const pause = this.#ports.driver.heartbeats.pauseFor(this.#heldBytes);
-    if (pause === undefined) return this.#runRound();
+    if (pause === undefined) return this.#runRound(pending);
     this.#isExecuting = true;
     await pause;
     this.#isExecuting = false;
@@ -80,12 +111,13 @@ export class Sequencer {
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
     if (held.has(key) || heldBytesMax.isExceededBy(this.#heldBytes / (this.#ports.queueScale ?? 1))) return;
-    held.set(key, payload);
+    if (held === this.#requests) this.#requests.set(key, { payload, awaitedIndex: 0, executed: 0 });
+    else this.#others.set(key, { payload });
     this.#heldBytes += payload.length;
   }
 
-  #release(held: Held, key: string): void {
-    this.#heldBytes -= held.get(key)?.length ?? 0;
+  #release(held: Map<string, { readonly payload: Uint8Array }>, key: string): void {
+    this.#heldBytes -= held.get(key)?.payload.length ?? 0;
     held.delete(key);
     if (this.#heldBytes !== 0 && this.#requests.size + this.#others.size === 0) {
       throw new Error(`the sequencer is empty, but counts ${this.#heldBytes} bytes`);
@@ -93,24 +125,40 @@ export class Sequencer {
   }
 
   /** Synchronous, unless a request has to wait, as for a scan, or the effects are large. */
-  async #runRound(): Promise<void> {
-    const { raft, driver, report } = this.#ports;
+  async #runRound(pending?: PendingWrites): Promise<void> {
+    const { raft, driver, machine, report } = this.#ports;
     const { term } = raft;
-    const round = new ExecutionRound(this.#ports);
+    const round = new ExecutionRound(this.#ports, pending);
     const entries = new Map<string, Uint8Array>();
     let sizeBytes = 0;
     this.#isExecuting = true;
-    for (const [key, payload] of [...this.#requests]) {
-      if (round.isOver) break;
+    for (const [key, held] of [...this.#requests]) {
+      if (pending !== undefined && held.awaitedIndex > machine().appliedIndex) continue;
+      if (round.isSpoiled) {
+        driver.wake();
+        break;
+      }
+      if (round.isOver) {
+        // Waiting for the log keeps long rounds from following each other and starving the event loop.
+        held.awaitedIndex = WHOLE_LOG;
+        break;
+      }
       try {
-        const steps = round.execute(payload);
+        const steps = round.execute(held);
         let step = steps.next();
         while (!step.done) step = steps.next(await step.value);
+        if (typeof step.value === 'number') {
+          // A stream of writes to its keys must not starve it.
+          held.awaitedIndex = held.awaitedIndex === 0 ? step.value : WHOLE_LOG;
+          continue;
+        }
         entries.set(key, step.value);
         sizeBytes += step.value.length;
       } catch (error) {
-        report('warn', `a batch of Redis commands was dropped: ${problemOf(error)}`);
-        this.#release(this.#requests, key);
+        if (pending === undefined) {
+          report('warn', `a batch of Redis commands was dropped: ${problemOf(error)}`);
+          this.#release(this.#requests, key);
+        } else held.awaitedIndex = WHOLE_LOG;
         // The overlay may hold some of its effects.
         break;
       }
@@ -124,23 +172,28 @@ export class Sequencer {
   }
 
   /** After the log has refused one entry, the rest are void. Their proposers send the requests again. */
-  #appendEffects(entries: Held, { baseIndex, timeMs }: ExecutionRound): void {
-    const { raft, driver } = this.#ports;
+  #appendEffects(entries: Map<string, Uint8Array>, { baseIndex, timeMs }: ExecutionRound): void {
+    const { raft } = this.#ports;
     for (const key of entries.keys()) this.#release(this.#requests, key);
     let index = baseIndex;
     for (const entry of entries.values()) {
-      if (!driver.appendHeld(entry, timeMs)) return;
+      if (!this.#append(entry, timeMs)) return;
       index += 1;
       if (raft.lastIndex !== index) throw new Error(`effects for entry ${index} were appended at ${raft.lastIndex}`);
     }
   }
 
   #appendOthers(): void {
-    const { driver, clusterClock } = this.#ports;
-    for (const [key, payload] of this.#others) {
-      if (!driver.appendHeld(payload, clusterClock.nowMs())) return;
+    for (const [key, { payload }] of this.#others) {
+      if (!this.#append(payload, this.#ports.clusterClock.nowMs())) return;
       this.#release(this.#others, key);
     }
+  }
+
+  #append(payload: Uint8Array, timeMs: number): boolean {
+    if (!this.#ports.driver.appendHeld(payload, timeMs)) return false;
+    this.#pending.add(payload);
+    return true;
   }
 }
 

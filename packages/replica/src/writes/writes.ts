@@ -2,6 +2,7 @@ import { operationCodes } from '@holdfast/protocol';
 import { legacyRefusal } from '@holdfast/sessions';
 import type { Core } from '../core.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
+import { EventLoopLoad } from './event-loop-load.ts';
 import { Proposals, type ProposalsPorts } from './proposals.ts';
 import { Sequencer, type SequencerPorts } from './sequencer.ts';
 import { StoreGate, type StoreGatePorts } from './store-gate.ts';
@@ -13,6 +14,7 @@ export class Writes {
   readonly commands: SystemCommands;
   readonly sequencer: Sequencer;
   readonly gate: StoreGate;
+  readonly load: EventLoopLoad;
 
   /** @param life tells this start from every other: an entry of an earlier one is nobody's */
   constructor(
@@ -36,9 +38,11 @@ export class Writes {
     const queueScale = environment.memory?.queueScale ?? 1;
     this.sequencer = new Sequencer({ ...core, clock, report, executor, accesses, isReady, isFull, queueScale });
     const { versions } = machine();
+    this.load = new EventLoopLoad(clock);
     this.proposals = new Proposals({
       self: { nodeId: identity.nodeId, incarnation: life },
       nowMs: () => clock.monotonicMs(),
+      isBusy: () => this.load.isBusy,
       queueScale,
       activeVersion: () => machine().version,
       versionOf: versions.ofCommand,

@@ -1,8 +1,17 @@
-import { type Effect, type EffectsAnswer, limits, RequestError, type RequestOf } from '@holdfast/protocol';
+import {
+  type Effect,
+  type EffectsAnswer,
+  type EffectsDependencies,
+  isRequestError,
+  limits,
+  RequestError,
+  type RequestOf,
+} from '@holdfast/protocol';
 import { encodeHead } from '../collections/head.ts';
 import type { PagedCollection } from '../collections/paged-collection.ts';
 import { hashId } from '../hash.ts';
 import { chargeOfEffects } from '../quotas/effect-charge.ts';
+import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { draftCollections, reserveCollectionIds } from './collection-commands.ts';
 import type { Context } from './context.ts';
@@ -11,17 +20,39 @@ import { runDelete, runStore, runTouch } from './session-commands.ts';
 
 /**
  * The leader computes effects on top of earlier ones that are not applied yet. The index shows that no other entry came
- * between them. If one of them is skipped or refused, the revision stays behind, and all that follow are refused.
+ * between them. If one of them is skipped or refused, the revision or the round's count stays behind, and all that follow
+ * are refused.
  */
 export function runEffects(context: Context, command: RequestOf<'effects'>): Reply {
-  const { index, revision, operations, causes, output } = command;
+  const { index, revision, dependencies, operations, causes, output } = command;
   const { state, recent } = context;
   if (index !== undefined && index !== state.appliedIndex + 1) return retryExecution();
-  if (revision !== null && revision !== state.revision) return retryExecution();
-  if (context.work.isEnforced) checkReplaced(context, operations);
-  applyEffects(context, operations);
+  const isStale =
+    dependencies === undefined ? revision !== null && revision !== state.revision : !holds(context, dependencies);
+  if (isStale) return retryExecution();
+  try {
+    if (context.work.isEnforced) checkReplaced(context, operations);
+    applyEffects(context, operations);
+  } catch (error) {
+    // Pending writes have filled the quota. The next execution finds out which of the commands still fit.
+    if (dependencies !== undefined && isRequestError(error) && error.code === 'QUOTA_EXCEEDED') return retryExecution();
+    throw error;
+  }
+  if (dependencies !== undefined) state.lastRound = { round: dependencies.round, applied: dependencies.position + 1 };
   recent.noteCauses(state.revision + 1, causes);
   return { ok: true, operation: 'effects', answer: { outcome: 'applied', output } satisfies EffectsAnswer };
+}
+
+/** Does not rely on the leader's list of pending keys: if that is wrong, the request is executed again. */
+function holds({ state, changes, times, recent }: Context, { round, position, reads }: EffectsDependencies): boolean {
+  if (position > 0 && (state.lastRound?.round !== round || state.lastRound.applied !== position)) return false;
+  const isCurrent = reads.every(({ id, revision, expiresAt }) => {
+    const record = changes.peek(id, hashId(id));
+    if (record === undefined || !isLive(record, times.timeMs)) return revision === null;
+    return record.revision === revision && record.expiresAt === expiresAt;
+  });
+  if (!isCurrent) recent.staleEffects += 1;
+  return isCurrent;
 }
 
 /**

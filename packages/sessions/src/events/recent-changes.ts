@@ -13,6 +13,8 @@ export class RecentChanges {
   journal: SessionChange[] | undefined;
   /** Of the last restore that this machine has applied. */
   restoredRevision = 0;
+  /** Effects that were refused because a session had changed since it was read. A correct leader proposes none. */
+  staleEffects = 0;
   /** The last revisions of removed sessions, by the hashes of their ids. */
   #removed = new Map<number, number>();
   #removedBefore = new Map<number, number>();

@@ -1,9 +1,9 @@
 import {
   type ClientCommand,
   type Command,
+  changedIdsOf,
   decodeBatch,
   decodeCommandBody,
-  type Effect,
   idsOf,
   isRequestError,
 } from '@holdfast/protocol';
@@ -61,12 +61,6 @@ export function unwrapped(operationCode: number, body: Uint8Array): Command | un
 
 export function namedIds(command: Command): readonly string[] {
   if (command.type === 'expire' || command.type === 'evict') return command.ids;
-  const ids = command.type === 'effects' ? command.operations.flatMap(idsOfEffect) : idsOf(command as ClientCommand);
+  const ids = command.type === 'effects' ? changedIdsOf(command) : idsOf(command as ClientCommand);
   return [...new Set(ids)];
-}
-
-function idsOfEffect(effect: Effect): readonly string[] {
-  if (effect.type === 'collection')
-    return effect.source === null ? [effect.store.id] : [effect.source, effect.store.id];
-  return effect.type === 'delete' ? effect.ids : [effect.id];
 }

@@ -144,8 +144,10 @@ export class LossyReplay {
     if (command.type === 'regenerate' && this.touchedIds.has(command.id)) this.#derive(command.newId);
     if (command.type !== 'effects') return logged;
     const operations = command.operations.map((effect) => this.#adaptEffect(effect));
-    if (operations.every((effect, i) => effect === command.operations[i])) return logged;
-    return { ...logged, body: encodeCommandBody({ ...command, operations }) };
+    // Placeholders, and the revisions that follow them, differ from what the leader read.
+    const guard = command.dependencies && { dependencies: { ...command.dependencies, reads: [] } };
+    if (guard === undefined && operations.every((effect, i) => effect === command.operations[i])) return logged;
+    return { ...logged, body: encodeCommandBody({ ...command, operations, ...guard }) };
   }
 
   /** A change to the members of a lost collection would be refused, with all other effects of its command. */

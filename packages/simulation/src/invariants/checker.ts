@@ -181,6 +181,9 @@ export class Checker {
       }
       const applied = this.#work.apply(nodeId, machine, entry, apply);
       this.#digests.checkReplies(nodeId, applied);
+      if (machine.recent.staleEffects > 0) {
+        throw new Violation('the leader knows its pending keys', `entry ${entry.index} has effects of a stale read`);
+      }
       return applied;
     };
     const applyConfChange = machine.applyConfChange.bind(machine);

@@ -4,8 +4,15 @@ import { aimedAt, wideReadsOfExpiringKeys } from './settings.ts';
 
 const foundBy = ['strict serializability'];
 const sequencer = 'packages/replica/src/writes/sequencer.ts';
+const pendingWrites = 'packages/replica/src/writes/pending-writes.ts';
+const effectsCommand = 'packages/sessions/src/commands/effects-command.ts';
+const missesIncrements = {
+  file: 'packages/protocol/src/operations/changed-ids.ts',
+  find: "  if (definition.kind === 'system write')",
+  replace: "  if (command.type === 'increment') return [];\n  if (definition.kind === 'system write')",
+};
 const noRevisionCheck = {
-  file: 'packages/sessions/src/commands/effects-command.ts',
+  file: effectsCommand,
   find: 'revision !== null && revision !== state.revision',
   replace: 'revision === Number.MAX_SAFE_INTEGER',
 };
@@ -100,5 +107,40 @@ export const redisBugs: readonly PlantedBug[] = [
     patches: [noRevisionCheck],
     options: { workload: 'strings', faults: ['duplication', 'delay', 'transfer'] },
     foundBy,
+  },
+  {
+    name: 'a key missing from the pending set',
+    source: 'a request may run ahead of the log only if no unapplied entry changes what it reads',
+    breaks: 'the leader overlooks the keys of native increments, and the replicas must refuse its effects',
+    patches: [missesIncrements],
+    options: { workload: 'counters', faults: [] },
+    foundBy: ['the leader knows its pending keys'],
+  },
+  {
+    name: 'a key missing from the pending set, and no guard',
+    source: 'a request may run ahead of the log only if no unapplied entry changes what it reads',
+    breaks: 'a Redis write undoes a native increment that the leader has overlooked',
+    patches: [
+      missesIncrements,
+      { file: effectsCommand, find: 'const isCurrent = reads', replace: 'const isCurrent = []' },
+    ],
+    options: { workload: 'counters', faults: [] },
+    foundBy: ['exact counters'],
+  },
+  {
+    name: 'a missing barrier',
+    source: 'an entry whose keys are unknown may change any key',
+    breaks: 'a new leader executes requests before it has applied the entries of earlier terms',
+    patches: [{ file: pendingWrites, find: 'if (index > this.#knownIndex) this.#barrierIndex = index;', replace: '' }],
+    options: { workload: 'counters', faults: ['transfer', 'kill', 'slow-disk'], faultEveryMs: 500 },
+    foundBy: ['the leader knows its pending keys'],
+  },
+  {
+    name: 'a missing barrier for an untracked entry',
+    source: 'an entry whose keys are unknown may change any key',
+    breaks: 'the leader executes requests behind an entry that it has not decoded',
+    patches: [{ file: pendingWrites, find: 'this.#barrierIndex = entry.index;', replace: 'continue;' }],
+    options: { workload: 'strings', faults: [], thresholds: ['replica.trackedEntryBytes'] },
+    foundBy: ['the leader knows its pending keys'],
   },
 ];

@@ -7,6 +7,7 @@ export const access = systemWrite({
   type: 'access',
   code: 129,
   since: 1,
+  changedIdsOf: () => [],
   request: { encode: encodeAccessBody, decode: decodeAccessBody },
   check({ accesses }: AccessCommand) {
     checkHowMany(accesses.length, 'the access command', 'access');

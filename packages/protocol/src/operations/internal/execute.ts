@@ -48,13 +48,36 @@ export interface Effects {
 /** Applied atomically, under one revision. */
 export interface EffectsCommand extends Effects {
   readonly type: 'effects';
-  /** The state's revision that they were computed from: at any other, nothing is applied. Null: they depend on no state. */
+  /**
+   * The state's revision that they were computed from. Without `dependencies`, nothing is applied at any other.
+   * Null: they depend on no state.
+   */
   readonly revision: number | null;
   /**
    * The log index that they were computed for: in any other entry, nothing is applied. A revision alone can match by
    * coincidence, if other writes have taken the place of earlier effects. Since state machine version 4.
    */
   readonly index?: number;
+  /** Present if they were computed while earlier entries were unapplied. Since state machine version 4. */
+  readonly dependencies?: EffectsDependencies;
+}
+
+/** A session as a request found it. Every change alters its revision, except a touch, which alters its expiry. */
+export interface KeyRead {
+  readonly id: string;
+  /** Null: absent or expired. */
+  readonly revision: number | null;
+  readonly expiresAt: number | null;
+}
+
+/** Effects are applied only if all of this holds. */
+export interface EffectsDependencies {
+  /** Identifies the leader's execution round: the log index that its entries follow. */
+  readonly round: number;
+  /** This many effects of the round precede these. All of them must have been applied. */
+  readonly position: number;
+  /** The sessions that were read and that those effects had not changed. They must still be the same. */
+  readonly reads: readonly KeyRead[];
 }
 
 export interface EffectsAnswer {
@@ -91,11 +114,19 @@ const effect: Part<Effect> = {
   },
 };
 
+const keyRead = members<KeyRead>({ id: text, revision: integerOrNull, expiresAt: integerOrNull });
+
+function idsOfEffect(effect: Effect): readonly string[] {
+  if (effect.type !== 'collection') return effect.type === 'delete' ? effect.ids : [effect.id];
+  return effect.source === null ? [effect.store.id] : [effect.source, effect.store.id];
+}
+
 export const effects = systemWrite({
   type: 'effects',
   code: 143,
   since: 3,
   grows: true,
+  changedIdsOf: ({ operations }: EffectsCommand) => operations.flatMap(idsOfEffect),
   request: request<EffectsCommand>(
     'effects',
     {
@@ -104,6 +135,9 @@ export const effects = systemWrite({
       causes: nested(each(members({ id: text, cause: choice('rename_from', 'rename_to', 'flush') }))),
       output: bytes,
       index: trailing(integer),
+      dependencies: trailing(
+        nested(members<EffectsDependencies>({ round: integer, position: integer, reads: each(keyRead) })),
+      ),
     },
     // Bounded by bytes alone.
     { depthMax: 2, itemsMax: Number.MAX_SAFE_INTEGER },

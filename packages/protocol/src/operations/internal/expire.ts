@@ -21,6 +21,7 @@ export const expire = systemWrite({
   type: 'expire',
   code: 128,
   since: 1,
+  changedIdsOf: ({ ids }: ExpireCommand) => ids,
   request: request<ExpireCommand>('expire', { endsCleanup: flag, ids: each(text, 'id') }),
   check({ endsCleanup, ids }) {
     if (endsCleanup !== true || ids.length > 0) checkHowMany(ids.length, 'the expire command', 'id');

@@ -12,6 +12,8 @@ export const reclaim = systemWrite({
   type: 'reclaim',
   code: 144,
   since: 3,
+  // It frees only pages that hold no members.
+  changedIdsOf: () => [],
   request: request<ReclaimCommand>('reclaim', { pages: integer }),
   answer: answer<{ readonly isDone: boolean }>({ isDone: boolean }),
 });

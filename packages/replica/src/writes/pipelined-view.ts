@@ -1,0 +1,113 @@
+import { Threshold } from '@holdfast/base';
+import {
+  type Collection,
+  type CollectionKind,
+  IdMap,
+  type KeyRead,
+  type LeaderView,
+  type StateView,
+  type ViewedSession,
+} from '@holdfast/protocol';
+import type { LogIndex } from '@holdfast/raft';
+import type { Overlay } from '@holdfast/sessions';
+import type { MachineView } from '../reads/machine-view.ts';
+import type { PendingWrites } from './pending-writes.ts';
+
+/** Every replica checks the read set, so a request with a larger one waits for an exclusive round. */
+const readSetBytes = new Threshold('replica.readSetBytes', 32_768, [64, 512]);
+const READ_OVERHEAD_BYTES = 64;
+
+/** In place of a log index: the request needs an exclusive round. */
+export const WHOLE_LOG = Number.POSITIVE_INFINITY;
+
+/** The state as requests see it while earlier entries are unapplied. It records what they read, and finds conflicts. */
+export class PipelinedView implements StateView {
+  readonly nowMs: number;
+  readonly leader: LeaderView;
+  /** Above 0 after a conflict: the result is void, and the request must wait until this index is applied. */
+  awaitedIndex: LogIndex = 0;
+  readonly #view: MachineView;
+  readonly #overlay: Overlay;
+  readonly #pending: PendingWrites;
+  readonly #appliedRevision: number;
+  #reads = new IdMap<KeyRead>();
+  #readBytes = 0;
+
+  constructor(view: MachineView, leader: LeaderView, overlay: Overlay, pending: PendingWrites) {
+    this.nowMs = view.nowMs;
+    this.#view = view;
+    this.#overlay = overlay;
+    this.#pending = pending;
+    this.#appliedRevision = overlay.revision;
+    this.leader = {
+      ...leader,
+      isPending: (id) => this.#isPending(id),
+      listIds: (prefix) => {
+        this.#await(WHOLE_LOG);
+        return leader.listIds(prefix);
+      },
+      refuseQuota: (operations) => {
+        const refusal = leader.refuseQuota?.(operations);
+        // A pending deletion may make room.
+        if (refusal !== undefined) this.#await(WHOLE_LOG);
+        return refusal;
+      },
+    };
+  }
+
+  /** It is unknown how many revisions the pending entries will take. */
+  get revision(): number {
+    this.#await(WHOLE_LOG);
+    return this.#view.revision;
+  }
+
+  /** Starts the next request. */
+  begin(): void {
+    this.awaitedIndex = 0;
+    this.#reads = new IdMap();
+    this.#readBytes = 0;
+  }
+
+  /** What the current request has read from the applied state. */
+  get reads(): KeyRead[] {
+    return Array.from(this.#reads, ([, read]) => read);
+  }
+
+  read(id: string, withData: boolean): ViewedSession | null {
+    const { changed } = this.#overlay;
+    this.#isPending(id);
+    // A read is counted under the session's creation revision, which is unknown if this round has created it.
+    if (withData && (changed.get(id)?.createdRevision ?? 0) > this.#appliedRevision) this.#await(WHOLE_LOG);
+    const found = this.#view.read(id, withData);
+    if (changed.has(id) || this.#reads.has(id)) return found;
+    this.#reads.set(id, {
+      id,
+      revision: found?.metadata.revision ?? null,
+      expiresAt: found?.metadata.expiresAt ?? null,
+    });
+    this.#readBytes += READ_OVERHEAD_BYTES + id.length;
+    if (readSetBytes.isExceededBy(this.#readBytes)) this.#await(WHOLE_LOG);
+    return found;
+  }
+
+  newCollection(kind: CollectionKind): Collection {
+    return this.#view.newCollection(kind);
+  }
+
+  wasWrittenAfter(id: string, revision: number): boolean {
+    this.read(id, false);
+    return this.#view.wasWrittenAfter(id, revision);
+  }
+
+  #isPending(id: string): boolean {
+    const index = this.#pending.lastIndexOf(id);
+    if (index > 0) this.#await(index);
+    return index > 0;
+  }
+
+  #await(index: LogIndex): void {
+    this.awaitedIndex = Math.max(this.awaitedIndex, index);
+    // The next execution counts the remaining reads.
+    this.#view.isCounted = true;
+  }
+}
