@@ -121,6 +121,6 @@ export interface LocalState {
   removeExpired?(untilMs: number): Promise<boolean>;
   /** Of a recent event. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
-  /** The applied index, and how many replicas besides the leader are certain to have it. */
-  committed(): { readonly index: number; readonly replicas: number };
+  /** The applied index, the state machine version there, and how many replicas besides the leader are certain to have it. */
+  committed(): { readonly index: number; readonly version: number; readonly replicas: number };
 }

@@ -47,6 +47,7 @@ export type * from './operations/internal/execute.ts';
 export { sessionEffect } from './operations/internal/execute.ts';
 export type * from './operations/internal/expire.ts';
 export type * from './operations/internal/members.ts';
+export { type RefreshAnswer, type RefreshCommand, refreshSince } from './operations/internal/refresh.ts';
 export type { ListedUser, ScopedCommand } from './operations/internal/scoped.ts';
 export * from './operations/lookup.ts';
 export { type IncrementSettings, incrementCommand } from './operations/sessions/increment.ts';

@@ -250,7 +250,7 @@ describe('bodies', () => {
   it('keep the number of every operation', () => {
     // These numbers are in logs and on wires: they may be added to, never changed.
     assert.deepEqual([33, 97].map(operationOf), ['load-members', 'read-members']);
-    assert.deepEqual([142, 143, 144].map(operationOf), ['execute', 'effects', 'reclaim']);
+    assert.deepEqual([142, 143, 144, 147].map(operationOf), ['execute', 'effects', 'reclaim', 'refresh']);
     assert.deepEqual([21, 90, 145, 146].map(operationOf), ['set-quota', 'list-quotas', 'quota-baseline', 'evict']);
     assert.equal(operationOf(87), 'slowlog');
     assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);

@@ -108,7 +108,7 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
   }
 
   committed(): ReturnType<LocalState['committed']> {
-    const { appliedIndex, conf } = this.#ports.machine();
-    return { index: appliedIndex, replicas: Math.floor(conf.voters.length / 2) };
+    const { appliedIndex, version, conf } = this.#ports.machine();
+    return { index: appliedIndex, version, replicas: Math.floor(conf.voters.length / 2) };
   }
 }

@@ -18,11 +18,13 @@ import {
   limits,
   operationCodes,
   type Query,
+  type RefreshCommand,
   type ReplyTarget,
   type Request,
   RequestError,
   type RequestIdentity,
   type RequestSink,
+  type SessionEffect,
   sessionEffect,
   type ViewQuery,
   type WireRequest,
@@ -70,7 +72,7 @@ const noState: LocalState = {
   visitIds: () => Promise.reject(new RequestError(starting)),
   totals: () => Promise.reject(new RequestError(starting)),
   causeOf: () => undefined,
-  committed: () => ({ index: 0, replicas: 0 }),
+  committed: () => ({ index: 0, version: 0, replicas: 0 }),
 };
 
 /**
@@ -233,11 +235,11 @@ export class RequestService {
   submitExecution(
     principal: Principal,
     identity: RequestIdentity,
-    command: ExecuteCommand | EffectsCommand,
+    command: ExecuteCommand | EffectsCommand | RefreshCommand,
     timeoutMs: number,
     target: ReplyTarget,
   ): void {
-    const operations = command.type === 'effects' ? command.operations.map(sessionEffect) : [];
+    const operations = operationsOf(command);
     const submission = new Submission(this.#recorder, principal, operationCodes[operations[0]?.type ?? 'txn'], target);
     submission.commands = command.type === 'execute' ? command.commands : operations.length;
     if (command.type === 'execute') submission.reads = command.reads;
@@ -324,4 +326,10 @@ function admit<R extends Request>(submission: Submission, definition: ClientDefi
   const authorized = authorize(submission.principal, definition, request);
   if (accessOf(definition, request) === 'admin') submission.audited = request;
   return authorized;
+}
+
+/** The writes by which a listener's own request is checked, authorized and counted. */
+function operationsOf(command: ExecuteCommand | EffectsCommand | RefreshCommand): readonly SessionEffect[] {
+  if (command.type === 'refresh') return [{ type: 'touch', id: command.id, ttlMs: command.ttlMs }];
+  return command.type === 'effects' ? command.operations.map(sessionEffect) : [];
 }

@@ -16,6 +16,7 @@ import {
   nextStep,
   type Operation,
   quickWriteBytesMax,
+  type RefreshCommand,
   type ReplyTarget,
   type Request,
   type ViewQuery,
@@ -25,7 +26,7 @@ import type { Ticket } from './identity-pool.ts';
 import type { RequestService } from './request-service.ts';
 
 /** What clients can send, and what only a listener in this process can. */
-export type ListenerRequest = Request | ViewQuery | ExecuteCommand | EffectsCommand;
+export type ListenerRequest = Request | ViewQuery | ExecuteCommand | EffectsCommand | RefreshCommand;
 
 const hedgeAfterMs = new Threshold('frontend.hedgeAfterMs', failoverAfterMs, [1, 500]);
 const noEffects: Partial<EffectsAnswer> = {};
@@ -143,7 +144,7 @@ export class RetriedRequest implements ReplyTarget {
       this.#hedgeTimer = service.clock.after(hedgeAfterMs.value, () => void this.#hedge());
     }
     this.#isSubmitting = true;
-    if (request.type === 'execute' || request.type === 'effects') {
+    if (request.type === 'execute' || request.type === 'effects' || request.type === 'refresh') {
       service.submitExecution(this.#principal, numbered, request, leftMs, this);
     } else service.submitWrite(this.#principal, numbered, request, leftMs, this);
     this.#isSubmitting = false;

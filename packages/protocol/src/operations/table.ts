@@ -22,6 +22,7 @@ import { mark } from './internal/mark.ts';
 import { allocateMember, updateMember } from './internal/members.ts';
 import { evict, quotaBaseline } from './internal/quotas.ts';
 import { reclaim } from './internal/reclaim.ts';
+import { refresh } from './internal/refresh.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
 import { count } from './sessions/count.ts';
@@ -112,6 +113,7 @@ export const systemWrites = [
   reclaim,
   quotaBaseline,
   evict,
+  refresh,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

@@ -46,6 +46,8 @@ export interface KeyCommand extends Named {
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
   /** What `run` would do, for a call that only stores a string; undefined for others, and for wrong ones. */
   readonly plainSet?: (call: Call) => PlainSet | undefined;
+  /** The same for a call that only gives its key a TTL. */
+  readonly plainTtlMs?: (call: Call) => number | undefined;
   /** Outside transactions and scripts, the command waits until `run` has a result other than null. @throws {ReplyError} */
   readonly blocking?: (call: Call) => BlockingPop;
   /** Runs it in steps, for more keys than one atomic write holds. */

@@ -1,10 +1,12 @@
 /** Commands on the time at which keys end. */
 
+import { limits } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { type TimeUnit, timeIn, units } from './expiry-options.ts';
+import { integerIn } from './numbers-in-text.ts';
 
 const conditions: readonly string[] = ['NX', 'XX', 'GT', 'LT'];
 
@@ -16,6 +18,13 @@ function expire(unit: TimeUnit): KeyCommand['run'] {
     if (!keyspace.has(call.key) || !words.every((word) => holds(word, keyspace, call.key, expiresAt))) return 0;
     keyspace.expire(call.key, expiresAt);
     return 1;
+  };
+}
+
+function plainTtl({ ms }: TimeUnit): NonNullable<KeyCommand['plainTtlMs']> {
+  return (call) => {
+    const ttlMs = call.args.length === 3 ? Number(integerIn(call.bytes(2)) ?? 0) * ms : 0;
+    return ttlMs > 0 && ttlMs <= limits.ttlMsMax ? ttlMs : undefined;
   };
 }
 
@@ -60,8 +69,8 @@ const changes = { ...writesKey, arity: -3 } as const;
 const reads = { ...readsKey, arity: 2 } as const;
 
 export const expiry: readonly KeyCommand[] = [
-  { ...changes, name: 'expire', run: expire(units.EX) },
-  { ...changes, name: 'pexpire', run: expire(units.PX) },
+  { ...changes, name: 'expire', run: expire(units.EX), plainTtlMs: plainTtl(units.EX) },
+  { ...changes, name: 'pexpire', run: expire(units.PX), plainTtlMs: plainTtl(units.PX) },
   { ...changes, name: 'expireat', run: expire(units.EXAT) },
   { ...changes, name: 'pexpireat', run: expire(units.PXAT) },
   { ...changes, name: 'persist', arity: 2, run: persist },

@@ -8,6 +8,7 @@ import { decodeOutput, encodeInput } from './codec.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
+import { plainRefresh, refreshTtl } from './plain-expiry.ts';
 import { getString, plainGets, plainStores, setString } from './plain-strings.ts';
 import { isOwnFault, isResultDropped, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
@@ -55,6 +56,16 @@ export class Dispatcher {
       if (call?.isGet === true) getString(requester, call.key, (reply) => done([{ reply }]));
       else if (readsOnLeader(requester)) this.#sendToLeader(run);
       else this.#read(run);
+      return;
+    }
+    const refresh = plainRefresh(requester, units);
+    if (refresh !== undefined) {
+      refreshTtl(
+        requester,
+        refresh,
+        (reply) => done([{ reply }]),
+        () => this.#sendToLeader(run),
+      );
       return;
     }
     const stores = plainStores(units);

@@ -39,6 +39,8 @@ type Run<T extends CommandType> = (context: Context, command: RequestOf<T>) => R
 const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   store: withinQuotas(runStore),
   touch: runTouch,
+  refresh: (context, { id, ttlMs }) =>
+    done('refresh', { isFound: runTouch(context, { type: 'touch', id, ttlMs }, true).ok }),
   persist: runPersist,
   delete: runDelete,
   patch: withinQuotas(runPatch),

@@ -17,6 +17,7 @@ export const deferral: Failure = {
 const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt' } = {
   store: 'writes',
   touch: 'writes',
+  refresh: 'writes',
   persist: 'writes',
   patch: 'writes',
   save: 'writes',

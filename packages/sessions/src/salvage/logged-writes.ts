@@ -42,7 +42,7 @@ export function isRoutine(command: Command): boolean {
 }
 
 export function loggedWrite(index: number, command: Command): LoggedWrite {
-  const write = { index, operation: command.type === 'effects' ? 'redis' : command.type, ids: namedIds(command) };
+  const write = { index, operation: isRedisWrite(command) ? 'redis' : command.type, ids: namedIds(command) };
   if (command.type === 'delete-by-user' || command.type === 'revoke-sessions') return { ...write, user: command.user };
   if (command.type === 'create-token' || command.type === 'revoke-token') return { ...write, token: command.name };
   return write;
@@ -61,6 +61,10 @@ export function unwrapped(operationCode: number, body: Uint8Array): Command | un
 
 export function namedIds(command: Command): readonly string[] {
   if (command.type === 'expire' || command.type === 'evict') return command.ids;
-  const ids = command.type === 'effects' ? changedIdsOf(command) : idsOf(command as ClientCommand);
+  const ids = isRedisWrite(command) ? changedIdsOf(command) : idsOf(command as ClientCommand);
   return [...new Set(ids)];
+}
+
+function isRedisWrite({ type }: Command): boolean {
+  return type === 'effects' || type === 'refresh';
 }

@@ -1,0 +1,29 @@
+import { idRequest } from '../../bytes/id-request.ts';
+import { answer, boolean, integer, request, text } from '../../bytes/parts.ts';
+import { systemWrite } from '../definition.ts';
+
+/** Redis's `EXPIRE`. Unlike `touch`, it gives the session a new revision even if its TTL stays the same. */
+export interface RefreshCommand {
+  readonly type: 'refresh';
+  readonly id: string;
+  readonly ttlMs: number;
+}
+
+export interface RefreshAnswer {
+  readonly isFound: boolean;
+}
+
+export const refreshSince = 4;
+
+export const refresh = systemWrite({
+  type: 'refresh',
+  code: 147,
+  since: refreshSince,
+  changedIdsOf: ({ id }: RefreshCommand) => [id],
+  request: idRequest(
+    request<RefreshCommand>('refresh', { id: text, ttlMs: integer }),
+    ({ ttlMs }) => ttlMs,
+    (id, ttlMs): RefreshCommand | undefined => (typeof ttlMs === 'number' ? { type: 'refresh', id, ttlMs } : undefined),
+  ),
+  answer: answer<RefreshAnswer>({ isFound: boolean }),
+});
