@@ -99,7 +99,7 @@ describe('the Redis executor', () => {
       leader: { requestStall: () => true, ...leader },
     } as unknown as StateView;
     const input = encodeInput(requester.principal, unitsOf(requester, lines));
-    const { output, operations } = await redisExecutor(requester.service, environment)(input, view);
+    const { output, operations } = (await redisExecutor(requester.service, environment)(input, view)) ?? assert.fail();
     return [
       decodeOutput(output).map(({ reply }) => (reply instanceof Error ? reply.message : 'OK')),
       operations.length,
