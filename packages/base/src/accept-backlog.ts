@@ -7,19 +7,28 @@
 const { setImmediate } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 
-/** One Raft tick, because heartbeats wait too. */
-const drainMsMax = 50;
+/** One heartbeat interval, because heartbeats wait too. */
+const drainMsMax = 100;
+/** So many accepts without a gap are a flood, and not the ordinary arrivals of clients. */
+const floodAccepts = 32;
 
 let isDraining = false;
 let hasAccepted = false;
+let acceptsInRow = 0;
 let drainedAtMs = Number.NEGATIVE_INFINITY;
 let waiting: (() => void)[] = [];
 
 /** Call for each connection that a listener of this thread accepts. */
 export function noteAccepted(): void {
   hasAccepted = true;
+  acceptsInRow += 1;
   if (!isDraining) setImmediate(drain);
   isDraining = true;
+}
+
+/** Whether connections have been arriving faster than they are accepted. */
+export function isAcceptFlood(): boolean {
+  return isDraining && acceptsInRow >= floodAccepts;
 }
 
 /** Runs `work` now, or after the connections that are arriving. */
@@ -36,9 +45,15 @@ function drain(untilMs = monotonicMs() + Math.min(drainMsMax, monotonicMs() - dr
     setImmediate(drain, untilMs);
     return;
   }
+  if (!hasAccepted) acceptsInRow = 0;
+  else setImmediate(endRowIfIdle);
   isDraining = false;
   drainedAtMs = Math.min(nowMs, untilMs);
   // Each in a callback of its own, so that one that throws does not lose the others.
   for (const work of waiting) process.nextTick(work);
   waiting = [];
+}
+
+function endRowIfIdle(): void {
+  if (!isDraining) acceptsInRow = 0;
 }

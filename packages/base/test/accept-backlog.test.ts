@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { afterAccepts, noteAccepted } from '../src/accept-backlog.ts';
+import { afterAccepts, isAcceptFlood, noteAccepted } from '../src/accept-backlog.ts';
 
 describe('the accept backlog', () => {
   it('delays no work while no connection arrives', async () => {
@@ -19,6 +19,17 @@ describe('the accept backlog', () => {
     assert.deepEqual(order, []);
     for (let turn = 0; turn < 3; turn += 1) await nextTurn();
     assert.deepEqual(order, [1, 2]);
+  });
+
+  it('reports a flood only while many connections arrive without a gap', async () => {
+    for (let turn = 0; turn < 3; turn += 1) await nextTurn();
+    noteAccepted();
+    assert.equal(isAcceptFlood(), false);
+    for (let count = 0; count < 40; count += 1) noteAccepted();
+    assert.equal(isAcceptFlood(), true);
+    for (let turn = 0; turn < 4; turn += 1) await nextTurn();
+    noteAccepted();
+    assert.equal(isAcceptFlood(), false);
   });
 
   it('runs work even if connections never stop arriving', async () => {

@@ -1,6 +1,10 @@
 import type { Server, Socket } from 'node:net';
-import { noteAccepted } from '@holdfast/base';
+import { Server as TlsServer } from 'node:tls';
+import { afterAccepts, isAcceptFlood, noteAccepted } from '@holdfast/base';
 import type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
+
+/** Of the sockets that were accepted in a flood, so many begin to be read in one turn of the event loop. */
+const RESUMED_PER_TURN = 16;
 
 interface OpenSocket {
   readonly slot: ConnectionSlot;
@@ -16,6 +20,9 @@ export class OpenSockets {
   readonly #sockets = new Set<Socket>();
   /** By both addresses, which a TLS socket has in common with the socket beneath it. */
   readonly #byAddresses = new Map<string, OpenSocket>();
+  /** Accepted in a flood and not yet read, oldest first. Their requests would slow down accepting on all listeners. */
+  readonly #unread = new Set<Socket>();
+  #isResuming = false;
 
   constructor(server: Server, slots: ListenerSlots) {
     server.prependListener('connection', (socket) => {
@@ -28,9 +35,12 @@ export class OpenSockets {
       const open: OpenSocket = { slot, onDisplaced: undefined };
       this.#sockets.add(socket);
       this.#byAddresses.set(key, open);
+      // In a microtask, because the listener's own handler starts to read. TLS reads beneath the socket.
+      if (isAcceptFlood() && !(server instanceof TlsServer)) queueMicrotask(() => this.#postpone(socket));
       socket.once('close', () => {
         slot.release();
         this.#sockets.delete(socket);
+        this.#unread.delete(socket);
         if (this.#byAddresses.get(key) === open) this.#byAddresses.delete(key);
       });
     });
@@ -45,6 +55,23 @@ export class OpenSockets {
   destroy(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
+
+  #postpone(socket: Socket): void {
+    if (socket.destroyed) return;
+    this.#unread.add(socket.pause());
+    if (!this.#isResuming) setImmediate(afterAccepts, this.#resumeSome);
+    this.#isResuming = true;
+  }
+
+  readonly #resumeSome = (): void => {
+    let left = RESUMED_PER_TURN;
+    for (const socket of this.#unread) {
+      if (left-- === 0) break;
+      this.#unread.delete(socket.resume());
+    }
+    this.#isResuming = this.#unread.size > 0;
+    if (this.#isResuming) setImmediate(afterAccepts, this.#resumeSome);
+  };
 }
 
 function keyOf({ remoteAddress, remotePort, localAddress }: Socket): string {

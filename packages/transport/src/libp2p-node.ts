@@ -21,6 +21,12 @@ import type { Gossip } from './ports.ts';
 import { quietLogger } from './quiet-logger.ts';
 import { ownContext } from './secure-context.ts';
 
+/**
+ * Linux's default maximum. Beyond the backlog, the kernel drops connection attempts and each is repeated only after
+ * seconds, so a burst of clients would keep members and administrators out for longer than accepting it takes.
+ */
+const backlog = 4_096;
+
 /** A node, and the gossip service if it has one. */
 export interface RunningNode {
   readonly libp2p: Libp2p;
@@ -42,7 +48,7 @@ export async function startNode(
 ): Promise<RunningNode> {
   const identity = privateKey === undefined ? await generateKeyPair('Ed25519') : decodePrivateKey(privateKey);
   const context = ownContext(identity);
-  const transport = tcp({ dialOpts: { noDelay: true }, listenOpts: { noDelay: true } });
+  const transport = tcp({ dialOpts: { noDelay: true }, listenOpts: { noDelay: true }, backlog });
   const base: Libp2pOptions = {
     privateKey: identity,
     transports: [transport],
