@@ -1,14 +1,14 @@
 /** Session data as bytes: JSON's kinds of values, and dates, bytes and integers of 64 bits. */
 import { types } from 'node:util';
-import { Packr } from 'msgpackr';
 import { problemOf } from '../errors.ts';
 import { invalid } from '../limits/check-values.ts';
 import { limits } from '../limits/limits.ts';
+import { Packer } from './packer.ts';
 import { deeperKey, storedName, storedText } from './stored-text.ts';
 import { fieldPath } from './text.ts';
 
 /** It is given nothing but what `copyOf` makes: for other classes it writes something else, or memory of others. */
-const packr = new Packr({ useRecords: false, moreTypes: false, encodeUndefinedAsNil: true, useToJSON: false });
+const packer = new Packer({ useRecords: false, moreTypes: false, encodeUndefinedAsNil: true, useToJSON: false });
 
 /** With more, msgpackr writes maps only. */
 const objectFieldsMax = 0xffff;
@@ -25,7 +25,7 @@ export function encodeValue(value: unknown, name?: string): Uint8Array {
   try {
     const copy = copyOf(value, 1);
     if (copy === undefined) throw new Unstorable('undefined', 'use null, or omit the value');
-    return packr.encode(copy);
+    return packer.encode(copy);
   } catch (error) {
     const { what, hint, path } = error instanceof Unstorable ? error : unstorable(error);
     const where = fieldPath((name === undefined ? path : [...path, name]).reverse());
@@ -92,7 +92,7 @@ function copyOfObject(value: object, level: number): unknown {
     );
   }
   const copy = Array.isArray(value) ? copyOfList(value, level + 1) : copyOfFields(value, level + 1);
-  return level > 1 && level % levelsMax === 1 ? { [deeperKey]: packr.encode(copy) } : copy;
+  return level > 1 && level % levelsMax === 1 ? { [deeperKey]: packer.encode(copy) } : copy;
 }
 
 function copyOfDate(date: Date): Date {

@@ -3,17 +3,28 @@
  * no extensions, no maps, no records, bounded depth and item count, lengths that fit, sound UTF-8. So decoding cannot
  * run code, reach a prototype, allocate more than the bytes deserve, or differ between two versions of Node.
  */
-import { Packr } from 'msgpackr';
 import { RequestError } from '../errors.ts';
 import { unpackerOf } from './legacy-text.ts';
+import { Packer } from './packer.ts';
 
 export type Packed = null | boolean | number | string | Uint8Array | readonly Packed[];
 
-const packr = new Packr({ useRecords: false, moreTypes: false });
+const packer = new Packer({ useRecords: false, moreTypes: false });
 
 /** Encodes a plain array. The result may share a larger buffer; it is never written again. */
 export function encodeArray(values: readonly Packed[]): Uint8Array {
-  return packr.encode(values);
+  return packer.encode(values, encodedBytesMax(values));
+}
+
+function encodedBytesMax(values: readonly Packed[]): number {
+  let sizeBytes = 5 + 9 * values.length;
+  for (const value of values) {
+    if (typeof value === 'string') sizeBytes += 3 * value.length;
+    else if (typeof value === 'object' && value !== null) {
+      sizeBytes += Array.isArray(value) ? encodedBytesMax(value) : value.length;
+    }
+  }
+  return sizeBytes;
 }
 
 /** How large a decoded value may become. */
