@@ -6,7 +6,7 @@ import { bindingOf, DirectLinks, tuneSocket, tuning } from './direct-link.ts';
 import type { HostLimits } from './limits.ts';
 import type { Channel } from './ports.ts';
 import type { OwnContext } from './secure-context.ts';
-import { clearTimeout, setImmediate, setTimeout } from './timers.ts';
+import { clearTimeout, monotonicMs, setImmediate, setTimeout } from './timers.ts';
 
 /** How TLS begins. libp2p begins with the length of a name, which is 19. */
 const tlsHandshake = 0x16;
@@ -21,6 +21,8 @@ const turnedAwayMs = 500;
  * once, what else the process does, such as to lead a cluster, goes on in between.
  */
 const handshakesPerTurn = 4;
+/** After a long turn, one more for each of these, so that the rate does not fall with the load. */
+const turnMsPerHandshake = 10;
 
 /** A socket that is no channel yet. */
 interface Pending {
@@ -45,6 +47,8 @@ export class DirectDoor {
   #waiting: Socket[] = [];
   /** Connections of this second, by IP address. */
   readonly #recent = new Map<string, number>();
+  /** Since when the next handshakes wait for their turn. */
+  #dueAtMs = 0;
   #isClosed = false;
 
   constructor(options: DirectDoorOptions) {
@@ -134,16 +138,22 @@ export class DirectDoor {
 
   #enqueue(socket: Socket): void {
     this.#waiting.push(socket);
-    if (this.#waiting.length === 1) setImmediate(this.#begin);
+    if (this.#waiting.length === 1) this.#beginSoon();
+  }
+
+  #beginSoon(): void {
+    this.#dueAtMs = monotonicMs();
+    setImmediate(this.#begin);
   }
 
   readonly #begin = async (): Promise<void> => {
     const context = await this.#options.context().catch(() => undefined);
-    for (const socket of this.#waiting.splice(0, handshakesPerTurn)) {
+    const count = handshakesPerTurn + Math.floor((monotonicMs() - this.#dueAtMs) / turnMsPerHandshake);
+    for (const socket of this.#waiting.splice(0, count)) {
       if (context === undefined) socket.destroy();
       else if (!socket.destroyed) this.#secure(socket, context);
     }
-    if (this.#waiting.length > 0) setImmediate(this.#begin);
+    if (this.#waiting.length > 0) this.#beginSoon();
   };
 
   #secure(socket: Socket, secureContext: SecureContext): void {

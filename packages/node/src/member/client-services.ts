@@ -37,6 +37,7 @@ export class ClientServices {
       clusterId: qualifiedClusterId(identity),
       connectedPeers: () => network.connectedPeers(),
       local: reception,
+      queueScale: parts.environment.memory?.queueScale,
     });
     const failover = new Failover({
       clock,

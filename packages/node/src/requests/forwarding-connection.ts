@@ -17,7 +17,7 @@ import {
   deliverReply,
   encodeRequest,
   type ForwardedRequest,
-  queuedBytesMax,
+  forwardedBytesMax,
 } from './forwarding-protocol.ts';
 
 /** Lets the peer's own failure, which names the cause, arrive before a timeout. */
@@ -42,9 +42,17 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
   readonly #clock: Clock;
   readonly #clusterId: string;
   readonly #pending = new Map<number, Pending>();
+  readonly #queuedBytesMax: number;
   #nextId = 0;
 
-  constructor(channel: Channel, clock: Clock, clusterId: string, onClose: () => void) {
+  constructor(
+    channel: Channel,
+    clock: Clock,
+    clusterId: string,
+    onClose: () => void,
+    queuedBytesMax = forwardedBytesMax,
+  ) {
+    this.#queuedBytesMax = queuedBytesMax;
     this.#channel = channel;
     this.#clock = clock;
     this.#clusterId = clusterId;
@@ -90,7 +98,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
   }
 
   #send(request: ForwardedRequest, ifLost: Failure, target: ReplyTarget, number: number): void {
-    if (this.#channel.queuedBytes > queuedBytesMax) {
+    if (this.#channel.queuedBytes > this.#queuedBytesMax) {
       target.fail(number, congested);
       return;
     }

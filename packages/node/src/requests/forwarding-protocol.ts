@@ -24,8 +24,8 @@ export const forwardingProtocol: Endpoint = {
   dialTimeoutMs: 500,
   frameBytesMax: limits.frameBytesMax,
 };
-/** In each direction. */
-export const queuedBytesMax = 64 * 1_048_576;
+/** In each direction. A small memory budget lowers it. */
+export const forwardedBytesMax = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
 export interface ForwardedRequest {

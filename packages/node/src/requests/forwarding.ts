@@ -10,8 +10,8 @@ import {
   congested,
   encodeRefusal,
   encodeReply,
+  forwardedBytesMax,
   forwardingProtocol,
-  queuedBytesMax,
   submitRequest,
 } from './forwarding-protocol.ts';
 
@@ -24,12 +24,15 @@ export interface ForwardingPorts {
   readonly connectedPeers: () => readonly NodeId[];
   /** Serves the requests of peers, which are never forwarded again. */
   readonly local: RequestSink;
+  /** See `MemoryPressure`. */
+  readonly queueScale?: number | undefined;
 }
 
 /** Keeps a connection for forwarded requests to one peer, and serves those of other members. */
 export class Forwarding {
   readonly #ports: ForwardingPorts;
   readonly #channels = new Set<Channel>();
+  readonly #queuedBytesMax: number;
   #connection: ForwardingConnection | undefined;
   #connecting: Promise<void> | undefined;
   #dials = 0;
@@ -37,6 +40,7 @@ export class Forwarding {
 
   constructor(ports: ForwardingPorts) {
     this.#ports = ports;
+    this.#queuedBytesMax = (ports.queueScale ?? 1) * forwardedBytesMax;
   }
 
   get sink(): RequestSink | undefined {
@@ -69,13 +73,15 @@ export class Forwarding {
     const { channel } = (await dial({ host, clock }, forwardingProtocol, peer).catch(() => undefined)) ?? {};
     if (channel === undefined) return;
     this.#channels.add(channel);
-    this.#connection = new ForwardingConnection(channel, clock, clusterId, () => this.#channels.delete(channel));
+    const onClose = (): void => void this.#channels.delete(channel);
+    this.#connection = new ForwardingConnection(channel, clock, clusterId, onClose, this.#queuedBytesMax);
     if (this.#isClosed) this.close();
   }
 
   #serve(channel: Channel): void {
     const { clusterId, local } = this.#ports;
     if (!this.#admit(channel)) return;
+    const queuedBytesMax = this.#queuedBytesMax;
     const target: ReplyTarget = {
       reply(number, operation, answer) {
         try {

@@ -88,7 +88,7 @@ export class BlockIo {
   /** Copies the block. @param recordBytes the mean size of its records, which decides whether it is compressed */
   append(block: Uint8Array, recordBytes: number): void {
     const { buffer, blocks } = this.#filling;
-    const isLarge = block.length > this.options.batchBytes;
+    const isLarge = block.length > this.options.batchBytes / 4;
     if (!isLarge) buffer.append(block);
     const value = isLarge ? block.slice() : buffer.bytes.subarray(buffer.length - block.length, buffer.length);
     blocks.set(this.nextNumber, value);
