@@ -2,6 +2,7 @@
 import type { Server, Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import { noteAccepted } from '@holdfast/base';
+import { Acceptors } from './acceptors.ts';
 import { bindingOf, DirectLinks, tuneSocket, tuning } from './direct-link.ts';
 import type { HostLimits } from './limits.ts';
 import type { Channel } from './ports.ts';
@@ -49,6 +50,7 @@ export class DirectDoor {
   readonly #recent = new Map<string, number>();
   /** Since when the next handshakes wait for their turn. */
   #dueAtMs = 0;
+  readonly #acceptors: Acceptors[] = [];
   #isClosed = false;
 
   constructor(options: DirectDoorOptions) {
@@ -71,10 +73,12 @@ export class DirectDoor {
         for (const accept of others) accept.call(server, socket);
       });
     });
+    this.#acceptors.push(new Acceptors(server));
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    for (const acceptors of this.#acceptors) acceptors.close();
     for (const socket of this.#pending.keys()) this.#end(socket);
     await this.#links.close();
   }

@@ -7,6 +7,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
+import { backlog } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 import { DirectDoor } from './direct-door.ts';
 import { problemOf, TransportError } from './errors.ts';
@@ -20,12 +21,6 @@ import { nativeTls } from './native-tls.ts';
 import type { Gossip } from './ports.ts';
 import { quietLogger } from './quiet-logger.ts';
 import { ownContext } from './secure-context.ts';
-
-/**
- * Linux's default maximum. Beyond the backlog, the kernel drops connection attempts and each is repeated only after
- * seconds, so a burst of clients would keep members and administrators out for longer than accepting it takes.
- */
-const backlog = 4_096;
 
 /** A node, and the gossip service if it has one. */
 export interface RunningNode {
