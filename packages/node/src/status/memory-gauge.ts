@@ -6,6 +6,9 @@ import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
 
 /** V8 lets 64 MiB of dead buffers and a multiple of the live heap accumulate, whatever the limit of the container. */
 const GARBAGE_SHARE = 1 / 16;
+/** Garbage that fills memory which the allocator has kept costs nothing, so more is tolerated until the process grows. */
+const REUSING_GARBAGE_SHARE = 1 / 8;
+const GROWTH_SHARE = 1 / 128;
 /** Below this share of the limit, V8's own schedule is good enough. */
 const COLLECT_FROM = 0.5;
 /** Below this share, full collections may take only a part of the time. Large replies can call for one in every turn. */
@@ -24,12 +27,20 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
   /** The same since the last collection of any kind. */
   let survivedBytes = 0;
   let pausedUntilMs = 0;
+  /** The least resident size since the last full collection. */
+  let collectedBytes = 0;
   const collectGarbage = (): void => {
     const startMs = performance.now();
     collect();
     pausedUntilMs = performance.now() + PAUSE_PER_COLLECTION_MS * (performance.now() - startMs);
     liveBytes = allocatedBytes();
     survivedBytes = liveBytes;
+    collectedBytes = Number.POSITIVE_INFINITY;
+  };
+  const garbageShareAt = (sizeBytes: number): number => {
+    collectedBytes = Math.min(collectedBytes, sizeBytes);
+    if (sizeBytes > CRITICAL_FROM * limitBytes) return GARBAGE_SHARE / 2;
+    return sizeBytes > collectedBytes + GROWTH_SHARE * limitBytes ? GARBAGE_SHARE : REUSING_GARBAGE_SHARE;
   };
   const hasMuchGarbage = (garbageBytesMax: number): boolean => {
     const sizeBytes = allocatedBytes();
@@ -48,7 +59,7 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     usedBytes() {
       const sizeBytes = anonymousMemoryBytes() ?? residentMemoryBytes();
       const collectFrom = performance.now() < pausedUntilMs ? URGENT_FROM : COLLECT_FROM;
-      const garbageBytesMax = (GARBAGE_SHARE * limitBytes) / (sizeBytes > CRITICAL_FROM * limitBytes ? 2 : 1);
+      const garbageBytesMax = garbageShareAt(sizeBytes) * limitBytes;
       if (hasMuchGarbage(garbageBytesMax) && sizeBytes > collectFrom * limitBytes) {
         collect({ type: 'minor' });
         survivedBytes = allocatedBytes();
