@@ -3,6 +3,7 @@ import type { Replica } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { AppendWork, Log } from '@holdfast/storage';
 import { CommittedLog, type Quorums } from './committed-log.ts';
+import { CountedReads } from './counted-reads.ts';
 import { checkDeparture } from './departures.ts';
 import { WorkBound } from './entry-work.ts';
 import { checkMemberTable } from './identities.ts';
@@ -32,6 +33,7 @@ export class Checker {
   readonly #matching = new LogMatching();
   readonly #digests = new StateDigests();
   readonly #work = new WorkBound();
+  readonly #reads = new CountedReads();
   /** The newest life of each node. */
   readonly #seen = new Map<NodeId, Seen>();
   readonly #leaders = new Map<Term, NodeId>();
@@ -179,7 +181,9 @@ export class Checker {
           `node ${nodeId} applies entry ${entry.index}/${entry.term}; elsewhere it is of term ${committed}`,
         );
       }
+      const { revision } = machine;
       const applied = this.#work.apply(nodeId, machine, entry, apply);
+      this.#reads.applied(nodeId, machine, entry, applied, revision);
       this.#digests.checkReplies(nodeId, applied);
       if (machine.recent.staleEffects > 0) {
         throw new Violation('the leader knows its pending keys', `entry ${entry.index} has effects of a stale read`);

@@ -21,6 +21,34 @@ export const sessionBugs: readonly PlantedBug[] = [
     options: { ...aimedAt(['wipe', 'delay']), workload: 'callers', inputBytes: 300 },
   },
   {
+    name: 'a write keeps the reads that it has stored',
+    source: 'docs/internals/decisions.md, "Counting a read loads no session"',
+    breaks: 'the reads before a write count twice, on all nodes alike',
+    patches: [
+      {
+        file: 'packages/sessions/src/records/record-store.ts',
+        find: '.isData(data));\n    this.accesses?.remove(record);',
+        replace: '.isData(data));',
+      },
+    ],
+    foundBy: ['counted reads'],
+    options: { nodes: 1, seconds: 5, faults: [] },
+  },
+  {
+    name: 'read counts missing from the snapshot',
+    source: 'docs/internals/decisions.md, "Counting a read loads no session"',
+    breaks: 'a node that was filled by a snapshot lacks the reads since the last write of each session',
+    patches: [
+      {
+        file: 'packages/sessions/src/snapshots/snapshot-source.ts',
+        find: 'access !== undefined && isAccessOf(access, row)',
+        replace: 'false',
+      },
+    ],
+    foundBy: ['counted reads', 'equal replies', 'equal states'],
+    options: aimedAt(['wipe', 'delay']),
+  },
+  {
     name: 'retry applies twice',
     source: 'etcd#18424, ra#145, fluree#1839',
     breaks: 'a request that is proposed again after a change of leaders is carried out again',
