@@ -33,6 +33,15 @@ export interface StateView {
   readonly leader?: LeaderView;
 }
 
+/** What a `ViewQuery` reads. */
+export interface QueryView extends StateView {
+  /**
+   * Like `read` with data, but without the metadata or a copy: the bytes are valid until the next read. Undefined for a
+   * collection. The caller must let through whatever it throws.
+   */
+  readValue(id: string): Uint8Array | null | undefined;
+}
+
 export interface LeaderView {
   /** Disks are nearly full: data must not grow. */
   readonly isFull: boolean;
@@ -71,8 +80,12 @@ export interface ViewQuery {
   readonly commands: number;
   /** Shared by the queries of one connection. The node predicts the size of the next from that of the last. */
   readonly history?: { readBytes: number | undefined };
+  /** Set if it calls only `readValue`, for these sessions. */
+  readonly ids?: readonly string[];
+  /** Its caller can ask a peer instead, so it is not retried while the local replica is unavailable. */
+  readonly hasFallback?: boolean;
   /** May be called twice. Its last result is the answer. */
-  readonly read: (view: StateView) => object;
+  readonly read: (view: QueryView) => object;
 }
 
 export type SessionVisitor = (id: string, sizeBytes: number, lastAccessedAt: number) => void;

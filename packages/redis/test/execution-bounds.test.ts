@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { withThresholds } from '@holdfast/base';
 import { localPrincipal, type Requester } from '@holdfast/frontend';
-import { limits, type StateView } from '@holdfast/protocol';
+import { limits, type QueryView, type StateView } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
 import { skip } from '../../base/test/skip.ts';
 import { testService } from '../../frontend/test/test-service.ts';
@@ -68,7 +68,7 @@ describe('a run of Redis commands on the leader', () => {
     const units = [{ calls: [call], watched: undefined, version: 2 as const }];
     const fromLeader = { outcome: 'applied', output: encodeOutput([{ reply: 7 }], units) };
     const request = async (asked: Parameters<Requester['request']>[0]): Promise<object> =>
-      asked.type === 'view' ? asked.read({ nowMs: 0 } as StateView) : fromLeader;
+      asked.type === 'view' ? asked.read({ nowMs: 0 } as QueryView) : fromLeader;
     const requester = { ...caller, request } as unknown as Requester;
     const outcomes = await new Promise((done) =>
       new Dispatcher(setImmediate, context.environment).submit({ requester, units, sizeBytes: 0, done }),

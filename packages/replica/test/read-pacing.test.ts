@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
+import type { QueryView } from '@holdfast/protocol';
+import type { SessionRecord } from '@holdfast/sessions';
+import { Driven, store } from '../../sessions/test/harness.ts';
 import { PageQueue } from '../src/reads/page-queue.ts';
 import { ReadPacer } from '../src/reads/read-pacer.ts';
 import type { WaitingRead } from '../src/reads/read-rounds.ts';
+import { ViewReads } from '../src/reads/view-reads.ts';
+import type { ReadCounter } from '../src/upkeep/read-counter.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { RecordingTarget } from './recording-target.ts';
 
@@ -60,6 +65,30 @@ describe('the read pacer', () => {
   it('loads only a few of many large sessions in one turn', () => {
     const { loads, served } = readAll(Array.from({ length: 300 }, (_, index) => `large:${index}`));
     assert.deepEqual([Math.max(...loads), new Set(served).size], [8, 300]);
+  });
+});
+
+describe('views of single values', () => {
+  it('wait for a later turn only if their own value is large, and count each read once', async () => {
+    const node = await Driven.open();
+    node.done(1, store('large', { data: new Uint8Array(MEBIBYTE) }));
+    node.done(1, store('small'));
+    const clock = new ManualClock();
+    const [served, counted]: [string[], string[]] = [[], []];
+    const accesses = { isFirstRead: () => false, count: ({ id }: SessionRecord) => counted.push(id) };
+    const notReady = () => undefined;
+    const ports = { clock, notReady, machine: () => node.machine, pacer: new ReadPacer(clock, notReady) };
+    const views = new ViewReads({ ...ports, accesses: accesses as unknown as ReadCounter });
+    const history = { readBytes: undefined };
+    for (const id of [...Array(10).fill('large'), 'small']) {
+      const read = (view: QueryView) => ({ sizeBytes: view.readValue(id)?.length });
+      const query = { type: 'view', stale: false, commands: 1, ids: [id], history, read } as const;
+      const target = { reply: () => served.push(id), fail: () => assert.fail() };
+      views.serve({ query, deadlineMs: 1e9, target, number: 0 }, query, 1);
+    }
+    assert.deepEqual(served, ['large', 'large', 'large', 'large', 'small']);
+    await clock.pass(10);
+    assert.deepEqual([served.length, counted], [11, served]);
   });
 });
 

@@ -41,6 +41,16 @@ describe('failover in virtual time', function () {
     assert.equal(cluster.world.counts.forwardedFrames, forwardedFrames);
   });
 
+  it('forwards a Redis GET after two seconds if its node cannot reach the leader', async () => {
+    const redis = connectRedis(follower);
+    await cluster.complete(redis.send('SET', 'k', 'v'));
+    cluster.world.network.setLink(leader.name, follower.name, 'lossy');
+    const [first, firstMs] = await timed(redis.send('GET', 'k'));
+    const [second, secondMs] = await timed(redis.send('GET', 'absent'));
+    assert.deepEqual([String(first), second], ['v', null]);
+    assert.ok(firstMs >= 2_000 && firstMs < 2_200 && secondMs < 100, `${firstMs} and ${secondMs} ms`);
+  });
+
   it('applies a native and a Redis write once when the leader freezes, within three seconds', async () => {
     const increment = incrementCommand('native', 'count', { create: true });
     const client = new ClientProcess(cluster.world, [leader, leader]);

@@ -170,9 +170,11 @@ export class RetriedRequest implements ReplyTarget {
   }
 
   #retry(failure: Failure): void {
-    const { clock, closing } = this.#service;
+    const { clock, closing, state } = this.#service;
+    const request = this.#request;
+    const fallsBack = request.type === 'view' && request.hasFallback === true && state.isForwarding?.() === true;
     const delayMs = backoffMs(this.#retries++);
-    if (!closing.aborted && clock.monotonicMs() + delayMs < this.#deadlineMs) {
+    if (!closing.aborted && !fallsBack && clock.monotonicMs() + delayMs < this.#deadlineMs) {
       clock.after(delayMs, () => this.#attempt(clock.monotonicMs()));
     } else this.#finish(failure, this.inDoubt || this.isRepeat);
   }

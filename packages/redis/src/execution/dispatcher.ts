@@ -1,6 +1,6 @@
 import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
-import { describe, type EffectsAnswer, isRequestError, limits } from '@holdfast/protocol';
+import { describe, type EffectsAnswer, isRequestError, limits, RequestError } from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import type { Backlog } from './backlog.ts';
@@ -9,12 +9,13 @@ import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { plainRefresh, refreshTtl } from './plain-expiry.ts';
-import { getString, plainGets, plainStores, setString } from './plain-strings.ts';
+import { forwardGet, getStrings, plainGets } from './plain-gets.ts';
+import { plainStores, setString } from './plain-strings.ts';
 import { isOwnFault, isResultDropped, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
 import { hasScript, type RunHistory, SlowRuns, scriptOf } from './slow-runs.ts';
-import { isRead, type OnOutcomes, type Outcome, plainCall, soleCall, type Unit } from './unit.ts';
+import { isRead, type OnOutcomes, type Outcome, soleCall, type Unit } from './unit.ts';
 
 /** One request has at most this many units and bytes, unless its first unit alone is larger. */
 export const runUnits = new Threshold('redis.runUnits', 1_024, [1, 4]);
@@ -52,9 +53,9 @@ export class Dispatcher {
   submit(run: Run): void {
     const { requester, units, done } = run;
     if (units.every(isRead)) {
-      const call = units.length === 1 && units[0] !== undefined ? plainCall(units[0]) : undefined;
-      if (call?.isGet === true) getString(requester, call.key, (reply) => done([{ reply }]));
-      else if (readsOnLeader(requester)) this.#sendToLeader(run);
+      const ids = plainGets(units);
+      if (readsOnLeader(requester)) this.#forward(run, ids);
+      else if (ids !== undefined) this.#get(run, ids);
       else this.#read(run);
       return;
     }
@@ -79,6 +80,20 @@ export class Dispatcher {
     }
   }
 
+  #get(run: Run, ids: readonly string[]): void {
+    const { requester, units, done } = run;
+    getStrings(requester, ids, done, (_, failure) => {
+      if (readsOnLeader(requester)) this.#forward(run, ids);
+      else done(failed(units, new RequestError(failure)));
+    });
+  }
+
+  /** @param ids of a run of GETs */
+  #forward(run: Run, ids: readonly string[] | undefined): void {
+    if (ids?.length === 1) forwardGet(run.requester, ids[0] as string, run.done);
+    else this.#sendToLeader(run);
+  }
+
   #read(run: Run): void {
     const { requester, units, done } = run;
     const { clock } = requester.service;
@@ -86,8 +101,7 @@ export class Dispatcher {
     readView(
       requester,
       (view) =>
-        plainGets(units, view) ??
-        (mustPause(clock, units) ? [] : executeRun(units, { view, clock, environment }, (outcomes) => outcomes)),
+        mustPause(clock, units) ? [] : executeRun(units, { view, clock, environment }, (outcomes) => outcomes),
       { commands: units.length },
     ).then(
       (result) => {

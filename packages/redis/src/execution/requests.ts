@@ -14,9 +14,14 @@ export function readView<T extends object>(
   read: (view: StateView) => T,
   { stale = false, commands = 1 } = {},
 ): Promise<T> {
+  return requester.request({ type: 'view', stale, commands, history: historyOf(requester), read });
+}
+
+/** See `ViewQuery.history`. */
+export function historyOf(requester: Requester): { readBytes: number | undefined } {
   const history = histories.get(requester) ?? { readBytes: undefined };
   if (history.readBytes === undefined) histories.set(requester, history);
-  return requester.request({ type: 'view', stale, commands, history, read });
+  return history;
 }
 
 /** For writes that depend on no state. Resolves once they are applied. */

@@ -45,10 +45,10 @@ export class ReplyWriter {
   }
 
   write(reply: Reply, version: ProtocolVersion): void {
-    if (typeof reply === 'string') this.#text('$', reply);
+    if (reply instanceof Uint8Array) this.#bytes(reply);
+    else if (typeof reply === 'string') this.#text('$', reply);
     else if (typeof reply === 'number' || typeof reply === 'bigint') this.#head(':', reply);
     else if (reply === null) this.#line(version === 3 ? '_' : '$-1');
-    else if (reply instanceof Uint8Array) this.#bytes(reply);
     else if (reply instanceof Status) this.#line(`+${reply.text}`);
     else if (reply instanceof EncodedReply) this.#raw(reply.bytes.subarray(0, -2));
     else if (Array.isArray(reply)) this.#list('*', reply.length, reply, version);

@@ -4,8 +4,9 @@ import {
   collectionPageBytes,
   type LeaderView,
   passingCopy,
+  type QueryView,
   RequestError,
-  type StateView,
+  type SessionMetadata,
   type ViewedSession,
 } from '@holdfast/protocol';
 import {
@@ -20,9 +21,19 @@ import {
 } from '@holdfast/sessions';
 import type { ReadCounter } from '../upkeep/read-counter.ts';
 import { asFailure } from './read-failures.ts';
+import type { ReadPacer } from './read-pacer.ts';
+
+/** The first value of a query must wait for a later turn. Nothing has been counted. */
+export class ValueTooLargeNow {
+  readonly sizeBytes: number;
+
+  constructor(sizeBytes: number) {
+    this.sizeBytes = sizeBytes;
+  }
+}
 
 /** The applied state, and on the leader the overlay on top of it. */
-export class MachineView implements StateView {
+export class MachineView implements QueryView {
   readonly nowMs: number;
   leader?: LeaderView;
   /** A session was reported absent that has expired by `nowMs`, but not yet by log time. */
@@ -33,6 +44,8 @@ export class MachineView implements StateView {
   hasFirstRead = false;
   /** The query runs a second time. Only sessions that are new since then are counted. */
   isCounted = false;
+  /** With it, `readValue` may throw `ValueTooLargeNow`. */
+  pacer: ReadPacer | undefined;
   readonly #machine: SessionMachine;
   readonly #accesses: ReadCounter;
   readonly #overlay: Overlay | undefined;
@@ -49,24 +62,24 @@ export class MachineView implements StateView {
   }
 
   read(id: string, withData: boolean): ViewedSession | null {
-    const record = this.#get(id);
-    if (record === undefined) return null;
-    if (!isLive(record, this.nowMs)) {
-      this.isAheadOfLog ||= isLive(record, this.#machine.logTimeMs);
-      return null;
-    }
-    if (withData) {
-      const isFirstRead = this.#accesses.isFirstRead(record);
-      this.hasFirstRead ||= isFirstRead;
-      if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
-    }
-    const metadata = metadataOf(record);
-    if (withData) this.readBytes += record.data.length;
+    const record = this.#live(id);
+    if (record === null) return null;
+    if (withData) this.#count(record);
+    const metadata = this.#metadataOf(record);
     if (record.collectionBytes === 0) return { metadata, data: withData ? passingCopy(record.data) : undefined };
     const collectionKind = collectionKindOf(record.data);
     if (!withData) return { metadata, data: undefined, collectionKind };
     const collection = openCollection(record.data, (pageId) => this.#readPage(pageId));
     return { metadata, data: undefined, collectionKind, collection };
+  }
+
+  readValue(id: string): Uint8Array | null | undefined {
+    const record = this.#live(id);
+    if (record === null) return null;
+    if (this.readBytes === 0 && this.pacer?.mustWait(record.sizeBytes) === true)
+      throw new ValueTooLargeNow(record.sizeBytes);
+    this.#count(record);
+    return record.collectionBytes === 0 ? record.data : undefined;
   }
 
   newCollection(kind: CollectionKind): Collection {
@@ -76,6 +89,30 @@ export class MachineView implements StateView {
   wasWrittenAfter(id: string, revision: number): boolean {
     if (this.#overlay?.changed.has(id) === true) return true;
     return (this.#get(id)?.revision ?? this.#machine.recent.lastRevisionOf(id)) > revision;
+  }
+
+  #live(id: string): SessionRecord | null {
+    const record = this.#get(id);
+    if (record === undefined) return null;
+    if (isLive(record, this.nowMs)) return record;
+    this.isAheadOfLog ||= isLive(record, this.#machine.logTimeMs);
+    return null;
+  }
+
+  #count(record: SessionRecord): void {
+    const isFirstRead = this.#accesses.isFirstRead(record);
+    this.hasFirstRead ||= isFirstRead;
+    if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
+    this.readBytes += record.sizeBytes;
+  }
+
+  /** It may have to load the session's read counts. */
+  #metadataOf(record: SessionRecord): SessionMetadata {
+    try {
+      return metadataOf(record);
+    } catch (error) {
+      throw new RequestError(asFailure(error));
+    }
   }
 
   #readPage(id: string): Uint8Array | undefined {

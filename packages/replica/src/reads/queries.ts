@@ -67,7 +67,12 @@ export class Queries {
   }
 
   prepare(reads: readonly WaitingRead[]): void {
-    this.#ports.machine().prefetch(reads.map(({ query }) => (isSessionQuery(query) ? query.id : '')));
+    const ids: string[] = [];
+    for (const { query } of reads) {
+      if (isSessionQuery(query)) ids.push(query.id);
+      else if (query.type === 'view' && query.ids?.length === 1) ids.push(query.ids[0] as string);
+    }
+    this.#ports.machine().prefetch(ids);
   }
 
   /** @param nowMs the leader's log time, read after the query arrived */
@@ -225,8 +230,8 @@ export class Queries {
     }
     if (query.type === 'touch-due') {
       const isDue = isTouchDue(record, query, nowMs);
-      const uncounted = isDue ? accesses.pending(record) : accesses.see(record, nowMs);
-      read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataOf(record, uncounted) });
+      if (!isDue) accesses.see(record, nowMs);
+      read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataOf(record, accesses.pending(record)) });
       return;
     }
     const isSkipped = record.collectionBytes > 0 && 'skipsCollection' in query && query.skipsCollection === true;
@@ -238,8 +243,8 @@ export class Queries {
     }
     pacer.spend(sizeBytes);
     // A new session may have taken the ID while the read waited.
-    const isCounted = read.isCounted === true && !accesses.isFirstRead(record);
-    const metadata = metadataOf(record, isCounted ? accesses.pending(record) : accesses.count(record, nowMs));
+    if (read.isCounted !== true || accesses.isFirstRead(record)) accesses.count(record, nowMs);
+    const metadata = metadataOf(record, accesses.pending(record));
     const session: Session = {
       id,
       data: isSkipped ? EMPTY_MAP : requireNativeData(record, machine().readPage),

@@ -2,7 +2,7 @@ import type { Failure, ViewQuery } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock } from '../time/clock.ts';
 import type { ReadCounter } from '../upkeep/read-counter.ts';
-import { MachineView } from './machine-view.ts';
+import { MachineView, ValueTooLargeNow } from './machine-view.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 import type { WaitingRead } from './read-rounds.ts';
@@ -40,30 +40,49 @@ export class ViewReads {
   }
 
   serve(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits = {}): void {
-    const { clock, machine, accesses, pacer, notReady } = this.#ports;
+    const { clock, machine, pacer } = this.#ports;
+    const again = (): void => this.serve(read, query, nowMs, waits);
+    const id = query.ids?.length === 1 ? query.ids[0] : undefined;
+    // One value is paced by its own size, like a native read.
+    if (id !== undefined) {
+      if (pacer.isBehind) pacer.lookUp(read, id, () => this.#run(read, query, nowMs, waits), again);
+      else this.#run(read, query, nowMs, waits);
+      return;
+    }
     const expectedBytes = query.history?.readBytes ?? ASSUMED_BYTES;
     if (pacer.mustWait(expectedBytes)) {
-      pacer.postpone(read, expectedBytes, () => this.serve(read, query, nowMs, waits));
+      pacer.postpone(read, expectedBytes, again);
       return;
     }
     if (this.#spentMs >= SLICE_MS) {
-      this.#postponed.push(() => this.serve(read, query, nowMs, waits));
+      this.#postponed.push(again);
       return;
     }
     const startedMs = clock.monotonicMs();
+    if (query.ids !== undefined) machine().prefetch(query.ids);
+    this.#run(read, query, nowMs, waits);
+    this.#spentMs += clock.monotonicMs() - startedMs;
+    if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
+  }
+
+  #run(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits): void {
+    const { machine, accesses, pacer, notReady } = this.#ports;
     const view = new MachineView(machine(), accesses, Math.max(nowMs, machine().logTimeMs));
     view.isCounted = read.isCounted === true;
+    view.pacer = pacer;
     let failure = notReady();
     let answer = {};
     try {
       if (failure === undefined) answer = query.read(view);
     } catch (error) {
+      if (error instanceof ValueTooLargeNow) {
+        pacer.postpone(read, error.sizeBytes, () => this.serve(read, query, nowMs, waits), query.ids?.[0]);
+        return;
+      }
       failure = asFailure(error);
     }
     pacer.spend(view.readBytes);
     if (query.history !== undefined) query.history.readBytes = view.readBytes;
-    this.#spentMs += clock.monotonicMs() - startedMs;
-    if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
     if (failure !== undefined) read.target.fail(read.number, failure);
     else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts();
     else if (view.isAheadOfLog && waits.forTime !== undefined) waits.forTime();

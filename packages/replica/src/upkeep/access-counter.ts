@@ -53,19 +53,24 @@ export class AccessCounter {
     this.#ports = ports;
   }
 
-  /** Counts one more read; returns what {@link pending} would tell now. */
-  count(session: CountedSession, nowMs: number): UncountedReads {
-    return this.#note(session, nowMs, 1);
+  count(session: CountedSession, nowMs: number): void {
+    this.#note(session, nowMs, 1);
   }
 
   /** The session was in use, but not read: moves the last access alone. */
-  see(session: CountedSession, nowMs: number): UncountedReads {
-    return this.#note(session, nowMs, 0);
+  see(session: CountedSession, nowMs: number): void {
+    this.#note(session, nowMs, 0);
   }
 
   /** Reads of this session that were served here and are not in its record yet. */
   pending(session: CountedSession): UncountedReads {
-    return this.#together(session, this.#counts.find(session));
+    const row = this.#counts.find(session);
+    const found = this.#flushing.find(session);
+    const flushingRow = found < this.#unapplied ? -1 : found;
+    return {
+      count: this.#counts.countAt(row) + this.#flushing.countAt(flushingRow),
+      lastAccessedAt: Math.max(this.#counts.lastAccessedAt(row), this.#flushing.lastAccessedAt(flushingRow)),
+    };
   }
 
   /** Replicates what is counted so far, if that goes quickly; for an orderly stop. */
@@ -90,22 +95,12 @@ export class AccessCounter {
     return this.#failures === failures;
   }
 
-  #note(session: CountedSession, nowMs: number, reads: number): UncountedReads {
+  #note(session: CountedSession, nowMs: number, reads: number): void {
     const counts = this.#counts;
     let row = counts.find(session);
     if (row < 0 && !isFull(counts)) row = counts.add(session);
     if (row >= 0) counts.note(row, reads, nowMs);
     if (this.#timer === undefined || isFull(counts)) this.#schedule();
-    return this.#together(session, row);
-  }
-
-  #together(session: CountedSession, row: number): UncountedReads {
-    const found = this.#flushing.find(session);
-    const flushingRow = found < this.#unapplied ? -1 : found;
-    return {
-      count: this.#counts.countAt(row) + this.#flushing.countAt(flushingRow),
-      lastAccessedAt: Math.max(this.#counts.lastAccessedAt(row), this.#flushing.lastAccessedAt(flushingRow)),
-    };
   }
 
   #schedule(): void {

@@ -26,16 +26,17 @@ export class ReadCounter {
     return this.#first.flush();
   }
 
-  count(record: SessionRecord, nowMs: number): UncountedReads {
-    return (this.isFirstRead(record) ? this.#first : this.#batched).count(record, nowMs);
+  count(record: SessionRecord, nowMs: number): void {
+    (this.isFirstRead(record) ? this.#first : this.#batched).count(record, nowMs);
   }
 
-  see(record: SessionRecord, nowMs: number): UncountedReads {
-    return this.#batched.see(record, nowMs);
+  see(record: SessionRecord, nowMs: number): void {
+    this.#batched.see(record, nowMs);
   }
 
   pending(record: SessionRecord): UncountedReads {
-    const [batched, first] = [this.#batched.pending(record), this.#first.pending(record)];
+    const batched = this.#batched.pending(record);
+    const first = this.#first.pending(record);
     return {
       count: batched.count + first.count,
       lastAccessedAt: Math.max(batched.lastAccessedAt, first.lastAccessedAt),

@@ -5,7 +5,7 @@ import type { SessionRecord } from '@holdfast/sessions';
 /** What tells a session from all others, also from earlier ones of its id. */
 export type CountedSession = Pick<SessionRecord, 'id' | 'idHash' | 'createdRevision' | 'sizeBytes'>;
 
-/** Counting a read rewrites its session on every node, so one command covers about this much data at most. */
+/** Before version 4, counting a read rewrites its session on every node, so one command covers about this much data at most. */
 const commandBytes = new Threshold('replica.accessCommandBytes', 8 * 1_048_576, [256, 8_192]);
 
 /**
@@ -35,7 +35,7 @@ export class ReadCounts {
     for (let slot = (hash << 1) & mask; slots[slot + 1] !== 0; slot = (slot + 2) & mask) {
       if (slots[slot] !== hash) continue;
       const row = (slots[slot + 1] as number) - 1;
-      if (rows.createdRevision(row) === session.createdRevision && rows.id(row) === session.id) return row;
+      if (rows.createdRevision(row) === session.createdRevision && rows.hasId(row, session.id)) return row;
     }
     return -1;
   }

@@ -69,6 +69,15 @@ export class AccessRows {
     return readText(this.bytes, row + at.id, this.after(row), what);
   }
 
+  /** Decodes the id only if it is not ASCII. */
+  hasId(row: AccessRow, id: string): boolean {
+    const { bytes } = this;
+    const from = row + at.id;
+    let same = 0;
+    while (same < id.length && id.charCodeAt(same) < 0x80 && bytes[from + same] === id.charCodeAt(same)) same += 1;
+    return same === id.length ? from + same === this.after(row) : this.id(row) === id;
+  }
+
   createdRevision(row: AccessRow): number {
     return this.view.getFloat64(row + at.createdRevision);
   }

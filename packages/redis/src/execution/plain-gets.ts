@@ -1,0 +1,99 @@
+/** GET, the most frequent command. A run of them, of any length, is one view of the state and needs no `Keyspace`. */
+import type { Requester } from '@holdfast/frontend';
+import {
+  type Failure,
+  legacyLimits,
+  passingCopy,
+  type QueryView,
+  type ReplyTarget,
+  RequestError,
+  type Session,
+} from '@holdfast/protocol';
+import { type Reply, ReplyError } from '../protocol/reply.ts';
+import { decodeText, textIn } from '../values/text-value.ts';
+import { typeOf } from '../values/value.ts';
+import { replyErrorOf, wrongType } from './problems.ts';
+import { historyOf } from './requests.ts';
+import { sliceBytes } from './run.ts';
+import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
+
+const absent: Outcome = { reply: null };
+
+/** The keys of the units. Undefined unless all are GETs. */
+export function plainGets(units: readonly Unit[]): string[] | undefined {
+  const ids: string[] = [];
+  for (const unit of units) {
+    const call = plainCall(unit);
+    if (call?.isGet !== true) return undefined;
+    ids.push(call.key);
+  }
+  return ids;
+}
+
+/** Reads the first keys, at least one, from the local replica. */
+export function getStrings(
+  requester: Requester,
+  ids: readonly string[],
+  done: OnOutcomes,
+  fail: ReplyTarget['fail'],
+): void {
+  const read = (view: QueryView): Outcome[] => readStrings(view, ids);
+  const history = historyOf(requester);
+  requester.send(
+    { type: 'view', stale: false, commands: ids.length, history, ids, hasFallback: true, read },
+    {
+      reply(_, __, answer) {
+        const outcomes = answer as Outcome[];
+        for (const outcome of outcomes) requester.service.meter.countLookup(outcome !== absent);
+        done(outcomes);
+      },
+      fail,
+    },
+  );
+}
+
+function readStrings(view: QueryView, ids: readonly string[]): Outcome[] {
+  const outcomes: Outcome[] = [];
+  let sizeBytes = 0;
+  for (const id of ids) {
+    const data = view.readValue(id);
+    outcomes.push(data === null ? absent : { reply: data === undefined ? new ReplyError(wrongType) : replyOf(data) });
+    sizeBytes += data?.length ?? 0;
+    if (sliceBytes.isExceededBy(sizeBytes)) break;
+  }
+  return outcomes;
+}
+
+/** While the local replica is unavailable. A view has no wire format, and on the leader the value would be logged. */
+export function forwardGet(requester: Requester, id: string, done: OnOutcomes): void {
+  const query = { type: 'get', id, stale: false, skipsCollection: true } as const;
+  requester.send(query, {
+    reply(_, __, session) {
+      requester.service.meter.countLookup(true);
+      done([{ reply: replyOf((session as Session).data) }]);
+    },
+    fail(_, failure) {
+      if (failure.code === 'NOT_FOUND') requester.service.meter.countLookup(false);
+      done([{ reply: replyToFailedGet(failure) }]);
+    },
+  });
+}
+
+function replyToFailedGet(failure: Failure): Reply {
+  if (failure.code === 'NOT_FOUND') return null;
+  // Only a collection can be too large to read.
+  const isCollection = failure.code === 'TOO_LARGE' && failure.sizeBytes > legacyLimits.valueBytesMax;
+  return isCollection ? new ReplyError(wrongType) : replyErrorOf(new RequestError(failure), true);
+}
+
+/** @param data the node's own memory, which it may reuse */
+function replyOf(data: Uint8Array): Reply {
+  const text = textIn(data);
+  if (text !== undefined) return passingCopy(text);
+  // A hash, a set, or what another program has stored.
+  try {
+    return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(wrongType);
+  } catch (error) {
+    return replyErrorOf(error, true);
+  }
+}
