@@ -267,7 +267,7 @@ export class Replica {
       },
       holdsForwarded: (message) => this.#writes.sequencer.holdsForwarded(message),
       onTick: () => {
-        this.#writes.load.sample();
+        this.#writes.load.sample(this.#writes.proposals.submitted);
         this.#writes.proposals.onTick();
         this.#reads.rounds.onTick();
         this.membership.onTick();

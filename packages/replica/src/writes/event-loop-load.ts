@@ -3,15 +3,19 @@ import type { Clock } from '../time/clock.ts';
 
 /** The event loop counts as busy from this utilization. At 0 it always does. */
 const busyPercent = new Threshold('replica.busyPercent', 40, [0, 1]);
-/** A sample of this length replaces the average entirely. */
+/** At a lower rate, a batch would wait for milliseconds to gain a single write. */
+const WRITES_PER_SECOND_MIN = 500;
+/** A sample of this length replaces the averages entirely. */
 const WINDOW_MS = 150;
 
-/** Tells whether CPU time is scarce, from a moving average of the event loop's utilization. */
+/** Tells whether holding batches back saves scarce CPU time, from moving averages of utilization and of the write rate. */
 export class EventLoopLoad {
   readonly #clock: Clock;
   #sampledAtMs: number;
   #idleMs: number;
+  #writes = 0;
   #percent = 0;
+  #writesPerSecond = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -20,19 +24,24 @@ export class EventLoopLoad {
   }
 
   get isBusy(): boolean {
-    return busyPercent.isReachedBy(this.#percent);
+    return busyPercent.isReachedBy(this.#writesPerSecond < WRITES_PER_SECOND_MIN ? 0 : this.#percent);
   }
 
-  /** Call with every tick. */
-  sample(): void {
+  /**
+   * Call with every tick.
+   * @param writes submitted since the node started
+   */
+  sample(writes: number): void {
     const idleMs = this.#clock.idleMs?.();
     if (idleMs === undefined) return;
     const nowMs = this.#clock.monotonicMs();
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs <= 0) return;
-    const percent = 100 * Math.max(0, 1 - (idleMs - this.#idleMs) / elapsedMs);
-    this.#percent += (percent - this.#percent) * Math.min(1, elapsedMs / WINDOW_MS);
+    const weight = Math.min(1, elapsedMs / WINDOW_MS);
+    this.#percent += weight * (100 * Math.max(0, 1 - (idleMs - this.#idleMs) / elapsedMs) - this.#percent);
+    this.#writesPerSecond += weight * ((1_000 * (writes - this.#writes)) / elapsedMs - this.#writesPerSecond);
     this.#sampledAtMs = nowMs;
     this.#idleMs = idleMs;
+    this.#writes = writes;
   }
 }

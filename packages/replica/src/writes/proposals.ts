@@ -86,6 +86,8 @@ export interface ProposalsPorts {
  * identities, after a leader change or a silence; the state machine applies each once.
  */
 export class Proposals {
+  /** The number of commands that were ever queued. */
+  submitted = 0;
   readonly #ports: ProposalsPorts;
   /** Batches not yet handed to Raft, oldest first; only the last of each kind is still open. */
   #queue: Batch[] = [];
@@ -140,6 +142,7 @@ export class Proposals {
     batch.version = Math.max(batch.version, version);
     if (deadlineMs < batch.earliestDeadlineMs) batch.earliestDeadlineMs = deadlineMs;
     this.#pending.add(command);
+    this.submitted += 1;
     this.#ports.wake();
   }
 
