@@ -11,7 +11,7 @@ describe('the pace of a checkpoint', () => {
   beforeEach(() => {
     clock = new ManualClock();
     dirtyBytes = 1_000;
-    const machine = () => ({ dirtyBytes, memory: { budgetBytes: 1e9 } }) as SessionMachine;
+    const machine = () => ({ dirtyBytes, memory: { budgetBytes: 1e9, dirtyAccessBytes: 0 } }) as SessionMachine;
     pace = new CheckpointPace({ clock, random: () => 0, machine, checkpointBytes: 1_000 });
     pace.onApplied(1, 0);
   });
@@ -49,5 +49,14 @@ describe('the pace of a checkpoint', () => {
     const rest = pace.rest() ?? assert.fail('it does not rest');
     pace.endRest();
     await rest;
+  });
+
+  it('writes read counts at a quarter of the size of other changes', () => {
+    const isDue = (dirtyAccessBytes: number): boolean => {
+      const memory = { budgetBytes: 0, dirtyAccessBytes };
+      const machine = () => ({ dirtyBytes: 4 * 1_048_576, memory }) as SessionMachine;
+      return new CheckpointPace({ clock: new ManualClock(), random: () => 0, machine }).isDue;
+    };
+    assert.deepEqual([isDue(0), isDue(4 * 1_048_576)], [false, true]);
   });
 });

@@ -224,7 +224,7 @@ export class SessionMachine {
   }
 
   /** What sessions take in memory, those included that the engine has too, and how much they may take. */
-  get memory(): { readonly usedBytes: number; readonly budgetBytes: number } {
+  get memory(): RecordStore['memory'] {
     return this.#records.memory;
   }
 

@@ -45,7 +45,7 @@ describe('the session cache', () => {
   it('is empty after a snapshot install, and then keeps what is read', async () => {
     const { chunks } = await takeSnapshot((await fullNode('s')).machine);
     const copy = await SessionMachine.install(new TinyEngine(), each(chunks), { ...options, memoryBytes });
-    assert.deepEqual(copy.memory, { usedBytes: 0, budgetBytes: memoryBytes });
+    assert.deepEqual(copy.memory, { usedBytes: 0, budgetBytes: memoryBytes, dirtyAccessBytes: 0 });
     for (let i = 0; i < 50; i++) copy.get(`s${i}`);
     assert.ok(copy.memory.usedBytes > 50 * 500);
   });
@@ -53,7 +53,7 @@ describe('the session cache', () => {
   it('holds no restored session at the commit, and has its budget afterwards', async () => {
     const node = await fullNode('old');
     node.done(10, await stage(node));
-    assert.deepEqual(node.machine.memory, { usedBytes: 0, budgetBytes: memoryBytes });
+    assert.deepEqual(node.machine.memory, { usedBytes: 0, budgetBytes: memoryBytes, dirtyAccessBytes: 0 });
   });
 
   it('is released by the commit of a restore, even while a backup reads the old sessions', async () => {

@@ -7,6 +7,8 @@ const CHECKPOINT_BYTES = 128 * MEBIBYTE;
 const CHECKPOINT_BYTES_MIN = 16 * MEBIBYTE;
 /** Replaying a repeated change is cheaper than the first, which reads its session from the engine. */
 const REPLAY_WEIGHT = 0.5;
+/** Read counts reach a checkpoint this much sooner: they cannot reuse the memory that changed sessions have left. */
+const ACCESS_WEIGHT = 4;
 /** The fixed cost of replaying a command, expressed in log bytes. */
 const COMMAND_BYTES = 256;
 const INTERVAL_MS = 60_000;
@@ -103,6 +105,7 @@ export class CheckpointPace {
     const { machine, checkpointBytes = CHECKPOINT_BYTES } = this.#ports;
     const { dirtyBytes, memory } = machine();
     const dirtyBytesMax = Math.min(checkpointBytes, Math.max(CHECKPOINT_BYTES_MIN, memory.budgetBytes / 2));
-    return Math.max(dirtyBytes / dirtyBytesMax, this.#replayBytes / checkpointBytes);
+    const weightedBytes = dirtyBytes + (ACCESS_WEIGHT - 1) * memory.dirtyAccessBytes;
+    return Math.max(weightedBytes / dirtyBytesMax, this.#replayBytes / checkpointBytes);
   }
 }

@@ -15,6 +15,13 @@ const prefetchedMin = 4;
 export const groupLength = 24;
 const prefetched = new Uint32Array(1_024);
 
+interface CacheUse {
+  readonly usedBytes: number;
+  readonly budgetBytes: number;
+  /** Read counts that no checkpoint has written. */
+  readonly dirtyAccessBytes: number;
+}
+
 /** Reads and writes the rows of a session table as records. */
 export class RecordStore {
   /** Replaced by a restore. */
@@ -39,9 +46,14 @@ export class RecordStore {
     return this.table.changes.sizeBytes;
   }
 
-  get memory(): { readonly usedBytes: number; readonly budgetBytes: number } {
+  get memory(): CacheUse {
     const { currentBytes, memoryBytes } = this.table.entries;
-    return { usedBytes: currentBytes + (this.accesses?.table.entries.currentBytes ?? 0), budgetBytes: memoryBytes };
+    const dirtyAccessBytes = this.accesses?.table.changes.sizeBytes ?? 0;
+    return {
+      usedBytes: currentBytes + (this.accesses?.table.entries.currentBytes ?? 0),
+      budgetBytes: memoryBytes,
+      dirtyAccessBytes,
+    };
   }
 
   /** Invalidates all records that were returned so far. Not allowed while a log entry is applied. */
