@@ -1,5 +1,6 @@
 /** Runs misbehaving clients against nodes with real memory limits. Linux only. */
 import { randomBytes } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { Client } from '@holdfast/client';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
@@ -7,6 +8,7 @@ import { holdfast, type NodeProcess } from '../cluster-process.ts';
 import { ForkedModule, runProgram } from '../program.ts';
 import { mebibytes, print, seconds } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
+import { favorEventLoop } from './event-loop-priority.ts';
 import { GoodClient } from './good-client.ts';
 import { LimitedCluster } from './limited-cluster.ts';
 import { floodPrefix, largeKeys, loads } from './loads.ts';
@@ -25,12 +27,13 @@ const { values } = parseArgs({
     limits: { type: 'string', default: '256,512' },
     nodes: { type: 'string', default: '3' },
     only: { type: 'string', default: [...Object.keys(loads), 'all', ...singleNodeScenarios].join() },
-    // For a host with fewer cores than nodes and clients.
-    'election-timeout': { type: 'string', default: '500ms' },
+    'election-timeout': { type: 'string' },
     'load-nice': { type: 'string', default: '0' },
     verbose: { type: 'boolean', default: false },
   },
 });
+/** The nodes and the loads cannot each have a core. */
+const isHostShared = availableParallelism() <= Number(values.nodes);
 const scenarios = values.only.split(',');
 const unknown = scenarios.find((name) => !(name in loads) && name !== 'all' && !singleNodeScenarios.includes(name));
 if (unknown !== undefined)
@@ -89,13 +92,14 @@ async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string):
 }
 
 async function runLoads(limitBytes: number, names: readonly string[]): Promise<void> {
-  const flags = ['--election-timeout', values['election-timeout']];
+  const flags = ['--election-timeout', values['election-timeout'] ?? (isHostShared ? '2s' : '500ms')];
   await using nodes = await LimitedCluster.start(Number(values.nodes), limitBytes, flags);
   running = nodes;
   print(`${mebibytes(limitBytes)} per node, ${nodes.hasCgroups ? 'in cgroups' : 'by --max-memory'}`);
   await using client = new Client({ nodes: nodes.cluster.addresses, timeoutMs: 120_000 });
   await client.store('good', 'value');
   for (const key of largeKeys) await client.store(key, randomBytes(500_000).toString('hex'));
+  if (isHostShared) for (const { pid } of nodes.cluster.nodes) if (pid !== undefined) favorEventLoop(pid);
   for (const name of names) {
     if (!(await runLoad(nodes, limitBytes, name))) break;
     if (name === 'session-flood') await client.deleteMatching({ prefix: floodPrefix });
