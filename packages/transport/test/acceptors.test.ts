@@ -29,7 +29,8 @@ describe('a listener that falls behind', () => {
       acceptors.close();
       server.close();
     }
-    for (let isOpen = true; isOpen; ) {
+    for (let attempt = 0, isOpen = true; isOpen; attempt += 1) {
+      assert(attempt < 5_000, 'the port stayed open');
       const socket = connect(port, '127.0.0.1');
       isOpen = await once(socket, 'connect').then(
         () => true,
