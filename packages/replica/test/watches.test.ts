@@ -142,6 +142,15 @@ describe('watches', () => {
     assert.deepEqual(told(2)?.[0], 'late');
   });
 
+  it('get large events over several turns', async () => {
+    happen('a');
+    happened = happened.map((event) => ({ ...event, data: new Uint8Array(1_048_576) }));
+    for (const number of [1, 2, 3, 4, 5]) watch(number, 11);
+    assert.equal(reads, 2);
+    await clock.pass(10);
+    for (const number of [3, 4, 5]) assert.equal(told(number)?.[0], 'a');
+  });
+
   it('end with the node, and leave no timer', () => {
     watch(1, 11);
     watches.stop();

@@ -10,6 +10,8 @@ const watchesMax = new Threshold('replica.waitingWatchesMax', 16_384, [1, 2]);
 const CHECK_MS = 250;
 /** Telling watchers may hold the event loop this long; the others are told in a later turn. */
 const SLICE_MS = 4;
+/** Each watcher gets its own copy of an event. After this many bytes, the others wait until the budget has seen them. */
+const sliceBytes = new Threshold('replica.watchSliceBytes', 2 * 1_048_576, [1, 2_048]);
 /** What a decoded event takes in memory besides its data, about. */
 const EVENT_BYTES = 512;
 const pageBounds = { events: limits.eventsPerPageMax, bytes: limits.eventPageBytesMax };
@@ -43,6 +45,9 @@ export class Watches {
   /** Up to which those that wait were told, or are being told. */
   #revision = 0;
   #isTelling = false;
+  #toldBytes = 0;
+  /** Defined until the turn after a full slice. */
+  #postponed: Watch[] | undefined;
   #timer: Timer | undefined;
   #stopped = false;
 
@@ -58,7 +63,12 @@ export class Watches {
       target.reply(number, 'watch', { events: [], next: { revision: revision + 1, order: 0 } });
       return;
     }
-    const watch = { query, target, number, untilMs: clock.monotonicMs() + query.waitMs, from: query.from };
+    this.#admit({ query, target, number, untilMs: clock.monotonicMs() + query.waitMs, from: query.from });
+  }
+
+  #admit(watch: Watch): void {
+    const { machine, clock } = this.#ports;
+    const { target, number } = watch;
     if (this.#tell(watch)) return;
     if (this.#stopped) {
       target.fail(number, stopping);
@@ -71,7 +81,7 @@ export class Watches {
       });
       return;
     }
-    if (this.#waiting.size === 0) this.#revision = revision;
+    if (this.#waiting.size === 0) this.#revision = machine().revision;
     this.#waiting.add(watch);
     this.#timer ??= clock.after(CHECK_MS, () => this.#check());
   }
@@ -92,6 +102,7 @@ export class Watches {
     this.#timer?.cancel();
     for (const { target, number } of this.#waiting) target.fail(number, stopping);
     this.#waiting.clear();
+    for (const { target, number } of this.#postponed?.splice(0) ?? []) target.fail(number, stopping);
   }
 
   /** @param watches taken from the end */
@@ -108,21 +119,38 @@ export class Watches {
     this.onApplied();
   }
 
-  /** Whether the watcher has its answer. */
+  /** Whether the watcher has its answer, or was postponed. */
   #tell(watch: Watch): boolean {
     const { query, target, number } = watch;
+    if (this.#postponed !== undefined && !this.#stopped && this.#postponed.length < watchesMax.value) {
+      this.#postponed.push(watch);
+      return true;
+    }
     try {
       const page = this.#ports.machine().events(watch.from, query.filter, pageBounds);
       watch.from = page.next;
       if (page.events.length === 0) return false;
       target.reply(number, 'watch', page);
       // A connection reports only what it sends, and hundreds of watchers may belong to one that has closed.
-      this.#ports.memory?.allocated(page.events.reduce((sum, { data }) => sum + EVENT_BYTES + (data?.length ?? 0), 0));
+      this.#spend(page.events.reduce((sum, { data }) => sum + EVENT_BYTES + (data?.length ?? 0), 0));
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       target.fail(number, error.failure);
     }
     return true;
+  }
+
+  #spend(sizeBytes: number): void {
+    this.#ports.memory?.allocated(sizeBytes);
+    this.#toldBytes += sizeBytes;
+    if (this.#postponed !== undefined || !sliceBytes.isReachedBy(this.#toldBytes)) return;
+    const postponed: Watch[] = [];
+    this.#postponed = postponed;
+    this.#ports.clock.after(0, () => {
+      this.#postponed = undefined;
+      this.#toldBytes = 0;
+      for (const watch of postponed) this.#admit(watch);
+    });
   }
 
   /** One timer for all that wait. */
