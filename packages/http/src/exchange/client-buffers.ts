@@ -7,6 +7,8 @@ import { whenEnded } from './ending.ts';
 
 /** A stalled event stream keeps a page of events, both encoded and decoded. */
 const STALLED_STREAM_BYTES = 2 * limits.eventPageBytesMax;
+/** A stream keeps its last chunk until the next one: as stored, as decoded and as text. */
+const COPIES_PER_CHUNK = 3;
 
 const bySocket = new WeakMap<Socket, ClientBuffers>();
 
@@ -23,6 +25,7 @@ export class ClientBuffers implements BufferHolder {
   /** Of the body that is arriving. */
   #announcedBytes = 0;
   #isStreaming = false;
+  #chunkBytes = 0;
 
   private constructor(socket: Socket, memory: MemoryBudget) {
     this.#socket = socket;
@@ -43,7 +46,7 @@ export class ClientBuffers implements BufferHolder {
 
   get bufferBytes(): number {
     const { bytesRead, writableLength, writableNeedDrain } = this.#socket;
-    const streamBytes = this.#isStreaming && writableNeedDrain ? STALLED_STREAM_BYTES : 0;
+    const streamBytes = this.#chunkBytes + (this.#isStreaming && writableNeedDrain ? STALLED_STREAM_BYTES : 0);
     return (
       Math.max(bytesRead - this.#answeredBytes, this.#announcedBytes) + writableLength + this.#queuedBytes + streamBytes
     );
@@ -59,6 +62,7 @@ export class ClientBuffers implements BufferHolder {
     this.#answeredBytes = this.#socket.bytesRead;
     this.#announcedBytes = 0;
     this.#isStreaming = false;
+    this.#chunkBytes = 0;
     if (response.socket === null) {
       this.#queuedBytes += sizeBytes;
       whenEnded(response, () => {
@@ -71,7 +75,8 @@ export class ClientBuffers implements BufferHolder {
   async *stream<Chunk extends string | Uint8Array>(chunks: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
     this.#isStreaming = true;
     for await (const chunk of chunks) {
-      this.#memory.allocated(chunk.length);
+      this.#chunkBytes = COPIES_PER_CHUNK * chunk.length;
+      this.#memory.allocated(this.#chunkBytes);
       yield chunk;
     }
   }
