@@ -94,6 +94,19 @@ describe('peer links', () => {
     assert.equal(one.links.isUp(2), false);
   });
 
+  it('reports a loss again if a message has arrived since the first report', async () => {
+    const [one, two] = await pair();
+    // The peer closes the lane on which this arrives.
+    one.links.send([message({ type: 'MsgApp', from: 3, to: 2 })]);
+    await settled();
+    two.links.send([message({ type: 'MsgHeartbeat', from: 2, to: 1 })]);
+    await settled();
+    assert.equal(one.received.length, 1);
+    world.network.kill('peer-2');
+    await settled();
+    assert.deepEqual(one.events, ['up 2', 'down 2', 'down 2']);
+  });
+
   it('finds a peer again that comes back, without waiting for its own pauses', async () => {
     const [one, two] = await pair();
     world.network.kill('peer-2');

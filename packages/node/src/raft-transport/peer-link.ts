@@ -165,6 +165,8 @@ export class PeerLink {
       this.#down();
       return;
     }
+    // The last messages of a dead leader can follow the loss of another lane, and make Raft follow that leader again.
+    if (this.#announced === 'down') this.#announced = 'nothing';
     this.#ports.onMessages(this.#member.nodeId, decoded.messages, decoded.header);
   }
 

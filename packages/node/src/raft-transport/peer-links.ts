@@ -96,7 +96,7 @@ export class PeerLinks {
   onMessages: (from: NodeId, messages: readonly Message[], facts: FrameFacts) => void = () => {};
   /** Both lanes to that peer are open. */
   onLinkUp: (nodeId: NodeId) => void = () => {};
-  /** A channel from or to that peer closed: told once until one is open again. Milliseconds after its process died. */
+  /** A channel from or to that peer closed: reported once until one opens or delivers a frame. Milliseconds after its process died. */
   onLinkDown: (nodeId: NodeId) => void = () => {};
   /** Messages to that peer were dropped. Called from within `send`. */
   onUnreachable: (nodeId: NodeId) => void = () => {};
