@@ -48,7 +48,8 @@ function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRest
     lines.push(['dropped tombstones', `${tombstones}: a late save or a restore can bring these deleted sessions back`]);
   }
   if (systemRecords > 0) {
-    lines.push(['dropped metadata', `${systemRecords} records of clients and events: a retry may be applied twice`]);
+    const effect = 'a retry may be applied twice, and a session may count as never read';
+    lines.push(['dropped metadata', `${systemRecords} records of clients, events and read counts: ${effect}`]);
   }
   if (lostRestore) lines.push(['dropped restore', 'the sessions of a committed restore are lost: run it again']);
   else if (unfinishedRestore) lines.push(['dropped restore', 'a restore was unfinished: run it again']);

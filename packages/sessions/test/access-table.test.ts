@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { type Access, AccessRows, type ListFilter } from '@holdfast/protocol';
 import fc from 'fast-check';
-import type { SessionMachine } from '../src/index.ts';
+import { SessionMachine } from '../src/index.ts';
+import { readCheckpoint } from '../src/salvage/checkpoint-reader.ts';
+import { salvageCheckpoint } from '../src/salvage/snapshot-salvage.ts';
 import { decodeSessionItem } from '../src/snapshots/snapshot-items.ts';
 import { sessionBatches } from '../src/snapshots/snapshot-sessions.ts';
 import { audit, type Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';
 import { backUp } from './restore-harness.ts';
+import { TinyEngine } from './tiny-engine.ts';
 
 const ids = ['a', 'b', 'ü', 'd'];
 const labels = { user: 'u', tags: ['t'] };
@@ -134,6 +137,27 @@ describe('the access table', () => {
       assert.deepEqual(await listed(await audit(node.machine), {}), expected);
     });
   }
+
+  it('is salvaged, or its loss is reported, whichever value of the engine is missing', async () => {
+    const node = await openAtVersion(4);
+    for (const id of ids) node.done(1, store(id));
+    const reads = ids.map((id, i) => ({ id, createdRevision: i + 1, count: 2, lastAccessedAt: 2 }));
+    count(node, 2, reads);
+    await node.machine.flush();
+    const outcomes = new Set<string>();
+    for (const key of node.engine.keys) {
+      const engine = node.engine.copy();
+      await engine.write([{ type: 'del', key }]);
+      const checkpoint = readCheckpoint(engine, options.hashBytes);
+      if (checkpoint === undefined) continue;
+      const { chunks, systemRecords } = await salvageCheckpoint(checkpoint, options.hashBytes);
+      const machine = await audit(await SessionMachine.install(new TinyEngine(), chunks(), options));
+      const counts = ids.map((id) => machine.get(id)?.accessCount);
+      assert.ok(systemRecords >= counts.filter((reads) => reads === 0).length);
+      for (const reads of counts) outcomes.add(`${reads}`);
+    }
+    assert.deepEqual([...outcomes].sort(), ['0', '2', 'undefined']);
+  });
 
   it('keeps no row for reads that arrive after the deletion', async () => {
     const keysLeft = async (isRead: boolean) => {

@@ -15,7 +15,7 @@ export interface Losses {
   readonly uncertainWrites: readonly LoggedWrite[];
   /** Records of recent deletions, which keep a restore or a late save from undoing a logout. */
   readonly tombstones: number;
-  /** Records of retryable requests and of events. */
+  /** Records of retryable requests, events and read counts. */
   readonly systemRecords: number;
   /** A restore must be run again. */
   readonly unfinishedRestore: boolean;

@@ -43,7 +43,7 @@ export interface Salvage {
   readonly tombstones: number;
   /** Whether one of them may be that of the session with this `hashId`. */
   readonly hasLostTombstone: (idHash: number) => boolean;
-  /** Lost records of clients, events and restores. */
+  /** Lost records of clients, events, restores and read counts. */
   readonly systemRecords: number;
   /** What became of an unfinished restore. */
   readonly restore: 'kept' | 'emptied' | 'dropped' | undefined;
@@ -61,6 +61,7 @@ interface SalvageOptions {
 /** Every call must return the same items in the same order. */
 type ReadItems = () => AsyncIterable<ItemBytes> | Iterable<ItemBytes>;
 
+const systemTables = ['system', 'spilledClients', 'accesses'] as const;
 const unreadable = 'its record is in a damaged block';
 
 /**
@@ -95,7 +96,7 @@ export async function salvageCheckpoint(
     tombstones: tombstones.rows,
     // The hashes are lost with a segment's directory.
     hasLostTombstone: (idHash) => tombstones.hashes.has(idHash) || tombstones.hashes.size < tombstones.rows,
-    systemRecords: checkpoint.damageOf('system').rows + checkpoint.damageOf('spilledClients').rows,
+    systemRecords: systemTables.reduce((sum, table) => sum + checkpoint.damageOf(table).rows, 0),
   };
 }
 
