@@ -84,6 +84,8 @@ export interface ViewQuery {
   readonly ids?: readonly string[];
   /** Its caller can ask a peer instead, so it is not retried while the local replica is unavailable. */
   readonly hasFallback?: boolean;
+  /** The failure as which the metrics count an answer, if any. */
+  readonly failureIn?: (answer: object) => Failure | undefined;
   /** May be called twice. Its last result is the answer. */
   readonly read: (view: QueryView) => object;
 }

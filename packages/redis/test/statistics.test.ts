@@ -31,6 +31,25 @@ describe('statistics of the Redis port', () => {
     assert.equal(await metric('holdfast_redis_connections_accepted_total'), 50);
   });
 
+  it('metrics count EXPIRE as a transaction, and a GET of an absent key as NOT_FOUND', async () => {
+    const counts = async (): Promise<number[]> => {
+      const text = await scrape(server.node.http);
+      return ['txn",outcome="ok', 'touch",outcome="ok', 'get",outcome="ok', 'get",outcome="NOT_FOUND'].map((labels) => {
+        const series = `holdfast_requests_total{operation="${labels}"}`;
+        return text.includes(series) ? numberIn(text, series) : 0;
+      });
+    };
+    const before = await counts();
+    const wire = new Wire(server.port);
+    await wire.ask('EXPIRE absent 10\r\n', ':0\r\n');
+    await wire.ask('GET absent\r\n', '$-1\r\n');
+    wire.close();
+    assert.deepEqual(
+      (await counts()).map((count, i) => count - (before[i] ?? 0)),
+      [1, 0, 0, 1],
+    );
+  });
+
   it('INFO counts lookups, commands, bytes and channels, and CLIENT LIST shows buffers', async () => {
     const [redis, subscriber] = [new Redis(server.port, server.host), new Redis(server.port, server.host)];
     const info = async (...sections: string[]): Promise<Record<string, string>> =>

@@ -228,6 +228,7 @@ export class RequestService {
   submitView(principal: Principal, query: ViewQuery, timeoutMs: number, target: ReplyTarget): void {
     const submission = new Submission(this.#recorder, principal, operationCodes.get, target);
     submission.commands = query.commands;
+    submission.failureIn = query.failureIn;
     this.#state.submitView(query, timeoutMs, submission);
   }
 
@@ -240,7 +241,8 @@ export class RequestService {
     target: ReplyTarget,
   ): void {
     const operations = operationsOf(command);
-    const submission = new Submission(this.#recorder, principal, operationCodes[operations[0]?.type ?? 'txn'], target);
+    const counted = (command.type === 'effects' ? operations[0]?.type : undefined) ?? 'txn';
+    const submission = new Submission(this.#recorder, principal, operationCodes[counted], target);
     submission.commands = command.type === 'execute' ? command.commands : operations.length;
     if (command.type === 'execute') submission.reads = command.reads;
     try {
@@ -328,7 +330,7 @@ function admit<R extends Request>(submission: Submission, definition: ClientDefi
   return authorized;
 }
 
-/** The writes by which a listener's own request is checked, authorized and counted. */
+/** The writes by which a listener's own request is checked and authorized. */
 function operationsOf(command: ExecuteCommand | EffectsCommand | RefreshCommand): readonly SessionEffect[] {
   if (command.type === 'refresh') return [{ type: 'touch', id: command.id, ttlMs: command.ttlMs }];
   return command.type === 'effects' ? command.operations.map(sessionEffect) : [];

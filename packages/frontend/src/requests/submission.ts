@@ -10,6 +10,7 @@ import {
   operationCodes,
   type ReplyTarget,
   type Request,
+  type ViewQuery,
 } from '@holdfast/protocol';
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
@@ -31,6 +32,7 @@ export class Submission implements ReplyTarget {
   /** Set for an authorized administrative request. */
   audited: Request | undefined;
   failure: Failure | undefined;
+  failureIn: ViewQuery['failureIn'];
   /** The number of client commands that it carries. */
   commands = 1;
   /** How many of them are reads that were pipelined with writes. */
@@ -59,6 +61,7 @@ export class Submission implements ReplyTarget {
 
   reply(number: number, operation: Operation, answer: object): void {
     if (this.body !== undefined) this.sentBytes = dataBytes(operation, answer);
+    this.failure = this.failureIn?.(answer);
     this.#recorder.record(this);
     this.#target.reply(number, operation, redact(this.principal, operation, answer));
   }

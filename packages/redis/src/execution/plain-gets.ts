@@ -18,6 +18,7 @@ import { sliceBytes } from './run.ts';
 import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
 
 const absent: Outcome = { reply: null };
+const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
 /** The keys of the units. Undefined unless all are GETs. */
 export function plainGets(units: readonly Unit[]): string[] | undefined {
@@ -40,7 +41,7 @@ export function getStrings(
   const read = (view: QueryView): Outcome[] => readStrings(view, ids);
   const history = historyOf(requester);
   requester.send(
-    { type: 'view', stale: false, commands: ids.length, history, ids, hasFallback: true, read },
+    { type: 'view', stale: false, commands: ids.length, history, ids, hasFallback: true, failureIn, read },
     {
       reply(_, __, answer) {
         const outcomes = answer as Outcome[];
@@ -50,6 +51,12 @@ export function getStrings(
       fail,
     },
   );
+}
+
+/** The request metrics count a single GET like a native read. */
+function failureIn(answer: object): Failure | undefined {
+  const outcomes = answer as Outcome[];
+  return outcomes.length === 1 && outcomes[0] === absent ? notFound : undefined;
 }
 
 function readStrings(view: QueryView, ids: readonly string[]): Outcome[] {
