@@ -54,6 +54,8 @@ export interface LeaderView {
    * reads such a session, its result is discarded, and it is executed again later.
    */
   isPending?(id: string): boolean;
+  /** Present with `isPending`: `count` is called only if the result is not discarded. */
+  whenKept?(count: () => void): void;
   /** In pages, in no particular order. */
   listIds(prefix: string): AsyncIterable<readonly string[]>;
   /**

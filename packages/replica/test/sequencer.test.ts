@@ -108,7 +108,7 @@ async function newLeader(version = 4) {
     machine: () => machine,
     clock: new ManualClock(),
     clusterClock: { nowMs: () => nowMs },
-    accesses: () => ({ count: () => {}, isFirstRead: () => false }),
+    accesses: () => ({ count: () => {}, deferredCount: () => () => {}, isFirstRead: () => false }),
     isFull: () => false,
     isReady: () => controls.isReady,
     report: (_level: string, message: string) => warnings.push(message),

@@ -84,6 +84,21 @@ describe('writes in virtual time, with members 20 ms apart,', function () {
     assert.equal(await cluster.complete(connectRedis(leader).send('GET', 'hot')), '30');
   });
 
+  it('count their reads once, even if a conflict makes the leader execute them again', async () => {
+    const send = (...args: string[]) => connectRedis(leader).send(...args);
+    const hits = async () =>
+      Number(/keyspace_hits:(\d+)/.exec(`${await cluster.complete(send('INFO', 'stats'))}`)?.[1]);
+    const script = "redis.call('GET', 'read') return redis.call('INCR', 'written')";
+    await cluster.complete(send('EVAL', "return redis.call('SET', 'read', 'v')", '0'));
+    await cluster.run(500);
+    const hitsBefore = await hits();
+    const pending = send('SET', 'written', '10');
+    await cluster.run(5);
+    assert.deepEqual(await cluster.complete(Promise.all([pending, send('EVAL', script, '0')])), ['OK', 11]);
+    await cluster.run(2_000);
+    assert.deepEqual([leader.node?.replica.machine.get('read')?.accessCount, (await hits()) - hitsBefore], [1, 1]);
+  });
+
   it('take two round trips through a follower, which learns of their commit at once', async () => {
     const { store: roundTrips = 0 } = await slowestOf({ store: (key) => store(`store:${key}`, follower) }, 1);
     assert.ok(roundTrips >= 2 && roundTrips <= 2.2, `${roundTrips} round trips`);

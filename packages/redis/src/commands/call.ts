@@ -146,9 +146,13 @@ export class Call {
     // Before it runs, because a client may cache an error.
     if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
     const reply = this.command.run(keyspace, this);
-    if (isLookup) {
-      for (const id of this.keys) this.requester.service.meter.countLookup(keyspace.has(id));
-    }
+    if (isLookup) for (const id of this.keys) this.#countLookup(keyspace.has(id), keyspace);
     return reply;
+  }
+
+  #countLookup(isHit: boolean, { view: { leader } }: Keyspace): void {
+    const { meter } = this.requester.service;
+    if (leader?.whenKept === undefined) meter.countLookup(isHit);
+    else leader.whenKept(() => meter.countLookup(isHit));
   }
 }

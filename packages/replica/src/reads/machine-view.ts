@@ -102,7 +102,8 @@ export class MachineView implements QueryView {
   #count(record: SessionRecord): void {
     const isFirstRead = this.#accesses.isFirstRead(record);
     this.hasFirstRead ||= isFirstRead;
-    if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
+    if (this.leader?.whenKept !== undefined) this.leader.whenKept(this.#accesses.deferredCount(record, this.nowMs));
+    else if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
     this.readBytes += record.sizeBytes;
   }
 

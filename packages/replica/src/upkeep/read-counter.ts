@@ -27,7 +27,14 @@ export class ReadCounter {
   }
 
   count(record: SessionRecord, nowMs: number): void {
-    (this.isFirstRead(record) ? this.#first : this.#batched).count(record, nowMs);
+    this.#counterOf(record).count(record, nowMs);
+  }
+
+  /** Returns a function that counts the read, even after the record has become invalid. */
+  deferredCount(record: SessionRecord, nowMs: number): () => void {
+    const { id, idHash, createdRevision, sizeBytes } = record;
+    const counter = this.#counterOf(record);
+    return () => counter.count({ id, idHash, createdRevision, sizeBytes }, nowMs);
   }
 
   see(record: SessionRecord, nowMs: number): void {
@@ -45,5 +52,9 @@ export class ReadCounter {
 
   async stop(): Promise<void> {
     await Promise.all([this.#batched.stop(), this.#first.stop()]);
+  }
+
+  #counterOf(record: SessionRecord): AccessCounter {
+    return this.isFirstRead(record) ? this.#first : this.#batched;
   }
 }

@@ -50,15 +50,6 @@ export interface RoundPorts extends Core {
   readonly isFull: () => boolean;
 }
 
-/** A batch of `execute` requests that the leader holds. */
-export interface HeldRequests {
-  readonly payload: Uint8Array;
-  /** After a conflict, it waits until this index is applied. */
-  awaitedIndex: LogIndex;
-  /** This many requests have been executed before, so their reads are counted already. */
-  executed: number;
-}
-
 /**
  * Executes requests one after the other, at one log time, each on top of the effects of those before it. Its batches must
  * directly follow `baseIndex` in the log, in order.
@@ -80,6 +71,8 @@ export class ExecutionRound {
   /** The requests whose effects are in the overlay or in `#lastEffects`. */
   #position = 0;
   #isSpoiled = false;
+  /** In a pipelined round, these count the reads of the current batch once it is complete. */
+  #counts: (() => void)[] = [];
   #sizeBytes = 0;
   /** The time of the slowest request, and the end of the last one. */
   #longestMs = 0;
@@ -106,6 +99,7 @@ export class ExecutionRound {
       requestStall: () => ports.driver.stalls.request(),
       replicasAt: (index) =>
         [...raft.status().progress].filter(([id, { match }]) => id !== raft.id && match >= index).length,
+      ...(pending && { whenKept: (count: () => void) => void this.#counts.push(count) }),
     };
     this.#view.leader = leader;
     this.#pipelined = pending && new PipelinedView(this.#view, leader, this.#overlay, pending);
@@ -133,8 +127,9 @@ export class ExecutionRound {
    * Returns the same batch with effects in place of its requests or, after a conflict in a pipelined round, the index that it
    * must wait for. An exclusive round yields whatever it has to wait for.
    */
-  *execute(held: HeldRequests): Generator<Promise<Effects>, Uint8Array | LogIndex, Effects> {
-    const { header, commands } = decodeBatch(held.payload);
+  *execute(payload: Uint8Array): Generator<Promise<Effects>, Uint8Array | LogIndex, Effects> {
+    const { header, commands } = decodeBatch(payload);
+    this.#counts = [];
     const pipelined = this.#pipelined;
     const firstPosition = this.#position;
     const replaced: BatchCommand[] = [];
@@ -145,7 +140,6 @@ export class ExecutionRound {
       if (!this.#mustDefer && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
         const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
         this.#applyLastEffects();
-        this.#view.isCounted = replaced.length < held.executed;
         pipelined?.begin();
         const result = this.#ports.executor(input, pipelined ?? this.#view);
         if (pipelined !== undefined && (pipelined.awaitedIndex > 0 || result === undefined)) {
@@ -156,7 +150,6 @@ export class ExecutionRound {
           throw new Error('the executor must wait in exclusive rounds, and only there');
         }
         const effects = result instanceof Promise ? yield result : result;
-        held.executed = Math.max(held.executed, replaced.length + 1);
         const encoded = encodeCommandBody({ type: 'effects', ...effects, ...this.#guard() });
         const nowMs = this.#ports.clock.monotonicMs();
         this.#longestMs = Math.max(this.#longestMs, nowMs - this.#executedAtMs);
@@ -172,6 +165,7 @@ export class ExecutionRound {
       replaced.push({ identity, operationCode: operationCodes.effects, body });
     }
     this.#batches += 1;
+    for (const count of this.#counts) count();
     return encodeBatch(header, replaced, this.#machine.version);
   }
 

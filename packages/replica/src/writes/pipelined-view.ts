@@ -107,7 +107,5 @@ export class PipelinedView implements StateView {
 
   #await(index: LogIndex): void {
     this.awaitedIndex = Math.max(this.awaitedIndex, index);
-    // The next execution counts the remaining reads.
-    this.#view.isCounted = true;
   }
 }

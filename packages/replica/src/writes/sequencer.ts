@@ -1,14 +1,21 @@
 import { Threshold } from '@holdfast/base';
 import { decodeBatchHeader, firstOperationCode, operationCodes, problemOf } from '@holdfast/protocol';
-import type { Message } from '@holdfast/raft';
+import type { LogIndex, Message } from '@holdfast/raft';
 import type { Environment } from '../environment.ts';
-import { ExecutionRound, type HeldRequests, pipelinedSince, type RoundPorts } from './execution-round.ts';
+import { ExecutionRound, pipelinedSince, type RoundPorts } from './execution-round.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { WHOLE_LOG } from './pipelined-view.ts';
 import type { ProposeOutcome } from './proposals.ts';
 
 /** Further proposals are dropped. Their proposers send them again. */
 const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256, 4_096]);
+
+/** A batch of `execute` requests. */
+interface HeldRequests {
+  readonly payload: Uint8Array;
+  /** After a conflict, it waits until this index is applied. */
+  awaitedIndex: LogIndex;
+}
 
 export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> {
   readonly isReady: () => boolean;
@@ -111,7 +118,7 @@ export class Sequencer {
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
     if (held.has(key) || heldBytesMax.isExceededBy(this.#heldBytes / (this.#ports.queueScale ?? 1))) return;
-    if (held === this.#requests) this.#requests.set(key, { payload, awaitedIndex: 0, executed: 0 });
+    if (held === this.#requests) this.#requests.set(key, { payload, awaitedIndex: 0 });
     else this.#others.set(key, { payload });
     this.#heldBytes += payload.length;
   }
@@ -144,7 +151,7 @@ export class Sequencer {
         break;
       }
       try {
-        const steps = round.execute(held);
+        const steps = round.execute(held.payload);
         let step = steps.next();
         while (!step.done) step = steps.next(await step.value);
         if (typeof step.value === 'number') {
