@@ -63,11 +63,13 @@ describe('peer links', () => {
     assert.deepEqual(one.events, ['unreachable 2']);
   });
 
-  it('does not relay a proposal, which would reset the lane', async () => {
+  it('does not relay a proposal or a read request, which would reset the lane', async () => {
     const [one, two] = await pair();
     one.links.send([message({ type: 'MsgProp', from: 3, to: 2 }), message({ type: 'MsgApp', from: 1, to: 2 })]);
+    one.links.send([message({ type: 'MsgReadIndex', from: 3, to: 2 })]);
     await settled();
     assert.equal(two.received.length, 1);
+    assert.deepEqual(two.events, ['up 1']);
   });
 
   it('bounds what waits for a peer that does not read', async () => {

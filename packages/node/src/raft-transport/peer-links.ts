@@ -173,8 +173,9 @@ export class PeerLinks {
     let batch: Message[] = [];
     let size = frameHeaderBytes;
     for (const message of messages) {
-      // A peer resets the lane on a relayed proposal. Its origin proposes it to the new leader anyway.
-      if (message.type === 'MsgProp' && message.from !== this.#options.self.nodeId) continue;
+      // A peer resets the lane on a relayed request. Its origin sends it to the new leader anyway.
+      const isRequest = message.type === 'MsgProp' || message.type === 'MsgReadIndex';
+      if (isRequest && message.from !== this.#options.self.nodeId) continue;
       const messageSize = encodedMessageBytes(message);
       if (frameHeaderBytes + messageSize > limits.frameBytesMax) {
         throw new RangeError(`${message.type} of ${messageSize} bytes does not fit a frame`);
