@@ -54,9 +54,9 @@ describe('the pace of a checkpoint', () => {
   it('writes read counts at a quarter of the size of other changes', () => {
     const isDue = (dirtyAccessBytes: number): boolean => {
       const memory = { budgetBytes: 0, dirtyAccessBytes };
-      const machine = () => ({ dirtyBytes: 4 * 1_048_576, memory }) as SessionMachine;
+      const machine = () => ({ dirtyBytes: 2 * 1_048_576, memory }) as SessionMachine;
       return new CheckpointPace({ clock: new ManualClock(), random: () => 0, machine }).isDue;
     };
-    assert.deepEqual([isDue(0), isDue(4 * 1_048_576)], [false, true]);
+    assert.deepEqual([isDue(0), isDue(2 * 1_048_576)], [false, true]);
   });
 });

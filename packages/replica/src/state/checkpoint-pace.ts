@@ -4,7 +4,8 @@ import type { Clock, Timer } from '../time/clock.ts';
 const MEBIBYTE = 1_048_576;
 /** About 190,000 changed sessions of 512 bytes. A wider interval coalesces more changes, but lengthens recovery. */
 const CHECKPOINT_BYTES = 128 * MEBIBYTE;
-const CHECKPOINT_BYTES_MIN = 16 * MEBIBYTE;
+/** For a small or shrunk session cache. Unwritten changes can reach `STOP` times this, which a node of 256 MiB must hold. */
+const CHECKPOINT_BYTES_MIN = 8 * MEBIBYTE;
 /** Replaying a repeated change is cheaper than the first, which reads its session from the engine. */
 const REPLAY_WEIGHT = 0.5;
 /** Read counts reach a checkpoint this much sooner: they cannot reuse the memory that changed sessions have left. */
