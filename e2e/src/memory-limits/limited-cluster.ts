@@ -11,9 +11,6 @@ export interface NodePorts {
 }
 
 const DESCRIPTORS_OF_FIRST_NODE = 1_024;
-/** As docs/operating/sizing.md advises below this limit. */
-const SMALL_LIMIT_BYTES = 512 * 1_048_576;
-const allocatorSettings = ['env', 'MALLOC_MMAP_THRESHOLD_=131072', 'MALLOC_ARENA_MAX=2'];
 
 /** Nodes with a memory limit each. The first also has few file descriptors. */
 export class LimitedCluster implements AsyncDisposable {
@@ -63,11 +60,7 @@ export class LimitedCluster implements AsyncDisposable {
     const listeners = ['--redis', `127.0.0.1:${redis}`, '--http', `127.0.0.1:${http}`];
     const node = await this.cluster.add(
       [...listeners, ...flags, ...(cgroup === undefined ? ['--max-memory', String(limitBytes)] : [])],
-      [
-        ...(cgroup?.through ?? []),
-        ...(this.ports.length === 0 ? ulimit : []),
-        ...(limitBytes < SMALL_LIMIT_BYTES ? allocatorSettings : []),
-      ],
+      [...(cgroup?.through ?? []), ...(this.ports.length === 0 ? ulimit : [])],
     );
     this.ports.push({ native: Number(node.address.split(':')[1]), redis, http });
   }

@@ -31,18 +31,23 @@ const normalLoad = 0.25;
 const recoverySeconds = 2;
 /** Enough for full batches on every node. */
 const saturatingRequests = 3_072;
+/** The first ones are slow, because the nodes are still compiling. */
+const capacityPeriods = 4;
 const redisConnections = 96;
 const runLength = 8;
 const scriptMs = 60;
 /** The limit for the p99 latency of a client beside others that saturate the cluster. */
 const fairMs = 1_000;
 
-/** The writes per second of a closed loop, after a warm-up. */
+/** The writes per second of a closed loop, in its best period. Too low a figure would make the overload mild. */
 async function capacityOf(target: Target): Promise<number> {
-  await closedLoop(target, saturatingRequests, 3);
-  const startMs = performance.now();
-  const { ok } = await closedLoop(target, saturatingRequests, 6);
-  return Math.round((1_000 * ok) / (performance.now() - startMs));
+  let best = 0;
+  for (let period = 0; period < capacityPeriods; period += 1) {
+    const startMs = performance.now();
+    const { ok } = await closedLoop(target, saturatingRequests, 4);
+    best = Math.max(best, Math.round((1_000 * ok) / (performance.now() - startMs)));
+  }
+  return best;
 }
 
 async function overload(given: Target, { seconds, doctor }: Setup): Promise<boolean> {
