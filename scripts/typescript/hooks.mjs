@@ -2,11 +2,13 @@
 // dependencies to CommonJS, which costs the tests half as much CPU time again.
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
 const cache = fileURLToPath(new URL('../../node_modules/.cache/typescript/', import.meta.url));
 mkdirSync(cache, { recursive: true });
 
+const { version } = createRequire(import.meta.url)('esbuild/package.json');
 const options = {
   loader: 'ts',
   target: 'node20.19',
@@ -23,7 +25,12 @@ export async function load(url, context, nextLoad) {
 }
 
 async function compile(source, settings) {
-  const path = cache + createHash('sha256').update(JSON.stringify(settings)).update(source).digest('hex');
+  const path =
+    cache +
+    createHash('sha256')
+      .update(JSON.stringify([version, settings]))
+      .update(source)
+      .digest('hex');
   if (existsSync(path)) return readFileSync(path, 'utf8');
   const { transform } = await import('esbuild');
   const { code } = await transform(source, settings);
