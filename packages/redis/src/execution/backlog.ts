@@ -5,19 +5,22 @@ import { waitMsMax } from './slow-runs.ts';
 
 /** Up to this many connections of a node that send more than is served are a parallel bulk load. */
 const bulkConnectionsMax = new Threshold('redis.bulkConnections', 16, [0, 1]);
+/** A bulk load fills the read-ahead buffer within this share of the time that a command may wait. */
+const BULK_FILL_SHARE = 0.25;
 /** What is kept must fill the next run, which may take this many samples to complete. */
 const RUN_SAMPLES = 2;
 
 /**
  * Decides whether the commands that wait on one connection get backpressure or are shed. Redis commands have no timeout, and
  * a long pipeline looks like an application that sends too much. The difference is in the numbers: a bulk load has few
- * connections, or fills the read-ahead buffer before its delay matters.
+ * connections, or fills the read-ahead buffer at once.
  */
 export class Backlog {
   /** The backlogs of this node that are overloaded. */
   readonly #overloaded: Set<Backlog>;
   readonly #shedder = new LoadShedder();
   #isBulk = false;
+  #beganAtMs = 0;
 
   constructor(overloaded: Set<Backlog>) {
     this.#overloaded = overloaded;
@@ -42,10 +45,15 @@ export class Backlog {
    */
   observe(nowMs: number, waitingBytes: number, unparsedBytes: number): number {
     const shedder = this.#shedder;
+    if (shedder.isIdle) this.#beganAtMs = nowMs;
+    const isNew = nowMs - this.#beganAtMs <= BULK_FILL_SHARE * waitMsMax.value;
+    const isFull = unparsedBytes >= readAheadBytes;
+    // The queue goes on growing in the client, where it cannot be seen.
+    if (isFull) shedder.missed(waitMsMax.value);
     shedder.observe(nowMs, waitingBytes, waitMsMax.value);
     const isShedding = (): boolean => shedder.isShedding && bulkConnectionsMax.isExceededBy(this.#overloaded.size);
     if (waitingBytes === 0) this.#isBulk = false;
-    else if (unparsedBytes >= readAheadBytes && !isShedding()) this.#isBulk = true;
+    else if (isFull && isNew && !isShedding()) this.#isBulk = true;
     if (!shedder.isShedding || this.#isBulk) {
       this.#overloaded.delete(this);
       return 0;
