@@ -45,7 +45,7 @@ interface ClientWrite {
 }
 
 /** A client's birth may lie this far after the entry's time: the node that told it the time may run ahead a little. */
-const bornAheadMs = 60_000;
+export const bornAheadMs = 60_000;
 const forgottenAfterMs = limits.clientIdleMs + bornAheadMs;
 
 /** What the objects of a client take in memory besides its replies. */

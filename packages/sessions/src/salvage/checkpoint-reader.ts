@@ -7,6 +7,7 @@ import type { Row } from '../blocks/row.ts';
 import { RunCursor } from '../blocks/run-cursor.ts';
 import type { RunSet } from '../blocks/run-set.ts';
 import { hiddenIdByte, textOf, utf8Copy } from '../bytes.ts';
+import { nameOf } from '../clients/client-record.ts';
 import { clientRange, keyPrefixBytes, stagedRange } from '../engine/keys.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
@@ -72,6 +73,17 @@ export class Checkpoint {
       if (hashes.has(hash) && key[0] !== hiddenIdByte && isLost(hash, key)) yield textOf(key);
     }
     for (const id of doubtfulIds) if (isLost(hashId(id), utf8Copy(id))) yield id;
+  }
+
+  /** The clients whose records are readable, by `nameOf`, without spilled ones. Undefined if no record can be lost. */
+  survivingClients(): Set<string> | undefined {
+    if (!this.damageOf('system').isFound && !this.damageOf('spilledClients').isFound) return undefined;
+    const names = new Set<string>();
+    for (const row of this.#rowsOf(this.#store.tables.system.stored)) {
+      if (row.compareKey(clientRange.from) >= 0 && row.compareKey(clientRange.to) < 0)
+        names.add(nameOf(row.key.subarray(keyPrefixBytes)));
+    }
+    return names;
   }
 
   /** The readable rows as snapshot items. A session whose data is lost does not decode. */

@@ -14,6 +14,8 @@ import {
   encodeValue,
 } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
+import { nameOf } from '../clients/client-record.ts';
+import { bornAheadMs } from '../clients/client-table.ts';
 import { hashId } from '../hash.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -47,17 +49,21 @@ export class LossyReplay {
   /** The restore whose upload is lost, and the revision that it had reserved. */
   readonly #emptied: { readonly restore: RestoreState | null; readonly revision: number } | undefined;
   #lastCompleted: RestoreState | null;
+  /** No client that was born later can have been in the checkpoint. */
+  readonly #bornMsMax: number;
 
   private constructor(opened: Opened, salvage: Salvage) {
     const { restore } = opened.state;
     this.machine = opened.machine;
     this.#opened = opened;
     this.#salvage = salvage;
+    this.#bornMsMax = opened.state.logTimeMs + bornAheadMs;
     this.#emptied = salvage.restore === 'emptied' ? { restore, revision: restore?.revision ?? 0 } : undefined;
     this.#lastCompleted = restore?.phase === 'done' ? restore : null;
   }
 
-  static isNeededAfter({ lostHashes, unidentified, tombstones, restore }: Salvage): boolean {
+  static isNeededAfter({ lostHashes, unidentified, tombstones, restore, survivingClients }: Salvage): boolean {
+    if (survivingClients !== undefined) return true;
     return lostHashes.size > 0 || unidentified > 0 || tombstones > 0 || restore === 'emptied';
   }
 
@@ -89,7 +95,8 @@ export class LossyReplay {
     const isChanged = adapted.some((command, i) => command !== commands[i]);
     const { replies } = this.machine.apply(isChanged ? { ...entry, payload: encodeBatch(header, adapted) } : entry);
     for (const [i, command] of decoded.entries()) {
-      if (command !== undefined && (mayNameRestored[i] || this.#isUncertain(command, replies[i]))) {
+      if (command === undefined || isRoutine(command)) continue;
+      if (mayNameRestored[i] || this.#mayBeRepeat(commands[i]) || this.#isUncertain(command, replies[i])) {
         this.uncertainWrites.push(loggedWrite(entry.index, command));
       }
     }
@@ -116,6 +123,14 @@ export class LossyReplay {
       }
       cursor = page.cursor;
     } while (cursor !== null);
+  }
+
+  /** Without the record of its client, a retry is applied again, and a long-lived client's write is refused. */
+  #mayBeRepeat(command: BatchCommand | undefined): boolean {
+    const { survivingClients } = this.#salvage;
+    if (survivingClients === undefined || command?.identity === undefined) return false;
+    const { bornMs, clientId } = command.identity;
+    return bornMs <= this.#bornMsMax && !survivingClients.has(nameOf(clientId));
   }
 
   /** After a lost restore, any session that is missing may have been in the backup. */
@@ -170,7 +185,6 @@ export class LossyReplay {
   }
 
   #isUncertain(command: Command, reply: Reply | undefined): boolean {
-    if (isRoutine(command)) return false;
     const ids = namedIds(command);
     const lost = ids.filter((id) => this.touchedIds.has(id)).length;
     if (lost > 0 && lost === ids.length) return false;

@@ -45,6 +45,8 @@ export interface Salvage {
   readonly hasLostTombstone: (idHash: number) => boolean;
   /** Lost records of clients, events, restores and read counts. */
   readonly systemRecords: number;
+  /** See `Checkpoint.survivingClients`. */
+  readonly survivingClients?: ReadonlySet<string> | undefined;
   /** What became of an unfinished restore. */
   readonly restore: 'kept' | 'emptied' | 'dropped' | undefined;
   /** Reads the source again. */
@@ -97,6 +99,7 @@ export async function salvageCheckpoint(
     // The hashes are lost with a segment's directory.
     hasLostTombstone: (idHash) => tombstones.hashes.has(idHash) || tombstones.hashes.size < tombstones.rows,
     systemRecords: systemTables.reduce((sum, table) => sum + checkpoint.damageOf(table).rows, 0),
+    survivingClients: checkpoint.survivingClients(),
   };
 }
 
