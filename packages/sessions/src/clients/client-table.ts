@@ -137,7 +137,8 @@ export class ClientTable {
     const isVersion3 = this.#state.version < spillsClientsSince;
     const inMemory = this.#clients.get(name);
     const known = inMemory ?? (isVersion3 ? undefined : this.#spilled.get(clientId, timeMs));
-    const kept = known?.replies.get(sequence);
+    const stored = known?.replies.get(sequence);
+    const kept = this.#unlessTemporary(stored);
     if (kept !== undefined) return kept;
     const failure = this.#check(identity, known, timeMs);
     if (failure !== undefined) return { ok: false, failure };
@@ -151,6 +152,7 @@ export class ClientTable {
     }
     if (inMemory !== undefined) this.#beginChange(name, client);
     client.lowestUnanswered = lowestUnanswered;
+    if (stored !== undefined) client.replies.removeFailure(sequence);
     client.replies.forgetBelow(lowestUnanswered);
     this.#count(client, 1);
     // In version 3, even a refused write acknowledges replies.
@@ -168,7 +170,13 @@ export class ClientTable {
   /** The reply to a request that was applied, as long as that is remembered. */
   replyTo({ clientId, sequence }: RequestIdentity): Reply | undefined {
     const client = this.#clients.get(nameOf(clientId)) ?? this.#spilled.get(clientId, this.#state.logTimeMs);
-    return client?.replies.get(sequence);
+    return this.#unlessTemporary(client?.replies.get(sequence));
+  }
+
+  /** Version 3 keeps temporary refusals. After the switch, they must not block their retries. */
+  #unlessTemporary(reply: Reply | undefined): Reply | undefined {
+    const isTemporary = reply?.ok === false && isRetryable(reply.failure);
+    return isTemporary && this.#state.version >= spillsClientsSince ? undefined : reply;
   }
 
   /** Why a request that has no reply must not run, if so. */

@@ -161,6 +161,20 @@ export class KeptReplies {
     this.#end -= from - to;
   }
 
+  /** The reply with this sequence must be a failure. */
+  removeFailure(sequence: number): void {
+    const at = this.#placeOf(sequence);
+    this.#largeBytes -= this.#open(at);
+    invariant(reader.integer() === sequence && !skipBody(), 'only a kept failure is removed');
+    this.#bytes.copyWithin(at, reader.at, this.#end);
+    this.#end -= reader.at - at;
+    this.#count -= 1;
+    for (let next = this.#start; next < this.#end; next = behindReply()) {
+      this.#open(next);
+      this.#last = reader.integer();
+    }
+  }
+
   forgetBelow(sequence: number): void {
     while (this.#count > 0) {
       const largeBytes = this.#open(this.#start);
