@@ -3,6 +3,7 @@ import { skip } from '../../base/test/skip.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { isRedisInstalled, startRedisServer } from './redis-server.ts';
 import { type Resp, RespClient } from './resp-client.ts';
+import { Wire } from './wire.ts';
 
 const commandsOf = (text: string): string[][] => text.split(/\s*[|\n]\s*/).map((command) => command.split(' '));
 
@@ -113,6 +114,13 @@ describe('blocking pops', function () {
     waiter[Symbol.dispose]();
     await untilBlocked(0);
     assert.deepEqual(await send('RPUSH l a|BLPOP l 1|EXISTS behind'), [':1', ['*', '$l', '$a'], ':0']);
+  });
+
+  it('serve a client that closes its sending half at once, until one would have to wait', async () => {
+    await send('RPUSH l a b');
+    const replies = await new Wire(node.port).end(`${'BLPOP l 0\r\n'.repeat(3)}SET behind 1\r\n`);
+    assert.equal(replies, '*2\r\n$1\r\nl\r\n$1\r\na\r\n*2\r\n$1\r\nl\r\n$1\r\nb\r\n');
+    assert.deepEqual(await send('RPUSH l c|BLPOP l 1|EXISTS behind'), [':1', ['*', '$l', '$c'], ':0']);
   });
 
   it('show in CLIENT LIST with their memory, and end by CLIENT UNBLOCK', async () => {

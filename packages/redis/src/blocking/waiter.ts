@@ -35,6 +35,7 @@ export class Waiter {
   isPopping = false;
   /** A timeout or cancellation that could not take effect yet. */
   #ending: { readonly reply: Reply | undefined } | undefined;
+  #isCancelled = false;
   #timer: Timer | undefined;
 
   constructor(request: PopRequest, number: number, queues: readonly WaitQueue[], clock: Clock) {
@@ -48,8 +49,8 @@ export class Waiter {
     return 2 * this.request.sizeBytes + overheadBytes * (1 + this.queues.length);
   }
 
-  /** Ends the wait with this reply, unless it gets an element first. */
-  unblock(reply: Reply): void {
+  /** Ends the wait with this reply or without one, unless it gets an element first. */
+  unblock(reply: Reply | undefined): void {
     this.#ending ??= { reply };
     this.#endIfPossible();
   }
@@ -57,6 +58,7 @@ export class Waiter {
   /** Ends the wait without a reply, unless a pop in flight succeeds. */
   cancel(): void {
     this.#ending = { reply: undefined };
+    this.#isCancelled = true;
     this.#endIfPossible();
   }
 
@@ -87,8 +89,7 @@ export class Waiter {
 
   #endIfPossible(): void {
     if (this.#ending === undefined || this.isPopping) return;
-    const { reply } = this.#ending;
-    if (this.isBlocked || reply === undefined) this.finish(reply);
+    if (this.isBlocked || this.#isCancelled) this.finish(this.#ending.reply);
   }
 
   #timeOutAt(clock: Clock, untilMs: number): void {

@@ -20,6 +20,9 @@ import { authorize, whyNot } from './refusal.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
 
+/** A client that closes its sending half this soon after a command still expects the reply. A later one has given up. */
+const halfCloseMs = 250;
+
 export interface CommandRouterPorts {
   readonly requests: RequestService;
   readonly dispatcher: Dispatcher;
@@ -66,7 +69,10 @@ export class CommandRouter {
   /** Starts the pipeline's next run. */
   advance(isClientGone: boolean): void {
     this.#meter.endBatch();
-    if (isClientGone) this.#pipeline.skipReads();
+    if (isClientGone) {
+      this.#pipeline.skipReads();
+      this.waiter?.cancel();
+    }
     this.#pipeline.advance();
   }
 
@@ -78,7 +84,9 @@ export class CommandRouter {
       this.#next = undefined;
       next();
     }
-    if (this.#session.isEnding) this.waiter?.cancel();
+    if (this.waiter === undefined || !this.#session.isEnding) return;
+    if (this.#ports.isClosing() || this.#session.idleMs > halfCloseMs) this.waiter.cancel();
+    else this.waiter.unblock(undefined);
   }
 
   /** Drops the commands that have not started. */
