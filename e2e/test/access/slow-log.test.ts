@@ -88,6 +88,11 @@ describe('the slow log', function () {
       (overview.tokens?.length ?? 0) < 3
     );
     assert.match(JSON.stringify(overview.verdict), new RegExp(`CPU.*script ${sha} .*token shop`));
+    assert.equal(
+      overview.clients?.find(({ token }) => token === 'local'),
+      undefined,
+      'AUTH counts for the token that it presents',
+    );
     const traffic = overview.clients?.find(({ token }) => token === 'shop');
     assert.equal(traffic?.host, '127.0.0.1');
     assert.ok(traffic.receivedBytesPerSecond > 1_000 && traffic.sentBytesPerSecond > 1_000);

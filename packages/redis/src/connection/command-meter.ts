@@ -23,6 +23,8 @@ export class CommandMeter {
   readonly #requests: RequestService;
   #arrival: Arrival | undefined;
   #repliedAtMs = Number.NaN;
+  /** The size of a pending AUTH or HELLO. It is counted with its reply, for the token that it presents. */
+  #loginBytes = 0;
 
   constructor(session: ClientSession, requests: RequestService) {
     this.#session = session;
@@ -45,9 +47,15 @@ export class CommandMeter {
 
   /** @param name from the command table */
   received(name: string | undefined, sizeBytes: number): void {
-    const { port, principal } = this.#session;
+    const { port } = this.#session;
     if (name !== this.current?.name) this.current = name === undefined ? undefined : port.meter.statsOf(name);
     port.meter.receivedBytes += sizeBytes;
+    if (name === 'auth' || name === 'hello') this.#loginBytes = sizeBytes;
+    else this.#countRequest(sizeBytes);
+  }
+
+  #countRequest(sizeBytes: number): void {
+    const { principal } = this.#session;
     if (principal === undefined) return;
     const counts = this.#requests.meter.traffic.of(principal);
     counts.requests += 1;
@@ -71,6 +79,10 @@ export class CommandMeter {
     const sizeBytes = replyBytes(reply);
     const isFailed = isError(reply);
     if (isFailed && stats !== undefined) stats.failed += 1;
+    if (this.#loginBytes > 0 && stats === this.current) {
+      this.#countRequest(this.#loginBytes);
+      this.#loginBytes = 0;
+    }
     if (principal === undefined) return sizeBytes;
     const counts = this.#requests.meter.traffic.of(principal);
     counts.sentBytes += sizeBytes;
