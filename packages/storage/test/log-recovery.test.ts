@@ -111,6 +111,21 @@ describeLog('log recovery', () => {
     assert.equal(await isDamaged(disk), true);
   });
 
+  it('reports a torn tail once, and never the end of an intact log', async () => {
+    const disk = new MemoryDisk();
+    const log = await create(disk);
+    for (let index = 2; index <= 4; index += 1) await append(log, { entries: [entry(index, 1, 200)] });
+    disk.crash(() => 0);
+    const path = pathOf((await disk.list(directory)).find((name) => name.endsWith('.log')));
+    disk.corrupt(path, findLast(disk.contents(path), 'HFRC') + 100);
+    const reported: [string, number][] = [];
+    for (let start = 0; start < 3; start += 1) {
+      await open(disk, { onTornTail: ({ file, lastIndex }) => reported.push([file, lastIndex]) });
+      disk.crash(() => 0);
+    }
+    assert.deepEqual(reported, [[path, 3]]);
+  });
+
   it('cuts a tail that a power cut tore, and goes on writing after it', async () => {
     let hangs = false;
     const disk = new MemoryDisk({

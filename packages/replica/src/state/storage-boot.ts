@@ -85,7 +85,10 @@ async function refuseUsedLog(ports: StorageBootPorts, record: NodeRecord, base: 
  */
 export async function openStorage(ports: StorageBootPorts, record: NodeRecord): Promise<Stored> {
   const { disk, directory, hashBytes } = ports;
-  const log = await Log.open(disk, logOptions(ports, record));
+  const log = await Log.open(disk, {
+    ...logOptions(ports, record),
+    onTornTail: (tail) => ports.report?.('warn', 'truncated an incomplete write at the end of the WAL', { ...tail }),
+  });
   try {
     const snapshotFiles = await openSnapshotFiles(ports, record);
     const machineOptions = machineOptionsOf(ports, record);

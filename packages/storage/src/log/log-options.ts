@@ -11,6 +11,15 @@ export const logDefaults = {
   queueSizeBytesMax: 256 * MEBIBYTE,
 } as const;
 
+/** An incomplete write at the end of the log. */
+export interface TornTail {
+  readonly file: string;
+  readonly offset: number;
+  readonly problem: string;
+  /** Of the last entry that is kept. */
+  readonly lastIndex: number;
+}
+
 export interface LogOptions {
   readonly directory: string;
   readonly clusterId: string;
@@ -29,6 +38,8 @@ export interface LogOptions {
   readonly queueSizeBytesMax?: number | undefined;
   /** Truncates the last segment at a damaged record, which loses durable entries. Only for the copy in a salvage. */
   readonly truncatesDamage?: boolean | undefined;
+  /** Called when opening the log has truncated one. */
+  readonly onTornTail?: ((tail: TornTail) => void) | undefined;
   /** Told when a sync begins, and when it is done: one at a time. */
   readonly syncs?: { readonly start: () => void; readonly stop: () => void } | undefined;
   /** Called once, when a write or sync has failed for good. */

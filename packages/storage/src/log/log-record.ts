@@ -90,6 +90,11 @@ export function readRecordHeader(bytes: Uint8Array): RecordHeader | undefined {
   }
 }
 
+/** Whether a record of this segment was begun at the start of `bytes`, however little of it is intact. */
+export function beginsRecordOf(bytes: Uint8Array, segmentId: Uint8Array): boolean {
+  return sameBytes(bytes.subarray(16, 24), segmentId);
+}
+
 /** Checksum of header and meta; `record` is exactly these. */
 export function recordChecksum(record: Uint8Array): number {
   return checksum(record.subarray(RECORD_HEADER_BYTES), checksum(record.subarray(0, CHECKED_HEADER_BYTES)));

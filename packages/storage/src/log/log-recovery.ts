@@ -3,6 +3,7 @@ import type { Disk, DiskFile } from '../disk/disk.ts';
 import type { Keyring } from '../envelope/keyring.ts';
 import { errnoOf, StorageError } from '../errors.ts';
 import { EntryIndex } from './log-index.ts';
+import type { TornTail } from './log-options.ts';
 import {
   type AppendRecord,
   type Checkpoint,
@@ -12,7 +13,7 @@ import {
   entryTypeCode,
   type LogPosition,
 } from './log-payload.ts';
-import { RECORD_KIND_MAX, recordKinds } from './log-record.ts';
+import { beginsRecordOf, RECORD_HEADER_BYTES, RECORD_KIND_MAX, recordKinds } from './log-record.ts';
 import { FileWindow, floorBeyond, type ScannedRecord, scanRecord } from './log-scan.ts';
 import { SegmentSeal } from './log-seal.ts';
 import {
@@ -42,13 +43,13 @@ export interface RecoveredLog {
   readonly checkpoint: Checkpoint;
   /** Of the last record. */
   readonly sequence: number;
+  readonly tornTail: TornTail | undefined;
 }
 
 /**
  * Reads all segments, proves every record, cuts a torn tail, and makes what remains durable. Which of the two a bad
  * record is: it is damage when anything proves that it was once durable, that is, when a floor at or above its
- * sequence is found in any record or header, or a later segment exists; else it is the tail that a crash tore
- *.
+ * sequence is found in any record or header, or a later segment exists; else it is the tail that a crash tore.
  *
  * @param keyring given when, and only when, the log is sealed
  * @throws {StorageError} `LOG_MISSING`, `LOG_DAMAGED`, `WRONG_CLUSTER`, `WRONG_NODE`, `NEWER_VERSION`, `LOG_FAILED`,
@@ -138,8 +139,15 @@ async function readSegment(
     const record = await scanRecord(window, offset, expected);
     if (typeof record === 'string') {
       if (nextSequence === undefined && truncatesDamage) return;
-      const floor = Math.max(replay.floor, await floorBeyond(window, offset, segment.id));
-      if (nextSequence === undefined && expected.sequence > floor) return;
+      const laterFloor = await floorBeyond(window, offset, segment.id);
+      const floor = Math.max(replay.floor, laterFloor);
+      if (nextSequence === undefined && expected.sequence > floor) {
+        // An intact log ends in zeros, or in the old records of a recycled file.
+        const head = await window.view(offset, Math.min(RECORD_HEADER_BYTES, window.sizeBytes - offset));
+        const isTorn = laterFloor > 0 || (head !== undefined && beginsRecordOf(head, segment.id));
+        if (isTorn) replay.tornTail = { file: path, offset, problem: record, lastIndex: replay.index.lastIndex };
+        return;
+      }
       const problem = `${record}, ${gapBefore(expected.sequence, floor, nextSequence)}`;
       throw new StorageError({ code: 'LOG_DAMAGED', file: path, offset, problem });
     }
@@ -228,6 +236,7 @@ class Replay {
   floor = 0;
   /** Up to here the last segment holds records at or below the floor. */
   provenBytes = 0;
+  tornTail: TornTail | undefined;
 
   /** @throws {RangeError} when the record contradicts what came before. */
   apply(segment: Segment, { header, meta, dataOffset }: ScannedRecord): void {
@@ -308,6 +317,7 @@ class Replay {
       hardState: { term, vote, commit: known },
       checkpoint,
       sequence: this.sequence,
+      tornTail: this.tornTail,
     };
   }
 }

@@ -107,7 +107,8 @@ export class Log implements Omit<LogView, 'snapshot'> {
    */
   static async open(disk: Disk, options: LogOptions): Promise<Log> {
     const from = await recoverLog(disk, options.directory, options, options.keyring, options.truncatesDamage);
-    const { hardState, checkpoint, index } = from;
+    const { hardState, checkpoint, index, tornTail } = from;
+    if (tornTail !== undefined) options.onTornTail?.(tornTail);
     const last = { index: index.lastIndex, term: index.lastTerm };
     return Log.#start(disk, options, { hardState, last, checkpoint }, from);
   }
