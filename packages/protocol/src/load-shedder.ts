@@ -5,6 +5,8 @@ import { Threshold } from '@holdfast/base';
 export const sampleMs = new Threshold('overload.sampleMs', 200, [10, 40]);
 /** Shedding begins after this many consecutive samples in which the queue could not meet its deadlines. */
 const failingSamples = new Threshold('overload.failingSamples', 3, [1, 2]);
+/** A queue grows if its peak rises by this share of what it serves. That of a caller who waits for replies does not. */
+const GROWTH_MIN = 0.1;
 /** The weight that earlier samples keep after one more. */
 const DECAY = 0.7;
 /** Shedding ends when the queue has been empty for this many samples, or short for this many. */
@@ -55,7 +57,9 @@ export class LoadShedder {
   /** The timeout that the queue cannot meet; 0 while there is none. Requests with a longer one are not shed. */
   failingTimeoutMs = 0;
   readonly #servedPerMs = new MovingAverage();
-  readonly #usuallyWaiting = new MovingAverage();
+  /** The most that has waited: before this sample, and until now. */
+  #earlierPeak = 0;
+  #peak = 0;
   /** In this sample. */
   #served = 0;
   /** Undefined while the queue is empty. */
@@ -110,6 +114,7 @@ export class LoadShedder {
       this.#backlogSinceMs = nowMs;
       if (!this.isShedding || nowMs - this.#emptySinceMs >= EMPTY_SAMPLES * sampleMs.value) this.#reset(nowMs);
     }
+    this.#peak = Math.max(this.#peak, waiting);
     this.#isRecent = nowMs - this.#backlogSinceMs < sampleMs.value;
     if (!this.isShedding || waiting > this.waitingMax) this.#tooLongAtMs = nowMs;
     else if (nowMs - this.#tooLongAtMs >= SHORT_SAMPLES * sampleMs.value) this.#reset(nowMs);
@@ -117,9 +122,8 @@ export class LoadShedder {
     // However long an outage lasts, it is only one sample.
     if (this.#served === 0 || elapsedMs < sampleMs.value) return;
     this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
-    this.#usuallyWaiting.add(waiting, elapsedMs);
     const servable = this.#servedPerMs.value * (timeoutMs - neededMs);
-    const isOutgrowing = waiting > this.#usuallyWaiting.value && waiting > servable;
+    const isOutgrowing = this.#peak > this.#earlierPeak + GROWTH_MIN * this.#served && waiting > servable;
     const failingMs = isOutgrowing ? timeoutMs : this.#missedTimeoutMs;
     this.#failingSamples = failingMs > 0 ? this.#failingSamples + 1 : 0;
     const hasStood = nowMs - this.#backlogSinceMs >= failingMs / 2;
@@ -148,12 +152,13 @@ export class LoadShedder {
     this.failingTimeoutMs = 0;
     this.#failingSamples = 0;
     this.#servedPerMs.reset();
-    this.#usuallyWaiting.reset();
+    this.#peak = 0;
     this.#startSample(nowMs);
   }
 
   #startSample(nowMs: number): void {
     this.#sampledAtMs = nowMs;
+    this.#earlierPeak = this.#peak;
     this.#served = 0;
     this.#missedTimeoutMs = 0;
   }

@@ -33,6 +33,16 @@ describe('load shedding', () => {
     assert.deepEqual(simulate((atMs) => (atMs < 4_500 ? 200 : 0)).refusedAtMs, []);
   });
 
+  it('spares a caller who keeps a fixed number of requests open, however long they wait', () => {
+    const shedder = new LoadShedder();
+    for (let atMs = 0; atMs < 20_000; atMs += 200) {
+      const batch = 100 - ((atMs / 200) % 5) * 10;
+      shedder.served(batch);
+      shedder.observe(atMs, 10_000 - batch, timeoutMs);
+      assert.equal(shedder.isShedding, false, `at ${atMs} ms`);
+    }
+  });
+
   it('spares the backlog of an outage, and of a slow second', () => {
     for (const capacity of [(atMs: number) => (atMs < 4_000 ? 0 : 100), (atMs: number) => (atMs < 2_000 ? 1 : 100)]) {
       assert.deepEqual(simulate(() => 60, capacity).refusedAtMs, []);
