@@ -14,7 +14,7 @@ function sheddingConnections(connections: number, fillMs: number): number {
     const waitingBytes = Math.min(1, nowMs / fillMs) * readAheadBytes;
     for (const backlog of backlogs) {
       backlog.served(SERVED_BYTES_PER_STEP);
-      if (backlog.observe(nowMs, waitingBytes, waitingBytes) > 0) shedding.add(backlog);
+      if (backlog.observe(nowMs, waitingBytes, waitingBytes) < waitingBytes) shedding.add(backlog);
     }
   }
   return shedding.size;

@@ -1,66 +1,91 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { Requester, rootPrincipal } from '@holdfast/frontend';
+import { Meters } from '@holdfast/monitoring';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { Call } from '../src/commands/call.ts';
-import { executableOf } from '../src/commands/table.ts';
+import type { ClientSession } from '../src/connection/client-session.ts';
+import { CommandRouter, type CommandRouterPorts } from '../src/connection/command-router.ts';
+import { ReplyQueue } from '../src/connection/reply-queue.ts';
 import type { Dispatcher } from '../src/execution/dispatcher.ts';
-import { Pipeline } from '../src/execution/pipeline.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
-import { ReplyError } from '../src/protocol/reply.ts';
+import { ReplyWriter } from '../src/protocol/reply-writer.ts';
+import { RequestReader } from '../src/protocol/request-reader.ts';
 
-/** Each 100 ms, every connection receives 6 commands, and has 2 executed. */
-function overload(connections: number, options = {}): Promise<number> {
-  return withThresholds({ 'redis.runUnits': 2 }, () => countRefusals(connections, options));
+const SENT_PER_STEP = 6;
+const STEPS = 60;
+
+/** A connection without a socket. Its key is the number of the request, which the stub of the dispatcher replies with. */
+function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
+  const principal = rootPrincipal('test');
+  const requester = new Requester(ports.requests, principal);
+  const port = { meter: new Meters(() => 0).redis };
+  const session = { principal, requester, port, database: 0, version: 2, subscriptions: 0, watched: new Map() };
+  const reader = new RequestReader();
+  reader.isTrusted = true;
+  const replies = new ReplyQueue(ports.requests.resources.memory, () => {});
+  const routerPorts = { ...ports, wake() {} } as CommandRouterPorts;
+  const router = new CommandRouter(session as unknown as ClientSession, reader, replies, routerPorts);
+  const writer = new ReplyWriter();
+  return {
+    send(text: string): void {
+      reader.push(Buffer.from(text));
+      while (!router.isBlocked && reader.waitingBytes > 0) router.take(reader.next() as Buffer[]);
+      router.advance(false);
+      replies.drain((reply, version) => writer.write(reply, version));
+    },
+    /** One for each request that has been answered. */
+    lines: (): string[] => String(writer.take()).match(/^(:|-).*(?=\r$)/gm) ?? [],
+  };
 }
 
-async function countRefusals(connections: number, { name = 'INCR', unparsedBytes = 0 }): Promise<number> {
-  const clock = new ManualClock();
-  const service = testService(undefined, { clock });
-  const requester = new Requester(service, rootPrincipal('test'));
-  const args = [Buffer.from(name), Buffer.from('a')];
-  const calls = [new Call(requester, executableOf(Buffer.from(name)), args, ['a'], 0)];
-  const runs: Parameters<Dispatcher['submit']>[0][] = [];
-  const dispatcher = { openUnits: 0, overloaded: new Set(), submit: runs.push.bind(runs) };
-  const input = { waitingBytes: unparsedBytes };
-  const clients = Array.from({ length: connections }, () => ({
-    pipeline: new Pipeline(dispatcher as unknown as Dispatcher, service, input),
-    lastExecuted: -1,
-  }));
-  let refused = 0;
-  for (let sent = 0; sent < 300; sent += 6) {
-    for (const { done } of runs.splice(0)) done([{ reply: 1 }, { reply: 1 }]);
-    for (const client of clients) {
-      for (let number = sent; number < sent + 6; number += 1) {
-        const settle = ({ reply }: { reply: unknown }): void => {
-          if (reply instanceof ReplyError) {
-            assert.match(reply.message, /^LOADING not executed/);
-            refused += 1;
-          } else {
-            assert.ok(number > client.lastExecuted);
-            client.lastExecuted = number;
-          }
-        };
-        client.pipeline.add({ requester, calls, watched: undefined, version: 2, sizeBytes: 20, settle });
-      }
-      client.pipeline.advance();
+/** Each 100 ms, every connection receives 6 requests, and has 2 executed. Returns the reply lines of one connection. */
+function overload(connections: number, requestOf: (key: number) => string, firstBytes = 0): Promise<string[]> {
+  return withThresholds({ 'redis.runUnits': 2 }, async () => {
+    const clock = new ManualClock();
+    const requests = testService(undefined, { clock });
+    const runs: Parameters<Dispatcher['submit']>[0][] = [];
+    const dispatcher = { openUnits: 0, overloaded: new Set(), submit: runs.push.bind(runs) } as unknown as Dispatcher;
+    const clients = Array.from({ length: connections }, () => connect({ requests, dispatcher }));
+    for (let step = 0, sent = 0; step < STEPS; step += 1) {
+      for (const { units, done } of runs.splice(0)) done(units.map(({ calls }) => ({ reply: Number(calls[0]?.key) })));
+      let text = '';
+      for (let i = 0; i < SENT_PER_STEP || (step === 0 && text.length < firstBytes); i += 1) text += requestOf(sent++);
+      for (const client of clients) client.send(text);
+      await clock.pass(100);
     }
-    await clock.pass(100);
-  }
-  assert.equal(service.meter.shedRequests, refused);
-  return refused;
+    const replies = clients.map((client) => client.lines());
+    assert.equal(requests.meter.shedRequests, replies.flat().filter(isRefusal).length);
+    for (const lines of replies) assert.ok(lines.every((line, at) => isRefusal(line) || line === `:${at}`));
+    return replies.at(-1) as string[];
+  });
+}
+
+function isRefusal(line: string): boolean {
+  return line.startsWith('-LOADING not executed');
 }
 
 describe('Redis connections under overload', () => {
-  it('are shed, in order, if many keep sending more than is served', async () => {
-    assert.ok((await overload(17)) > 0);
-  });
+  const increment = (key: number): string => `INCR ${key}\r\n`;
+  const transaction = (key: number): string => `MULTI\r\nINCR ${key}\r\nEXEC\r\n`;
+
+  for (const [name, requestOf] of Object.entries({ commands: increment, transactions: transaction })) {
+    it(`have their oldest ${name} refused, if many keep sending more than is served`, async () => {
+      const lines = await overload(17, requestOf);
+      assert.ok(lines.length >= (STEPS - 3) * SENT_PER_STEP, `only ${lines.length} replies`);
+      assert.ok(lines.filter((line) => !isRefusal(line)).length >= 2 * (STEPS - 2));
+    });
+  }
 
   it('get only backpressure if they are few, or have filled their buffer, or delete keys', async () => {
-    assert.equal(await overload(16), 0);
-    assert.equal(await overload(17, { unparsedBytes: 1_048_576 }), 0);
-    assert.equal(await overload(17, { name: 'DEL' }), 0);
+    const padded = (key: number): string => `SET ${key} ${'v'.repeat(10_000)}\r\n`;
+    for (const lines of [
+      await overload(16, increment),
+      await overload(17, padded, 1_200_000),
+      await overload(17, (key) => `DEL ${key}\r\n`),
+    ]) {
+      assert.deepEqual([lines.length, lines.some(isRefusal)], [2 * (STEPS - 1), false]);
+    }
   });
 });
 

@@ -4,6 +4,7 @@ import type { Waiters } from '../blocking/waiters.ts';
 import { type BlockingPop, Call } from '../commands/call.ts';
 import type { Command, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
+import { deleteMany } from '../commands/many-keys.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
@@ -11,7 +12,7 @@ import type { Publication } from '../execution/keyspace.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import { OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
-import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
+import { EncodedReply, queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
@@ -22,6 +23,10 @@ import { Transaction } from './transaction.ts';
 
 /** A client that closes its sending half this soon after a command still expects the reply. A later one has given up. */
 const halfCloseMs = 250;
+/** Encoded once, since an overloaded node sends it more often than any other reply. */
+const shed = new EncodedReply(
+  Buffer.from('-LOADING not executed: the node receives more commands than the cluster can complete\r\n'),
+);
 
 export interface CommandRouterPorts {
   readonly requests: RequestService;
@@ -59,7 +64,7 @@ export class CommandRouter {
 
   /** No further request may be taken for now. */
   get isBlocked(): boolean {
-    return this.#next !== undefined || this.#isBinding || this.waiter !== undefined;
+    return this.#next !== undefined || this.#isBinding || this.waiter !== undefined || this.#pipeline.isFull;
   }
 
   get isIdle(): boolean {
@@ -120,6 +125,10 @@ export class CommandRouter {
     }
     this.#session.lastCommand = command.name;
     this.#meter.accepted();
+    if (this.#pipeline.isShedding && this.#session.transaction === undefined && mayBeShed(command)) {
+      this.#shed(command.access === 'read');
+      return;
+    }
     const isQueued = command.kind !== 'connection' || command.inTransaction !== 'unqueued';
     const transaction = isQueued ? this.#session.transaction : undefined;
     try {
@@ -134,6 +143,11 @@ export class CommandRouter {
     } catch (error) {
       this.#refuse(error, transaction);
     }
+  }
+
+  #shed(isRead: boolean): void {
+    this.#ports.requests.countShed(this.#session.requester.principal, isRead);
+    this.#answer(shed);
   }
 
   #refuse(error: unknown, transaction: Transaction | undefined): void {
@@ -239,6 +253,10 @@ export class CommandRouter {
   #execute(transaction: Transaction): void {
     const { calls, watched, sizeBytes, refusal } = transaction;
     if (!transaction.hasDeferred && refusal === undefined) {
+      if (this.#pipeline.isShedding) {
+        this.#shed(calls.every((call) => call.isRead));
+        return;
+      }
       const settle = this.#open(sizeBytes, calls);
       this.#enter(calls, watched, sizeBytes, (result) => settle(transaction.replyOf(result)));
       return;
@@ -336,4 +354,9 @@ export class CommandRouter {
   #answer(reply: Reply): void {
     this.#replies.add(reply, this.#session.version, this.#meter.replied(this.#meter.current, reply));
   }
+}
+
+/** Deletions end sessions, and blocking commands do not wait in the pipeline. */
+function mayBeShed(command: Command): boolean {
+  return command.kind === 'keys' && command.inParts !== deleteMany && command.blocking === undefined;
 }

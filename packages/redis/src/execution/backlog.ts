@@ -7,6 +7,8 @@ import { waitMsMax } from './slow-runs.ts';
 const bulkConnectionsMax = new Threshold('redis.bulkConnections', 16, [0, 1]);
 /** A bulk load fills the read-ahead buffer within this share of the time that a command may wait. */
 const BULK_FILL_SHARE = 0.25;
+/** Commands have no timeout, so a growing queue is shed once they wait for this share of that time. */
+const TOLERATED_SHARE = 0.2;
 /** What is kept must fill the next run, which may take this many samples to complete. */
 const RUN_SAMPLES = 2;
 
@@ -35,12 +37,16 @@ export class Backlog {
     return this.#shedder.isShedding;
   }
 
+  get isRefusing(): boolean {
+    return this.isShedding && !this.#isBulk && bulkConnectionsMax.isExceededBy(this.#overloaded.size);
+  }
+
   served(sizeBytes: number): void {
     this.#shedder.served(sizeBytes);
   }
 
   /**
-   * Returns how many of the oldest waiting bytes to refuse.
+   * Returns how many bytes may wait. Older commands are to be refused.
    * @param unparsedBytes the part of `waitingBytes` that is in the read-ahead buffer
    */
   observe(nowMs: number, waitingBytes: number, unparsedBytes: number): number {
@@ -50,18 +56,14 @@ export class Backlog {
     const isFull = unparsedBytes >= readAheadBytes;
     // The queue goes on growing in the client, where it cannot be seen.
     if (isFull) shedder.missed(waitMsMax.value);
-    shedder.observe(nowMs, waitingBytes, waitMsMax.value);
-    const isShedding = (): boolean => shedder.isShedding && bulkConnectionsMax.isExceededBy(this.#overloaded.size);
+    shedder.observe(nowMs, waitingBytes, waitMsMax.value, (1 - TOLERATED_SHARE) * waitMsMax.value);
     if (waitingBytes === 0) this.#isBulk = false;
-    else if (isFull && isNew && !isShedding()) this.#isBulk = true;
-    if (!shedder.isShedding || this.#isBulk) {
-      this.#overloaded.delete(this);
-      return 0;
-    }
-    this.#overloaded.add(this);
-    if (!isShedding()) return 0;
+    else if (isFull && isNew && !this.isRefusing) this.#isBulk = true;
+    if (shedder.isShedding && !this.#isBulk) this.#overloaded.add(this);
+    else this.#overloaded.delete(this);
+    if (!this.isRefusing) return Number.POSITIVE_INFINITY;
     waitMsMax.hits += 1;
-    return Math.max(0, waitingBytes - RUN_SAMPLES * shedder.waitingMax);
+    return RUN_SAMPLES * shedder.waitingMax;
   }
 
   /** The connection has nothing in progress. */

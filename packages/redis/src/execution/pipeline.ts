@@ -1,22 +1,14 @@
 import { type Requester, type RequestService, type Share, writeCost } from '@holdfast/frontend';
-import { deleteMany } from '../commands/many-keys.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import { Backlog } from './backlog.ts';
 import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
 import type { RunHistory } from './slow-runs.ts';
-import { isRead, type Outcome, soleCall, type Unit } from './unit.ts';
+import { isRead, type Outcome, type Unit } from './unit.ts';
 
 const discarded: Outcome = {
   reply: new ReplyError('LOADING not executed: the outcome of an earlier command is unknown'),
 };
-
-const shed: Outcome = {
-  reply: new ReplyError('LOADING not executed: the node receives more commands than the cluster can complete'),
-};
-
-/** Before a run, at most this many times its length is refused, so that shedding a long backlog does not stall the node. */
-const REFUSALS_PER_UNIT = 16;
 
 const skipped: Outcome = { reply: null };
 
@@ -52,8 +44,9 @@ export class Pipeline implements Share, RunHistory {
   #running = 0;
   /** Of the units behind that run. */
   #waitingBytes = 0;
-  /** Since the last run started. */
-  #refused = 0;
+  #waitingCost = 0;
+  /** Between two runs of an overloaded connection, only this many of the newest unparsed bytes are executed. */
+  #keptBytes = Number.POSITIVE_INFINITY;
 
   /** @param input has the connection's commands that are not parsed yet */
   constructor(dispatcher: Dispatcher, service: RequestService, input: { readonly waitingBytes: number }) {
@@ -67,15 +60,28 @@ export class Pipeline implements Share, RunHistory {
     return this.#queue.length === 0;
   }
 
+  /** It needs no more units until its run ends. Further commands stay unparsed, which makes them cheap to keep and to refuse. */
+  get isFull(): boolean {
+    if (this.#running > 0 && this.#backlog.isRefusing) return true;
+    if (runUnits.isReachedBy(this.#queue.length - this.#running) || runBytes.isExceededBy(this.#waitingBytes))
+      return true;
+    return this.#waitingCost > 0 && this.#waitingCost >= this.#service.admission.roomOf(this);
+  }
+
+  /** The command that was parsed last is to be refused, because so many newer ones wait. */
+  get isShedding(): boolean {
+    return this.#input.waitingBytes > this.#keptBytes;
+  }
+
   add(unit: QueuedUnit): void {
     this.#queue.push(unit);
-    this.#waitingBytes += unit.sizeBytes;
+    this.#countWaiting(unit, 1);
     this.#dispatcher.openUnits += 1;
   }
 
   /** Starts the next run, unless one is in flight. */
   advance(isAlone = false): void {
-    if (this.#running === 0 && this.#backlog.isShedding && !this.isIdle && !isAlone) this.#shed(this.#observe());
+    this.#keptBytes = Number.POSITIVE_INFINITY;
     const first = this.#queue[0];
     if (first === undefined) {
       this.#rest();
@@ -103,8 +109,8 @@ export class Pipeline implements Share, RunHistory {
       cost += costOf(unit);
     }
     this.#running = units.length;
-    this.#refused = 0;
     this.#waitingBytes -= sizeBytes;
+    this.#waitingCost -= cost;
     admission.setWaiting(this, cost >= room);
     admission.start(this, cost);
     this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done, history: this });
@@ -116,33 +122,23 @@ export class Pipeline implements Share, RunHistory {
     this.#backlog.leave();
   }
 
-  /** Returns how many of the waiting bytes to refuse. */
+  /** Returns how many bytes may wait. */
   #observe(): number {
     const unparsedBytes = this.#input.waitingBytes;
     const waitingBytes = this.#waitingBytes + unparsedBytes;
-    if (waitingBytes === 0 && this.#backlog.isIdle) return 0;
+    if (waitingBytes === 0 && this.#backlog.isIdle) return Number.POSITIVE_INFINITY;
     return this.#backlog.observe(this.#service.clock.monotonicMs(), waitingBytes, unparsedBytes);
   }
 
-  /** Refuses the oldest units, except deletions. No run is in flight. */
-  #shed(excessBytes: number): void {
-    const refused: QueuedUnit[] = [];
-    const countMax = REFUSALS_PER_UNIT * Math.max(1, this.#service.admission.roomOf(this)) - this.#refused;
-    let leftBytes = excessBytes;
-    for (const unit of this.#queue.splice(0)) {
-      leftBytes -= unit.sizeBytes;
-      const isKept = leftBytes < 0 || refused.length >= countMax || soleCall(unit)?.command.inParts === deleteMany;
-      (isKept ? this.#queue : refused).push(unit);
-    }
-    this.#refused += refused.length;
-    for (const unit of refused) this.#service.countShed(unit.requester.principal, isRead(unit));
-    this.#drop(refused, shed);
+  #countWaiting(unit: QueuedUnit, sign: 1 | -1): void {
+    this.#waitingBytes += sign * unit.sizeBytes;
+    this.#waitingCost += sign * costOf(unit);
   }
 
   /** Settles units that were taken from behind the run in flight. */
   #drop(units: readonly QueuedUnit[], outcome: Outcome): void {
     this.#dispatcher.openUnits -= units.length;
-    for (const { sizeBytes } of units) this.#waitingBytes -= sizeBytes;
+    for (const unit of units) this.#countWaiting(unit, -1);
     for (const { settle } of units) settle(outcome);
   }
 
@@ -171,6 +167,7 @@ export class Pipeline implements Share, RunHistory {
     else units = units.splice(0, count);
     this.#dispatcher.openUnits -= units.length;
     this.#running = 0;
+    if (this.#backlog.isShedding) this.#keptBytes = this.#observe();
     let at = 0;
     for (const outcome of outcomes) units[at++]?.settle(outcome);
     if (repeatsLast) this.advance(true);
@@ -181,7 +178,7 @@ export class Pipeline implements Share, RunHistory {
     let servedCost = 0;
     for (let at = 0; at < this.#running; at += 1) {
       const unit = this.#queue[at] as QueuedUnit;
-      if (at >= count) this.#waitingBytes += unit.sizeBytes;
+      if (at >= count) this.#countWaiting(unit, 1);
       else if (!hasFailed) {
         this.#backlog.served(unit.sizeBytes);
         servedCost += costOf(unit);

@@ -37,7 +37,7 @@ export const overloadBugs: readonly PlantedBug[] = [
         find: '    if (this.#running === 0) this.#start(first, isAlone);',
         replace: `    if (this.#running === 0) this.#start(first, isAlone);
     else if (this.#backlog.isShedding) {
-      first.settle(shed);
+      first.settle({ reply: new ReplyError('LOADING not executed: the node is overloaded') });
       first.settle = () => {};
     }`,
       },
