@@ -31,28 +31,28 @@ const normalLoad = 0.25;
 const recoverySeconds = 2;
 /** Enough for full batches on every node. */
 const saturatingRequests = 3_072;
-/** The first ones are slow, because the nodes are still compiling. */
-const capacityPeriods = 4;
+/** Nodes are slow while they compile a new kind of request, and again after their first checkpoint. */
+const warmUpSeconds = { first: 45, later: 15 };
+let isWarm = false;
 const redisConnections = 96;
 const runLength = 8;
 const scriptMs = 60;
 /** The limit for the p99 latency of a client beside others that saturate the cluster. */
 const fairMs = 1_000;
 
-/** The writes per second of a closed loop, in its best period. Too low a figure would make the overload mild. */
-async function capacityOf(target: Target): Promise<number> {
-  let best = 0;
-  for (let period = 0; period < capacityPeriods; period += 1) {
-    const startMs = performance.now();
-    const { ok } = await closedLoop(target, saturatingRequests, 4);
-    best = Math.max(best, Math.round((1_000 * ok) / (performance.now() - startMs)));
-  }
-  return best;
+/** The writes per second that a closed loop sustains for as long as the overload will last, with its checkpoints. */
+async function capacityOf(target: Target, seconds: number): Promise<number> {
+  await closedLoop(target, saturatingRequests, isWarm ? warmUpSeconds.later : warmUpSeconds.first);
+  isWarm = true;
+  const startMs = performance.now();
+  const tally = await closedLoop(target, saturatingRequests, seconds);
+  print(`  closed loop: ${tally}`);
+  return Math.round((1_000 * tally.ok) / (performance.now() - startMs));
 }
 
 async function overload(given: Target, { seconds, doctor }: Setup): Promise<boolean> {
   await using target = given;
-  const capacity = await capacityOf(target);
+  const capacity = await capacityOf(target, seconds);
   const before = await openLoop(target, normalLoad * capacity, 2);
   const findings = sleep(600 * seconds).then(doctor);
   const during = await openLoop(target, overloadFactor * capacity, seconds);

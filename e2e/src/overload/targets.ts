@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { Client } from '../../../packages/client/src/index.ts';
 import { isRequestError, mayBeApplied } from '../../../packages/protocol/src/index.ts';
+import { print } from '../proofs/telling.ts';
 
 /** `refused`: certainly not executed. */
 export type Result = 'ok' | 'refused' | 'unknown';
@@ -106,6 +107,7 @@ export class RedisConnection {
     this.#partialLine = lines.pop() ?? '';
     for (const line of lines) {
       this.line = line;
+      if (line[0] === '-' && !line.startsWith('-LOADING')) print(`  unexpected reply: ${line}`);
       this.#waiting[this.#answered++]?.(line[0] !== '-' ? 'ok' : line.startsWith('-LOADING') ? 'refused' : 'unknown');
     }
     if (2 * this.#answered < this.#waiting.length) return;
