@@ -134,7 +134,9 @@ export class ReadyQueue {
     // Writes that wait only for their own session do not show that the cluster is overloaded.
     const waiting = this.isEmpty ? 0 : this.#requests.length + this.blocked;
     const timeoutMs = this.#requests[0]?.timeoutMs ?? 0;
-    shedder.observe(nowMs, waiting, timeoutMs, this.#neededMs(timeoutMs));
+    // Part of the backlog may wait in the node, which shows only in the latency.
+    const neededMs = Math.min(timeoutMs / 2, this.#neededMs(timeoutMs) + this.#latencyMs);
+    shedder.observe(nowMs, waiting, timeoutMs, neededMs);
     if (!shedder.isShedding) return;
     const [excess, kept] = shedder.split(this.#requests, (request) =>
       mayBeShed(request) && !isDeletion(request.operation) ? request.timeoutMs : undefined,
