@@ -16,6 +16,7 @@ import { OutcomeUnknown } from '../src/execution/problems.ts';
 import type { Outcome, Unit } from '../src/execution/unit.ts';
 import { decodeArguments, encodeArguments } from '../src/lua/abi.ts';
 import { ok } from '../src/protocol/reply.ts';
+import { encodeValue } from '../src/values/value.ts';
 
 const environment = { random: () => 0, subscriberCount: () => 0 };
 /** Time stands still, and only timers without a delay fire. */
@@ -89,7 +90,7 @@ describe('the Redis executor', () => {
   async function execute(
     lines: readonly string[],
     leader: object,
-    read = (): null => null,
+    read: (id: string) => object | null = () => null,
   ): Promise<[replies: string[], operations: number]> {
     const requester = stub;
     const view = {
@@ -113,6 +114,21 @@ describe('the Redis executor', () => {
     const [replies, operations] = await execute(['INCR bad', 'INCR a'], { refuseId });
     assert.match(replies.join(), /^ERR .*upgrade first.*,OK$/);
     assert.equal(operations, 1);
+  });
+
+  it('lets small hashes and sets shrink, but not grow, while the cluster is full', async () => {
+    const read = (id: string) => {
+      const members = ['a', 'b'];
+      const hash = new Map(members.map((name) => [name, encodeValue(Buffer.from('1'))]));
+      const data = encodeValue(id === 'hash' ? hash : new Set(members));
+      return { data, metadata: { sizeBytes: data.length, expiresAt: null } };
+    };
+    const outcomes = [];
+    for (const line of ['HDEL hash a', 'SREM set a', 'HSET hash c 1', 'SADD set c', 'SET hash x']) {
+      const [[reply = ''], operations] = await execute([line], { isFull: true }, read);
+      outcomes.push(`${reply.split(' ')[0]} ${operations}`);
+    }
+    assert.deepEqual(outcomes, ['OK 1', 'OK 1', 'OOM 0', 'OOM 0', 'OOM 0']);
   });
 
   it('stops a script that builds more values than it could log, before they exhaust the memory', async () => {

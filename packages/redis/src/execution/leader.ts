@@ -14,6 +14,7 @@ import {
 import { executableOf } from '../commands/table.ts';
 import { valueBytesWithin } from '../memory-limits.ts';
 import { writtenKeys } from '../protocol/limits.ts';
+import { typeOf } from '../values/value.ts';
 import { decodeInput, encodeOutput } from './codec.ts';
 import { Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
@@ -104,7 +105,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
         const refusal = context.view.leader?.refuseId?.(id);
         if (refusal !== undefined) throw new RequestError(refusal);
       }
-      if (context.view.leader?.isFull === true && grows(operation)) {
+      if (context.view.leader?.isFull === true && grows(operation, context)) {
         throw new Abort('OOM the cluster is out of disk space or memory: only reads and deletions are served');
       }
       sizeBytes += overheadBytes + bytesOf(operation);
@@ -128,8 +129,13 @@ function idsOf(operation: Effect): readonly string[] {
   return operation.type === 'delete' ? operation.ids : [operation.id];
 }
 
-function grows(operation: Effect): boolean {
-  if (operation.type !== 'collection') return operation.type === 'store';
+function grows(operation: Effect, { view }: RunContext): boolean {
+  if (operation.type === 'store') {
+    // Removing members from a small hash or set stores the rest again.
+    const { id, data } = operation;
+    return data.length >= (view.read(id, false)?.metadata.sizeBytes ?? 0) || typeOf(data) === 'string';
+  }
+  if (operation.type !== 'collection') return false;
   return [...decodeMemberChanges(operation.store.data)].some(({ type }) => type === 'put' || type === 'insert');
 }
 
