@@ -143,6 +143,34 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(asked, [first + 1, first + 2]);
   });
 
+  for (const [attempt, context] of [
+    ['first', first + 1],
+    ['second', first + 2],
+  ] as const) {
+    it(`are confirmed by a slow answer to their ${attempt} attempt, without the reads that came later`, () => {
+      submit(1);
+      rounds.flush();
+      for (nowMs = 1_000; nowMs <= 2_000; nowMs += 1_000) rounds.onTick();
+      submit(2);
+      rounds.flush();
+      rounds.onReadState(context, 10, 1);
+      rounds.onReadState(first + 3, 10, 1);
+      assert.deepEqual(numbers(), [1]);
+    });
+  }
+
+  it('make room for others once their reads have timed out', () => {
+    for (const number of [1, 2, 3]) {
+      submit(number, number === 3 ? 5_000 : 100);
+      rounds.flush();
+    }
+    nowMs = 1_000;
+    rounds.onTick();
+    rounds.flush();
+    rounds.onReadState(first + 3, 10, 1);
+    assert.deepEqual(numbers(), [3]);
+  });
+
   it('that are confirmed are not asked again', () => {
     submit(1);
     rounds.flush();

@@ -12,7 +12,7 @@ const ROUNDS_IN_FLIGHT_MAX = 2;
 const READS_OF_LOAD = 3;
 const READS_WORTH_A_ROUND = 32;
 const GROW_MAX_MS = 10;
-/** A round not confirmed for this long is asked again, under a new id. */
+/** A round not confirmed for this long is asked again, under another id. A slow answer to an earlier one still counts. */
 const RETRY_AFTER_MS = 1_000;
 
 /** A query that waits for its read index. */
@@ -28,6 +28,8 @@ export interface WaitingRead {
 interface Round {
   reads: WaitingRead[];
   askedAtMs: number;
+  /** The ids under which it was asked again. */
+  retries?: number[];
   /** Known once the leader confirmed; then the round waits only for apply. */
   confirmed: { readonly index: number; readonly nowMs: number } | undefined;
 }
@@ -91,7 +93,8 @@ export class ReadRounds {
 
   /** The leader confirmed: nothing committed before the round began lies above `index`. */
   onReadState(context: number, index: number, nowMs: number): void {
-    const round = this.#rounds.get(context);
+    const round =
+      this.#rounds.get(context) ?? [...this.#rounds.values()].find(({ retries }) => retries?.includes(context));
     if (round === undefined || round.confirmed !== undefined) return;
     round.confirmed = { index, nowMs };
     this.onApplied();
@@ -115,16 +118,23 @@ export class ReadRounds {
 
   /** The leader changed: what an old leader did not confirm is asked again. */
   onLeader(): void {
-    this.#askAgain(() => true);
+    for (const [context, round] of this.#rounds) {
+      if (round.confirmed !== undefined) continue;
+      this.#rounds.delete(context);
+      this.#waiting = round.reads.concat(this.#waiting);
+    }
+    if (this.#waiting.length > 0) this.#ports.wake();
   }
 
   /** Called several times a second. */
   onTick(): void {
     const nowMs = this.#ports.nowMs();
-    this.#askAgain(({ askedAtMs }) => nowMs - askedAtMs >= RETRY_AFTER_MS);
-    for (const round of this.#rounds.values()) {
+    for (const [context, round] of this.#rounds) {
       const failure: Failure = round.confirmed === undefined ? unconfirmed : behind;
       round.reads = this.#expire(round.reads, nowMs, failure);
+      if (round.confirmed !== undefined || nowMs - round.askedAtMs < RETRY_AFTER_MS) continue;
+      if (round.reads.length === 0) this.#rounds.delete(context);
+      else this.#askAgain(round, nowMs);
     }
     // Who is told of a failure may ask again at once.
     const left = this.#expire(this.#waiting.splice(0), nowMs, unconfirmed);
@@ -155,13 +165,12 @@ export class ReadRounds {
     return count;
   }
 
-  #askAgain(isLost: (round: Round) => boolean): void {
-    for (const [context, round] of this.#rounds) {
-      if (round.confirmed !== undefined || !isLost(round)) continue;
-      this.#rounds.delete(context);
-      this.#waiting = round.reads.concat(this.#waiting);
-    }
-    if (this.#waiting.length > 0) this.#ports.wake();
+  #askAgain(round: Round, nowMs: number): void {
+    const context = ++this.#context;
+    round.askedAtMs = nowMs;
+    round.retries = [...(round.retries ?? []), context];
+    this.#ports.readIndex(context);
+    this.#ports.wake();
   }
 
   #expire(reads: WaitingRead[], nowMs: number, failure: Failure): WaitingRead[] {
