@@ -21,7 +21,7 @@ export class Progress {
   #wasActive = false;
   /** Appends are paused until the peer responds to an append or a heartbeat. */
   isFlowPaused = false;
-  /** A probe was larger than the whole window and may still be in transit, so further probes carry no entries. */
+  /** A large probe may still be in transit, so further probes carry no entries. */
   hasLargeProbe = false;
   /** Index of the snapshot in flight, or 0. */
   pendingSnapshot: LogIndex = 0;

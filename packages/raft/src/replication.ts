@@ -5,6 +5,9 @@ import type { Progress } from './progress.ts';
 import { releasePostponedReads } from './read-index.ts';
 import type { Entry, EntryType, NodeId, Term } from './types.ts';
 
+/** Of the window. Every heartbeat response repeats a probe, so copies of a larger one would congest a slow link. */
+const LARGE_PROBE_SHARE = 1 / 64;
+
 /** Appends proposals to the leader's own log; false when too much is uncommitted already. */
 export function appendEntries(
   core: Core,
@@ -60,7 +63,8 @@ export function maybeSendAppend(core: Core, to: NodeId, sendIfEmpty: boolean): b
   core.send('MsgApp', to, { index: previousIndex, logTerm: previousTerm, entries, commit });
   const sizeBytes = payloadsSizeBytes(entries);
   progress.sentEntries(entries.length, sizeBytes);
-  if (progress.state === 'StateProbe' && sizeBytes > core.config.inflightBytesMax) progress.hasLargeProbe = true;
+  if (progress.state === 'StateProbe' && sizeBytes > LARGE_PROBE_SHARE * core.config.inflightBytesMax)
+    progress.hasLargeProbe = true;
   progress.sentCommit(commit);
   return true;
 }
