@@ -51,6 +51,19 @@ describe('failover in virtual time', function () {
     assert.ok(firstMs >= 2_000 && firstMs < 2_200 && secondMs < 100, `${firstMs} and ${secondMs} ms`);
   });
 
+  it('forwards a pipeline of large GETs without logging their values', async () => {
+    const redis = connectRedis(follower);
+    const value = 'v'.repeat(100_000);
+    await cluster.complete(redis.send('SET', 'k', value));
+    cluster.world.network.setLink(leader.name, follower.name, 'lossy');
+    await cluster.complete(redis.send('GET', 'k'));
+    const lastIndex = (): number => cluster.leader?.node.replica.raft.lastIndex ?? assert.fail();
+    const before = lastIndex();
+    const replies = await cluster.complete(Promise.all(Array.from({ length: 20 }, () => redis.send('GET', 'k'))));
+    assert.ok(replies.every((reply) => String(reply) === value));
+    assert.ok(lastIndex() - before < 5, `${lastIndex() - before} entries`);
+  });
+
   it('applies a native and a Redis write once when the leader freezes, within three seconds', async () => {
     const increment = incrementCommand('native', 'count', { create: true });
     const client = new ClientProcess(cluster.world, [leader, leader]);

@@ -1,5 +1,5 @@
 import type { Clock } from '@holdfast/base';
-import { limits, problemOf, type ReplyTarget, type RequestSink } from '@holdfast/protocol';
+import { limits, problemOf, type ReplyTarget, type RequestSink, type Session } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Channel, Host } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
@@ -14,6 +14,10 @@ import {
   forwardingProtocol,
   submitRequest,
 } from './forwarding-protocol.ts';
+
+/** Values of this size may fill only a share of the queue of replies, because all others wait behind them. */
+const LARGE_BYTES = 65_536;
+const LARGE_SHARE = 1 / 64;
 
 export interface ForwardingPorts {
   readonly host: Host;
@@ -86,7 +90,8 @@ export class Forwarding {
       reply(number, operation, answer) {
         try {
           // The sender treats OVERLOADED for a submitted write as an unknown outcome, and retries.
-          if (channel.queuedBytes > queuedBytesMax) target.fail(number, congested);
+          const share = operation === 'get' && (answer as Session).data.length >= LARGE_BYTES ? LARGE_SHARE : 1;
+          if (channel.queuedBytes > share * queuedBytesMax) target.fail(number, congested);
           else channel.send(encodeReply(number, operation, answer));
         } catch (error) {
           target.fail(number, { code: 'INTERNAL', problem: problemOf(error) });

@@ -9,7 +9,7 @@ import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { plainRefresh, refreshTtl } from './plain-expiry.ts';
-import { forwardGet, getStrings, plainGets } from './plain-gets.ts';
+import { forwardGet, getStrings, mayReadMuch, plainGets } from './plain-gets.ts';
 import { plainStores, setString } from './plain-strings.ts';
 import { isOwnFault, isResultDropped, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
@@ -54,7 +54,7 @@ export class Dispatcher {
     const { requester, units, done } = run;
     if (units.every(isRead)) {
       const ids = plainGets(units);
-      if (readsOnLeader(requester)) this.#forward(run, ids);
+      if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
       else if (ids !== undefined) this.#get(run, ids);
       else this.#read(run);
       return;
@@ -80,17 +80,18 @@ export class Dispatcher {
     }
   }
 
-  #get(run: Run, ids: readonly string[]): void {
+  #get(run: Run, ids: readonly string[], mayForward = true): void {
     const { requester, units, done } = run;
     getStrings(requester, ids, done, (_, failure) => {
-      if (readsOnLeader(requester)) this.#forward(run, ids);
+      if (mayForward && readsOnLeader(requester)) this.#forward(run, ids);
       else done(failed(units, new RequestError(failure)));
     });
   }
 
   /** @param ids of a run of GETs */
-  #forward(run: Run, ids: readonly string[] | undefined): void {
-    if (ids?.length === 1) forwardGet(run.requester, ids[0] as string, run.done);
+  #forward(run: Run, ids: readonly string[] | undefined, fallBack?: () => void): void {
+    const { requester, done } = run;
+    if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);
     else this.#sendToLeader(run);
   }
 

@@ -17,6 +17,8 @@ import { historyOf } from './requests.ts';
 import { sliceBytes } from './run.ts';
 import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
 
+const LARGE_READ_BYTES = 65_536;
+
 const absent: Outcome = { reply: null };
 const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
@@ -71,17 +73,44 @@ function readStrings(view: QueryView, ids: readonly string[]): Outcome[] {
   return outcomes;
 }
 
-/** While the local replica is unavailable. A view has no wire format, and on the leader the value would be logged. */
-export function forwardGet(requester: Requester, id: string, done: OnOutcomes): void {
-  const query = { type: 'get', id, stale: false, skipsCollection: true } as const;
+/** Whether the connection's last read was large, or it has had none. Its GETs are then forwarded one by one. */
+export function mayReadMuch(requester: Requester): boolean {
+  return (historyOf(requester).readBytes ?? LARGE_READ_BYTES) >= LARGE_READ_BYTES;
+}
+
+/**
+ * Reads the first key while the local replica is unavailable. A view has no wire format, and on the leader the value would
+ * be logged.
+ * @param fallBack called if the peer is unavailable too, since the local replica may have recovered meanwhile
+ */
+export function forwardGet(
+  requester: Requester,
+  ids: readonly string[],
+  done: OnOutcomes,
+  fallBack?: () => void,
+): void {
+  const history = historyOf(requester);
+  const query = { type: 'get', id: ids[0] as string, stale: false, skipsCollection: true } as const;
   requester.send(query, {
     reply(_, __, session) {
       requester.service.meter.countLookup(true);
-      done([{ reply: replyOf((session as Session).data) }]);
+      const { data } = session as Session;
+      history.readBytes = data.length;
+      done([{ reply: replyOf(data) }]);
     },
     fail(_, failure) {
-      if (failure.code === 'NOT_FOUND') requester.service.meter.countLookup(false);
-      done([{ reply: replyToFailedGet(failure) }]);
+      if (fallBack !== undefined && (failure.code === 'NOT_READY' || failure.code === 'NO_QUORUM')) {
+        fallBack();
+        return;
+      }
+      if (failure.code === 'NOT_FOUND') {
+        requester.service.meter.countLookup(false);
+        history.readBytes ??= 0;
+      }
+      const outcome = { reply: replyToFailedGet(failure) };
+      // Otherwise each of the other keys would wait for its own timeout.
+      const isOfKey = failure.code === 'NOT_FOUND' || failure.code === 'TOO_LARGE';
+      done(isOfKey ? [outcome] : ids.map(() => outcome));
     },
   });
 }
