@@ -4,6 +4,8 @@ import { join } from 'node:path';
 
 /** That package has this only in its README. */
 const luaNotice = 'Lua 5.1: Copyright (C) 1994-2012 Lua.org, PUC-Rio, under the MIT license as above.';
+/** The packages of Koffi's binaries have no license file. */
+const koffiNotice = 'Koffi: Copyright (C) Niels Martignène, under the MIT license, whose text is given below.';
 
 /** @param {readonly string[]} files what went into the bundle */
 export function licensesOf(files) {
@@ -18,6 +20,7 @@ export function licensesOf(files) {
       .filter((file) => statSync(join(directory, file)).isFile())
       .map((file) => readFileSync(join(directory, file), 'utf8').trim());
     if (name === 'lua-redis-wasm') notices.push(luaNotice);
+    if (name.startsWith('@koromix/koffi-')) notices.push(koffiNotice);
     texts.set(`${name} ${version}`, [`${name} ${version} (${license})`, ...notices].join('\n\n'));
   }
   const sorted = [...texts].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, text]) => text);

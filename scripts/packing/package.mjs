@@ -7,7 +7,7 @@ import { buildDeclarations } from './declarations.mjs';
 import { bundleLibrary } from './library.mjs';
 import { licensesOf } from './licenses.mjs';
 import { entriesOf } from './manifest.mjs';
-import { copyBuilds, levelBuilds } from './native.mjs';
+import { copyBuilds, copyKoffi, levelBuilds } from './native.mjs';
 
 /**
  * @param {string} folder the root, or a folder in `packages`
@@ -36,6 +36,7 @@ export async function buildPackage(folder, directory) {
     inputs.push(...library.inputs);
   }
   if (inputs.some((input) => input.includes('classic-level'))) copyBuilds(directory);
+  if (inputs.some((input) => input.endsWith('src/koffi.ts'))) inputs.push(...copyKoffi(directory));
   write([[join(directory, 'THIRD-PARTY-LICENSES.txt'), licensesOf(inputs)]]);
 }
 

@@ -4,6 +4,7 @@ import { RedisPort } from '@holdfast/redis';
 import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
 import { atTurnEnd, createHost, generatePrivateKey, peerIdOf } from '@holdfast/transport';
 import { placesOf } from './clients/places.ts';
+import { copyDescriptor } from './libc.ts';
 import type { Platform } from './platform.ts';
 import { canConnect } from './status/can-connect.ts';
 import { processMemoryGauge } from './status/memory-gauge.ts';
@@ -28,7 +29,7 @@ export const systemPlatform: Platform = {
   setEngineAside,
   generatePrivateKey,
   peerIdOf,
-  createHost,
+  createHost: (options) => createHost({ ...options, copyDescriptor }),
   placesOf,
   canConnect,
   openRedisPort: (settings, backend, statistics) => RedisPort.open(settings, backend, statistics),

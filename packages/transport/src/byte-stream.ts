@@ -12,6 +12,8 @@ export interface ByteStream {
   /** Of a stream that would send each piece by itself: what comes between these two goes as one. */
   cork?(): void;
   uncork?(): void;
+  /** Of a stream that shares its connection: lets the far end have as much in transit as possible. */
+  widenWindow?(): void;
   pause(): void;
   resume(): void;
   /** Ends this direction, once all is sent. */

@@ -93,6 +93,10 @@ export class StreamChannel implements Channel {
     if (this.#state === 'open') this.#sender.send(length, parts);
   }
 
+  widenWindow(): void {
+    this.#stream.widenWindow?.();
+  }
+
   pause(): void {
     this.#receiver.pause();
   }

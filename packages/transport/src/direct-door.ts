@@ -2,7 +2,7 @@
 import type { Server, Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import { noteAccepted } from '@holdfast/base';
-import { Acceptors } from './acceptors.ts';
+import { Acceptors, type CopyDescriptor } from './acceptors.ts';
 import { bindingOf, DirectLinks, tuneSocket, tuning } from './direct-link.ts';
 import type { HostLimits } from './limits.ts';
 import type { Channel } from './ports.ts';
@@ -37,6 +37,7 @@ export interface DirectDoorOptions {
   readonly peerId: string;
   readonly context: OwnContext;
   readonly limits: HostLimits;
+  readonly copyDescriptor?: CopyDescriptor | undefined;
 }
 
 export class DirectDoor {
@@ -73,7 +74,8 @@ export class DirectDoor {
         for (const accept of others) accept.call(server, socket);
       });
     });
-    this.#acceptors.push(new Acceptors(server));
+    const { copyDescriptor } = this.#options;
+    if (copyDescriptor !== undefined) this.#acceptors.push(new Acceptors(server, copyDescriptor));
   }
 
   async close(): Promise<void> {

@@ -2,9 +2,12 @@ import type { MessageStream, StreamMuxer, StreamMuxerFactory } from '@libp2p/int
 
 /** What a yamux stream has beside libp2p's interface: its receive window, and what of it is left to the far end. */
 interface YamuxInternals {
-  readonly recvWindow: number;
+  recvWindow: number;
+  readonly maxStreamWindowSize: number;
   readonly recvWindowCapacity: number;
   sendWindowUpdate(): void;
+  /** Added here; see `ByteStream`. */
+  widenWindow?(): void;
 }
 interface MuxerInternals {
   _newStream(...args: unknown[]): YamuxInternals;
@@ -40,6 +43,10 @@ function lazy(stream: YamuxInternals): YamuxInternals {
     if (announced && stream.recvWindowCapacity > stream.recvWindow / 2) return;
     announced = true;
     update();
+  };
+  // yamux widens a window only if it is used within a few round trips of an idle connection, so never on a busy node.
+  stream.widenWindow = () => {
+    stream.recvWindow = stream.maxStreamWindowSize;
   };
   return stream;
 }

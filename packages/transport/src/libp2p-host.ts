@@ -1,6 +1,7 @@
 import { isLoopback } from '@holdfast/base';
 import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
+import type { CopyDescriptor } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 import { StreamChannel } from './channel.ts';
 import { addWithResolvers } from './compat.ts';
@@ -20,6 +21,8 @@ export interface HostOptions {
   /** Take part in gossip; only a listening host can. Default false. */
   readonly gossip?: boolean;
   readonly limits?: Partial<HostLimits>;
+  /** With it, the listener accepts connections faster in a flood. */
+  readonly copyDescriptor?: CopyDescriptor;
 }
 
 /**
@@ -29,7 +32,13 @@ export interface HostOptions {
 export async function createHost(options: HostOptions): Promise<Host> {
   addWithResolvers();
   const limits = { ...defaultHostLimits, ...options.limits };
-  const node = await startNode(options.listen, options.privateKey, options.gossip === true, limits);
+  const node = await startNode(
+    options.listen,
+    options.privateKey,
+    options.gossip === true,
+    limits,
+    options.copyDescriptor,
+  );
   const address = node.listening === undefined ? undefined : formatAddress(node.listening);
   return new Libp2pHost(node, address, limits);
 }

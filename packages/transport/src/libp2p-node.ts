@@ -7,7 +7,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
-import { backlog } from './acceptors.ts';
+import { backlog, type CopyDescriptor } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 import { DirectDoor } from './direct-door.ts';
 import { problemOf, TransportError } from './errors.ts';
@@ -40,6 +40,7 @@ export async function startNode(
   privateKey: Uint8Array | undefined,
   withGossip: boolean,
   limits: HostLimits,
+  copyDescriptor?: CopyDescriptor,
 ): Promise<RunningNode> {
   const identity = privateKey === undefined ? await generateKeyPair('Ed25519') : decodePrivateKey(privateKey);
   const context = ownContext(identity);
@@ -80,7 +81,7 @@ export async function startNode(
 
   const where = await resolveListen(listen);
   const { noise } = await import('@libp2p/noise');
-  const door = new DirectDoor({ peerId: peerIdFromPrivateKey(identity).toString(), context, limits });
+  const door = new DirectDoor({ peerId: peerIdFromPrivateKey(identity).toString(), context, limits, copyDescriptor });
   const options: Libp2pOptions = {
     ...base,
     transports: [guardedTcp(transport, door)],

@@ -16,13 +16,14 @@ import {
   type Upgrader,
 } from '@libp2p/interface';
 import { peerOf } from './certificate.ts';
-import { tuning } from './direct-link.ts';
 import type { OwnContext } from './secure-context.ts';
 import { TlsStream } from './tls-stream.ts';
 import { afterTurnEnd } from './turn.ts';
 
 /** A link on which nothing moved for so long is dead; yamux sends a sign of life every 30 s. */
 const inactivityTimeoutMs = 120_000;
+/** No more than this leaves in one turn of the event loop. Node's types do not know that TLS takes this too. */
+const tuning = { highWaterMark: 1_048_576 };
 
 interface Components {
   readonly upgrader: Upgrader;

@@ -41,6 +41,8 @@ export interface Channel {
   onPartialFrame?: ((sizeBytes: number) => void) | undefined;
   /** Called once; `error` is undefined when the far end closed in order. */
   onClose: ((error: Error | undefined) => void) | undefined;
+  /** Gives the incoming frames a larger share of a connection that has other channels too. */
+  widenWindow?(): void;
   /** Stops `onFrame` calls and, through the link's own flow control, the sender, until `resume`. */
   pause(): void;
   resume(): void;

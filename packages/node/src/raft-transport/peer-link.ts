@@ -79,6 +79,8 @@ export class PeerLink {
     if (previous !== undefined) drop(previous, new PeerError('CLOSED', 'replaced by a newer channel'));
     this.#observeBoot(bootCounter);
     channel.frameBytesMax = laneFrameBytesMax[lane];
+    // Reads wait for these entries, so they get more of the connection than forwarded values and published messages.
+    if (lane === 'append') channel.widenWindow?.();
     this.#incoming.set(lane, channel);
     this.#heardAtMs = this.#ports.clock.monotonicMs();
     channel.onClose = () => {

@@ -2,6 +2,7 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { MemoryGauge } from '@holdfast/frontend';
+import { mapLargeBuffers, releaseFreeMemory } from '../libc.ts';
 import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
 
 /** V8 lets 64 MiB of dead buffers and a multiple of the live heap accumulate, whatever the limit of the container. */
@@ -15,13 +16,18 @@ const COLLECT_FROM = 0.5;
 const URGENT_FROM = 0.75;
 /** From this share on, only half as much garbage is tolerated. */
 const CRITICAL_FROM = 0.88;
-const PAUSE_PER_COLLECTION_MS = 5;
+const PAUSE_PER_COLLECTION_MS = 20;
+/** Below this limit, memory is worth more than the page faults that a mapping for each large buffer costs. */
+const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
+/** From this share on, the allocator's free pages are returned whenever the process has grown by `GARBAGE_SHARE / 2`. */
+const RELEASE_FROM = 0.65;
 
 type Collect = (options?: { readonly type: 'minor' }) => void;
 
 export function processMemoryGauge(limitBytes: number): MemoryGauge {
   setFlagsFromString('--expose-gc');
   const collect: Collect = runInNewContext('gc');
+  if (limitBytes < SMALL_LIMIT_BYTES) mapLargeBuffers();
   /** The least that was allocated since the last full collection. */
   let liveBytes = 0;
   /** The same since the last collection of any kind. */
@@ -29,6 +35,17 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
   let pausedUntilMs = 0;
   /** The least resident size since the last full collection. */
   let collectedBytes = 0;
+  /** The least resident size since free pages were last returned. */
+  let releasedBytes = 0;
+  const measure = (): number => {
+    const sizeBytes = processBytes();
+    releasedBytes = Math.min(releasedBytes, sizeBytes);
+    const hasGrown = sizeBytes > releasedBytes + (GARBAGE_SHARE / 2) * limitBytes;
+    if (!hasGrown || sizeBytes < RELEASE_FROM * limitBytes) return sizeBytes;
+    releaseFreeMemory();
+    releasedBytes = processBytes();
+    return releasedBytes;
+  };
   const collectGarbage = (): void => {
     const startMs = performance.now();
     collect();
@@ -36,6 +53,7 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     liveBytes = allocatedBytes();
     survivedBytes = liveBytes;
     collectedBytes = Number.POSITIVE_INFINITY;
+    releasedBytes = 0;
   };
   const garbageShareAt = (sizeBytes: number): number => {
     collectedBytes = Math.min(collectedBytes, sizeBytes);
@@ -57,7 +75,7 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     collectGarbage,
     allocatedBytes: () => orHeapShare(allocatedBytes()),
     usedBytes() {
-      const sizeBytes = anonymousMemoryBytes() ?? residentMemoryBytes();
+      const sizeBytes = measure();
       const collectFrom = performance.now() < pausedUntilMs ? URGENT_FROM : COLLECT_FROM;
       const garbageBytesMax = garbageShareAt(sizeBytes) * limitBytes;
       if (hasMuchGarbage(garbageBytesMax) && sizeBytes > collectFrom * limitBytes) {
@@ -68,6 +86,10 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
       return orHeapShare(sizeBytes);
     },
   };
+}
+
+function processBytes(): number {
+  return anonymousMemoryBytes() ?? residentMemoryBytes();
 }
 
 function allocatedBytes(): number {

@@ -1,0 +1,8 @@
+/** A package replaces this file, because it carries the binaries itself (`scripts/packing/native.mjs`). */
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+
+/** @throws if there is no binary for this system */
+export function loadKoffi(): unknown {
+  return createRequire(join(import.meta.dirname, 'koffi.js'))(`@koromix/koffi-linux-${process.arch}`);
+}

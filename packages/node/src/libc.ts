@@ -1,0 +1,53 @@
+/** Functions of glibc that Node.js does not expose. On other systems, a node works without them. */
+import { loadKoffi } from './koffi.ts';
+
+const M_TRIM_THRESHOLD = -1;
+const M_MMAP_THRESHOLD = -3;
+const F_DUPFD_CLOEXEC = 1_030;
+
+type CFunction = (...args: number[]) => number;
+type Libc = Readonly<Record<'mallopt' | 'mallocTrim' | 'fcntl', CFunction>>;
+
+interface Koffi {
+  load(name: string): { func(prototype: string): CFunction };
+}
+
+/** Null: not available. */
+let loaded: Libc | null | undefined;
+
+function libc(): Libc | null {
+  if (loaded !== undefined) return loaded;
+  loaded = null;
+  if (process.platform !== 'linux') return loaded;
+  try {
+    const library = (loadKoffi() as Koffi).load('libc.so.6');
+    loaded = {
+      mallopt: library.func('int mallopt(int, int)'),
+      mallocTrim: library.func('int malloc_trim(size_t)'),
+      fcntl: library.func('int fcntl(int, int, int)'),
+    };
+  } catch {
+    // Another C library or processor, or native addons are disabled.
+  }
+  return loaded;
+}
+
+/**
+ * Gives each large buffer a mapping of its own, which is returned when it is freed. By default, glibc raises that
+ * threshold to the largest buffer that it has freed, and keeps up to twice as much in each thread's arena.
+ */
+export function mapLargeBuffers(): void {
+  libc()?.mallopt(M_MMAP_THRESHOLD, 131_072);
+  libc()?.mallopt(M_TRIM_THRESHOLD, 1_048_576);
+}
+
+/** Returns the allocator's free pages to the system. */
+export function releaseFreeMemory(): void {
+  libc()?.mallocTrim(0);
+}
+
+/** Undefined if that fails. */
+export function copyDescriptor(descriptor: number): number | undefined {
+  const copy = libc()?.fcntl(descriptor, F_DUPFD_CLOEXEC, 0) ?? -1;
+  return copy < 0 ? undefined : copy;
+}
