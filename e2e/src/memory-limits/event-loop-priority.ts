@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 
-/** Triples the CPU weight. */
-const NICE_STEPS = 5;
+/** Multiplies the CPU weight by nine. */
+const NICE_STEPS = 10;
 
 /**
  * On its own machine, a node's event loop has a core. On a shared one it competes with the compiler and garbage collector

@@ -51,13 +51,13 @@ export class LoadContext {
   }
 
   /** Again and again: opens `count` connections, sends `request` on each, and reads nothing. */
-  stall(port: (round: number) => number, count: number, request: string | Uint8Array): Promise<void> {
+  stall(port: (round: number) => number, count: number, request: string | Uint8Array, holdMs = 5_000): Promise<void> {
     let round = 0;
     return this.repeat(1, async () => {
       const to = port(round++);
       const sockets = Array.from({ length: count }, () => this.socket(to));
       for (const socket of sockets) socket.write(request);
-      await this.wait(5_000);
+      await this.wait(holdMs);
       for (const socket of sockets) socket.destroy();
     });
   }

@@ -21,11 +21,23 @@ function redisLoop(context: LoadContext, count: number, commands: () => string[]
 
 let serial = 0;
 
+/** The loads that occur most in production. */
+const common = [
+  'stalled-subscribers',
+  'unread-gets',
+  'slow-scripts',
+  'idle-connections',
+  'leaked-clients',
+  'overload',
+  'session-flood',
+];
+
 export const loads: Readonly<Record<string, (context: LoadContext) => Promise<unknown>>> = {
   'stalled-subscribers': (context) =>
     Promise.all([
       context.stall((round) => context.node(round).redis, 100, 'SUBSCRIBE news\r\n'),
-      redisLoop(context, 1, () => [['PUBLISH', 'news', MEGABYTE]], 50),
+      // 40 MB for each round of subscribers.
+      redisLoop(context, 1, () => [['PUBLISH', 'news', MEGABYTE]], 125),
     ]),
   'unread-gets': (context) => context.stall((round) => context.node(round).redis, 200, 'GET large:0\r\n'.repeat(500)),
   'large-replies': (context) =>
@@ -93,7 +105,7 @@ export const loads: Readonly<Record<string, (context: LoadContext) => Promise<un
   },
   'idle-connections': async (context) => {
     const { native, redis, http } = context.node(0);
-    await Promise.all([native, redis, http].map((port) => context.stall(() => port, 1_100, '')));
+    await Promise.all([native, redis, http].map((port) => context.stall(() => port, 1_100, '', 30_000)));
   },
   'leaked-clients': async (context) => {
     for (let count = 0; count < 1_100 && context.isRunning; count += 20) {
@@ -116,3 +128,6 @@ export const loads: Readonly<Record<string, (context: LoadContext) => Promise<un
     return context.repeat(512, () => client.store(`${floodPrefix}${serial++}`, value, { ttlMs: 86_400_000 }));
   },
 };
+
+/** Loads that run at once. */
+export const combinations: Readonly<Record<string, readonly string[]>> = { common, all: Object.keys(loads) };

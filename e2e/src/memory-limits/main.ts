@@ -11,7 +11,7 @@ import { sleep } from '../waiting.ts';
 import { favorEventLoop } from './event-loop-priority.ts';
 import { GoodClient } from './good-client.ts';
 import { LimitedCluster } from './limited-cluster.ts';
-import { floodPrefix, largeKeys, loads } from './loads.ts';
+import { combinations, floodPrefix, largeKeys, loads } from './loads.ts';
 import type { LoadRequest } from './loads-main.ts';
 
 const capacities = [
@@ -21,12 +21,13 @@ const capacities = [
 type Capacity = (typeof capacities)[number];
 const SESSIONS_MAX = 20_000_000;
 const singleNodeScenarios = [...capacities.map(({ name }) => name), 'no-descriptors'];
+const allScenarios = [...Object.keys(loads), ...Object.keys(combinations), ...singleNodeScenarios];
 const { values } = parseArgs({
   options: {
     seconds: { type: 'string', default: '300' },
     limits: { type: 'string', default: '256,512' },
     nodes: { type: 'string', default: '3' },
-    only: { type: 'string', default: [...Object.keys(loads), 'all', ...singleNodeScenarios].join() },
+    only: { type: 'string', default: allScenarios.join() },
     'election-timeout': { type: 'string' },
     'load-nice': { type: 'string', default: '0' },
     verbose: { type: 'boolean', default: false },
@@ -35,9 +36,7 @@ const { values } = parseArgs({
 /** The nodes and the loads cannot each have a core. */
 const isHostShared = availableParallelism() <= Number(values.nodes);
 const scenarios = values.only.split(',');
-const unknown = scenarios.find((name) => !(name in loads) && name !== 'all' && !singleNodeScenarios.includes(name));
-if (unknown !== undefined)
-  throw new Error(`--only takes ${['all', ...singleNodeScenarios, ...Object.keys(loads)].join(', ')}`);
+if (!scenarios.every((name) => allScenarios.includes(name))) throw new Error(`--only takes ${allScenarios.join(', ')}`);
 
 const trace = values.verbose ? print : () => {};
 let hasFailed = false;
@@ -61,8 +60,7 @@ async function report(nodes: LimitedCluster, limitBytes: number, text: string, p
 
 async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string): Promise<boolean> {
   const { addresses } = nodes.cluster;
-  const isAll = name === 'all';
-  const durationSeconds = isAll ? Number(values.seconds) : Math.max(6, Number(values.seconds) / 10);
+  const durationSeconds = name in combinations ? Number(values.seconds) : Math.max(6, Number(values.seconds) / 10);
   const problems: string[] = [];
   await using load = await ForkedModule.start<LoadRequest, string>(new URL('./loads-main.ts', import.meta.url), []);
   const good = await GoodClient.start(nodes.ports);
@@ -70,7 +68,7 @@ async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string):
   writer.start();
   await writer.acknowledge(addresses.length).catch(() => problems.push('writes were refused before the load began'));
   const done = load.request({
-    names: isAll ? Object.keys(loads) : [name],
+    names: combinations[name] ?? [name],
     nodes: nodes.ports,
     seconds: durationSeconds,
     nice: Number(values['load-nice']),
@@ -92,7 +90,8 @@ async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string):
 }
 
 async function runLoads(limitBytes: number, names: readonly string[]): Promise<void> {
-  const flags = ['--election-timeout', values['election-timeout'] ?? (isHostShared ? '2s' : '500ms')];
+  // A longer timeout would also let each endless script block the leader for longer.
+  const flags = ['--election-timeout', values['election-timeout'] ?? (isHostShared ? '1s' : '500ms')];
   await using nodes = await LimitedCluster.start(Number(values.nodes), limitBytes, flags);
   running = nodes;
   print(`${mebibytes(limitBytes)} per node, ${nodes.hasCgroups ? 'in cgroups' : 'by --max-memory'}`);
@@ -102,7 +101,8 @@ async function runLoads(limitBytes: number, names: readonly string[]): Promise<v
   if (isHostShared) for (const { pid } of nodes.cluster.nodes) if (pid !== undefined) favorEventLoop(pid);
   for (const name of names) {
     if (!(await runLoad(nodes, limitBytes, name))) break;
-    if (name === 'session-flood') await client.deleteMatching({ prefix: floodPrefix });
+    if ((combinations[name] ?? [name]).includes('session-flood') && name !== names.at(-1))
+      await client.deleteMatching({ prefix: floodPrefix });
   }
   for (const { stderr } of nodes.cluster.nodes) trace(stderr);
 }

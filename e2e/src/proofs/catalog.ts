@@ -38,7 +38,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   'memory-limits': {
     does: 'Runs misbehaving clients, singly and together, against nodes limited to 256 and 512 MiB. Options: --seconds, --limits, --nodes, --only, --election-timeout, --verbose.',
     passesIf: 'no node dies, no acknowledged write is lost, all ordinary reads succeed, and 400,000 sessions fit',
-    minutes: 30,
+    minutes: 40,
     program: 'e2e/src/memory-limits/main.ts',
   },
   overload: {
