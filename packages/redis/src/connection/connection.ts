@@ -38,6 +38,8 @@ const busyUnits = 32_768;
 const busyUnitsPerByte = 1 / 32_768;
 /** The same in bytes, of what was asked. */
 const openBytesMax = 8 * 1_048_576;
+/** Taken in one turn from a client that has gone. No reply paces them, and hundreds of such clients may go at once. */
+const abandonedPerTurn = 64;
 /** Who needs a password and has not given it by then loses its place. */
 const strangerMs = 10_000;
 /** Messages cannot wait until there is room: a subscriber that is so far behind loses its connection. */
@@ -89,6 +91,7 @@ export class Connection implements ClientSession, BufferHolder {
   #commandOverheadBytes = 0;
   /** Subscriptions and watched keys, added up again only when their number has changed. */
   #names = { count: 0, sizeBytes: 0 };
+  #isYielding = false;
   #isEnding = false;
   #isClosed = false;
 
@@ -237,11 +240,12 @@ export class Connection implements ClientSession, BufferHolder {
 
   #readOn(): void {
     try {
-      while (this.#mayRead()) {
+      for (let count = 1; this.#mayRead(); count += 1) {
         this.#socket.reader.isTrusted = this.principal !== undefined;
         const args = this.#socket.reader.next();
         if (args === undefined) break;
         if (args.length > 0) this.#take(args);
+        if (count === abandonedPerTurn && this.#socket.isClosed) this.#yieldTurn();
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
@@ -250,6 +254,14 @@ export class Connection implements ClientSession, BufferHolder {
     }
     this.#socket.regulate(this.#mayRead());
     if (!this.#socket.isCongested) this.#router.advance(this.#socket.isClosed);
+  }
+
+  #yieldTurn(): void {
+    this.#isYielding = true;
+    this.#ports.requests.clock.after(0, () => {
+      this.#isYielding = false;
+      this.wake();
+    });
   }
 
   #take(args: readonly Buffer[]): void {
@@ -273,7 +285,7 @@ export class Connection implements ClientSession, BufferHolder {
       openCommands.isReachedBy(this.#replies.length) ||
       this.#replies.requestBytes + this.#replies.replyBytes > openBytesMax ||
       this.#socket.isCongested;
-    return !isFull && !this.#router.isBlocked && !this.#isEnding && !this.#isClosed;
+    return !isFull && !this.#isYielding && !this.#router.isBlocked && !this.#isEnding && !this.#isClosed;
   }
 
   #closed(): void {
