@@ -68,6 +68,7 @@ async function newLeader(version = 4) {
   const controls = {
     isReady: true,
     isLogFull: false,
+    isFirstRead: false,
     executions: 0,
     /** The next pause for heartbeats. */
     pause: undefined as Promise<void> | undefined,
@@ -108,7 +109,7 @@ async function newLeader(version = 4) {
     machine: () => machine,
     clock: new ManualClock(),
     clusterClock: { nowMs: () => nowMs },
-    accesses: () => ({ count: () => {}, deferredCount: () => () => {}, isFirstRead: () => false }),
+    accesses: () => ({ count: () => {}, deferredCount: () => () => {}, isFirstRead: () => controls.isFirstRead }),
     isFull: () => false,
     isReady: () => controls.isReady,
     report: (_level: string, message: string) => warnings.push(message),
@@ -157,6 +158,20 @@ describe('the sequencer', () => {
     for (const payload of [increment(1), set(2, 10), increment(3), set(4, 20)]) sequencer.propose(payload);
     assert.deepEqual(flush(), [1, 3, 2, 4]);
     assert.equal(sequencer.propose(set(5, 0)), 'appended');
+  });
+
+  it('logs the first read of an evictable session in the entry of its request, ahead of held writes', async () => {
+    const { sequencer, controls, flush, apply, machine } = await newLeader();
+    sequencer.propose(set(1, 10));
+    apply();
+    controls.isFirstRead = true;
+    for (const payload of [increment(2), increment(3, 'other'), set(4, 0, 'held')]) sequencer.propose(payload);
+    assert.deepEqual(flush(), [2, 4]);
+    assert.equal(apply(1), 11);
+    assert.equal(machine.get('n')?.accessCount, 1);
+    assert.deepEqual(flush(), [4, 3]);
+    apply();
+    assert.ok(machine.get('other'));
   });
 
   it('executes a resent request once, whether it is still held or already applied', async () => {

@@ -44,6 +44,8 @@ export class MachineView implements QueryView {
   hasFirstRead = false;
   /** The query runs a second time. Only sessions that are new since then are counted. */
   isCounted = false;
+  /** Takes over the counting of first reads. */
+  onFirstRead: ((record: SessionRecord) => void) | undefined;
   /** With it, `readValue` may throw `ValueTooLargeNow`. */
   pacer: ReadPacer | undefined;
   readonly #machine: SessionMachine;
@@ -102,7 +104,8 @@ export class MachineView implements QueryView {
   #count(record: SessionRecord): void {
     const isFirstRead = this.#accesses.isFirstRead(record);
     this.hasFirstRead ||= isFirstRead;
-    if (this.leader?.whenKept !== undefined) this.leader.whenKept(this.#accesses.deferredCount(record, this.nowMs));
+    if (isFirstRead && this.onFirstRead !== undefined) this.onFirstRead(record);
+    else if (this.leader?.whenKept !== undefined) this.leader.whenKept(this.#accesses.deferredCount(record, this.nowMs));
     else if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
     this.readBytes += record.sizeBytes;
   }

@@ -1,5 +1,7 @@
 import { Threshold } from '@holdfast/base';
 import {
+  type Access,
+  AccessRows,
   type Answers,
   type BatchCommand,
   decodeBatch,
@@ -73,6 +75,8 @@ export class ExecutionRound {
   #isSpoiled = false;
   /** In a pipelined round, these count the reads of the current batch once it is complete. */
   #counts: (() => void)[] = [];
+  /** The current batch's first reads of evictable sessions, each with a function that counts it like other reads. */
+  #firstReads: { readonly access: Access; readonly count: () => void }[] = [];
   #sizeBytes = 0;
   /** The time of the slowest request, and the end of the last one. */
   #longestMs = 0;
@@ -102,10 +106,14 @@ export class ExecutionRound {
       ...(pending && { whenKept: (count: () => void) => void this.#counts.push(count) }),
     };
     this.#view.leader = leader;
+    this.#view.onFirstRead = (record) => {
+      const access = { id: record.id, createdRevision: record.createdRevision, count: 1, lastAccessedAt: this.timeMs };
+      this.#firstReads.push({ access, count: ports.accesses().deferredCount(record, this.timeMs) });
+    };
     this.#pipelined = pending && new PipelinedView(this.#view, leader, this.#overlay, pending);
   }
 
-  /** The overlay holds effects of a batch that was given up, so no other batch may follow. */
+  /** The overlay differs from what the log will hold, as after a batch was given up. No other batch may follow. */
   get isSpoiled(): boolean {
     return this.#isSpoiled;
   }
@@ -130,6 +138,7 @@ export class ExecutionRound {
   *execute(payload: Uint8Array): Generator<Promise<Effects>, Uint8Array | LogIndex, Effects> {
     const { header, commands } = decodeBatch(payload);
     this.#counts = [];
+    this.#firstReads = [];
     const pipelined = this.#pipelined;
     const firstPosition = this.#position;
     const replaced: BatchCommand[] = [];
@@ -166,7 +175,21 @@ export class ExecutionRound {
     }
     this.#batches += 1;
     for (const count of this.#counts) count();
-    return encodeBatch(header, replaced, this.#machine.version);
+    return encodeBatch(header, [...replaced, ...this.#countFirstReads(freeBytes)], this.#machine.version);
+  }
+
+  /** Returns a command for the end of the batch, so that no eviction can come between a first read and its count. */
+  #countFirstReads(freeBytes: number): BatchCommand[] {
+    const reads = this.#firstReads;
+    if (reads.length === 0) return [];
+    const accesses = AccessRows.of(reads.slice(0, limits.idsPerCommandMax).map(({ access }) => access));
+    const body = encodeCommandBody({ type: 'access', accesses });
+    const fits = body.length + COMMAND_OVERHEAD_BYTES <= freeBytes;
+    for (const { count } of reads.slice(fits ? accesses.length : 0)) count();
+    if (!fits) return [];
+    // The command takes a revision, which the overlay lacks.
+    this.#isSpoiled = true;
+    return [{ identity: undefined, operationCode: operationCodes.access, body }];
   }
 
   #guard(): Pick<EffectsCommand, 'revision' | 'index' | 'dependencies'> {

@@ -198,7 +198,7 @@ export class Quotas implements Scenario {
     if (stored === 'fail' || (stored !== 'info' && !stored.ok)) return;
     if (kind === 'was read') {
       await scheduler.sleep(random.between(0, 2 * (this.#evicting.evictAfterMs ?? 0) + 300));
-      const found = random.chance(0.5) ? await client.get(id) : await redis.send(['GET', id]);
+      const found = random.chance(0.5) ? await client.get(id) : await redis.send([random.pick(['GET', 'GETEX']), id]);
       const isFound = typeof found === 'object' && (!('reply' in found) || found.reply === 'visitor');
       if (isFound && isSet) this.#protected.set(id, kind);
     } else if (stored !== 'info') this.#protected.set(id, kind);
