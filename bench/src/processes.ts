@@ -60,6 +60,16 @@ export class Scene {
     return relay.address;
   }
 
+  /** Runs `work` without the delay between the servers. */
+  async undelayed(work: () => Promise<unknown>): Promise<void> {
+    for (const relay of this.#relays) relay.roundTripMs = 0;
+    try {
+      await work();
+    } finally {
+      for (const relay of this.#relays) relay.roundTripMs = this.#delays.roundTripMs;
+    }
+  }
+
   /** The words before a server's command. Unlike a preloaded library, strace also delays Go programs. */
   get launcher(): string[] {
     const { fsyncMs } = this.#delays;

@@ -57,7 +57,7 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
     running.push(system);
     const pool = await ClientPool.connect(files[name] ?? files.holdfast, name, [], 1);
     pools.push(pool);
-    return [{ system, scene, pool }];
+    return [{ system, scene, pool, warm: new Set() }];
   };
   const starts = options.systems.filter((name) => rows.some((row) => appliesTo(row, name))).map(start);
   try {

@@ -13,15 +13,25 @@ import { isRedisCommand } from './senders.ts';
 
 /** Holdfast replicates read counts within a second. That work belongs to the reads that caused it. */
 const SETTLE_MS = 1_100;
+/** The first reads and the first writes of new servers need this many times the warm-up to get their code compiled. */
+const FIRST_WARM_UP_FACTOR = 4;
 const PEER_WARM_UP_SECONDS = 0.5;
+/** The speed of a shared machine changes within seconds. A slow open loop needs longer turns to reach its steady state. */
+const TURN_SECONDS = 0.25;
+const SLOW_TURN_SECONDS = 1;
+const SLOW_PER_SECOND = 1_000;
+/** Requests in flight while a slow open loop warms up, so that the code for each batch is compiled too. */
+const SLOW_WARM_UP_IN_FLIGHT = 4;
 
 export interface Side {
   readonly system: RunningSystem;
   readonly scene: Scene;
   readonly pool: ClientPool;
+  /** What its servers have been warmed up for. */
+  readonly warm: Set<'reads' | 'writes'>;
 }
 
-/** The clones take turns of a second, because the speed of a shared machine changes within seconds. The peers follow. */
+/** The clones take turns, and the peers follow. */
 export async function* measureRow(row: Row, sides: readonly Side[], options: Options): AsyncGenerator<Measurement> {
   const { request, isShort = false } = row;
   if (request === 'failover') {
@@ -31,8 +41,11 @@ export async function* measureRow(row: Row, sides: readonly Side[], options: Opt
   await Promise.all(sides.map((side) => prepare(row, request, side, options)));
   const halfSeconds = Math.ceil(options.seconds / 2);
   const clones = sides.filter(({ system }) => isHoldfast(system.name));
-  if (isShort) yield* await measureInTurns(row, clones, options.warmUpSeconds / 2, halfSeconds, 0);
-  else yield* await measureInTurns(row, clones, options.warmUpSeconds, options.seconds, SETTLE_MS);
+  const kind = request === 'GET' || request === 'get' ? 'reads' : 'writes';
+  const warmUpSeconds = options.warmUpSeconds * (clones.some(({ warm }) => warm.has(kind)) ? 1 : FIRST_WARM_UP_FACTOR);
+  for (const { warm } of clones) warm.add(kind);
+  if (isShort) yield* await measureInTurns(row, clones, warmUpSeconds, halfSeconds, 0);
+  else yield* await measureInTurns(row, clones, warmUpSeconds, options.seconds, SETTLE_MS);
   for (const peer of sides.filter((side) => !clones.includes(side))) {
     yield* await measureInTurns(row, [peer], Math.min(options.warmUpSeconds, PEER_WARM_UP_SECONDS), halfSeconds, 0);
   }
@@ -63,27 +76,30 @@ async function measureInTurns(
   row: Row,
   sides: readonly Side[],
   warmUpSeconds: number,
-  turns: number,
+  seconds: number,
   settleMs: number,
 ): Promise<Measurement[]> {
   if (sides.length === 0) return [];
   const { perSecond, connections, inFlight = connections, pipeline = 1 } = row;
   const type = row.request === 'realistic' ? 'run-visitors' : 'run-traffic';
   const cpuUs = ({ processIds }: Scene): number => cpuUsOf(processIds) ?? Number.NaN;
-  // A closed loop, because it gets the code compiled sooner.
+  const isSlow = perSecond !== undefined && perSecond < SLOW_PER_SECOND;
+  // A closed loop without network delay, because it gets the code compiled sooner.
   const warmUp = {
     type,
     perSecond: undefined,
     seconds: warmUpSeconds,
-    inFlightMax: Math.min(inFlight, loadInFlight),
+    inFlightMax: Math.min(inFlight, isSlow ? SLOW_WARM_UP_IN_FLIGHT : loadInFlight),
   } as const;
-  for (const { pool } of sides) await pool.order(warmUp);
+  for (const { pool, scene } of sides) await scene.undelayed(() => pool.order(warmUp));
   await sleep(settleMs);
   const sums = sides.map((side) => ({ ...side, beforeUs: cpuUs(side.scene), seconds: 0, reports: [] as RunReport[] }));
-  for (let seed = 1; seed <= turns; seed += 1) {
-    for (const sum of sums) {
+  const turn = { type, perSecond, seconds: isSlow ? SLOW_TURN_SECONDS : TURN_SECONDS, inFlightMax: inFlight } as const;
+  for (let seed = 1; seed <= seconds / turn.seconds; seed += 1) {
+    // A B, B A: neither side is always first, and a steady drift cancels out.
+    for (const sum of seed % 2 === 1 ? sums : sums.toReversed()) {
       const startedMs = performance.now();
-      sum.reports.push(...(await sum.pool.order({ type, perSecond, seconds: 1, inFlightMax: inFlight, seed })));
+      sum.reports.push(...(await sum.pool.order({ ...turn, seed })));
       sum.seconds += (performance.now() - startedMs) / 1_000;
     }
   }

@@ -38,7 +38,8 @@ ${groups.map((group) => `  ${group.padEnd(8)} ${namesIn(group).join(' ')}`).join
   --systems LIST     any of ${trafficSystems.join(',')} (default: all that are installed)
   --seconds N        per row and clone (default 4); half for latency rows and for peers.
                      A failover row kills N + 1 leaders
-  --warm-up N        unmeasured seconds per row and clone (default 3); half for latency rows
+  --warm-up N        unmeasured seconds per row and clone (default 3); four times as many for the first
+                     reads and the first writes of new servers
   --round-trip MS    added between members (default: 20 in the group latency, otherwise 0)
   --fsync MS         added to every fsync; needs strace (default 0)
   --rate N           requests per second, in an open loop (default: 200 in the group latency,
