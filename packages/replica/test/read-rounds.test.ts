@@ -116,6 +116,25 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(numbers(), [1, 3, 4]);
   });
 
+  it('are up to eight on their way to distant voters, while they are small', () => {
+    for (let number = 1; number <= 10; number += 1) {
+      submit(number);
+      rounds.flush();
+      assert.equal(asked.length, Math.min(number, 8));
+      nowMs += 5;
+    }
+  });
+
+  it('are two at most on their way to distant voters, if they are large', () => {
+    for (let number = 1; number <= 160; number += 1) {
+      submit(number);
+      if (number % 40 > 0) continue;
+      rounds.flush();
+      nowMs += 5;
+    }
+    assert.equal(asked.length, 2);
+  });
+
   it('take no answer to an id that was given up, or was never theirs (etcd#20418)', () => {
     submit(1);
     rounds.flush();

@@ -6,6 +6,12 @@ const readsMax = new Threshold('replica.pendingReadsMax', 16_384, [2, 8]);
 /** Rounds asked and not yet confirmed at most. Reads that arrive meanwhile share the next one. */
 const ROUNDS_IN_FLIGHT_MAX = 2;
 /**
+ * With distant voters, that limit would make even occasional reads wait for an earlier round. So while rounds are small,
+ * more may start, up to a second limit, if the oldest has been in flight for this long per round.
+ */
+const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [1, 2]);
+const SMALL_ROUNDS_IN_FLIGHT_MAX = 8;
+/**
  * A round costs the cluster as much as some thirty reads. Behind one that several share, the next waits to be that
  * large, but for no longer than this and a tick.
  */
@@ -80,7 +86,7 @@ export class ReadRounds {
 
   /** Called at the end of a turn: asks for the reads that wait. */
   flush(): void {
-    if (this.#waiting.length === 0 || this.#unconfirmed() >= ROUNDS_IN_FLIGHT_MAX || this.#mayGrow()) return;
+    if (this.#waiting.length === 0 || this.#isWindowFull() || this.#mayGrow()) return;
     const reads = this.#waiting;
     this.#context += 1;
     // Registered first: a single voter is confirmed within the call.
@@ -159,10 +165,19 @@ export class ReadRounds {
     return false;
   }
 
-  #unconfirmed(): number {
-    let count = 0;
-    for (const { confirmed } of this.#rounds.values()) if (confirmed === undefined) count += 1;
-    return count;
+  #isWindowFull(): boolean {
+    let rounds = 0;
+    let reads = 0;
+    let oldestAtMs = Number.POSITIVE_INFINITY;
+    for (const round of this.#rounds.values()) {
+      if (round.confirmed !== undefined) continue;
+      rounds += 1;
+      reads += round.reads.length;
+      oldestAtMs = Math.min(oldestAtMs, round.askedAtMs);
+    }
+    if (rounds < ROUNDS_IN_FLIGHT_MAX) return false;
+    if (rounds >= SMALL_ROUNDS_IN_FLIGHT_MAX || reads >= READS_OF_LOAD * rounds) return true;
+    return !extraRoundMs.isReachedBy((this.#ports.nowMs() - oldestAtMs) / rounds);
   }
 
   #askAgain(round: Round, nowMs: number): void {
