@@ -21,6 +21,8 @@ describe('the load of the event loop', () => {
     };
     assert.equal(isBusyAt(0.9, 200), false);
     assert.equal(isBusyAt(0.6, 2_000), true);
+    assert.equal(isBusyAt(0, 0), true, 'a pause between two bursts');
+    assert.equal(isBusyAt(0.1, 20), false);
     assert.equal(isBusyAt(0.2, 2_000), false);
   });
 });
