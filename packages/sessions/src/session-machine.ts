@@ -267,9 +267,9 @@ export class SessionMachine {
     return new Overlay(this.#context, timeMs);
   }
 
-  /** These will be asked for next: that is quicker then. */
-  prefetch(ids: readonly string[]): void {
-    this.#records.prefetch(ids.map(hashId));
+  /** These will be asked for next: that is quicker then. @param withReads their read counts too */
+  prefetch(ids: readonly string[], withReads: boolean): void {
+    this.#records.prefetch(ids.map(hashId), withReads);
   }
 
   /**

@@ -10,7 +10,6 @@ import {
   type Session,
   type SessionMetadata,
   type StateQuery,
-  type ViewQuery,
 } from '@holdfast/protocol';
 import {
   expiryAfterTouch,
@@ -29,7 +28,7 @@ import type { PageQueue } from './page-queue.ts';
 import { asFailure, isEngineFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 import type { WaitingRead } from './read-rounds.ts';
-import type { ViewReads } from './view-reads.ts';
+import type { ViewReads, ViewWaits } from './view-reads.ts';
 import type { Watches } from './watches.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -61,6 +60,10 @@ export class Queries {
   /** Reads of sessions that are past their expiry by the leader's clock but not yet by log time. */
   #awaitingTime: WaitingRead[] = [];
   #isTimeAsked = false;
+  readonly #viewWaits: ViewWaits = {
+    forTime: (read) => this.#awaitTime(read),
+    forCounts: (read, nowMs) => this.#awaitCounts(read, nowMs),
+  };
 
   constructor(ports: QueriesPorts) {
     this.#ports = ports;
@@ -72,14 +75,14 @@ export class Queries {
       if (isSessionQuery(query)) ids.push(query.id);
       else if (query.type === 'view' && query.ids?.length === 1) ids.push(query.ids[0] as string);
     }
-    this.#ports.machine().prefetch(ids);
+    this.#ports.machine().prefetch(ids, reads[0]?.query.type !== 'view');
   }
 
   /** @param nowMs the leader's log time, read after the query arrived */
   serve(read: WaitingRead, nowMs: number): void {
     const { query } = read;
     if (isSessionQuery(query)) this.#lookUp(read, query.id, () => this.#serveSession(read, query, nowMs));
-    else if (query.type === 'view') this.#serveView(read, query, nowMs);
+    else if (query.type === 'view') this.#ports.views.serve(read, query, nowMs, this.#viewWaits);
     else if (query.type === 'watch') this.#ports.watches.submit(query, read.target, read.number);
     else this.#serveOther(read, query, nowMs);
   }
@@ -158,11 +161,6 @@ export class Queries {
       accesses.count(record, nowMs);
       this.#awaitCounts(read, nowMs);
     } else this.#answerSession(read, query, record, nowMs);
-  }
-
-  #serveView(read: WaitingRead, query: ViewQuery, nowMs: number): void {
-    const waits = { forTime: () => this.#awaitTime(read), forCounts: () => this.#awaitCounts(read, nowMs) };
-    this.#ports.views.serve(read, query, nowMs, waits);
   }
 
   /** A session that a client has seen must not be evicted afterwards. So the read is logged first, and then runs again. */

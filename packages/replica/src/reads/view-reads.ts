@@ -21,11 +21,11 @@ interface ViewReadsPorts {
 }
 
 /** Called instead of answering. */
-interface ViewWaits {
+export interface ViewWaits {
   /** The answer depends on an expiry that the log has not reached. */
-  readonly forTime?: () => void;
+  readonly forTime?: (read: WaitingRead) => void;
   /** The query read a session that can be evicted until that read is replicated. */
-  readonly forCounts?: () => void;
+  readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
 }
 
 /** Serves view queries. Any state at or after a query's read index will do, so they may be postponed. */
@@ -59,7 +59,7 @@ export class ViewReads {
       return;
     }
     const startedMs = clock.monotonicMs();
-    if (query.ids !== undefined) machine().prefetch(query.ids);
+    if (query.ids !== undefined) machine().prefetch(query.ids, false);
     this.#run(read, query, nowMs, waits);
     this.#spentMs += clock.monotonicMs() - startedMs;
     if (this.#spentMs >= SLICE_MS) clock.after(0, this.#resume);
@@ -84,8 +84,8 @@ export class ViewReads {
     pacer.spend(view.readBytes);
     if (query.history !== undefined) query.history.readBytes = view.readBytes;
     if (failure !== undefined) read.target.fail(read.number, failure);
-    else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts();
-    else if (view.isAheadOfLog && waits.forTime !== undefined) waits.forTime();
+    else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts(read, nowMs);
+    else if (view.isAheadOfLog && waits.forTime !== undefined) waits.forTime(read);
     else read.target.reply(read.number, 'get', answer);
   }
 

@@ -53,6 +53,11 @@ export class AccessCounter {
     this.#ports = ports;
   }
 
+  /** No read waits to be replicated. */
+  get isEmpty(): boolean {
+    return this.#counts.size === 0 && this.#flushing.size === 0;
+  }
+
   count(session: CountedSession, nowMs: number): void {
     this.#note(session, nowMs, 1);
   }

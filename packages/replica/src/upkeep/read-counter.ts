@@ -43,6 +43,7 @@ export class ReadCounter {
 
   pending(record: SessionRecord): UncountedReads {
     const batched = this.#batched.pending(record);
+    if (this.#first.isEmpty) return batched;
     const first = this.#first.pending(record);
     return {
       count: batched.count + first.count,

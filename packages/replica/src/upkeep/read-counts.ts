@@ -29,6 +29,7 @@ export class ReadCounts {
   /** The row of a session; -1 when it has none. */
   find(session: CountedSession): AccessRow {
     const { rows } = this;
+    if (rows.length === 0) return -1;
     const slots = this.#slots;
     const mask = slots.length - 1;
     const hash = session.idHash | 0;

@@ -22,10 +22,14 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
 /** Whether a session still exists may be unknown, so neither the result nor the charged work depends on it. */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(lookupBytes * accesses.length);
-  for (let row = 0; row < accesses.end; row = accesses.after(row)) {
-    // Such a row would count for a session that is created later.
-    if (accesses.createdRevision(row) > state.revision) continue;
-    table.add(records.table, accesses, row, hashIdAt(accesses.view, accesses.idFrom(row), accesses.after(row)));
+  for (let row = 0; row < accesses.end; ) {
+    const idHashes = hashesOfGroup(accesses, row);
+    table.table.prefetch(idHashes);
+    for (const idHash of idHashes) {
+      // A row with a later revision would count for a session that is created later.
+      if (accesses.createdRevision(row) <= state.revision) table.add(records.table, accesses, row, idHash);
+      row = accesses.after(row);
+    }
   }
   return accesses.length;
 }

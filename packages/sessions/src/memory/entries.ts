@@ -351,12 +351,14 @@ export class Entries {
     return this.#currentBytes + (this.sharesWith?.currentBytes ?? 0) - this.memoryBytes;
   }
 
-  #letGo(place: Place): void {
+  /** Returns whether more must go. */
+  #letGo(place: Place): boolean {
+    if (this.hasMark(place, marks.changed)) return true;
     const excessBytes = this.#excessBytes();
-    if (excessBytes <= 0 || this.hasMark(place, marks.changed)) return;
     const isNearBudget = excessBytes < Math.max(excessBytesMin, this.memoryBytes / 64);
     if (isNearBudget && this.hasMark(place, marks.used)) this.mark(place, marks.used, false);
     else this.remove(place);
+    return this.#excessBytes() > 0;
   }
 
   /** Moves a current entry out of a slab that is being emptied. */

@@ -1,22 +1,20 @@
 import type { Place } from './heap.ts';
 
 /** Chosen by the highest bits of a hash. Each grows by itself, so that no growth takes long. */
-const segmentBits = 10;
+const segmentBits = 8;
 const segmentShift = 32 - segmentBits;
 const slotsMin = 8;
+const segments = 1 << segmentBits;
+/** Of an unused segment. Never written. */
 const noSlots = new Uint32Array(2);
-
-interface Segment {
-  /** Hash and place in turn; place 0 is an empty slot. Collisions go to the next slot that is free. */
-  slots: Uint32Array;
-  count: number;
-}
 
 /** Finds places by the hash of what lies there. */
 export class PlaceTable {
   size = 0;
   readonly #isWanted: (place: Place) => boolean;
-  readonly #segments: (Segment | undefined)[] = [];
+  /** By segment: hash and place in turn; place 0 is an empty slot. Collisions go to the next slot that is free. */
+  readonly #slots = Array.from({ length: segments }, (): Uint32Array => noSlots);
+  readonly #counts = new Uint32Array(segments);
 
   /** @param isWanted tells, of places with equal hashes, which one is meant */
   constructor(isWanted: (place: Place) => boolean) {
@@ -25,8 +23,7 @@ export class PlaceTable {
 
   /** 0: there is none. */
   find(hash: number): Place {
-    const slots = this.#segments[hash >>> segmentShift]?.slots;
-    if (slots === undefined) return 0;
+    const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     for (let at = homeOf(hash) & mask; ; at = (at + 2) & mask) {
       const place = slots[at + 1] as number;
@@ -36,7 +33,7 @@ export class PlaceTable {
   }
 
   has(hash: number): boolean {
-    const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
+    const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     for (let at = homeOf(hash) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) if (slots[at] === hash) return true;
     return false;
@@ -44,7 +41,7 @@ export class PlaceTable {
 
   /** The place with this hash, or 0 unless there is exactly one. */
   only(hash: number): Place {
-    const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
+    const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     let found = 0;
     for (let at = homeOf(hash) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
@@ -60,12 +57,12 @@ export class PlaceTable {
     let sum = 0;
     for (let i = 0; i < hashes.length; i += 1) {
       const hash = hashes[i] as number;
-      const slots = this.#segments[hash >>> segmentShift]?.slots ?? noSlots;
+      const slots = this.#slotsOf(hash);
       sum |= slots[(homeOf(hash) & (slots.length - 1)) + 1] as number;
     }
     for (let i = 0; i < hashes.length; i += 1) {
       const hash = hashes[i] as number;
-      const slots = sum === 0 ? noSlots : (this.#segments[hash >>> segmentShift]?.slots ?? noSlots);
+      const slots = sum === 0 ? noSlots : this.#slotsOf(hash);
       let at = homeOf(hash) & (slots.length - 1);
       while (slots[at + 1] !== 0 && slots[at] !== hash) at = (at + 2) & (slots.length - 1);
       hashes[i] = slots[at + 1] as number;
@@ -73,24 +70,20 @@ export class PlaceTable {
   }
 
   add(hash: number, place: Place): void {
-    const segment = this.#segmentOf(hash);
-    this.size += 1;
-    segment.count += 1;
-    if (segment.count * 8 > segment.slots.length * 3) grow(segment);
-    insert(segment.slots, hash, place);
+    const slots = this.#slotsOf(hash);
+    if (this.#count(hash, 1) * 8 > slots.length * 3) this.#slots[hash >>> segmentShift] = grown(slots);
+    insert(this.#slotsOf(hash), hash, place);
   }
 
   replace(hash: number, place: Place, by: Place): void {
-    const { slots } = this.#segmentOf(hash);
+    const slots = this.#slotsOf(hash);
     slots[this.#slotOf(slots, hash, place) + 1] = by;
   }
 
   remove(hash: number, place: Place): void {
-    const segment = this.#segmentOf(hash);
-    const { slots } = segment;
+    const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
-    this.size -= 1;
-    segment.count -= 1;
+    this.#count(hash, -1);
     // Those behind move up, unless they stand where their hash wants them: no search ends too early.
     let hole = this.#slotOf(slots, hash, place);
     for (let at = (hole + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
@@ -103,31 +96,34 @@ export class PlaceTable {
     slots[hole + 1] = 0;
   }
 
-  /** Goes round all places, a few at a time. @returns where to go on */
-  walk(from: number, steps: number, visit: (place: Place) => void): number {
+  /** Goes round all places, a few at a time, and stops early when `visit` returns false. @returns where to go on */
+  walk(from: number, steps: number, visit: (place: Place) => boolean): number {
     let segment = from >>> segmentShift;
-    let at = from & 0x3fffff;
+    let at = from & ((1 << segmentShift) - 1);
     for (let left = steps; left > 0; left -= 1) {
-      const slots = this.#segments[segment]?.slots;
-      if (slots === undefined || 2 * at >= slots.length) {
-        segment = (segment + 1) & ((1 << segmentBits) - 1);
+      const slots = this.#slots[segment] as Uint32Array;
+      if (slots === noSlots || 2 * at >= slots.length) {
+        segment = (segment + 1) & (segments - 1);
         at = 0;
         continue;
       }
       const place = slots[2 * at + 1] as number;
       at += 1;
-      if (place !== 0) visit(place);
+      if (place !== 0 && !visit(place)) break;
     }
     return ((segment << segmentShift) | at) >>> 0;
   }
 
-  #segmentOf(hash: number): Segment {
-    let segment = this.#segments[hash >>> segmentShift];
-    if (segment === undefined) {
-      segment = { slots: new Uint32Array(2 * slotsMin), count: 0 };
-      this.#segments[hash >>> segmentShift] = segment;
-    }
-    return segment;
+  #slotsOf(hash: number): Uint32Array {
+    return this.#slots[hash >>> segmentShift] as Uint32Array;
+  }
+
+  /** Returns the new number of places in the segment. */
+  #count(hash: number, change: number): number {
+    const count = (this.#counts[hash >>> segmentShift] as number) + change;
+    this.#counts[hash >>> segmentShift] = count;
+    this.size += change;
+    return count;
   }
 
   #slotOf(slots: Uint32Array, hash: number, place: Place): number {
@@ -154,11 +150,11 @@ function insert(slots: Uint32Array, hash: number, place: Place): void {
   slots[at + 1] = place;
 }
 
-function grow(segment: Segment): void {
-  const { slots } = segment;
-  segment.slots = new Uint32Array(2 * slots.length);
+function grown(slots: Uint32Array): Uint32Array {
+  const larger = new Uint32Array(2 * Math.max(slotsMin, slots.length));
   for (let at = 0; at < slots.length; at += 2) {
     const place = slots[at + 1] as number;
-    if (place !== 0) insert(segment.slots, slots[at] as number, place);
+    if (place !== 0) insert(larger, slots[at] as number, place);
   }
+  return larger;
 }

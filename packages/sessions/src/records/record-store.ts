@@ -10,10 +10,8 @@ import { boundedFieldsSince } from './field-history.ts';
 import { headAt, headBytesOf, isApart, type ViewedBytes, writeHead } from './record-codec.ts';
 import { recordHeadAt, StoredRecord, writePreface } from './stored-record.ts';
 
-const prefetchedMin = 4;
 /** How many sessions to prefetch together. More would leave the processor's L1 cache before they are used. */
 export const groupLength = 24;
-const prefetched = new Uint32Array(1_024);
 
 interface CacheUse {
   readonly usedBytes: number;
@@ -75,12 +73,10 @@ export class RecordStore {
     return place === 0 ? undefined : this.#recordAt(place, '', idHash);
   }
 
-  /** Speeds up the next lookups of these hashes. */
-  prefetch(idHashes: readonly number[]): void {
-    if (idHashes.length < prefetchedMin) return;
-    const hashes = prefetched.subarray(0, idHashes.length);
-    for (let i = 0; i < hashes.length; i += 1) hashes[i] = idHashes[i] as number;
-    this.table.entries.prefetch(hashes);
+  /** Speeds up the next lookups of these hashes. @param withReads their read counts will be needed too */
+  prefetch(idHashes: readonly number[], withReads = true): void {
+    this.table.prefetch(idHashes);
+    if (withReads) this.accesses?.table.prefetch(idHashes);
   }
 
   /** Like `get`, between log entries. It also evicts, so that a read-only workload stays within the budget. */

@@ -26,6 +26,8 @@ export function keyOf(bytes: Uint8Array): Key {
 export type StoredTable = TableParts & Pick<Table, 'compactors'>;
 
 const storageMarks = marks.stored | marks.storedOverflow | marks.sameOverflow;
+const prefetchedMin = 4;
+const prefetched = new Uint32Array(1_024);
 
 /**
  * A map from bytes to bytes: a write-back cache in slabs over sorted runs in the engine. Reads and writes are
@@ -71,6 +73,14 @@ export class Table implements TableParts {
     if (entries.hasMark(place, marks.gone)) return 0;
     entries.mark(place, marks.used);
     return place;
+  }
+
+  /** Speeds up the next lookups of these hashes. */
+  prefetch(hashes: readonly number[]): void {
+    if (hashes.length < prefetchedMin || this.entries.currentBytes === 0) return;
+    const copy = prefetched.subarray(0, hashes.length);
+    for (let i = 0; i < copy.length; i += 1) copy[i] = hashes[i] as number;
+    this.entries.prefetch(copy);
   }
 
   /** Allocates an entry for `insert`. Views are frozen first, because they see every entry that is older than they are. */
