@@ -13,11 +13,11 @@ export class Durations {
   /** The counts as they were at the last turns, oldest first. */
   #earlier: Float64Array[] = [new Float64Array(boundsMs.length + 1)];
 
-  add(tookMs: number): void {
+  add(tookMs: number, count = 1): void {
     let bucket = 0;
     while (tookMs > (boundsMs[bucket] ?? Number.POSITIVE_INFINITY)) bucket += 1;
-    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1;
-    this.#sumMs += tookMs;
+    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + count;
+    this.#sumMs += count * tookMs;
   }
 
   /** How often it was timed since the start. */

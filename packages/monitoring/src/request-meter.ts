@@ -66,19 +66,19 @@ export class RequestMeter {
     }
   }
 
-  served(operationCode: number, tookMs: number): void {
-    this.#served[operationCode] = (this.#served[operationCode] ?? 0) + 1;
-    this.#durations[operationCode]?.add(tookMs);
+  served(operationCode: number, tookMs: number, count = 1): void {
+    this.#served[operationCode] = (this.#served[operationCode] ?? 0) + count;
+    this.#durations[operationCode]?.add(tookMs, count);
   }
 
-  failed(operationCode: number, failureCode: FailureCode, tookMs: number): void {
+  failed(operationCode: number, failureCode: FailureCode, tookMs: number, count = 1): void {
     let counts = this.#failed.get(failureCode);
     if (counts === undefined) {
       counts = new Float64Array(CODES);
       this.#failed.set(failureCode, counts);
     }
-    counts[operationCode] = (counts[operationCode] ?? 0) + 1;
-    this.#durations[operationCode]?.add(tookMs);
+    counts[operationCode] = (counts[operationCode] ?? 0) + count;
+    this.#durations[operationCode]?.add(tookMs, count);
   }
 
   countLookup(isHit: boolean): void {
@@ -86,16 +86,16 @@ export class RequestMeter {
     else this.keyspaceMisses += 1;
   }
 
-  countForToken(token: string, failureCode: FailureCode | undefined): void {
+  countForToken(token: string, failureCode: FailureCode | undefined, count = 1): void {
     let counts = this.byToken.get(token);
     if (counts === undefined) {
       const name = this.byToken.size < TOKENS_MAX ? token : '(other)';
       counts = this.byToken.get(name) ?? { ok: 0, forbidden: 0, error: 0 };
       this.byToken.set(name, counts);
     }
-    if (!isErrorCode(failureCode)) counts.ok += 1;
-    else if (failureCode === 'FORBIDDEN') counts.forbidden += 1;
-    else counts.error += 1;
+    if (!isErrorCode(failureCode)) counts.ok += count;
+    else if (failureCode === 'FORBIDDEN') counts.forbidden += count;
+    else counts.error += count;
   }
 
   /** Reads and writes since the start, without those that the cluster could not do. */

@@ -9,6 +9,8 @@ export interface Caller {
 
 /** Listeners add to these directly. */
 class Counts {
+  /** Its interval is over, so `Traffic.of` has another for this caller. */
+  isClosed = false;
   requests = 0;
   errors = 0;
   receivedBytes = 0;
@@ -43,7 +45,7 @@ export class Traffic {
     this.#fromMs = nowMs();
   }
 
-  /** Valid until the end of this turn of the event loop. */
+  /** Valid until it `isClosed`. */
   of(caller: Caller): Counts {
     if (caller !== this.#lastCaller) {
       this.#lastCaller = caller;
@@ -56,6 +58,7 @@ export class Traffic {
   turn(): void {
     this.#earlier = [...this.#earlier, { fromMs: this.#fromMs, clients: this.#totals() }].slice(-INTERVALS_KEPT);
     this.#fromMs = this.#nowMs();
+    for (const byAddress of this.#current.values()) for (const counts of byAddress.values()) counts.isClosed = true;
     this.#current = new Map();
     this.#size = 0;
     this.#lastCaller = undefined;

@@ -107,15 +107,18 @@ export class Recorder {
     for (const submission of this.#completed) {
       const { principal, operationCode, startedAtMs, failure, commands, reads } = submission;
       this.#measureNative(submission, nowMs);
-      for (let i = 0; i < commands; i += 1) {
-        const code = i < reads ? operationCodes.get : operationCode;
-        if (failure === undefined) meter.served(code, nowMs - startedAtMs);
-        else meter.failed(code, failure.code, nowMs - startedAtMs);
-        meter.countForToken(principal.name, failure?.code);
-      }
+      this.#count(operationCodes.get, failure, nowMs - startedAtMs, reads);
+      this.#count(operationCode, failure, nowMs - startedAtMs, commands - reads);
+      if (commands > 0) meter.countForToken(principal.name, failure?.code, commands);
     }
     this.#completed = [];
   };
+
+  #count(operationCode: number, failure: Failure | undefined, tookMs: number, count: number): void {
+    if (count === 0) return;
+    if (failure === undefined) this.#ports.meter.served(operationCode, tookMs, count);
+    else this.#ports.meter.failed(operationCode, failure.code, tookMs, count);
+  }
 
   #measureNative(submission: Submission, nowMs: number): void {
     const { principal: caller, operationCode, body, start, sentBytes, failure } = submission;

@@ -1,10 +1,12 @@
-import type { RequestService } from '@holdfast/frontend';
+import type { Principal, RequestService } from '@holdfast/frontend';
 import type { CommandStats, Mark } from '@holdfast/monitoring';
 import type { Call } from '../commands/call.ts';
 import { describeCalls, outcomeOf } from '../execution/slow-units.ts';
 import { isError, type Reply } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import type { ClientSession } from './client-session.ts';
+
+type Counts = ReturnType<RequestService['meter']['traffic']['of']>;
 
 /** Shared by the commands that were read together. */
 interface Arrival {
@@ -25,6 +27,8 @@ export class CommandMeter {
   #repliedAtMs = Number.NaN;
   /** The size of a pending AUTH or HELLO. It is counted with its reply, for the token that it presents. */
   #loginBytes = 0;
+  #counts: Counts | undefined;
+  #countedPrincipal: Principal | undefined;
 
   constructor(session: ClientSession, requests: RequestService) {
     this.#session = session;
@@ -57,7 +61,7 @@ export class CommandMeter {
   #countRequest(sizeBytes: number): void {
     const { principal } = this.#session;
     if (principal === undefined) return;
-    const counts = this.#requests.meter.traffic.of(principal);
+    const counts = this.#countsOf(principal);
     counts.requests += 1;
     counts.receivedBytes += sizeBytes;
   }
@@ -84,7 +88,7 @@ export class CommandMeter {
       this.#loginBytes = 0;
     }
     if (principal === undefined) return sizeBytes;
-    const counts = this.#requests.meter.traffic.of(principal);
+    const counts = this.#countsOf(principal);
     counts.sentBytes += sizeBytes;
     if (isFailed) counts.errors += 1;
     return sizeBytes;
@@ -115,5 +119,13 @@ export class CommandMeter {
       meter.slowLog.add({ ...what, atMs: clock.wallMs(), caller, durationMs, sizeBytes }, arrival.mark, isWrite);
     }
     return sentBytes;
+  }
+
+  #countsOf(principal: Principal): Counts {
+    if (this.#counts === undefined || this.#counts.isClosed || principal !== this.#countedPrincipal) {
+      this.#counts = this.#requests.meter.traffic.of(principal);
+      this.#countedPrincipal = principal;
+    }
+    return this.#counts;
   }
 }

@@ -9,8 +9,9 @@ import {
   RequestError,
   type Session,
 } from '@holdfast/protocol';
+import { encodeBulk } from '../protocol/encoded-bulk.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import { decodeText, textIn } from '../values/text-value.ts';
+import { decodeText, headBytesOf } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
 import { replyErrorOf, wrongType } from './problems.ts';
 import { historyOf } from './requests.ts';
@@ -124,8 +125,8 @@ function replyToFailedGet(failure: Failure): Reply {
 
 /** @param data the node's own memory, which it may reuse */
 function replyOf(data: Uint8Array): Reply {
-  const text = textIn(data);
-  if (text !== undefined) return passingCopy(text);
+  const headBytes = headBytesOf(data[0] ?? 0xc0);
+  if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? passingCopy(data.subarray(headBytes));
   // A hash, a set, or what another program has stored.
   try {
     return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(wrongType);

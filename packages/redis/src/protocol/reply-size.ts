@@ -1,3 +1,4 @@
+import { EncodedBulk } from './encoded-bulk.ts';
 import { EncodedReply, MapReply, PairsReply, type Reply, Resp3Reply, SetReply, Status } from './reply.ts';
 
 /** The shortest element is a RESP3 null. */
@@ -5,10 +6,10 @@ const elementBytesMin = 3;
 
 /** A lower bound for the encoded size. A reply can repeat a value, so it can far exceed the data that was read. */
 export function replyBytes(reply: Reply): number {
+  if (reply instanceof EncodedBulk) return elementBytesMin + reply.valueBytes;
   if (typeof reply === 'string' || reply instanceof Uint8Array) return elementBytesMin + reply.length;
   if (reply instanceof EncodedReply) return reply.bytes.length;
   if (Array.isArray(reply)) return reply.reduce((sum: number, item: Reply) => sum + replyBytes(item), 0);
-  if (reply instanceof EncodedReply) return reply.bytes.length;
   if (reply instanceof Status) return replyBytes(reply.text);
   if (reply instanceof MapReply || reply instanceof SetReply) return replyBytes(reply.items);
   if (reply instanceof PairsReply) return replyBytes(reply.pairs);

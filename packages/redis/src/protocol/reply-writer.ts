@@ -1,5 +1,6 @@
 import { setText } from '@holdfast/protocol';
 import { formatDouble } from './doubles.ts';
+import { bulkChunkBytes, EncodedBulk } from './encoded-bulk.ts';
 import { replyBytesMax } from './limits.ts';
 import {
   DoubleReply,
@@ -21,6 +22,8 @@ export type ProtocolVersion = 2 | 3;
 const startBytes = 65_536;
 /** A longer buffer is handed over instead of copied. */
 const keptBytesMax = 1_048_576;
+/** A shorter range is copied: while it waits in a socket, it would hold its whole chunk. */
+const sharedBytesMin = bulkChunkBytes / 8;
 /** The longest head: a sign, twenty digits and a line end. */
 const headBytesMax = 32;
 /** What `replyBytes` leaves out of a string, at most. */
@@ -30,13 +33,22 @@ const itemFramingBytes = 12;
 export class ReplyWriter {
   #buffer = Buffer.allocUnsafe(startBytes);
   #length = 0;
+  /** The last replies, if they are adjacent in a chunk. They are not in the buffer yet. */
+  #chunk: Buffer | undefined;
+  #from = 0;
+  #to = 0;
 
   get length(): number {
-    return this.#length;
+    return this.#length + this.#to - this.#from;
   }
 
   /** What was written since the last call. */
   take(): Buffer {
+    if (this.#length === 0 && this.#chunk !== undefined) {
+      const range = this.#takeRange(this.#chunk);
+      return range.length >= sharedBytesMin ? range : Buffer.from(range);
+    }
+    this.#copyRange();
     const bytes = this.#buffer.subarray(0, this.#length);
     this.#length = 0;
     if (this.#buffer.length <= keptBytesMax) return Buffer.from(bytes);
@@ -45,6 +57,11 @@ export class ReplyWriter {
   }
 
   write(reply: Reply, version: ProtocolVersion): void {
+    if (reply instanceof EncodedBulk) {
+      this.#extendRange(reply);
+      return;
+    }
+    this.#copyRange();
     if (reply instanceof Uint8Array) this.#bytes(reply);
     else if (typeof reply === 'string') this.#text('$', reply);
     else if (typeof reply === 'number' || typeof reply === 'bigint') this.#head(':', reply);
@@ -73,6 +90,31 @@ export class ReplyWriter {
       if (version === 3) this.#raw(reply.encoded);
       else this.write(reply.inResp2, version);
     } else this.#line(version === 3 ? '_' : '*-1');
+  }
+
+  #extendRange({ chunk, from, to }: EncodedBulk): void {
+    if (chunk !== this.#chunk || from !== this.#to) {
+      this.#copyRange();
+      this.#chunk = chunk;
+      this.#from = from;
+    }
+    this.#to = to;
+  }
+
+  #takeRange(chunk: Buffer): Buffer {
+    const range = chunk.subarray(this.#from, this.#to);
+    this.#chunk = undefined;
+    this.#from = 0;
+    this.#to = 0;
+    return range;
+  }
+
+  #copyRange(): void {
+    if (this.#chunk === undefined) return;
+    const range = this.#takeRange(this.#chunk);
+    this.#reserve(range.length);
+    this.#buffer.set(range, this.#length);
+    this.#length += range.length;
   }
 
   #list(sign: string, count: number, items: readonly Reply[], version: ProtocolVersion): void {

@@ -1,5 +1,7 @@
 /** What commands answer, whichever version of the protocol it is written in. */
 
+import type { EncodedBulk } from './encoded-bulk.ts';
+
 /** Text and bytes are bulk strings, numbers are integers, lists are arrays. */
 export type Reply =
   | null
@@ -18,6 +20,7 @@ export type Reply =
   | VerbatimText
   | Resp3Reply
   | EncodedReply
+  | EncodedBulk
   | NullList;
 
 /** A word such as `OK`. */

@@ -51,7 +51,8 @@ export function textIn(value: Uint8Array): Uint8Array | undefined {
   return headBytes === undefined ? undefined : value.subarray(headBytes);
 }
 
-function headBytesOf(token: number): number | undefined {
+/** The bytes that precede text or bytes, by the first of them; undefined for any other value. */
+export function headBytesOf(token: number): number | undefined {
   if (token >= 0xa0 && token <= 0xbf) return 1;
   if (token === 0xd9 || token === 0xc4) return 2;
   if (token === 0xda || token === 0xc5) return 3;

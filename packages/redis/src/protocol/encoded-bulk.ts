@@ -1,0 +1,52 @@
+/** Replies to GET. They are encoded back to back as they are read, so that those of a pipeline are sent without a copy. */
+import { setText } from '@holdfast/protocol';
+
+export const bulkChunkBytes = 32_768;
+const valueBytesMax = bulkChunkBytes / 4;
+/** That of an empty string. */
+const headBytesMin = '$0\r\n'.length;
+
+let chunk = Buffer.alloc(0);
+let usedBytes = 0;
+
+/** A bulk string, which is the same in both protocol versions, as a range of a shared chunk. */
+export class EncodedBulk {
+  readonly chunk: Buffer;
+  readonly from: number;
+  readonly to: number;
+  readonly valueBytes: number;
+
+  constructor(chunk: Buffer, from: number, to: number, valueBytes: number) {
+    this.chunk = chunk;
+    this.from = from;
+    this.to = to;
+    this.valueBytes = valueBytes;
+  }
+}
+
+/** Encodes all but the first `skippedBytes`. Undefined for a large value. */
+export function encodeBulk(data: Uint8Array, skippedBytes: number): EncodedBulk | undefined {
+  const valueBytes = data.length - skippedBytes;
+  if (valueBytes < 0 || valueBytes > valueBytesMax || skippedBytes > headBytesMin) return undefined;
+  const digits = String(valueBytes);
+  const headBytes = digits.length + 3;
+  if (usedBytes + headBytes + valueBytes + 2 > chunk.length) {
+    chunk = Buffer.allocUnsafeSlow(bulkChunkBytes);
+    usedBytes = 0;
+  }
+  const from = usedBytes;
+  const valueAt = from + headBytes;
+  usedBytes = valueAt + valueBytes + 2;
+  // The head overwrites the skipped bytes, which is cheaper than a view without them.
+  chunk.set(data, valueAt - skippedBytes);
+  chunk[from] = 0x24;
+  setText(chunk, from + 1, digits);
+  endLine(valueAt);
+  endLine(usedBytes);
+  return new EncodedBulk(chunk, from, usedBytes, valueBytes);
+}
+
+function endLine(end: number): void {
+  chunk[end - 2] = 0x0d;
+  chunk[end - 1] = 0x0a;
+}
