@@ -105,7 +105,8 @@ export class MachineView implements QueryView {
     const isFirstRead = this.#accesses.isFirstRead(record);
     this.hasFirstRead ||= isFirstRead;
     if (isFirstRead && this.onFirstRead !== undefined) this.onFirstRead(record);
-    else if (this.leader?.whenKept !== undefined) this.leader.whenKept(this.#accesses.deferredCount(record, this.nowMs));
+    else if (this.leader?.whenKept !== undefined)
+      this.leader.whenKept(this.#accesses.deferredCount(record, this.nowMs));
     else if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
     this.readBytes += record.sizeBytes;
   }

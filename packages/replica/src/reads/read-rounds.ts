@@ -9,7 +9,7 @@ const ROUNDS_IN_FLIGHT_MAX = 2;
  * With distant voters, that limit would make even occasional reads wait for an earlier round. So while rounds are small,
  * more may start, up to a second limit, if the oldest has been in flight for this long per round.
  */
-const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [1, 2]);
+const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [0, 2]);
 const SMALL_ROUNDS_IN_FLIGHT_MAX = 8;
 /**
  * A round costs the cluster as much as some thirty reads. Behind one that several share, the next waits to be that
