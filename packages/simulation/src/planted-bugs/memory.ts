@@ -41,7 +41,7 @@ export const memoryBugs: readonly PlantedBug[] = [
     setting: [
       {
         file: 'packages/sessions/src/memory/place-table.ts',
-        find: 'const segmentBits = 10;',
+        find: 'const segmentBits = 8;',
         replace: 'const segmentBits = 1;',
       },
     ],
