@@ -21,8 +21,8 @@ function redisLoop(context: LoadContext, count: number, commands: () => string[]
 
 let serial = 0;
 
-/** The loads that occur most in production. */
-const common = [
+/** Clients that stop reading, slow scripts, too many connections and too many writes. */
+const mixed = [
   'stalled-subscribers',
   'unread-gets',
   'slow-scripts',
@@ -130,4 +130,4 @@ export const loads: Readonly<Record<string, (context: LoadContext) => Promise<un
 };
 
 /** Loads that run at once. */
-export const combinations: Readonly<Record<string, readonly string[]>> = { common, all: Object.keys(loads) };
+export const combinations: Readonly<Record<string, readonly string[]>> = { mixed, all: Object.keys(loads) };
