@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import cluster from 'node:cluster';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -8,6 +9,8 @@ import { noteAccepted } from '@holdfast/base';
 import { skip } from '../../base/test/skip.ts';
 import { Acceptors } from '../../transport/src/acceptors.ts';
 import { copyDescriptor } from '../src/libc.ts';
+
+const register = new URL('../../../scripts/typescript/register.mjs', import.meta.url).href;
 
 describe('the functions of glibc', () => {
   before(function () {
@@ -26,7 +29,6 @@ describe('the functions of glibc', () => {
       const before = process.memoryUsage.rss();
       releaseFreeMemory();
       console.log(before - process.memoryUsage.rss(), all.length);`;
-    const register = new URL('../../../scripts/typescript/register.mjs', import.meta.url).href;
     const flags = ['--import', register, '--expose-gc', '--no-concurrent-array-buffer-sweeping', '--input-type=module'];
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, '-e', script]);
     assert(Number.parseInt(stdout, 10) > 40_000_000, stdout + stderr);
@@ -54,5 +56,23 @@ describe('the functions of glibc', () => {
       server.close();
     }
     await assert.rejects(once(connect(port, '127.0.0.1'), 'connect'), { code: 'ECONNREFUSED' });
+  });
+
+  it('are not used in a worker of `node:cluster`, whose listener has no descriptor', async function () {
+    this.timeout(20_000);
+    const script = `
+      import { connect, createServer } from 'node:net';
+      import { noteAccepted } from '${new URL('../../base/src/index.ts', import.meta.url)}';
+      import { Acceptors } from '${new URL('../../transport/src/acceptors.ts', import.meta.url)}';
+      import { copyDescriptor } from '${new URL('../src/libc.ts', import.meta.url)}';
+      const server = createServer(() => {
+        for (let count = 0; count < 100; count += 1) noteAccepted();
+        setImmediate(() => process.exit(0));
+      }).listen(0, '127.0.0.1', () => connect(server.address().port, '127.0.0.1'));
+      new Acceptors(server, copyDescriptor);`;
+    const flags = ['--import', register, '--conditions=@holdfast/source', '--input-type=module'];
+    cluster.setupPrimary({ execArgv: [...flags, '-e', script], args: [], cwd: import.meta.dirname });
+    const [code] = await once(cluster.fork(), 'exit');
+    assert.equal(code, 0);
   });
 });

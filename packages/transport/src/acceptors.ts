@@ -3,6 +3,7 @@
  * a flood would keep members and administrators in the backlog until they give up. Copies of the descriptor multiply
  * the rate.
  */
+import cluster from 'node:cluster';
 import { createServer, type Server, type ServerOpts } from 'node:net';
 import { isAcceptFlood } from '@holdfast/base';
 
@@ -22,7 +23,8 @@ export class Acceptors {
   constructor(server: Server, copyDescriptor: CopyDescriptor) {
     this.#server = server;
     this.#copyDescriptor = copyDescriptor;
-    server.on('connection', this.#copyInFlood);
+    // The listeners of a cluster worker belong to its primary process.
+    if (cluster.isPrimary) server.on('connection', this.#copyInFlood);
   }
 
   close(): void {
