@@ -78,7 +78,8 @@ describe('Redis connections under overload', () => {
   }
 
   it('get only backpressure if they are few, or have filled their buffer, or delete keys', async () => {
-    const padded = (key: number): string => `SET ${key} ${'v'.repeat(10_000)}\r\n`;
+    const padded = (key: number): string =>
+      `*3\r\n$3\r\nSET\r\n$${`${key}`.length}\r\n${key}\r\n$10000\r\n${'v'.repeat(10_000)}\r\n`;
     for (const lines of [
       await overload(16, increment),
       await overload(17, padded, 1_200_000),
