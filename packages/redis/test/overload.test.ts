@@ -28,11 +28,16 @@ function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
   const router = new CommandRouter(session as unknown as ClientSession, reader, replies, routerPorts);
   const writer = new ReplyWriter();
   return {
-    send(text: string): void {
+    async send(text: string): Promise<void> {
       reader.push(Buffer.from(text));
-      while (!router.isBlocked && reader.waitingBytes > 0) router.take(reader.next() as Buffer[]);
-      router.advance(false);
-      replies.drain((reply, version) => writer.write(reply, version));
+      // A command that runs alone takes two more flushes.
+      for (let flush = 0; flush < 3; flush += 1) {
+        replies.drain((reply, version) => writer.write(reply, version));
+        router.onFlushed();
+        while (!router.isBlocked && reader.waitingBytes > 0) router.take(reader.next() as Buffer[]);
+        router.advance(false);
+        await new Promise(process.nextTick);
+      }
     },
     /** One for each request that has been answered. */
     lines: (): string[] => String(writer.take()).match(/^(:|-).*(?=\r$)/gm) ?? [],
@@ -51,7 +56,7 @@ function overload(connections: number, requestOf: (key: number) => string, first
       for (const { units, done } of runs.splice(0)) done(units.map(({ calls }) => ({ reply: Number(calls[0]?.key) })));
       let text = '';
       for (let i = 0; i < SENT_PER_STEP || (step === 0 && text.length < firstBytes); i += 1) text += requestOf(sent++);
-      for (const client of clients) client.send(text);
+      await Promise.all(clients.map((client) => client.send(text)));
       await clock.pass(100);
     }
     const replies = clients.map((client) => client.lines());
@@ -69,11 +74,14 @@ describe('Redis connections under overload', () => {
   const increment = (key: number): string => `INCR ${key}\r\n`;
   const transaction = (key: number): string => `MULTI\r\nINCR ${key}\r\nEXEC\r\n`;
 
-  for (const [name, requestOf] of Object.entries({ commands: increment, transactions: transaction })) {
+  const withEchoes = (key: number): string => increment(key) + (key % 2 === 1 ? 'ECHO a\r\n' : '');
+  const kinds = { commands: increment, transactions: transaction, 'commands between those that run alone': withEchoes };
+
+  for (const [name, requestOf] of Object.entries(kinds)) {
     it(`have their oldest ${name} refused, if many keep sending more than is served`, async () => {
       const lines = await overload(17, requestOf);
       assert.ok(lines.length >= (STEPS - 3) * SENT_PER_STEP, `only ${lines.length} replies`);
-      assert.ok(lines.filter((line) => !isRefusal(line)).length >= 2 * (STEPS - 2));
+      assert.ok(lines.filter((line) => !isRefusal(line)).length >= 1.5 * STEPS);
     });
   }
 

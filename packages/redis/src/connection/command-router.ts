@@ -125,7 +125,7 @@ export class CommandRouter {
     }
     this.#session.lastCommand = command.name;
     this.#meter.accepted();
-    if (this.#pipeline.isShedding && this.#session.transaction === undefined && mayBeShed(command)) {
+    if (this.#session.transaction === undefined && mayBeShed(command) && this.#pipeline.sheds()) {
       this.#shed(command.access === 'read');
       return;
     }
@@ -253,7 +253,7 @@ export class CommandRouter {
   #execute(transaction: Transaction): void {
     const { calls, watched, sizeBytes, refusal } = transaction;
     if (!transaction.hasDeferred && refusal === undefined) {
-      if (this.#pipeline.isShedding) {
+      if (this.#pipeline.sheds()) {
         this.#shed(calls.every((call) => call.isRead));
         return;
       }

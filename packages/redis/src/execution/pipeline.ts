@@ -10,6 +10,9 @@ const discarded: Outcome = {
   reply: new ReplyError('LOADING not executed: the outcome of an earlier command is unknown'),
 };
 
+/** Before one run, so that a connection makes progress even if commands arrive faster than they can be refused. */
+const REFUSALS_MAX = 1_024;
+
 const skipped: Outcome = { reply: null };
 
 /** Excludes scripts and PUBLISH, which can count as reads and still send messages. */
@@ -47,6 +50,7 @@ export class Pipeline implements Share, RunHistory {
   #waitingCost = 0;
   /** Between two runs of an overloaded connection, only this many of the newest unparsed bytes are executed. */
   #keptBytes = Number.POSITIVE_INFINITY;
+  #refusals = 0;
 
   /** @param input has the connection's commands that are not parsed yet */
   constructor(dispatcher: Dispatcher, service: RequestService, input: { readonly waitingBytes: number }) {
@@ -68,9 +72,9 @@ export class Pipeline implements Share, RunHistory {
     return this.#waitingCost > 0 && this.#waitingCost >= this.#service.admission.roomOf(this);
   }
 
-  /** The command that was parsed last is to be refused, because so many newer ones wait. */
-  get isShedding(): boolean {
-    return this.#input.waitingBytes > this.#keptBytes;
+  /** Decides whether the command that was parsed last is refused, because so many newer ones wait. */
+  sheds(): boolean {
+    return this.#input.waitingBytes > this.#keptBytes && this.#refusals++ < REFUSALS_MAX;
   }
 
   add(unit: QueuedUnit): void {
@@ -81,11 +85,14 @@ export class Pipeline implements Share, RunHistory {
 
   /** Starts the next run, unless one is in flight. */
   advance(isAlone = false): void {
-    this.#keptBytes = Number.POSITIVE_INFINITY;
     const first = this.#queue[0];
     if (first === undefined) {
-      this.#rest();
-      if (this.#input.waitingBytes === 0) this.#observe();
+      // With input left, it only pauses for a command that runs alone.
+      if (this.#input.waitingBytes > 0) this.#service.admission.setWaiting(this, false);
+      else {
+        this.#observe();
+        this.#rest();
+      }
       return;
     }
     if (this.#running === 0) this.#start(first, isAlone);
@@ -109,6 +116,8 @@ export class Pipeline implements Share, RunHistory {
       cost += costOf(unit);
     }
     this.#running = units.length;
+    this.#keptBytes = Number.POSITIVE_INFINITY;
+    this.#refusals = 0;
     this.#waitingBytes -= sizeBytes;
     this.#waitingCost -= cost;
     admission.setWaiting(this, cost >= room);
@@ -120,6 +129,7 @@ export class Pipeline implements Share, RunHistory {
   #rest(): void {
     this.#service.admission.setWaiting(this, false);
     this.#backlog.leave();
+    this.#keptBytes = Number.POSITIVE_INFINITY;
   }
 
   /** Returns how many bytes may wait. */
