@@ -45,7 +45,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Sends three times the capacity, natively and over Redis; then slow scripts, greedy clients and bulk loads. Options: --seconds, --only.',
     passesIf:
       '70% of the capacity completes within 1 s, no outcome is unknown, latency is normal 2 s later, other clients wait at most 1 s, and bulk loads succeed',
-    minutes: 6,
+    minutes: 10,
     program: 'e2e/src/overload/main.ts',
   },
   'short-lived-clients': {
@@ -233,7 +233,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   'bot-flood': {
     does: 'Sends SIZE anonymous sessions through two followers, against a quota of a tenth of that with eviction.',
     passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',
-    minutes: 2,
+    minutes: 5,
     size: 1_000_000,
     load: async () => (await import('./bot-flood.ts')).proveBotFlood,
   },
