@@ -12,6 +12,8 @@ const DECAY = 0.7;
 /** Shedding ends when the queue has been empty for this many samples, or short for this many. */
 const EMPTY_SAMPLES = 2.5;
 const SHORT_SAMPLES = 5;
+/** For this many timeouts afterwards, any growth resumes it: the overload has probably only paused. */
+const RESUME_TIMEOUTS = 2;
 
 const deletions: ReadonlySet<string> = new Set([
   'delete',
@@ -69,6 +71,9 @@ export class LoadShedder {
   #sampledAtMs = 0;
   #missedTimeoutMs = 0;
   #failingSamples = 0;
+  /** When it last had to refuse requests, and the timeout that it could not meet then. */
+  #shedAtMs = 0;
+  #shedTimeoutMs = 0;
   /** It was empty during the last sample's time. */
   #isRecent = true;
 
@@ -118,15 +123,21 @@ export class LoadShedder {
     this.#isRecent = nowMs - this.#backlogSinceMs < sampleMs.value;
     if (!this.isShedding || waiting > this.waitingMax) this.#tooLongAtMs = nowMs;
     else if (nowMs - this.#tooLongAtMs >= SHORT_SAMPLES * sampleMs.value) this.#reset(nowMs);
+    if (waiting > this.waitingMax) {
+      this.#shedAtMs = nowMs;
+      this.#shedTimeoutMs = this.failingTimeoutMs;
+    }
     const elapsedMs = nowMs - this.#sampledAtMs;
     // However long an outage lasts, it is only one sample.
     if (this.#served === 0 || elapsedMs < sampleMs.value) return;
     this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
     const servable = this.#servedPerMs.value * (timeoutMs - neededMs);
-    const isOutgrowing = this.#peak > this.#earlierPeak + GROWTH_MIN * this.#served && waiting > servable;
+    const mayResume = timeoutMs <= this.#shedTimeoutMs && nowMs - this.#shedAtMs < RESUME_TIMEOUTS * timeoutMs;
+    const isOutgrowing =
+      this.#peak > this.#earlierPeak + GROWTH_MIN * this.#served && (mayResume || waiting > servable);
     const failingMs = isOutgrowing ? timeoutMs : this.#missedTimeoutMs;
     this.#failingSamples = failingMs > 0 ? this.#failingSamples + 1 : 0;
-    const hasStood = nowMs - this.#backlogSinceMs >= failingMs / 2;
+    const hasStood = mayResume || nowMs - this.#backlogSinceMs >= failingMs / 2;
     if (hasStood && failingSamples.isReachedBy(this.#failingSamples)) this.failingTimeoutMs = failingMs;
     this.#startSample(nowMs);
     sampleMs.hits += 1;

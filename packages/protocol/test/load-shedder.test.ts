@@ -54,6 +54,17 @@ describe('load shedding', () => {
     assert.equal(refusedAtMs.at(-1), 6_000 - stepMs);
   });
 
+  it('resumes within a second if the overload has only paused', () => {
+    const { refusedAtMs } = simulate((atMs) => (atMs < 6_000 || atMs >= 9_000 ? 300 : 50));
+    const resumedAtMs = refusedAtMs.find((atMs) => atMs >= 7_000) ?? 0;
+    assert.ok(resumedAtMs > 9_000 && resumedAtMs <= 10_000, `at ${resumedAtMs} ms`);
+  });
+
+  it('spares a fast producer again, once an overload is long over', () => {
+    const { refusedAtMs } = simulate((atMs) => (atMs < 4_000 ? 300 : atMs < 15_000 ? 0 : atMs < 19_000 ? 200 : 0));
+    assert.equal(refusedAtMs.at(-1), 4_000 - stepMs);
+  });
+
   it('ends although short bursts follow the overload closely', () => {
     const { refusedAtMs } = simulate((atMs) => (atMs < 6_000 ? 300 : atMs % 400 === 0 ? 1_500 : 0));
     assert.ok((refusedAtMs.at(-1) ?? 0) < 7_000, `until ${refusedAtMs.at(-1)} ms`);
