@@ -5,7 +5,9 @@
  */
 import {
   type Answers,
+  affectedUsers,
   type BatchCommand,
+  type ClientCommand,
   type Command,
   decodeBatch,
   type Effect,
@@ -20,6 +22,7 @@ import { hashId } from '../hash.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
 import type { MachineState } from '../machine-state.ts';
 import { RecordStore } from '../records/record-store.ts';
+import { UserRosters } from '../records/user-rosters.ts';
 import type { RestoreState } from '../restore/restore-state.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { TableStore } from '../tables/table-store.ts';
@@ -92,13 +95,16 @@ export class LossyReplay {
     const adapted = commands.map((command, i) => this.#adapt(command, decoded[i], named));
     this.#catchUp(decoded[0]);
     const mayNameRestored = decoded.map((command) => this.#mayNameRestored(command));
+    const underLimit = decoded.map((command) => this.#sessionsUnderLimit(command));
     const isChanged = adapted.some((command, i) => command !== commands[i]);
     const { replies } = this.machine.apply(isChanged ? { ...entry, payload: encodeBatch(header, adapted) } : entry);
     for (const [i, command] of decoded.entries()) {
       if (command === undefined || isRoutine(command)) continue;
-      if (mayNameRestored[i] || this.#mayBeRepeat(commands[i]) || this.#isUncertain(command, replies[i])) {
-        this.uncertainWrites.push(loggedWrite(entry.index, command));
-      }
+      const others = underLimit[i];
+      const mayDiffer = others !== undefined || mayNameRestored[i] || this.#mayBeRepeat(commands[i]);
+      if (!mayDiffer && !this.#isUncertain(command, replies[i])) continue;
+      const write = loggedWrite(entry.index, command);
+      this.uncertainWrites.push({ ...write, ids: [...new Set([...write.ids, ...(others ?? [])])] });
     }
   }
 
@@ -131,6 +137,19 @@ export class LossyReplay {
     if (survivingClients === undefined || command?.identity === undefined) return false;
     const { bornMs, clientId } = command.identity;
     return bornMs <= this.#bornMsMax && !survivingClients.has(nameOf(clientId));
+  }
+
+  /**
+   * A per-user limit that misses a lost session admits a login that was refused, or keeps a session that was dropped.
+   * @returns the user's sessions; undefined unless the command has such a limit
+   */
+  #sessionsUnderLimit(command: Command | undefined): string[] | undefined {
+    if (command === undefined || command.type === 'delete-by-user' || command.type === 'revoke-sessions')
+      return undefined;
+    const users = affectedUsers(command as ClientCommand).filter((user) => this.#salvage.repairedUsers.has(user));
+    if (users.length === 0) return undefined;
+    const rosters = new UserRosters(this.#opened.store.tables.rosters);
+    return users.flatMap((user) => rosters.get(user).ids);
   }
 
   /** After a lost restore, any session that is missing may have been in the backup. */

@@ -54,6 +54,10 @@ export class RosterRepair {
     return this.#broken.size > 0;
   }
 
+  get brokenUsers(): ReadonlySet<string> {
+    return new Set(this.#broken.keys());
+  }
+
   collectSession({ user, id, createdRevision }: SessionRecord): void {
     if (user !== null) this.#broken.get(user)?.sessions.set(id, createdRevision);
   }

@@ -39,6 +39,8 @@ export interface Salvage {
   readonly ranges: readonly UnreadableRange[];
   /** The `hashId` of every lost record, where known. */
   readonly lostHashes: ReadonlySet<number>;
+  /** The users whose index was rebuilt, as after the loss of one of their sessions. */
+  readonly repairedUsers: ReadonlySet<string>;
   /** Lost records of deletions. */
   readonly tombstones: number;
   /** Whether one of them may be that of the session with this `hashId`. */
@@ -201,6 +203,7 @@ async function salvage(
     unidentified: Math.max(0, missing - problems.size),
     ranges: [],
     lostHashes: new Set([...problems.keys()].map((id) => hashId(id))),
+    repairedUsers: rosters.brokenUsers,
     tombstones: 0,
     hasLostTombstone: () => false,
     systemRecords: 0,
