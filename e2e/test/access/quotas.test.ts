@@ -52,19 +52,25 @@ describe('quotas, through a follower', function () {
   });
 
   it('never evict a session whose read was answered', async () => {
-    const { native, redis } = await tenant('c', { sessionsMax: 1_000, evictAfterMs: 1 });
+    const { native, redis, http } = await tenant('c', { sessionsMax: 1_000, evictAfterMs: 1 });
     const readers = [
       (id: string) => native.get(id),
       (id: string) => redis.get(id),
       (id: string) => redis.mget(id, 'c:missing'),
+      (id: string) => redis.type(id),
+      (id: string) => http(`GET /v1/sessions/${id}`),
+      (id: string) => http(`GET /v1/sessions/${id}/members`),
+      (id: string) => redis.hset(id, 'other', 'x'),
+      (id: string) => redis.hscan(id, 0),
     ];
     const ids = Array.from({ length: 30 }, (_, i) => `c:${i}`);
-    await Promise.all(ids.map((id) => redis.set(id, 'x', 'EX', 600)));
-    for (const [i, read] of readers.entries()) await read(`c:${i}`);
+    await Promise.all(ids.map((id, i) => native.store(id, i < 3 ? 'x' : { field: 'x' }, { ttlMs: 600_000 })));
+    const read = ids.slice(0, readers.length);
+    for (const [i, reader] of readers.entries()) await reader(`c:${i}`);
     const limits = { prefix: 'c:', db: 0, sessionsMax: 1, sizeBytesMax: null, evictAfterMs: 1 };
     await cluster.root.native.execute({ type: 'set-quota', ...limits });
     while ((await redis.dbsize()) > readers.length);
-    assert.deepEqual((await redis.keys('*')).sort(), ['c:0', 'c:1', 'c:2']);
-    for (const id of ['c:0', 'c:1', 'c:2']) assert.equal((await native.meta(id))?.accessCount, 1);
+    assert.deepEqual((await redis.keys('*')).sort(), read);
+    for (const id of read) assert.equal((await native.meta(id))?.accessCount, 1);
   });
 });

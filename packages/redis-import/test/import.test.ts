@@ -7,6 +7,15 @@ import { Fixture, fill, from, saying } from './fixture.ts';
 describe('import: copying', () => {
   const t = new Fixture();
 
+  it('counts its copies as read, so that no quota evicts them', async () => {
+    await t.source.multi().set('text', '1', 'EX', 600).hset('hash', 'f', '1').expire('hash', 600).exec();
+    for (const value of ['created', 'updated']) {
+      await t.source.set('text', value, 'EX', 600);
+      await t.run();
+      for (const id of ['text', 'hash']) assert.equal((await t.client.meta(id))?.accessCount, 1, `${id} ${value}`);
+    }
+  });
+
   it('copies strings, hashes and sets of all databases with their expiry, and reports skipped keys', async () => {
     const bytes = Buffer.from([0xff, 0x00, 0x80]);
     await t.source.set('a:text', 'Ada', 'PX', 3_600_000);

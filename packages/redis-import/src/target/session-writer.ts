@@ -3,6 +3,7 @@ import {
   encodeValue,
   limits,
   type RequestOf,
+  type Session,
   type SessionMetadata,
   storeCommand,
   type TxnOperation,
@@ -43,7 +44,15 @@ export class SessionWriter {
     const isCreated = isProbablyNew && (await this.#create(id, key)) === 'created';
     const result = isCreated ? 'created' : await this.#reconcile(id, key, true);
     if (key.expiresAt !== null && this.#clock.nowMs - startedMs > expiryLagMsMax) await this.#reconcile(id, key, false);
+    // A quota may evict a session that has a TTL and was never read, but these belong to real users.
+    if (key.expiresAt !== null && (result === 'created' || result === 'updated')) await this.#read(id);
     return result;
+  }
+
+  /** Undefined if the session is gone, or too large. A read of a large one counts too. */
+  #read(id: string): Promise<Session | undefined> {
+    const read = this.#client.execute<'get'>({ type: 'get', id, stale: false }, requestOptions);
+    return ignoring('TOO_LARGE', ignoring('NOT_FOUND', read));
   }
 
   async #reconcile(id: string, key: SourceKey, mayCreate: boolean): Promise<WriteResult> {
@@ -55,7 +64,10 @@ export class SessionWriter {
     const marker = markerOf(metadata);
     if (marker === undefined) return 'kept';
     if (!this.#ownership.owns(id, marker)) return key.data === undefined ? 'absent' : 'foreign';
-    if (this.#isCurrent(id, metadata, key)) return 'unchanged';
+    if (this.#isCurrent(id, metadata, key)) {
+      if (key.expiresAt !== null && metadata.accessCount === 0) await this.#read(id);
+      return 'unchanged';
+    }
     const result = await this.#replace(id, metadata, key);
     // The copy may have expired between the read and the write; otherwise an application changed it.
     const hasExpired = metadata.expiresAt !== null && metadata.expiresAt <= this.#clusterNowMs + expiryLagMsMax;
@@ -74,8 +86,7 @@ export class SessionWriter {
   async #replace(id: string, metadata: SessionMetadata, key: SourceKey): Promise<WriteResult | undefined> {
     const { revision, ttlMs } = metadata;
     if (!isUnmodifiedCollection(metadata)) {
-      const read = this.#client.execute<'get'>({ type: 'get', id, stale: false }, requestOptions);
-      const session = await ignoring('TOO_LARGE', ignoring('NOT_FOUND', read));
+      const session = await this.#read(id);
       if (session === undefined) return undefined;
       if (!isUnmodified(session)) return 'kept';
     }

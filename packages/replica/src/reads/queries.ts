@@ -157,7 +157,7 @@ export class Queries {
     const machine = this.#ports.machine();
     const record = machine.get(query.id);
     if (expiresBetween(record, machine.logTimeMs, nowMs)) this.#awaitTime(read);
-    else if (query.type === 'get' && !read.isCounted && record !== undefined && accesses.isFirstRead(record)) {
+    else if (readsValue(query) && !read.isCounted && record !== undefined && accesses.isFirstRead(record)) {
       accesses.count(record, nowMs);
       this.#awaitCounts(read, nowMs);
     } else this.#answerSession(read, query, record, nowMs);
@@ -222,7 +222,10 @@ export class Queries {
       read.target.reply(read.number, 'meta', metadataOf(record, accesses.pending(record)));
       return;
     }
+    // A new session may have taken the ID while the read waited.
+    const mustCount = readsValue(query) && (read.isCounted !== true || accesses.isFirstRead(record));
     if (query.type === 'read-members') {
+      if (mustCount) accesses.count(record, nowMs);
       read.target.reply(read.number, 'read-members', memberPage(machine(), record, query));
       return;
     }
@@ -240,8 +243,7 @@ export class Queries {
       return;
     }
     pacer.spend(sizeBytes);
-    // A new session may have taken the ID while the read waited.
-    if (read.isCounted !== true || accesses.isFirstRead(record)) accesses.count(record, nowMs);
+    if (mustCount) accesses.count(record, nowMs);
     const metadata = metadataOf(record, accesses.pending(record));
     const session: Session = {
       id,
@@ -317,6 +319,10 @@ type OtherQuery = Exclude<StateQuery, SessionQuery | RequestOf<'watch'>>;
 
 function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
   return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due' || query.type === 'read-members';
+}
+
+function readsValue({ type }: SessionQuery): boolean {
+  return type === 'get' || type === 'read-members';
 }
 
 function expiresBetween(record: SessionRecord | undefined, afterMs: number, untilMs: number): boolean {

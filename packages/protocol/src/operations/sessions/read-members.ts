@@ -5,7 +5,7 @@ import { limits } from '../../limits/limits.ts';
 import { query } from '../definition.ts';
 import { collectionMembers } from '../shared/collection-member.ts';
 
-/** Reads one page of a collection of any size, without counting an access. */
+/** Reads one page of a collection of any size, and counts that. */
 export interface ReadMembersQuery {
   readonly type: 'read-members';
   readonly id: string;
