@@ -132,7 +132,7 @@ export class Synchronizer {
         'change tracking needs Redis 6 and +client|tracking: without it, stop all writers before the final comparison',
       );
     } else if (options.follow === true && this.#server.swaps === undefined) {
-      warn('detecting SWAPDB needs +info: without it, all keys are compared again when the import stops');
+      warn('detecting SWAPDB needs INFO commandstats: without it, all keys are compared again when the import stops');
     }
   }
 

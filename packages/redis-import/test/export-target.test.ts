@@ -86,13 +86,13 @@ describe('export: the target server', () => {
 
   it('works with the documented ACL, and names a missing permission', async () => {
     await holdfast().multi().set('k:text', '1', 'EX', 600).rpush('k:list', 'a').exec();
-    const documented = '~k:* +@read +@write +@connection +@transaction +info +time +script';
+    const documented = '~k:* +@read +@write +@connection +@transaction +select +info +time +script';
     const run = async (rules: string, password = 'secret') => {
       await redis().call('ACL', 'SETUSER', 'exporter', 'reset', 'on', '>secret', ...rules.split(' '));
       return t.export({ ...to(t.server, '', `exporter:${password}@127.0.0.1`), prefix: 'k:' });
     };
     await assert.rejects(run(documented, 'wrong'), /authentication.*failed/);
-    for (const command of ['info', 'time', 'command', 'rpush'])
+    for (const command of ['info', 'time', 'rpush'])
       await assert.rejects(run(`${documented} -${command}`), saying(new RegExp(`user \\+${command}`)));
     await run(documented);
     assert.equal((await run(documented)).copied, 2);

@@ -130,6 +130,7 @@ export class Exporter {
   async #checkTarget(): Promise<void> {
     const { guard, scope, options, warn } = this.#context;
     if (await guard.check(this.#connection)) this.#feed.needsFullSync = true;
+    for (const blindSpot of guard.blindSpots) warn(`${blindSpot}, so the export cannot check that`);
     if (!guard.hasForeignWrites) return;
     const problem = `another client has written to Redis at ${this.#connection.address} during the export`;
     // The statistics do not name keys, so the write may be outside a scope.

@@ -1,8 +1,11 @@
 /** Writes keys to the selected database of the target. A reader never sees a partial value, or one without its expiry. */
 import { randomUUID } from 'node:crypto';
+import { formatBytes } from '@holdfast/base';
+import { RedisClock } from '../clocks.ts';
 import type { ClusterClient } from '../cluster-client.ts';
 import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
 import { RedisUnavailable } from '../redis/errors.ts';
+import type { RedisReply } from '../redis/reply-reader.ts';
 import type { RedisValue } from './redis-value.ts';
 
 export interface Expiring {
@@ -18,37 +21,39 @@ const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', z
 const argumentsMax = 2_000;
 /** Restarted by each page. The staging key of an export that is killed expires. */
 const stagingTtlMs = 120_000;
+/** The lowest limit on the size of a value that Redis can be configured with. */
+const bulkLimitBytesMin = 1_048_576;
 
 export class KeyWriter {
   readonly #connection: RedisConnection;
   readonly #cluster: Pick<ClusterClient, 'clusterNowMs'>;
   readonly #prefix: Buffer;
-  /** The target's clock minus this process's monotonic clock. */
-  readonly #offsetMs: number;
+  readonly #clock: RedisClock;
 
-  private constructor(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer, offsetMs: number) {
+  private constructor(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer) {
     this.#connection = connection;
     this.#cluster = cluster;
     this.#prefix = prefix;
-    this.#offsetMs = offsetMs;
+    this.#clock = new RedisClock(connection);
   }
 
   /** @param prefix of keys that the Redis user may write */
   static async open(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer): Promise<KeyWriter> {
-    const [seconds = 0, microseconds = 0] = ((await connection.call(['TIME'])) as Buffer[]).map(Number);
-    return new KeyWriter(connection, cluster, prefix, seconds * 1_000 + microseconds / 1_000 - performance.now());
+    // Fails if it is denied: without the target's time, every expiry could be wrong.
+    await connection.call(['TIME']);
+    return new KeyWriter(connection, cluster, prefix);
   }
 
   async write(entries: readonly Entry[]): Promise<void> {
     if (entries.length === 0) return;
-    const skewMs = this.#skewMs;
+    const skewMs = await this.#skewMs();
     const commands: RedisCommand[] = [];
     for (const { key, value, expiresAt } of entries) {
       if (value.type !== 'string') commands.push(['UNLINK', key]);
       commands.push(...add(key, value));
       if (expiresAt !== null) commands.push(['PEXPIREAT', key, expiresAt + skewMs]);
     }
-    await this.#connection.transaction(commands);
+    await this.#transaction(commands);
   }
 
   /** Builds a collection under a staging key, and then moves it into place. @param fill adds at least one page */
@@ -60,7 +65,7 @@ export class KeyWriter {
     const staging = Buffer.concat([this.#prefix, Buffer.from(`holdfast-export-staging:${randomUUID()}`)]);
     let isFirst = true;
     const send = async (commands: readonly RedisCommand[]) => {
-      const [isIntact] = await connection.transaction([['PEXPIRE', staging, stagingTtlMs], ...commands]);
+      const [isIntact] = await this.#transaction([['PEXPIRE', staging, stagingTtlMs], ...commands], key);
       if (!isFirst && isIntact !== 1) throw new RedisUnavailable(connection.address, 'it lost a partly copied key');
       isFirst = false;
     };
@@ -68,7 +73,7 @@ export class KeyWriter {
       const result = await fill((page) => send([...add(staging, page), ['PEXPIRE', staging, stagingTtlMs]]));
       // Without this check, a lost staging key would let the next transaction delete the old copy and then fail.
       await send([]);
-      const expiry = expiresAt === null ? ['PERSIST', key] : ['PEXPIREAT', key, expiresAt + this.#skewMs];
+      const expiry = expiresAt === null ? ['PERSIST', key] : ['PEXPIREAT', key, expiresAt + (await this.#skewMs())];
       await connection.transaction([['UNLINK', key], ['RENAME', staging, key], expiry]);
       return result;
     } catch (error) {
@@ -79,7 +84,7 @@ export class KeyWriter {
 
   /** @returns for each key whether it exists and now has that expiry */
   async setExpiry(keys: readonly (Expiring & { readonly expiresAt: number })[]): Promise<boolean[]> {
-    const skewMs = this.#skewMs;
+    const skewMs = await this.#skewMs();
     const commands = keys.map(({ key, expiresAt }) => ['PEXPIREAT', key, expiresAt + skewMs]);
     return (await this.#connection.callAll(commands)).map((reply) => reply === 1);
   }
@@ -90,8 +95,27 @@ export class KeyWriter {
   }
 
   /** The target's clock minus the cluster's. Absolute times stay right however long a write is delayed. */
-  get #skewMs(): number {
-    return Math.round(performance.now() + this.#offsetMs - (this.#cluster.clusterNowMs() ?? Date.now()));
+  async #skewMs(): Promise<number> {
+    await this.#clock.synchronize();
+    return Math.round(this.#clock.nowMs - (this.#cluster.clusterNowMs() ?? Date.now()));
+  }
+
+  /** Redis answers a value that is too large by closing the connection. @param stagedKey names a staging key in errors */
+  async #transaction(commands: readonly RedisCommand[], stagedKey?: Buffer): Promise<readonly RedisReply[]> {
+    try {
+      return await this.#connection.transaction(commands);
+    } catch (error) {
+      const sizeOf = (command: RedisCommand) =>
+        Math.max(...command.map((word) => (Buffer.isBuffer(word) ? word.length : 0)));
+      const largest = commands.reduce((left, right) => (sizeOf(right) > sizeOf(left) ? right : left));
+      if (!(error instanceof RedisUnavailable) || sizeOf(largest) < bulkLimitBytesMin) throw error;
+      const key = String(stagedKey ?? largest[1]).slice(0, 100);
+      throw new RedisUnavailable(
+        this.#connection.address,
+        `${error.problem}, while the key ${key} was sent with a value of ${formatBytes(sizeOf(largest))}`,
+        'if proto-max-bulk-len or client-query-buffer-limit is lower, raise it; then run the command again',
+      );
+    }
   }
 }
 

@@ -1,6 +1,6 @@
 /** Runs an export: checks the target, synchronizes until it is stopped, and reconnects after temporary failures. */
 import { invalid } from '@holdfast/protocol';
-import type { ClusterClient } from '../cluster-client.ts';
+import { type ClusterClient, ignoring } from '../cluster-client.ts';
 import { KeyNotes } from '../key-notes.ts';
 import { collectWarnings, withRetries } from '../migration.ts';
 import { RedisConnection } from '../redis/connection.ts';
@@ -64,6 +64,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
     ...(isQuiet && inexact.length === 0 ? [] : ['the cluster is still receiving writes']),
     ...(skipped.length > 0 ? ['some sessions were skipped'] : []),
     ...(guard.hasForeignWrites && isEverything(scope) ? ['another client has written to Redis'] : []),
+    ...guard.blindSpots,
   ];
   const altered = [...inexact, ...notes.converted.list(), ...notes.unlabeled.list()];
   return { ...outcomes, skipped, altered, upToDateAtMs, obstacles, warnings: [...warnings] };
@@ -75,9 +76,11 @@ async function checkTarget(
   connection: RedisConnection,
 ): Promise<void> {
   for (const database of databasesIn(scope).reverse()) {
-    if (await connection.select(database)) break;
+    if (await ignoring('VALIDATION', connection.select(database))) break;
+    // A database that is missing or denied matters only if it has keys to copy.
     for await (const sessions of reader.list([database]))
-      if (sessions.length > 0) throw missingDatabase(connection.address, database);
+      if (sessions.length > 0 && !(await connection.select(database)))
+        throw missingDatabase(connection.address, database);
   }
   if (options.replace === true || (await guard.hasReceipt(connection))) return;
   for (const database of (await countKeys(connection, scope.database)).keys()) {
@@ -87,7 +90,8 @@ async function checkTarget(
       if (key === undefined) continue;
       throw invalid(
         `Redis at ${connection.address} already holds data, such as ${key.toString('utf8', 0, 100)} in database ${database}`,
-        '--replace overwrites it, and deletes keys that Holdfast lacks; --prefix and --db limit the export to some keys',
+        'if the application has switched to Redis, do not export again: that would undo logins and logouts. Otherwise, ' +
+          '--replace overwrites it and deletes keys that Holdfast lacks; --prefix and --db limit the export to some keys',
       );
     }
   }

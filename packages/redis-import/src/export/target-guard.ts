@@ -7,7 +7,7 @@ import { invalid } from '@holdfast/protocol';
 import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
 import { RedisFull } from '../redis/errors.ts';
 import type { RedisReply } from '../redis/reply-reader.ts';
-import { readInfo } from '../redis/server.ts';
+import { callsOf, readInfo } from '../redis/server.ts';
 
 interface Counters {
   readonly runId: string | undefined;
@@ -18,15 +18,27 @@ interface Counters {
 
 const flushCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const restarted = { writes: 0, flushes: 0, evictions: 0 };
+const unseenWrites = 'INFO commandstats of Redis does not show whether another client has written';
+const unseenEvictions = 'INFO stats of Redis does not show whether keys were evicted';
+/** For a server that does not describe its commands. Any other command counts as a write, which errs toward stopping. */
+const harmlessCommands = new Set(
+  `acl auth client cluster command config echo hello info latency memory module ping quit role select slowlog time
+  bgrewriteaof bgsave lastsave psync replconf save sync wait discard exec multi unwatch watch eval evalsha script
+  psubscribe publish punsubscribe subscribe unsubscribe dbsize exists keys object pexpiretime pttl scan ttl type
+  get getrange mget strlen hexists hget hgetall hkeys hlen hmget hscan hvals lindex llen lrange
+  scard sismember smembers sscan zcard zcount zrange zrangebyscore zscan zscore`.split(/\s+/),
+);
 
 /** It outlives connections, so that writes during an outage are noticed too. */
 export class TargetGuard {
   readonly #exportName: string;
-  #writeCommands: ReadonlySet<string> | undefined;
+  #isWrite: ((command: string) => boolean) | undefined;
   #last: Counters | undefined;
   /** Write commands sent since `#last`. Redis may have rejected or lost some. */
   #sent = 0;
   hasForeignWrites = false;
+  /** What the server's statistics do not show. */
+  readonly blindSpots = new Set<string>();
 
   /** @param exportName identifies the cluster and the scope */
   constructor(exportName: string) {
@@ -34,7 +46,7 @@ export class TargetGuard {
   }
 
   readonly onSend = (commands: readonly RedisCommand[]): void => {
-    for (const [name] of commands) if (this.#writeCommands?.has(String(name).toLowerCase())) this.#sent += 1;
+    for (const [name] of commands) if (this.#isWrite?.(String(name).toLowerCase())) this.#sent += 1;
   };
 
   /**
@@ -45,6 +57,9 @@ export class TargetGuard {
     const now = await this.#read(connection);
     const last = this.#last === undefined ? now : this.#last.runId === now.runId ? this.#last : restarted;
     this.hasForeignWrites ||= now.writes > last.writes + (last === restarted ? 0 : this.#sent);
+    // The statistics were reset, or miss even the writes of the export.
+    const isUncounted = now.writes < last.writes || (now.writes === 0 && this.#sent > 0);
+    if (isUncounted && last !== restarted) this.blindSpots.add(unseenWrites);
     [this.#last, this.#sent] = [now, 0];
     if (now.evictions > last.evictions)
       throw new RedisFull(`Redis at ${connection.address} is out of memory, and has evicted keys`);
@@ -59,13 +74,14 @@ export class TargetGuard {
     await this.check(connection).catch((error: unknown) => {
       if (!(error instanceof RedisFull)) throw error;
     });
-    if (!this.hasForeignWrites) await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt]);
+    if (this.hasForeignWrites || this.blindSpots.size > 0) return;
+    await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt]);
   }
 
   /** Whether, as of the last check, nothing has been written since the same export left its receipt. */
   async hasReceipt(connection: RedisConnection): Promise<boolean> {
     const reply = await connection.tryCall(['SCRIPT', 'EXISTS', sha1(this.#receipt)]);
-    return Array.isArray(reply) && reply[0] === 1;
+    return this.blindSpots.size === 0 && Array.isArray(reply) && reply[0] === 1;
   }
 
   get #receipt(): string {
@@ -73,22 +89,28 @@ export class TargetGuard {
   }
 
   async #read(connection: RedisConnection): Promise<Counters> {
-    this.#writeCommands ??= await readWriteCommands(connection);
+    this.#isWrite ??= await readWriteCommands(connection);
     const info = await readInfo(connection, 'server', 'stats', 'commandstats');
     if (info === undefined) throw invalid(`Redis at ${connection.address} rejected INFO`, 'grant the Redis user +info');
+    const calls = callsOf(info);
+    if (calls.size === 0) this.blindSpots.add(unseenWrites);
+    if (!info.has('evicted_keys')) this.blindSpots.add(unseenEvictions);
     let [writes, flushes] = [0, 0];
-    for (const name of this.#writeCommands) {
-      const calls = Number(/^calls=(\d+)/.exec(info.get(`cmdstat_${name}`) ?? '')?.[1] ?? 0);
-      if (flushCommands.has(name)) flushes += calls;
-      else writes += calls;
+    for (const [name, count] of calls) {
+      if (flushCommands.has(name)) flushes += count;
+      else if (this.#isWrite(name)) writes += count;
     }
     return { runId: info.get('run_id'), writes, flushes, evictions: Number(info.get('evicted_keys') ?? 0) };
   }
 }
 
-async function readWriteCommands(connection: RedisConnection): Promise<Set<string>> {
-  const commands = (await connection.call(['COMMAND'])) as readonly [Buffer, number, RedisReply[]][];
-  return new Set(commands.flatMap(([name, , flags]) => (flags.includes('write') ? String(name).toLowerCase() : [])));
+async function readWriteCommands(connection: RedisConnection): Promise<(command: string) => boolean> {
+  const reply = await connection.tryCall(['COMMAND']);
+  const commands = Array.isArray(reply) ? (reply as readonly [Buffer, number, RedisReply[]][]) : [];
+  const writes = new Set(
+    commands.flatMap(([name, , flags]) => (flags.includes('write') ? String(name).toLowerCase() : [])),
+  );
+  return (command) => (writes.size > 0 ? writes.has(command) : !harmlessCommands.has(command));
 }
 
 function sha1(text: string): string {

@@ -126,7 +126,8 @@ export class RedisConnection {
     if (database === this.#database) return true;
     const reply = await this.tryCall(['SELECT', database]);
     if (reply instanceof ReplyError) {
-      if (/DB index/.test(reply.message)) return false;
+      // Services with a single database have their own words for it, or no SELECT.
+      if (/DB index|database|unknown command|not (allowed|supported)/i.test(reply.message)) return false;
       throw commandError(this.address, 'SELECT', reply);
     }
     this.#database = database;

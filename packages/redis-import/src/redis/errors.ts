@@ -5,10 +5,12 @@ import type { ReplyError } from '@holdfast/redis/values';
 export class RedisUnavailable extends Error {
   override readonly name = 'RedisUnavailable';
   readonly code = 'UNREACHABLE';
+  readonly problem: string;
   readonly hint: string;
 
   constructor(address: string, problem: string, hint?: string) {
     super(`Redis at ${address} is unavailable: ${problem.trim()}`);
+    this.problem = problem.trim();
     this.hint =
       hint ??
       (/certificate|SSL/i.test(problem)
@@ -30,7 +32,8 @@ export function commandError(address: string, command: string, { message }: Repl
   if (/(^|: )OOM /.test(message)) return new RedisFull(problem);
   if (/(^|: )(READONLY|MISCONF|NOREPLICAS|BUSY|LOADING) /.test(message))
     return new RedisUnavailable(address, message, 'make Redis accept writes, then run the command again');
-  if (!message.startsWith('NOPERM')) return invalid(problem, `${command} is required; enable it in Redis`);
+  if (/unknown command/i.test(message)) return invalid(problem, `${command} is required; enable it in Redis`);
+  if (!message.startsWith('NOPERM')) return invalid(problem, 'check the settings and limits of the Redis server');
   if (message.includes('to access'))
     return invalid(problem, 'grant the Redis user ~*, or select the keys it may access with --prefix');
   const alternative = command === 'SELECT' ? ', or end the URL with /0 to copy only database 0' : '';

@@ -1,6 +1,9 @@
 import { pageSize } from '../migration.ts';
 import type { RedisConnection } from './connection.ts';
 
+/** ElastiCache keeps this key for itself. */
+const serviceKey = Buffer.from('ElastiCacheMasterReplicationTimestamp');
+
 /** The keys of the selected database that have a literal prefix. A page can be empty, and a key can come twice. */
 export async function* scanKeys(connection: RedisConnection, prefix: Buffer): AsyncGenerator<readonly Buffer[]> {
   const escaped = prefix.toString('latin1').replace(/[*?[\]\\]/g, '\\$&');
@@ -11,7 +14,7 @@ export async function* scanKeys(connection: RedisConnection, prefix: Buffer): As
       Buffer,
       Buffer[],
     ];
-    yield keys;
+    yield keys.filter((key) => !key.equals(serviceKey));
     cursor = String(next);
   } while (cursor !== '0');
 }

@@ -1,5 +1,6 @@
 /** What kind of server a Redis is. ACLs often deny INFO, so HELLO and DBSIZE serve as fallbacks. */
 import { invalid } from '@holdfast/protocol';
+import { ignoring } from '../cluster-client.ts';
 import type { RedisConnection } from './connection.ts';
 import { RedisUnavailable } from './errors.ts';
 
@@ -11,7 +12,7 @@ export interface ServerState {
   /** The replication ID of the primary that this server replaced. */
   readonly formerPrimaryId: string | undefined;
   readonly isReplica: boolean;
-  /** Number of SWAPDB calls, which client tracking does not report. Undefined without INFO. */
+  /** Number of SWAPDB calls, which client tracking does not report. Undefined without command statistics. */
   readonly swaps: number | undefined;
 }
 
@@ -50,6 +51,7 @@ export async function inspectServer(connection: RedisConnection): Promise<Server
       `use the primary: ${primary}`,
     );
   }
+  const calls = callsOf(fields);
   const id = (name: string) => (/[^0]/.test(fields.get(name) ?? '') ? fields.get(name) : undefined);
   return {
     address,
@@ -57,28 +59,36 @@ export async function inspectServer(connection: RedisConnection): Promise<Server
     replicationId: id('master_replid'),
     formerPrimaryId: id('master_replid2'),
     isReplica,
-    swaps: info && Number(/^calls=(\d+)/.exec(info.get('cmdstat_swapdb') ?? '')?.[1] ?? 0),
+    swaps: calls.size === 0 ? undefined : (calls.get('swapdb') ?? 0),
   };
 }
 
-/** Key counts of the non-empty databases. Without INFO, only `selected` is probed if it is given. */
+/** The number of calls by command. Empty if the server hides them, because it would at least have counted INFO. */
+export function callsOf(info: ReadonlyMap<string, string>): Map<string, number> {
+  const lines = [...info].filter(([name]) => name.startsWith('cmdstat_'));
+  return new Map(lines.map(([name, line]) => [name.slice('cmdstat_'.length), Number(/calls=(\d+)/.exec(line)?.[1])]));
+}
+
+/** Key counts of the non-empty databases. If INFO lists none, they are probed: only `selected`, if it is given. */
 export async function countKeys(
   connection: RedisConnection,
   selected: number | undefined,
 ): Promise<Map<number, number>> {
   const counts = new Map<number, number>();
   const info = await readInfo(connection, 'keyspace');
-  if (info !== undefined) {
-    for (const [name, line] of info) {
-      if (/^db\d+$/.test(name)) counts.set(Number(name.slice(2)), Number(/keys=(\d+)/.exec(line)?.[1]));
+  for (const [name, line] of info ?? []) {
+    if (/^db\d+$/.test(name)) counts.set(Number(name.slice(2)), Number(/keys=(\d+)/.exec(line)?.[1]));
+  }
+  if (counts.size > 0) return counts;
+  const probe = async () => {
+    const last = selected ?? probedDatabasesMax - 1;
+    for (let database = selected ?? 0; database <= last && (await connection.select(database)); database += 1) {
+      const count = Number(await connection.call(['DBSIZE']));
+      if (count > 0) counts.set(database, count);
     }
-    return counts;
-  }
-  const last = selected ?? probedDatabasesMax - 1;
-  for (let database = selected ?? 0; database <= last && (await connection.select(database)); database += 1) {
-    const count = Number(await connection.call(['DBSIZE']));
-    if (count > 0) counts.set(database, count);
-  }
+  };
+  // Where it only confirms what INFO says, it goes as far as the user's permissions do.
+  await (info === undefined ? probe() : ignoring('VALIDATION', probe()));
   return counts;
 }
 

@@ -4,6 +4,7 @@
  */
 import { limits } from '@holdfast/protocol';
 import { encodeText, ReplyError } from '@holdfast/redis/values';
+import { RedisClock } from '../clocks.ts';
 import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
 import { RedisUnavailable } from '../redis/errors.ts';
 import type { RedisReply } from '../redis/reply-reader.ts';
@@ -39,29 +40,33 @@ export class KeyReader implements SourceClock {
   readonly hasExactExpiry: boolean;
   readonly #connection: RedisConnection;
   readonly #hasFieldExpiry: boolean;
-  /** The source's clock minus this process's monotonic clock. */
-  readonly #offsetMs: number;
+  readonly #clock: RedisClock;
 
-  private constructor(connection: RedisConnection, [time, expiry, fieldExpiry]: readonly RedisReply[]) {
-    const [seconds = 0, microseconds = 0] = Array.isArray(time) ? time.map(Number) : [Date.now() / 1_000];
+  private constructor(connection: RedisConnection, [expiry, fieldExpiry]: readonly RedisReply[]) {
     this.#connection = connection;
-    this.#offsetMs = seconds * 1_000 + microseconds / 1_000 - performance.now();
+    this.#clock = new RedisClock(connection);
     this.hasExactExpiry = typeof expiry === 'number';
     this.#hasFieldExpiry = !(fieldExpiry instanceof ReplyError && /unknown|unsupported/i.test(fieldExpiry.message));
   }
 
   /** @param probeKey a key name that the user may read; it need not exist */
   static async open(connection: RedisConnection, probeKey: Buffer): Promise<KeyReader> {
-    const probes = [['TIME'], ['PEXPIRETIME', probeKey], ['HPTTL', probeKey, 'FIELDS', 1, '']];
-    return new KeyReader(connection, await connection.pipeline(probes));
+    const probes = [
+      ['PEXPIRETIME', probeKey],
+      ['HPTTL', probeKey, 'FIELDS', 1, ''],
+    ];
+    const reader = new KeyReader(connection, await connection.pipeline(probes));
+    await reader.#clock.synchronize();
+    return reader;
   }
 
   get nowMs(): number {
-    return performance.now() + this.#offsetMs;
+    return this.#clock.nowMs;
   }
 
   /** Reads from the selected database. A key that grows or changes type after it was measured is read again. */
   async *read(keys: readonly Buffer[]): AsyncGenerator<SourceKey[]> {
+    await this.#clock.synchronize();
     let remaining = keys;
     for (let attempt = 0; remaining.length > 0; attempt += 1) {
       if (attempt === attemptsMax)

@@ -7,6 +7,7 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeStored, encodeValue, invalid, isRequestError, storeCommand } from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
+import { elapsed } from '../clocks.ts';
 import { type ClusterClient, listSessions, requestOptions } from '../cluster-client.ts';
 import { decodeScope, encodeScope, overlap, type Scope, type StoredScope } from '../scope.ts';
 
@@ -43,7 +44,7 @@ export class ImportLock {
   async acquire(source: string, scope: Scope, onWait: (holder: string) => void): Promise<void> {
     const own: Stored = { ...encodeScope(scope), source, holder: `process ${process.pid} on ${hostname()}` };
     const command = storeCommand(this.#id, encodeValue(own), { ttlMs, tags: [tag] });
-    const sentMs = performance.now();
+    const sentMs = elapsed.nowMs();
     const { revision } = await this.#client.execute<'store'>(command, requestOptions);
     this.#heldUntilMs = sentMs + ttlMs;
     this.#timer ??= setInterval(() => this.#renew(), renewalMs);
@@ -64,7 +65,7 @@ export class ImportLock {
   }
 
   assertHeld(): void {
-    if (performance.now() >= this.#heldUntilMs) throw new LockExpired();
+    if (elapsed.nowMs() >= this.#heldUntilMs) throw new LockExpired();
   }
 
   /** Never fails: a lock that cannot be deleted expires. */
@@ -76,7 +77,7 @@ export class ImportLock {
   }
 
   async #renew(): Promise<void> {
-    const sentMs = performance.now();
+    const sentMs = elapsed.nowMs();
     try {
       await this.#client.execute<'touch'>({ type: 'touch', id: this.#id, ttlMs: null }, { timeoutMs: ttlMs });
       this.#heldUntilMs = sentMs + ttlMs;
