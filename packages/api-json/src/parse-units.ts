@@ -1,18 +1,22 @@
 /** Parses the durations, sizes and times in options and query parameters. */
-import { durationUnits, sizeUnits } from '@holdfast/base';
+import { durationUnits } from '@holdfast/base';
 import { excerpt, RequestError } from '@holdfast/protocol';
 
+const durationPart = /(\d{1,15}(?:\.\d{1,6})?)(us|ms|s|m|h|d)/g;
+const unitsMs: Readonly<Record<string, number>> = { us: 0.001, ...durationUnits };
+
 /**
- * A duration in ms. A number needs its unit; `0` alone is allowed, fractions (`1.5h`) too, signs are not.
+ * A duration in ms: numbers with units, such as `1.5h` or `1h30m`, or `0` alone. Signs are not allowed.
  * @param what names it in the error: `--ttl`
  * @throws {RequestError} VALIDATION
  */
 export function parseDurationMs(text: string, what = 'the duration'): number {
   if (text === '0') return 0;
-  const match = /^(\d{1,15}(?:\.\d{1,6})?)(ms|s|m|h|d)$/.exec(text);
-  const unit = match?.[2] as keyof typeof durationUnits | undefined;
-  const durationMs = unit === undefined ? Number.NaN : Math.round(Number(match?.[1]) * durationUnits[unit]);
-  if (Number.isSafeInteger(durationMs)) return durationMs;
+  const parts = [...text.matchAll(durationPart)];
+  const durationMs = rounded(
+    parts.reduce((sum, [, number, unit = '']) => sum + Number(number) * (unitsMs[unit] ?? 0), 0),
+  );
+  if (text !== '' && text.replace(durationPart, '') === '' && durationMs !== undefined) return durationMs;
   throw new RequestError({
     code: 'VALIDATION',
     problem: `${what} ${excerpt(text)} is not a duration`,
@@ -21,21 +25,26 @@ export function parseDurationMs(text: string, what = 'the duration'): number {
 }
 
 /**
- * A size in bytes: a number alone or with k (1,024), M or G; upper and lower case mean the same.
+ * A size in bytes: a number alone or with k, M, G or T, also written as MB, Mi or MiB. All are powers of 1,024, and
+ * upper and lower case mean the same.
  * @param what names it in the error: `--log-keep-size`
  * @throws {RequestError} VALIDATION
  */
 export function parseSizeBytes(text: string, what = 'the size'): number {
-  const match = /^(\d{1,15}(?:\.\d{1,6})?)([kKmMgG]?)$/.exec(text);
-  const letter = match?.[2]?.toUpperCase() ?? '';
-  const unit = (letter === 'K' ? 'k' : letter) as keyof typeof sizeUnits;
-  const sizeBytes = match === null ? Number.NaN : Math.round(Number(match[1]) * sizeUnits[unit]);
-  if (Number.isSafeInteger(sizeBytes)) return sizeBytes;
+  const [, number, unit = 'b'] = /^(\d{1,15}(?:\.\d{1,6})?)(?:([kmgt])i?)?b?$/.exec(text.toLowerCase()) ?? [];
+  const sizeBytes = rounded(Number(number) * 1_024 ** 'bkmgt'.indexOf(unit));
+  if (sizeBytes !== undefined) return sizeBytes;
   throw new RequestError({
     code: 'VALIDATION',
     problem: `${what} ${excerpt(text)} is not a size`,
-    hint: 'write a number of bytes with an optional suffix k, M or G, such as 10k or 4M',
+    hint: 'write a number of bytes with an optional suffix, such as 10k, 512MB or 2Gi',
   });
+}
+
+/** Undefined if the result is out of range, or is 0 only by rounding: 0 turns many settings off. */
+function rounded(value: number): number | undefined {
+  const whole = Math.round(value);
+  return Number.isSafeInteger(whole) && (whole > 0 || value === 0) ? whole : undefined;
 }
 
 /**

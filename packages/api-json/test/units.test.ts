@@ -11,12 +11,16 @@ describe('durations and sizes', () => {
     ['12h', 43_200_000],
     ['7d', 604_800_000],
     ['1.5h', 5_400_000],
+    ['1h30m', 5_400_000],
+    ['1m0.5s', 60_500],
+    ['10000us', 10],
+    ['0s', 0],
     ['0', 0],
   ] as const) {
     it(`${text} is ${durationMs} ms`, () => assert.equal(parseDurationMs(text), durationMs));
   }
 
-  for (const text of ['', '5', '-5s', '5 s', 's', '1e3s', '5S', '99999999999999999d', 'Infinity']) {
+  for (const text of ['', '5', '-5s', '5 s', 's', '1e3s', '5S', '99999999999999999d', 'Infinity', '1h30', '0.1ms']) {
     it(`${JSON.stringify(text)} is no duration`, () => {
       assert.throws(() => parseDurationMs(text, '--ttl'), { message: /^--ttl .* is not a duration$/ });
     });
@@ -30,11 +34,14 @@ describe('durations and sizes', () => {
     ['4M', 4_194_304],
     ['1.5m', 1_572_864],
     ['2G', 2_147_483_648],
+    ['100b', 100],
+    ...['512MB', '512mb', '512Mi', '512MiB'].map((text) => [text, 536_870_912] as const),
+    ['1Ti', 2 ** 40],
   ] as const) {
     it(`${text} is ${sizeBytes} bytes`, () => assert.equal(parseSizeBytes(text), sizeBytes));
   }
 
-  for (const text of ['', '-1', '4MB', 'k', '1 k', '0x10']) {
+  for (const text of ['', '-1', '4iB', '4MBs', '0.25', 'k', '1 k', '0x10']) {
     it(`${JSON.stringify(text)} is no size`, () => assert.throws(() => parseSizeBytes(text), { code: 'VALIDATION' }));
   }
 
