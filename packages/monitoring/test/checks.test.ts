@@ -50,6 +50,7 @@ describe('health checks', () => {
       ['disk', 'disk-headroom', { diskFreeBytes: 2 ** 29 }],
       ['fsync', 'fsync-high', { fsyncP99Ms: 80 }],
       ['memory', 'memory-overcommitted', { facts: { memoryLimitBytes: 100, sessionMemoryLimitBytes: 100 } }],
+      ['memory', 'memory-overcommitted', { facts: { memoryStep: 'none', memoryBudgetBytes: 2, memoryLimitBytes: 1 } }],
       ['backups', 'backup-unscheduled'],
       ['settings', 'lease-reads', { facts: { leaseReads: true } }],
       ['settings', 'encryption-partial', { facts: { encryptedAtRest: true } }, { facts: { encryptedAtRest: false } }],

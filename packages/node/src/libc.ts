@@ -1,4 +1,5 @@
 /** Functions of glibc that Node.js does not expose. On other systems, a node works without them. */
+import { readFileSync } from 'node:fs';
 import { loadKoffi } from './koffi.ts';
 
 const M_TRIM_THRESHOLD = -1;
@@ -15,11 +16,17 @@ interface Koffi {
 /** Null: not available. */
 let loaded: Libc | null | undefined;
 
+/** Koffi is built for glibc. With musl and a compatibility layer it loads, but can crash. @param maps the mapped files */
+export function usesGlibc(maps: string): boolean {
+  return /\/libc(\.so\.6|-2\.\d+\.so)/.test(maps) && !maps.includes('/ld-musl-');
+}
+
 function libc(): Libc | null {
   if (loaded !== undefined) return loaded;
   loaded = null;
   if (process.platform !== 'linux') return loaded;
   try {
+    if (!usesGlibc(readFileSync('/proc/self/maps', 'latin1'))) return loaded;
     const library = (loadKoffi() as Koffi).load('libc.so.6');
     loaded = {
       mallopt: library.func('int mallopt(int, int)'),
@@ -27,7 +34,7 @@ function libc(): Libc | null {
       fcntl: library.func('int fcntl(int, int, int)'),
     };
   } catch {
-    // Another C library or processor, or native addons are disabled.
+    // Another processor, or native addons are disabled.
   }
   return loaded;
 }

@@ -8,13 +8,8 @@ import { copyDescriptor } from './libc.ts';
 import type { Platform } from './platform.ts';
 import { canConnect } from './status/can-connect.ts';
 import { processMemoryGauge } from './status/memory-gauge.ts';
-import {
-  anonymousMemoryBytes,
-  descriptorsMax,
-  machineMemoryBytes,
-  processGauges,
-  residentMemoryBytes,
-} from './status/process-gauges.ts';
+import { machineMemoryBytes } from './status/memory-limits.ts';
+import { anonymousMemoryBytes, descriptorsMax, processGauges, residentMemoryBytes } from './status/process-gauges.ts';
 import { systemClock } from './system-clock.ts';
 
 /** The real clock, disk and network. */

@@ -16,7 +16,7 @@ export const memory: Check = {
 };
 
 function budget(node: JudgedNode): Found[] {
-  const { memoryStep, memoryBudgetBytes = 0, disconnectedClients = 0 } = node.facts ?? {};
+  const { memoryStep, memoryBudgetBytes = 0, memoryLimitBytes = Infinity, disconnectedClients = 0 } = node.facts ?? {};
   const usage = `${node.name} uses ${percent(memoryShare(node) ?? 0)} of its ${formatBytes(memoryBudgetBytes)} memory budget`;
   const found: Found[] = [];
   if (memoryStep === 'refusing-writes') {
@@ -26,6 +26,10 @@ function budget(node: JudgedNode): Found[] {
     found.push(warning('memory-low', 'a node is low on memory', `${usage}, and will soon refuse writes. ${ADVICE}`));
   } else if (memoryStep === 'shrinking-caches') {
     found.push(notice('memory-tight', `${usage}, and has shrunk its caches. More reads go to the disk.`));
+  }
+  if (memoryBudgetBytes > memoryLimitBytes) {
+    const text = `--max-memory on ${node.name} exceeds its ${formatBytes(memoryLimitBytes)} of memory, so the kernel may kill it. Lower the option.`;
+    found.push(notice('memory-overcommitted', text));
   }
   if (disconnectedClients > 0) {
     const clients = disconnectedClients === 1 ? 'a client' : `${disconnectedClients} clients`;

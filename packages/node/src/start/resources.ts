@@ -1,4 +1,5 @@
 /** How a node divides its memory and its file descriptors. */
+import { formatBytes } from '@holdfast/base';
 import { Resources } from '@holdfast/frontend';
 import type { Meters } from '@holdfast/monitoring';
 import { defaults, type NodeConfig } from '../config.ts';
@@ -8,6 +9,10 @@ type MemoryConfig = Pick<NodeConfig, 'memoryBytesMax' | 'sessionMemoryBytes'>;
 
 export function createResources({ clock, process }: Platform, config: NodeConfig, meters: Meters): Resources {
   const sizeBytes = limitOf(process, config);
+  if (sizeBytes !== undefined && sizeBytes > process.machineMemoryBytes()) {
+    const limit = `the ${formatBytes(process.machineMemoryBytes())} of this container or machine`;
+    config.log('warn', `--max-memory exceeds ${limit}, so the kernel may kill the node; lower it, or omit it`);
+  }
   return new Resources({
     clock,
     log: config.log,
@@ -36,5 +41,5 @@ export function compressesOffThread({ process }: Platform, config: MemoryConfig)
 
 function limitOf(process: Platform['process'], { memoryBytesMax }: MemoryConfig): number | undefined {
   if (memoryBytesMax === undefined || memoryBytesMax === 0) return undefined;
-  return Math.min(memoryBytesMax === 'auto' ? Number.POSITIVE_INFINITY : memoryBytesMax, process.machineMemoryBytes());
+  return memoryBytesMax === 'auto' ? process.machineMemoryBytes() : memoryBytesMax;
 }

@@ -3,6 +3,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { MemoryGauge } from '@holdfast/frontend';
 import { mapLargeBuffers, releaseFreeMemory } from '../libc.ts';
+import { oldGenerationLimitBytes } from './memory-limits.ts';
 import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
 
 /** V8 lets 64 MiB of dead buffers and a multiple of the live heap accumulate, whatever the limit of the container. */
@@ -21,6 +22,8 @@ const PAUSE_PER_COLLECTION_MS = 20;
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
 /** From this share on, the allocator's free pages are returned whenever the process has grown by `GARBAGE_SHARE / 2`. */
 const RELEASE_FROM = 0.65;
+/** For an estimate: what V8 does not know of, such as the storage engine's buffers and the threads that compress. */
+const NATIVE_BYTES = 48 * 1_048_576;
 
 type Collect = (options?: { readonly type: 'minor' }) => void;
 
@@ -28,6 +31,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
   setFlagsFromString('--expose-gc');
   const collect: Collect = runInNewContext('gc');
   if (limitBytes < SMALL_LIMIT_BYTES) mapLargeBuffers();
+  const processBytes = processMeter();
+  const heapLimitBytes = oldGenerationLimitBytes();
   /** The least that was allocated since the last full collection. */
   let liveBytes = 0;
   /** The same since the last collection of any kind. */
@@ -67,10 +72,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     return sizeBytes - liveBytes > garbageBytesMax && sizeBytes - survivedBytes > garbageBytesMax / 4;
   };
   // A full heap ends the process too, however much other memory is free.
-  const orHeapShare = (sizeBytes: number): number => {
-    const heap = getHeapStatistics();
-    return Math.max(sizeBytes, Math.floor((limitBytes * heap.used_heap_size) / heap.heap_size_limit));
-  };
+  const orHeapShare = (sizeBytes: number): number =>
+    Math.max(sizeBytes, Math.floor((limitBytes * getHeapStatistics().used_heap_size) / heapLimitBytes));
   return {
     collectGarbage,
     allocatedBytes: () => orHeapShare(allocatedBytes()),
@@ -88,8 +91,17 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
   };
 }
 
-function processBytes(): number {
-  return anonymousMemoryBytes() ?? residentMemoryBytes();
+/**
+ * Measures resident memory without mapped files. Where the system does not report that, it is estimated from what V8
+ * holds, and what else the process held before the storage engine mapped its files.
+ */
+function processMeter(): () => number {
+  const managedBytes = (): number => {
+    const heap = getHeapStatistics();
+    return heap.total_physical_size + heap.external_memory;
+  };
+  const otherBytes = Math.max(0, residentMemoryBytes() - managedBytes()) + NATIVE_BYTES;
+  return () => anonymousMemoryBytes() ?? Math.min(residentMemoryBytes(), otherBytes + managedBytes());
 }
 
 function allocatedBytes(): number {

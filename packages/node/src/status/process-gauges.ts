@@ -1,8 +1,8 @@
 import { openSync, readFileSync, readSync } from 'node:fs';
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { ProcessGauges } from '@holdfast/monitoring';
 import { version } from '../version.ts';
+import { machineMemoryBytes } from './memory-limits.ts';
 
 const startedAtMs = Date.now() - process.uptime() * 1_000;
 
@@ -63,13 +63,4 @@ export function descriptorsMax(): number | undefined {
   } catch {
     return undefined;
   }
-}
-
-let machineBytes: number | undefined;
-
-/** What the machine has, or the container that limits this process. */
-export function machineMemoryBytes(): number {
-  // Once, because it reads files.
-  machineBytes ??= Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
-  return machineBytes;
 }
