@@ -26,7 +26,7 @@ const rightsOfRoles = {
 
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
-  monitor: 'status members overview stats check keys slowlog list-quotas',
+  monitor: 'status members overview stats check keys slowlog list-quotas time',
   read: 'get meta read-members list count watch',
   write:
     'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup',
@@ -87,6 +87,7 @@ function sampleRequests(): readonly Request[] {
     { type: 'list-tokens' },
     { type: 'set-quota', prefix: 'x', db: 0, sessionsMax: null, sizeBytesMax: null, evictAfterMs: null },
     { type: 'list-quotas' },
+    { type: 'time' },
     { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null },
     { type: 'restore-drop', restoreId: 'r' },
     ...(fc.sample(fc.oneof(command, query), { seed: 1, numRuns: 1_500 }) as Request[]),

@@ -64,7 +64,15 @@ export class Client extends Operations implements AsyncDisposable {
    * this clock. Returns undefined before the first connection.
    */
   clusterNowMs(): number | undefined {
-    return this.#dispatcher.clusterNowMs;
+    return this.#dispatcher.time.nowMs();
+  }
+
+  /**
+   * Add this to a session timestamp to get the time on the members' wall clocks. It is 0 unless those were stepped, and is
+   * updated with each new connection.
+   */
+  wallOffsetMs(): number {
+    return this.#dispatcher.time.wallOffsetMs;
   }
 
   protected submit(

@@ -8,6 +8,8 @@ const learnEveryMs = 1_000;
 const tellingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
 
 export class ClusterTime {
+  /** The members' wall clock time minus the cluster's time, as of the latest connection. */
+  wallOffsetMs = 0;
   readonly #steadyMs: () => number;
   /** Cluster time minus steady time. */
   #offsetMs: number | undefined;

@@ -103,8 +103,8 @@ export class Dispatcher implements LinkEvents {
     return { nodes: this.#link.addresses, clusterId: this.#link.clusterId };
   }
 
-  get clusterNowMs(): number | undefined {
-    return this.#time.nowMs();
+  get time(): Pick<ClusterTime, 'nowMs' | 'wallOffsetMs'> {
+    return this.#time;
   }
 
   /** Whether writes go out under that client id now. */

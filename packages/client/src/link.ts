@@ -199,6 +199,7 @@ export class Link {
     identity.bornMs ??= welcome.logTimeMs;
     const { time, environment } = this.#options;
     time.hearWelcome(welcome.logTimeMs, environment.clock.monotonicMs() - connection.openedAtMs);
+    time.wallOffsetMs = Number(welcome.extensions?.wallOffsetMs ?? 0);
     this.#clusterId ??= welcome.clusterId;
     this.#epoch = epochOf(connection);
     this.#connection = connection;

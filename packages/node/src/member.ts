@@ -146,6 +146,11 @@ export class Member {
     return this.#replica.clusterClock.nowMs();
   }
 
+  /** The same moment on the members' wall clocks. */
+  get wallTimeMs(): number {
+    return this.timeMs + this.#replica.clusterClock.wallOffsetMs;
+  }
+
   /** Serves a client of this process. */
   acceptClient(channel: Channel): void {
     this.#clients.native.accept(channel);

@@ -9,7 +9,7 @@ import {
   type StorageBootPorts,
   type Stored,
 } from '@holdfast/replica';
-import { previousVersion } from '@holdfast/sessions';
+import { oldestPeerVersion } from '@holdfast/sessions';
 import { type DataDirectory, type NodeRecord, settleRecovery } from '@holdfast/storage';
 import { defaultHostLimits, type Host } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
@@ -174,7 +174,7 @@ async function start(
     await stored.engine.close();
   });
   // Founders of the previous release begin below its version too.
-  if (stored.machine.version < previousVersion && !stored.isConverted && identified.founders === undefined)
+  if (stored.machine.version < oldestPeerVersion && !stored.isConverted && identified.founders === undefined)
     await refuseOutdatedCluster({ host, clock }, record, stored.log.lastIndex() > 0);
 
   const knownMembers = new KnownMembers(directory, record, (error) =>

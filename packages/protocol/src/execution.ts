@@ -17,8 +17,10 @@ export interface ViewedSession {
 
 /** All sessions at one moment. */
 export interface StateView {
-  /** The cluster time of that moment. */
+  /** The log time of that moment. */
   readonly nowMs: number;
+  /** Wall clock time minus log time. */
+  readonly wallOffsetMs: number;
   readonly revision: number;
   /**
    * Null: absent or expired. A read with data counts as an access.
@@ -140,4 +142,6 @@ export interface LocalState {
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, the state machine version there, and how many replicas besides the leader are certain to have it. */
   committed(): { readonly index: number; readonly version: number; readonly replicas: number };
+  /** Wall clock time minus log time, as far as this node knows. */
+  wallOffsetMs(): number;
 }

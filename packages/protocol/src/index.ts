@@ -49,6 +49,7 @@ export type * from './operations/internal/expire.ts';
 export type * from './operations/internal/members.ts';
 export { type RefreshAnswer, type RefreshCommand, refreshSince } from './operations/internal/refresh.ts';
 export type { ListedUser, ScopedCommand } from './operations/internal/scoped.ts';
+export { wallOffsetSince } from './operations/internal/set-wall-offset.ts';
 export * from './operations/lookup.ts';
 export { type IncrementSettings, incrementCommand } from './operations/sessions/increment.ts';
 export type { ListItem } from './operations/sessions/list.ts';

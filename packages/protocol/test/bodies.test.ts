@@ -140,6 +140,7 @@ describe('bodies', () => {
     'revoke-token': { revoked: true },
     'list-tokens': { items: [{ name: 'web', role: 'read', prefix: null, db: 3, createdAt: 1, expiresAt: null }] },
     'set-quota': { existed: true },
+    time: { logTimeMs: 5, wallOffsetMs: -7_200_000 },
     'list-quotas': {
       items: [
         {
@@ -252,7 +253,7 @@ describe('bodies', () => {
     assert.deepEqual([33, 97].map(operationOf), ['load-members', 'read-members']);
     assert.deepEqual([142, 143, 144, 147].map(operationOf), ['execute', 'effects', 'reclaim', 'refresh']);
     assert.deepEqual([21, 90, 145, 146].map(operationOf), ['set-quota', 'list-quotas', 'quota-baseline', 'evict']);
-    assert.equal(operationOf(87), 'slowlog');
+    assert.deepEqual([87, 91, 148].map(operationOf), ['slowlog', 'time', 'set-wall-offset']);
     assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);
     assert.deepEqual(
       [

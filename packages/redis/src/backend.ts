@@ -26,6 +26,6 @@ export interface RedisBackend extends Backend {
   /** Runs once all that is ready in this turn of the event loop has been read. */
   readonly soon: (run: () => void) => void;
   readonly random: () => number;
-  /** The cluster's time now. */
+  /** The time on the members' wall clocks. */
   readonly timeMs: number;
 }

@@ -1,6 +1,6 @@
 import type { ReplicaGauges } from '@holdfast/monitoring';
 import type { LocalState, RequestSink } from '@holdfast/protocol';
-import { type DiskRoom, type Failure, operationCodes, type StateQuery } from '@holdfast/protocol';
+import { type DiskRoom, type Failure, operationCodes, type StateQuery, wallOffsetSince } from '@holdfast/protocol';
 import { type LogIndex, type Message, NONE, type NodeId, RawNode } from '@holdfast/raft';
 import type { Applied, SessionMachine } from '@holdfast/sessions';
 import type { Core } from './core.ts';
@@ -19,6 +19,7 @@ import type { Backups } from './state/backups.ts';
 import { ReplicatedState } from './state/replicated-state.ts';
 import type { ServedState } from './state/state-snapshots.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
+import { loggedWallOffset } from './time/logged-wall-offset.ts';
 import { Upkeep } from './upkeep/upkeep.ts';
 import { changesMembers, type SystemCommands } from './writes/system-commands.ts';
 import { Writes } from './writes/writes.ts';
@@ -55,7 +56,15 @@ export class Replica {
 
     // Tells this start from every other: its proposals, and its links.
     const life = Math.floor(random() * 2 ** 48);
-    this.clusterClock = new ClusterClock(clock, stored.machine.logTimeMs);
+    const logged = loggedWallOffset(stored.log, stored.machine.appliedIndex);
+    this.clusterClock = new ClusterClock(clock, stored.machine.logTimeMs, {
+      nodeId: parts.identity.nodeId,
+      voters: () => machine().conf.voters,
+      wallOffsetMs() {
+        if (logged !== undefined && machine().appliedIndex < logged.index) return logged.wallOffsetMs;
+        return machine().version >= wallOffsetSince ? machine().wallOffsetMs : undefined;
+      },
+    });
     this.raft = new RawNode(raftConfig(parts, machine));
     const firstContext = Math.floor(random() * 2 ** 20) * 2 ** 32;
     const { raft, clusterClock } = this;
@@ -89,6 +98,7 @@ export class Replica {
       changes: this.#changes,
       sweeper: this.#upkeep.sweeper,
       nowMs: () => clock.monotonicMs(),
+      wallOffsetMs: () => clusterClock.wallOffsetMs,
       refusalOf: (operationCode) => this.#writes.gate.refusal(operationCode),
       machine,
       notReady: () => this.notReady,
@@ -165,6 +175,7 @@ export class Replica {
       logBytes: this.#parts.stored.log.sizeBytes(),
       disk: diskRoom,
       diskFreeBytes,
+      clockErrorMs: this.clusterClock.errorMs,
     };
   }
 

@@ -31,6 +31,7 @@ export interface RequestsPorts {
   readonly changes: ChangeReports;
   readonly sweeper: Sweeper;
   readonly nowMs: () => number;
+  readonly wallOffsetMs: () => number;
   /** Why writes of that kind are refused now; undefined when they are not. */
   readonly refusalOf: (operationCode: number) => Failure | undefined;
   readonly machine: () => SessionMachine;
@@ -105,6 +106,10 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
 
   causeOf(id: string, revision: number): ChangeCause | undefined {
     return this.#ports.machine().recent.causeOf(id, revision);
+  }
+
+  wallOffsetMs(): number {
+    return this.#ports.wallOffsetMs();
   }
 
   committed(): ReturnType<LocalState['committed']> {

@@ -79,7 +79,7 @@ describe('a backup of a replica', () => {
       assert.equal(machine.appliedIndex, begun.index);
       assert.deepEqual(
         { ...machine.facts, sizeBytes: 0 },
-        { revision, logTimeMs, sessions, shardsDigest, version: machineVersionMax, sizeBytes: 0 },
+        { revision, logTimeMs, wallOffsetMs: 0, sessions, shardsDigest, version: machineVersionMax, sizeBytes: 0 },
       );
     }
     return machine;

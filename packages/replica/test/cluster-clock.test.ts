@@ -20,8 +20,13 @@ class TwoClocks {
   }
 }
 
-function leading(clocks: TwoClocks, lastLogTimeMs = 0): ClusterClock {
-  const clock = new ClusterClock(clocks, lastLogTimeMs);
+/** Node 1, by default at a version without a wall offset. */
+function started(clocks: TwoClocks, lastLogTimeMs: number, voters = [1], wallOffsetMs?: number): ClusterClock {
+  return new ClusterClock(clocks, lastLogTimeMs, { nodeId: 1, voters: () => voters, wallOffsetMs: () => wallOffsetMs });
+}
+
+function leading(clocks: TwoClocks, lastLogTimeMs = 0, voters = [1], wallOffsetMs?: number): ClusterClock {
+  const clock = started(clocks, lastLogTimeMs, voters, wallOffsetMs);
   clock.lead();
   return clock;
 }
@@ -66,7 +71,7 @@ describe('the cluster clock', () => {
 
   it('is pulled toward the median of the wall clocks', () => {
     const clocks = new TwoClocks();
-    const clock = leading(clocks);
+    const clock = leading(clocks, 0, [1, 2, 3]);
     clock.observePeerWall(2, clocks.wall + 60_000);
     clock.observePeerWall(3, clocks.wall + 60_000);
     clocks.pass(1_000);
@@ -75,7 +80,7 @@ describe('the cluster clock', () => {
 
   it('forgets the wall clock of a peer that is gone or was not heard for 10 s', () => {
     const clocks = new TwoClocks();
-    const clock = leading(clocks);
+    const clock = leading(clocks, 0, [1, 2, 3]);
     for (const nodeId of [2, 3]) clock.observePeerWall(nodeId, clocks.wall + year);
     clock.forgetPeer(2);
     clock.forgetPeer(3);
@@ -88,7 +93,7 @@ describe('the cluster clock', () => {
 
   it('is not dragged back by frames of peers that were long on their way', () => {
     const clocks = new TwoClocks();
-    const clock = leading(clocks);
+    const clock = leading(clocks, 0, [1, 2, 3]);
     for (let i = 0; i < 100; i += 1) {
       const lateMs = i % 10 === 0 ? 1 : 2_000;
       for (const nodeId of [2, 3]) clock.observePeerWall(nodeId, clocks.wall - lateMs);
@@ -100,7 +105,7 @@ describe('the cluster clock', () => {
 
   it('goes on through a pause or a sleep, whatever frames waited for its end say', () => {
     const clocks = new TwoClocks();
-    const clock = leading(clocks);
+    const clock = leading(clocks, 0, [1, 2, 3]);
     const heldMs = clocks.wall;
     clocks.pass(8 * 3_600_000);
     for (const nodeId of [2, 3]) clock.observePeerWall(nodeId, heldMs);
@@ -112,7 +117,7 @@ describe('the cluster clock', () => {
 
   it('follows the wall clock of a peer that was set back, within 10 s and what 10 % take', () => {
     const clocks = new TwoClocks();
-    const clock = leading(clocks);
+    const clock = leading(clocks, 0, [1, 2, 3]);
     for (let i = 0; i < 120; i += 1) {
       for (const nodeId of [2, 3]) clock.observePeerWall(nodeId, clocks.wall - (i < 10 ? 0 : 500));
       clocks.pass(150);
@@ -121,9 +126,25 @@ describe('the cluster clock', () => {
     assert.ok(Math.abs(clock.nowMs() - (clocks.wall - 500)) <= 1, `${clock.nowMs() - clocks.wall} ms off`);
   });
 
+  it('is not moved by one of three voters, whether or not the third is heard, nor by learners', () => {
+    const clocks = new TwoClocks();
+    const clock = leading(clocks, 0, [1, 2, 3], 0);
+    for (const nodeId of [2, 4, 5]) clock.observePeerWall(nodeId, clocks.wall - year);
+    clocks.pass(1_000);
+    assert.deepEqual([clock.nowMs(), clock.steppedWallOffsetMs()], [1_001_000, undefined]);
+  });
+
+  it('asks for a wall offset instead of following a step', () => {
+    const clocks = new TwoClocks();
+    const clock = leading(clocks, 0, [1, 2, 3], 0);
+    for (const nodeId of [2, 3]) clock.observePeerWall(nodeId, clocks.wall + nodeId * 60_000);
+    clocks.pass(1_000);
+    assert.deepEqual([clock.nowMs(), clock.steppedWallOffsetMs()], [1_001_000, 120_000]);
+  });
+
   it('follows the leader', () => {
     const clocks = new TwoClocks();
-    const clock = new ClusterClock(clocks, 0);
+    const clock = started(clocks, 0);
     clock.observeLeader(7_000_000);
     assert.equal(clock.nowMs(), 7_000_000);
     clock.observeLeader(6_990_000);
@@ -132,7 +153,7 @@ describe('the cluster clock', () => {
 
   it('is not set back by frames that were held up on their way, as after a pause of this node', () => {
     const clocks = new TwoClocks();
-    const clock = new ClusterClock(clocks, 0);
+    const clock = started(clocks, 0);
     clock.observeLeader(7_000_000);
     clocks.pass(5_000);
     // The last words of a leader that has died meanwhile.
@@ -149,7 +170,7 @@ describe('the cluster clock', () => {
 
   it('leaves a leader whose time no entry has carried for one that is far behind that', () => {
     const clocks = new TwoClocks();
-    const clock = new ClusterClock(clocks, 0);
+    const clock = started(clocks, 0);
     clock.observeLeader(7_000_000);
     clock.observeEntry(7_000_000);
     clock.observeLeader(7_000_000 + 3_600_000);
@@ -165,7 +186,7 @@ describe('the cluster clock', () => {
 
   it('takes back what it ran ahead of the leader, by up to 10 %', () => {
     const clocks = new TwoClocks();
-    const clock = new ClusterClock(clocks, 0);
+    const clock = started(clocks, 0);
     clock.observeLeader(7_000_000);
     for (let i = 1; i <= 100; i += 1) {
       clocks.pass(105);
@@ -177,7 +198,7 @@ describe('the cluster clock', () => {
 
   it('counts the time that all were down by the wall clocks', () => {
     const clocks = new TwoClocks(1_000_000 + 3_600_000);
-    const clock = new ClusterClock(clocks, 1_000_000);
+    const clock = started(clocks, 1_000_000);
     clock.observePeerWall(2, clocks.wall);
     clock.lead();
     assert.equal(clock.nowMs(), 4_600_000);
@@ -185,7 +206,7 @@ describe('the cluster clock', () => {
 
   it('does not take a wall clock that is a year ahead for the time when it becomes the first leader', () => {
     const clocks = new TwoClocks(1_000_000 + year);
-    const clock = new ClusterClock(clocks, 1_000_000);
+    const clock = started(clocks, 1_000_000);
     clock.nowMs();
     clocks.pass(500);
     clock.observePeerWall(2, 1_000_500);
@@ -202,7 +223,7 @@ describe('the cluster clock', () => {
       /** A leader that has heard the wrong clock and one right clock. */
       const restart = (errorMs: number, lastLogTimeMs: number) => {
         const clocks = new TwoClocks(isOwnWrong ? nowMs + errorMs : nowMs);
-        const clock = new ClusterClock(clocks, lastLogTimeMs);
+        const clock = started(clocks, lastLogTimeMs, [1, 2, 3]);
         clock.observePeerWall(2, isOwnWrong ? nowMs : nowMs + errorMs);
         clock.lead();
         return { clocks, clock };
@@ -242,7 +263,7 @@ describe('the cluster clock', () => {
 
   it('takes over nothing of the start once it has a leader', () => {
     const clocks = new TwoClocks(1_000_000 + year);
-    const clock = new ClusterClock(clocks, 1_000_000);
+    const clock = started(clocks, 1_000_000);
     clock.nowMs();
     clock.observeLeader(1_000_010);
     assert.equal(clock.nowMs(), 1_000_010);

@@ -129,7 +129,11 @@ describe('cluster time after a suspend or a clock step', () => {
   function leading(machine: SleepyMachine): { nowMs: () => number } {
     const elapsed = new ElapsedTime(machine);
     const after = () => assert.fail('nothing waits here');
-    const clock = new ClusterClock({ monotonicMs: () => elapsed.nowMs(), wallMs: machine.wallMs, after }, 0);
+    const clock = new ClusterClock({ monotonicMs: () => elapsed.nowMs(), wallMs: machine.wallMs, after }, 0, {
+      nodeId: 1,
+      voters: () => [1],
+      wallOffsetMs: () => 0,
+    });
     clock.lead();
     return {
       nowMs: () => {

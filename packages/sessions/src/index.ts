@@ -20,4 +20,11 @@ export { logRangeChunks, readLogRange } from './snapshots/log-range.ts';
 export { recoveredSnapshot } from './snapshots/recovered-snapshot.ts';
 export { countSessions, sessionBatches, snapshotFacts } from './snapshots/snapshot-sessions.ts';
 export type { Applied, LogEntry, MemberRecord, Reply, SessionMachineOptions, SessionRecord } from './types.ts';
-export { builtInVersions, firstVersion, type MachineVersions, previousVersion, refuseAbove } from './versions.ts';
+export {
+  builtInVersions,
+  firstVersion,
+  type MachineVersions,
+  oldestPeerVersion,
+  previousVersion,
+  refuseAbove,
+} from './versions.ts';

@@ -1,6 +1,6 @@
 /** Everything of the machine that is neither a session nor a client: one value in the engine, one item in a snapshot. */
 
-import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
+import { decodeArray, encodeArray, Fields, RequestError, wallOffsetSince } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
 import { MemberTable } from './member-table.ts';
 import { QuotaTable } from './quotas/quota-table.ts';
@@ -9,7 +9,7 @@ import { type BackupHold, decodeHolds, encodeHolds } from './restore/backup-hold
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
 import { TokenTable } from './token-table.ts';
 import type { Founding, MemberRecord } from './types.ts';
-import { builtInVersions, firstVersion, type MachineVersions, previousVersion, upgradeRequired } from './versions.ts';
+import { builtInVersions, firstVersion, type MachineVersions, oldestPeerVersion, upgradeRequired } from './versions.ts';
 
 const stateFormat = 1;
 const packLimits = { depthMax: 4, itemsMax: 100_000 };
@@ -22,6 +22,8 @@ export interface MachineState {
   appliedTerm: number;
   /** Of the newest entry; never falls. */
   logTimeMs: number;
+  /** The members' wall clock time minus log time. 0, and not encoded, before version 5. */
+  wallOffsetMs: number;
   /** One more for every command that changed a session. */
   revision: number;
   /** Sessions removed by sweeps, ever, and up to the last cleanup. */
@@ -46,12 +48,12 @@ export interface MachineState {
 }
 
 /**
- * All founders must compute the same state. Those of the previous release compute it at the first version, and so does a
+ * All founders must compute the same state. Those of release 0.2.0 compute it at the first version, and so does a
  * lone founder, whose state is not stored. Such a cluster switches in its first entries.
  */
 function foundingVersion(members: NonNullable<Founding['members']>): number {
   const common = Math.min(...members.map(({ machineVersion }) => machineVersion));
-  return members.length > 0 && common > previousVersion ? common : firstVersion;
+  return members.length > 0 && common > oldestPeerVersion ? common : firstVersion;
 }
 
 export function foundingState(shards: number, founding: Founding): MachineState {
@@ -62,6 +64,7 @@ export function foundingState(shards: number, founding: Founding): MachineState 
     appliedIndex: founding.index,
     appliedTerm: founding.term,
     logTimeMs: 0,
+    wallOffsetMs: 0,
     revision: 0,
     expiredTotal: 0,
     expiredAtCleanup: 0,
@@ -82,6 +85,8 @@ export interface StateFacts {
   readonly revision: number;
   /** Ms since 1970. */
   readonly logTimeMs: number;
+  /** Wall clock time minus log time. */
+  readonly wallOffsetMs: number;
   /** Of the state machine. */
   readonly version: number;
   /** Those past their expiry and not swept are counted too. */
@@ -92,9 +97,9 @@ export interface StateFacts {
   readonly shardsDigest: number;
 }
 
-export function factsOf({ revision, logTimeMs, version, counters }: MachineState): StateFacts {
+export function factsOf({ revision, logTimeMs, wallOffsetMs, version, counters }: MachineState): StateFacts {
   const sizes = { sessions: counters.totalSessions(), sizeBytes: counters.totalBytes() };
-  return { revision, logTimeMs, version, ...sizes, shardsDigest: counters.digest() };
+  return { revision, logTimeMs, wallOffsetMs, version, ...sizes, shardsDigest: counters.digest() };
 }
 
 export function encodeState(state: MachineState): Uint8Array {
@@ -115,6 +120,7 @@ export function encodeState(state: MachineState): Uint8Array {
     encodeRestoreState(state.restore),
     encodeHolds(state.holds),
     ...(state.version >= 3 ? [state.tokens.export(), nextId, firstJob, nextJob] : []),
+    ...(state.version >= wallOffsetSince ? [state.wallOffsetMs] : []),
     ...(state.quotas.all.length > 0 || lastRound !== null ? [state.quotas.export()] : []),
     ...(lastRound === null ? [] : [lastRound.round, lastRound.applied]),
   ]);
@@ -145,6 +151,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     holds: decodeHolds(fields.list('holds')),
     tokens: version >= 3 ? TokenTable.import(fields.list('tokens')) : new TokenTable(),
     collections: version >= 3 ? readCollectionCounters(fields) : newCollectionCounters(),
+    wallOffsetMs: version >= wallOffsetSince ? fields.integer('wallOffsetMs') : 0,
     quotas: fields.left > 0 ? QuotaTable.import(fields.list('quotas')) : new QuotaTable(),
     lastRound: fields.left > 0 ? { round: fields.integer('round'), applied: fields.integer('applied') } : null,
   };

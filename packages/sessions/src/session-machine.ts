@@ -158,6 +158,11 @@ export class SessionMachine {
     return this.#state.logTimeMs;
   }
 
+  /** The members' wall clock time minus log time. */
+  get wallOffsetMs(): number {
+    return this.#state.wallOffsetMs;
+  }
+
   /** Number of commands that changed a session, ever. */
   get revision(): number {
     return this.#state.revision;

@@ -12,8 +12,10 @@ import {
 
 /** The version of an empty log. A new cluster leaves it before it serves. */
 export const firstVersion = 1;
-/** The newest version of release 0.2.0, the only other release whose nodes can run beside this one. */
-export const previousVersion = 3;
+/** The lowest version at which nodes of another release can run beside this one: that of a held 0.3.0 cluster. */
+export const oldestPeerVersion = 3;
+/** The newest version of the previous release. */
+export const previousVersion = 4;
 
 export interface MachineVersions {
   /** The oldest and the newest version that this machine can run as. */

@@ -16,8 +16,8 @@ interface DowngradeOptions {
 export function downgradeCommand(io: Io): Command {
   return newCommand(io, 'downgrade')
     .description(
-      "Checks that version 0.2.0 can run a stopped node's data directory. " +
-        'It can until the cluster switches to state machine version 4.',
+      "Checks that version 0.3.0 can run a stopped node's data directory. " +
+        'It can until the cluster switches to state machine version 5.',
     )
     .requiredOption('--data <dir>', "the node's data directory", pathOption('--data'))
     .option('--encryption-key-file <file>', "the node's encryption key file", pathOption('--encryption-key-file'))
@@ -32,5 +32,5 @@ async function downgrade(io: Io, options: DowngradeOptions): Promise<void> {
   const outcome = await downgradeNode(stoppedNodeOptions(io, options.data, options));
   if (output.json) output.document({ ...outcome });
   else
-    output.hint(`Checked ${outcome.sessions} sessions; nothing needed to change. Start this node with version 0.2.0.`);
+    output.hint(`Checked ${outcome.sessions} sessions; nothing needed to change. Start this node with version 0.3.0.`);
 }

@@ -73,6 +73,7 @@ const noState: LocalState = {
   totals: () => Promise.reject(new RequestError(starting)),
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
+  wallOffsetMs: () => 0,
 };
 
 /**

@@ -59,7 +59,7 @@ export function redisBackend(
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
     publishElsewhere: (channel, message, database) => current.member?.redisPeers.publish([channel, message, database]),
     get timeMs() {
-      return current.member?.timeMs ?? clock.wallMs();
+      return current.member?.wallTimeMs ?? clock.wallMs();
     },
   };
 }

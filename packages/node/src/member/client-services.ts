@@ -65,7 +65,11 @@ export class ClientServices {
         logTimeMs: clientBirthTimeMs(context, clientWallMs),
         leader: directory.get(replica.raft.lead)?.address ?? null,
         members: directory.members(),
-        extensions: { epoch: identity.epoch, ...(parts.settings.leaseReads === true && { leaseReads: true }) },
+        extensions: {
+          epoch: identity.epoch,
+          wallOffsetMs: replica.clusterClock.wallOffsetMs,
+          ...(parts.settings.leaseReads === true && { leaseReads: true }),
+        },
       }),
     });
   }
@@ -86,9 +90,11 @@ export class ClientServices {
  * The creation time for a native client's ID. The cluster refuses an ID that is too old or from the future, and a write that
  * is in doubt cannot take another. A starting node's clock may be wrong, so it counts only as far as the client's confirms it.
  */
-function clientBirthTimeMs({ replica, isServing }: MemberContext, clientWallMs = 0): number {
-  const nowMs = replica.clusterClock.nowMs();
-  return isServing() ? nowMs : Math.max(replica.machine.logTimeMs, Math.min(nowMs, clientWallMs));
+function clientBirthTimeMs({ replica, isServing }: MemberContext, clientWallMs: number | undefined): number {
+  const { clusterClock, machine } = replica;
+  const nowMs = clusterClock.nowMs();
+  const confirmedMs = clientWallMs === undefined ? 0 : clientWallMs - clusterClock.wallOffsetMs;
+  return isServing() ? nowMs : Math.max(machine.logTimeMs, Math.min(nowMs, confirmedMs));
 }
 
 function localStateOf({ replica: { requests }, notReady }: MemberContext, failover: Failover): LocalState {
@@ -101,6 +107,7 @@ function localStateOf({ replica: { requests }, notReady }: MemberContext, failov
     removeExpired: (untilMs) => requests.removeExpired(untilMs),
     causeOf: (id, revision) => requests.causeOf(id, revision),
     committed: () => requests.committed(),
+    wallOffsetMs: () => requests.wallOffsetMs(),
     submitView(query, timeoutMs, target) {
       const failure = notReady();
       if (failure === undefined) requests.submitView(query, failover.attemptMs(timeoutMs), failover.observe(target));

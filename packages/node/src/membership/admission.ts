@@ -1,7 +1,7 @@
 import { RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
-import { previousVersion, type SessionMachine } from '@holdfast/sessions';
+import { oldestPeerVersion, type SessionMachine } from '@holdfast/sessions';
 import { KeyInUseError } from '../rpc/envelope.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { isLearner, isVoter } from '../status/cluster-view.ts';
@@ -87,7 +87,7 @@ export class Admission {
    */
   #refuseOutdated({ machineVersion }: JoinRequest): void {
     const { version } = this.#ports.machine();
-    if (machineVersion === undefined ? version === previousVersion : machineVersion >= version) return;
+    if (machineVersion === undefined ? version === oldestPeerVersion : machineVersion >= version) return;
     const needed = machineVersion === undefined ? 'version 0.3.0 or later' : 'a newer release';
     const problem = `this node cannot join a cluster at state machine version ${version}: start it with ${needed}`;
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });

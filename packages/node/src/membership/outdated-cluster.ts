@@ -4,7 +4,7 @@ import { Client } from '@holdfast/client';
 import { type Environment, environmentOption } from '@holdfast/client/internal';
 import { parseFacts } from '@holdfast/monitoring';
 import { invalid, isRequestError, legacyLimits, RequestError } from '@holdfast/protocol';
-import { previousVersion } from '@holdfast/sessions';
+import { oldestPeerVersion } from '@holdfast/sessions';
 import type { KnownMember, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
@@ -84,7 +84,7 @@ export async function refuseJoiningOutdated(
   try {
     for (const untilMs = steadyMs() + SWITCH_WITHIN_MS; await hasLegacyLimits(); await sleep(clock, POLL_MS)) {
       if (steadyMs() < untilMs) continue;
-      throw outdated(`the node at ${address} runs a cluster below state machine version ${previousVersion}`);
+      throw outdated(`the node at ${address} runs a cluster below state machine version ${oldestPeerVersion}`);
     }
   } finally {
     await client.close();
@@ -97,7 +97,7 @@ function evidenceFrom(ports: Ports, member: KnownMember, clusterId: string): Pro
     try {
       const { json } = await stream.call(queryMethods.facts, { clusterId, query: { kind: 'facts' } });
       const { machineVersion = 0 } = parseFacts(json);
-      if (machineVersion >= previousVersion) return 'upgraded';
+      if (machineVersion >= oldestPeerVersion) return 'upgraded';
       // A node accepts joins only once it has replayed its log.
       if ((await serves(ports, joinProtocol, member)) !== true || !(await isOlderRelease(ports, member))) return 'none';
       return { cause: `${who} runs a cluster at state machine version ${machineVersion}` };

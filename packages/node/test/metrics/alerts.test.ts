@@ -35,7 +35,7 @@ describe('the alerts', function () {
     cluster.assertFiring([
       ['HoldfastBackupFailed', { instance: 'm1' }],
       ['HoldfastBackupOld'],
-      ['HoldfastClockOff', { peer: 'm2' }],
+      ['HoldfastClockOff', { instance: 'm2' }],
       ['HoldfastDiskLow', { instance: 'm4' }],
       ['HoldfastDiskSlow', { instance: 'm2' }],
       ['HoldfastDiskSlow', { instance: 'm3' }],

@@ -76,6 +76,11 @@ export function firstOperationCode(payload: Uint8Array): number | undefined {
   return payload[batchHeadBytes + 1];
 }
 
+/** The state machine version that a batch's commands need; 0 for an empty payload. */
+export function versionOfBatch(payload: Uint8Array): number {
+  return ((payload[2] ?? 0) << 8) | (payload[3] ?? 0);
+}
+
 /** Writes the log time into a batch, in place: the leader's last touch before the batch enters the log. */
 export function stampTime(payload: Uint8Array, timeMs: number): void {
   if (payload.length < batchHeadBytes) throw damaged('it is shorter than its header');

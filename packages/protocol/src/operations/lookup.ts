@@ -35,7 +35,7 @@ export const operationCodes = Object.fromEntries(definitions.map(({ type, code }
 };
 
 /** The newest state machine version that this code can run. */
-export const machineVersionMax = 4;
+export const machineVersionMax = 5;
 
 /** The definition of a code; undefined when this version knows none. */
 export function definitionOfCode(operationCode: number): AnyDefinition | undefined {

@@ -13,6 +13,7 @@ import { listQuotas, setQuota } from './cluster/quotas.ts';
 import { slowlog } from './cluster/slowlog.ts';
 import { stats } from './cluster/stats.ts';
 import { status } from './cluster/status.ts';
+import { time } from './cluster/time.ts';
 import { createToken, listTokens, revokeToken } from './cluster/tokens.ts';
 import type { AnswerOfDefinition, RequestOfDefinition } from './definition.ts';
 import { access } from './internal/access.ts';
@@ -25,6 +26,7 @@ import { reclaim } from './internal/reclaim.ts';
 import { refresh } from './internal/refresh.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import { setVersion } from './internal/set-version.ts';
+import { setWallOffset } from './internal/set-wall-offset.ts';
 import { count } from './sessions/count.ts';
 import { deleteByUser } from './sessions/delete-by-user.ts';
 import { deleteUnchanged } from './sessions/delete-unchanged.ts';
@@ -80,6 +82,7 @@ const stateQueries = [
   restoreStatus,
   listTokens,
   listQuotas,
+  time,
 ] as const;
 
 /** What clients can ask about the cluster: its nodes know that, not the state. */
@@ -114,6 +117,7 @@ export const systemWrites = [
   quotaBaseline,
   evict,
   refresh,
+  setWallOffset,
 ] as const;
 
 type WriteDefinition = (typeof writes)[number];

@@ -120,7 +120,7 @@ const commands: readonly KeyCommand[] = [
   { ...writes, name: 'flushdb', arity: -1, run: flush },
   { ...writes, name: 'flushall', arity: -1, run: flush },
   { ...writes, name: 'publish', arity: 3, run: publish },
-  { ...reads, name: 'time', arity: 1, run: ({ nowMs }) => timeReply(nowMs) },
+  { ...reads, name: 'time', arity: 1, run: ({ view }) => timeReply(view.nowMs + view.wallOffsetMs) },
   { ...reads, name: 'ping', arity: -1, run: (_, { args }) => args[1] ?? new Status('PONG') },
   { ...reads, name: 'echo', arity: 2, run: (_, call) => call.bytes(1) },
   { ...reads, name: 'info', arity: -1, run: info },

@@ -1,4 +1,5 @@
 /** Times at which keys end, as options and arguments tell them. */
+import type { StateView } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import type { Call } from './call.ts';
 
@@ -15,24 +16,26 @@ export const units = {
   PXAT: { ms: 1, isAbsolute: true },
 } as const satisfies Readonly<Record<string, TimeUnit>>;
 
+type Now = Pick<StateView, 'nowMs' | 'wallOffsetMs'>;
+
 /** Beyond it Redis cannot count. */
 const timeMsMax = 2 ** 63;
 
 /**
- * The time that an argument tells, by the clock of the cluster.
+ * The log time that an argument stands for.
  * @throws {ReplyError}
  */
-export function timeIn(call: Call, at: number, unit: TimeUnit, nowMs: number): number {
+export function timeIn(call: Call, at: number, unit: TimeUnit, { nowMs, wallOffsetMs }: Now): number {
   const told = Number(call.integer(at)) * unit.ms;
-  const timeMs = unit.isAbsolute ? told : nowMs + told;
+  const timeMs = unit.isAbsolute ? told : nowMs + wallOffsetMs + told;
   if (Math.abs(told) >= timeMsMax || timeMs >= timeMsMax) throw invalidTime(call);
-  return timeMs;
+  return timeMs - wallOffsetMs;
 }
 
 /** @throws {ReplyError} also for a time that is not above 0, which those who store a value refuse */
-export function positiveTimeIn(call: Call, at: number, unit: TimeUnit, nowMs: number): number {
+export function positiveTimeIn(call: Call, at: number, unit: TimeUnit, now: Now): number {
   if (call.integer(at) <= 0n) throw invalidTime(call);
-  return timeIn(call, at, unit, nowMs);
+  return timeIn(call, at, unit, now);
 }
 
 function invalidTime(call: Call): ReplyError {

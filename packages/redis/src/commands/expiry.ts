@@ -12,7 +12,7 @@ const conditions: readonly string[] = ['NX', 'XX', 'GT', 'LT'];
 
 function expire(unit: TimeUnit): KeyCommand['run'] {
   return (keyspace, call) => {
-    const expiresAt = timeIn(call, 2, unit, keyspace.nowMs);
+    const expiresAt = timeIn(call, 2, unit, keyspace.view);
     const words = call.args.slice(3).map((_, i) => call.word(3 + i));
     checkConditions(words, call);
     if (!keyspace.has(call.key) || !words.every((word) => holds(word, keyspace, call.key, expiresAt))) return 0;
@@ -60,7 +60,7 @@ function time({ ms, isAbsolute }: TimeUnit): KeyCommand['run'] {
     if (!keyspace.has(key)) return -2;
     const expiresAt = keyspace.expiresAt(key);
     if (expiresAt === null) return -1;
-    const timeMs = isAbsolute ? expiresAt : Math.max(0, expiresAt - keyspace.nowMs);
+    const timeMs = isAbsolute ? expiresAt + keyspace.view.wallOffsetMs : Math.max(0, expiresAt - keyspace.nowMs);
     return ms === 1 ? timeMs : Math.floor((timeMs + 500) / 1_000);
   };
 }

@@ -49,7 +49,7 @@ function set(keyspace: Keyspace, call: Call): Reply {
     return ok;
   }
   const { expiry, words } = optionsOf(call, 3, setWords);
-  const expiresAt = expiry === undefined ? null : positiveTimeIn(call, expiry.at, expiry.unit, keyspace.nowMs);
+  const expiresAt = expiry === undefined ? null : positiveTimeIn(call, expiry.at, expiry.unit, keyspace.view);
   const isGet = words.has('GET');
   const before = isGet ? (keyspace.string(key) ?? null) : null;
   const isRefused = (words.has('NX') && keyspace.has(key)) || (words.has('XX') && !keyspace.has(key));
@@ -77,14 +77,14 @@ function plainSetFor(value: Buffer, time: string, unitMs: number): Call['plainSe
 
 function setWithTime(unit: TimeUnit): KeyCommand['run'] {
   return (keyspace, call) => {
-    keyspace.set(call.key, call.bytes(3), positiveTimeIn(call, 2, unit, keyspace.nowMs));
+    keyspace.set(call.key, call.bytes(3), positiveTimeIn(call, 2, unit, keyspace.view));
     return ok;
   };
 }
 
 function getex(keyspace: Keyspace, call: Call): Reply {
   const { expiry, words } = optionsOf(call, 2, getexWords);
-  const expiresAt = expiry === undefined ? null : positiveTimeIn(call, expiry.at, expiry.unit, keyspace.nowMs);
+  const expiresAt = expiry === undefined ? null : positiveTimeIn(call, expiry.at, expiry.unit, keyspace.view);
   const value = keyspace.string(call.key);
   if (value === undefined) return null;
   if (expiry !== undefined || (words.has('PERSIST') && keyspace.expiresAt(call.key) !== null)) {

@@ -59,6 +59,10 @@ export class MachineView implements QueryView {
     this.#overlay = overlay;
   }
 
+  get wallOffsetMs(): number {
+    return this.#machine.wallOffsetMs;
+  }
+
   get revision(): number {
     return (this.#overlay ?? this.#machine).revision;
   }

@@ -262,6 +262,8 @@ export class Queries {
         return { items: machine().tokens.list() };
       case 'list-quotas':
         return { items: machine().quotas.list() };
+      case 'time':
+        return { logTimeMs: nowMs, wallOffsetMs: machine().wallOffsetMs };
       case 'cleanup':
         return this.#cleanup(nowMs);
       case 'backup-begin':

@@ -91,8 +91,9 @@ export class Backups {
       recent: new Map(),
       timer: this.#closeLater(backupId),
     });
-    const { version: machineVersion, ...about } = facts;
-    return { backupId, clusterId, ...place, machineVersion, ...about, isSealed };
+    const { version: machineVersion, wallOffsetMs, ...about } = facts;
+    const offset = wallOffsetMs !== 0 && { wallOffsetMs };
+    return { backupId, clusterId, ...place, machineVersion, ...about, isSealed, ...offset };
   }
 
   async #wholeState(): Promise<Link> {

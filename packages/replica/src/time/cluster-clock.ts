@@ -1,3 +1,4 @@
+import type { NodeId } from '@holdfast/raft';
 import type { Clock } from './clock.ts';
 import { PeerWallClock } from './peer-wall-clock.ts';
 
@@ -12,10 +13,18 @@ const PEER_CLOCK_MS = 10_000;
 /** Correct clocks, log time among them, differ by no more than this. */
 const AGREEMENT_MS = 1_000;
 
+interface ClockMembers {
+  readonly nodeId: NodeId;
+  readonly voters: () => readonly NodeId[];
+  /** Wall clock time minus log time. Undefined if the cluster's version cannot record one. */
+  readonly wallOffsetMs: () => number | undefined;
+}
+
 /**
  * Log time: the one clock that decides when sessions expire. The leader stamps it into entries; followers take it over
  * from the leader's frames. It goes on from the last log time with monotonic time, in which sleep counts, pulled by at
- * most 10 % toward the median of the members' wall clocks: when those are set, sessions hardly notice.
+ * most 10 % toward a majority of the voters' wall clocks. It does not follow a step of those clocks: the leader records
+ * that as the wall offset, through which all wall clocks are read here.
  *
  * After a start it follows nobody yet: how long the node was down only wall clocks can tell, so log time is their
  * median, at least the last log time. The first leader that is heard, or its own leadership, ends that.
@@ -25,6 +34,7 @@ const AGREEMENT_MS = 1_000;
  */
 export class ClusterClock {
   readonly #clock: Clock;
+  readonly #members: ClockMembers;
   /** Log time minus monotonic time. */
   #offsetMs: number;
   #isAnchored = false;
@@ -40,8 +50,9 @@ export class ClusterClock {
   #doubtedClocks: number | undefined;
   readonly #peerClocks = new Map<number, PeerWallClock>();
 
-  constructor(clock: Clock, lastLogTimeMs: number) {
+  constructor(clock: Clock, lastLogTimeMs: number, members: ClockMembers) {
     this.#clock = clock;
+    this.#members = members;
     this.#slewedAtMs = clock.monotonicMs();
     this.#offsetMs = lastLogTimeMs - this.#slewedAtMs;
     this.#lastMs = lastLogTimeMs;
@@ -58,6 +69,22 @@ export class ClusterClock {
     return this.#lastMs;
   }
 
+  /** Wall clock time minus log time. */
+  get wallOffsetMs(): number {
+    return this.#members.wallOffsetMs() ?? 0;
+  }
+
+  /** How far this node's wall clock is ahead of the cluster's time; undefined until there has been a leader. */
+  get errorMs(): number | undefined {
+    return this.#isAnchored ? this.#clock.wallMs() - this.nowMs() - this.wallOffsetMs : undefined;
+  }
+
+  /** For the leader: the wall offset that a step of the clocks requires, if there has been one. */
+  steppedWallOffsetMs(): number | undefined {
+    const driftMs = this.#driftMs(this.#clock.monotonicMs());
+    return this.#isStep(driftMs) ? Math.round(this.wallOffsetMs + driftMs) : undefined;
+  }
+
   /** This node leads from now on: its clock is the cluster's. A majority has been heard by then. */
   lead(): void {
     const monotonicMs = this.#clock.monotonicMs();
@@ -65,7 +92,7 @@ export class ClusterClock {
     this.#isFollowing = false;
     if (this.#isAnchored) return;
     this.#anchor(this.#startOffsetMs(monotonicMs), monotonicMs);
-    this.#doubtedClocks = this.#wallOffsetsMs(monotonicMs).length;
+    this.#doubtedClocks = this.#readingsMs(monotonicMs).length;
     this.#reviewStart();
   }
 
@@ -130,7 +157,7 @@ export class ClusterClock {
 
   /** Of two middle clocks, the lower one counts unless it is provably wrong. */
   #startOffsetMs(monotonicMs: number): number {
-    const offsets = this.#wallOffsetsMs(monotonicMs);
+    const offsets = this.#readingsMs(monotonicMs);
     const lower = lowerMedian(offsets);
     const isDisproved = monotonicMs + lower < this.#provenMs - AGREEMENT_MS;
     return Math.max(this.#offsetMs, isDisproved ? (offsets[offsets.length >> 1] ?? lower) : lower);
@@ -140,7 +167,7 @@ export class ClusterClock {
   #reviewStart(): void {
     if (this.#doubtedClocks === undefined) return;
     const monotonicMs = this.#clock.monotonicMs();
-    const offsets = this.#wallOffsetsMs(monotonicMs);
+    const offsets = this.#readingsMs(monotonicMs);
     if (offsets.length < this.#doubtedClocks) return;
     this.#offsetMs = this.#startOffsetMs(monotonicMs);
     const median = lowerMedian(offsets);
@@ -153,15 +180,32 @@ export class ClusterClock {
     if (elapsedMs < 1) return;
     this.#slewedAtMs = monotonicMs;
     const bound = Math.min(elapsedMs, SLEW_SPAN_MAX_MS) * SLEW_MAX;
-    const drift = lowerMedian(this.#wallOffsetsMs(monotonicMs)) - this.#offsetMs;
-    this.#offsetMs += Math.max(-bound, Math.min(bound, drift));
+    const driftMs = this.#driftMs(monotonicMs);
+    if (!this.#isStep(driftMs)) this.#offsetMs += Math.max(-bound, Math.min(bound, driftMs));
   }
 
-  /** Wall time minus monotonic time, of this node and the peers heard lately, in ascending order. */
-  #wallOffsetsMs(monotonicMs: number): number[] {
-    const offsets = [this.#clock.wallMs() - monotonicMs];
-    for (const { offsetMs, heardAtMs } of this.#peerClocks.values()) {
-      if (monotonicMs - heardAtMs <= PEER_CLOCK_MS) offsets.push(offsetMs);
+  #isStep(driftMs: number): boolean {
+    return Math.abs(driftMs) > AGREEMENT_MS && this.#members.wallOffsetMs() !== undefined;
+  }
+
+  /** How far a majority of the voters' clocks is ahead at least, or behind if negative. A minority has no say. */
+  #driftMs(monotonicMs: number): number {
+    const voters = this.#members.voters();
+    const readings = this.#readingsMs(monotonicMs, voters);
+    const quorum = (voters.length >> 1) + 1;
+    const [leastMs, mostMs] = [readings[readings.length - quorum], readings[quorum - 1]];
+    if (leastMs === undefined || mostMs === undefined) return 0;
+    return Math.min(Math.max(this.#offsetMs, leastMs), mostMs) - this.#offsetMs;
+  }
+
+  /** Log time minus monotonic time by the wall clocks of this node and the peers heard lately, in ascending order. */
+  #readingsMs(monotonicMs: number, only?: readonly NodeId[]): number[] {
+    const { wallOffsetMs } = this;
+    const hasOwn = only?.includes(this.#members.nodeId) !== false;
+    const offsets = hasOwn ? [this.#clock.wallMs() - monotonicMs - wallOffsetMs] : [];
+    for (const [nodeId, { offsetMs, heardAtMs }] of this.#peerClocks) {
+      const counts = monotonicMs - heardAtMs <= PEER_CLOCK_MS && only?.includes(nodeId) !== false;
+      if (counts) offsets.push(offsetMs - wallOffsetMs);
     }
     return offsets.sort((a, b) => a - b);
   }

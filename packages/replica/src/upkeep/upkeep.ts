@@ -3,19 +3,24 @@ import { NONE } from '@holdfast/raft';
 import type { Core } from '../core.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
+import { ClockSteps } from './clock-steps.ts';
 import { PageSweeper } from './page-sweeper.ts';
 import { QuotaKeeper } from './quota-keeper.ts';
 import { ReadCounter } from './read-counter.ts';
 import { Sweeper } from './sweeper.ts';
 import { VersionSwitch } from './version-switch.ts';
 
-/** What a replica proposes of its own accord: read counts, sweeps of expired sessions, evictions, newer versions. */
+/**
+ * What a replica proposes of its own accord: read counts, sweeps of expired sessions, evictions, newer versions,
+ * steps of the clocks.
+ */
 export class Upkeep {
   readonly accesses: ReadCounter;
   readonly sweeper: Sweeper;
   readonly versions: VersionSwitch;
   readonly #pages: PageSweeper;
   readonly #quotas: QuotaKeeper;
+  readonly #clockSteps: ClockSteps;
 
   constructor({ identity, environment, settings }: ReplicaParts, core: Core, commands: SystemCommands) {
     const { clock, report, randomBytes, meters } = environment;
@@ -44,6 +49,8 @@ export class Upkeep {
     });
     this.#pages = new PageSweeper({ clock, machine, commands, isLeader });
     this.#quotas = new QuotaKeeper({ clock, machine, commands, sweeper: this.sweeper, isLeader, nowMs, report });
+    this.#clockSteps = new ClockSteps({ clock, clusterClock, commands, isLeader, report });
+    meters.facts.provide('clock', () => ({ clockErrorMs: clusterClock.errorMs }));
     this.versions = new VersionSwitch({
       nodeId: identity.nodeId,
       isHeld: settings.holdUpgrade === true,
@@ -66,6 +73,7 @@ export class Upkeep {
     this.sweeper.start();
     this.#pages.start();
     this.#quotas.start();
+    this.#clockSteps.start();
     this.versions.start();
   }
 
@@ -74,6 +82,7 @@ export class Upkeep {
     this.sweeper.stop();
     this.#pages.stop();
     this.#quotas.stop();
+    this.#clockSteps.stop();
     this.versions.stop();
   }
 }

@@ -1,5 +1,5 @@
 import type { Logger } from '@holdfast/base';
-import { firstVersion, previousVersion, type SessionMachine } from '@holdfast/sessions';
+import { firstVersion, oldestPeerVersion, type SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 
@@ -22,7 +22,7 @@ export interface VersionSwitchPorts {
 
 /**
  * Registers in the log the newest state machine version that this node can run and, on the leader, switches to the newest
- * that all members can run. A node that holds the upgrade registers the version of the previous release instead, which
+ * that all members can run. A node that holds the upgrade registers the cluster's current version instead, which
  * binds leaders of every release, also while the node is down.
  */
 export class VersionSwitch {
@@ -41,7 +41,7 @@ export class VersionSwitch {
   get awaitedMembers(): string[] {
     const machine = this.#ports.machine();
     const { version, versions } = machine;
-    const next = Math.min(versions.max, Math.max(previousVersion, version + 1));
+    const next = Math.min(versions.max, Math.max(oldestPeerVersion, version + 1));
     return next > version ? machine.membersBelow(next).map(({ name }) => name) : [];
   }
 
@@ -99,7 +99,7 @@ export class VersionSwitch {
   #update() {
     const { nodeId, isHeld, machine } = this.#ports;
     const { version, versions } = machine();
-    const machineVersion = isHeld ? Math.min(versions.max, Math.max(version, previousVersion)) : versions.max;
+    const machineVersion = isHeld ? Math.min(versions.max, Math.max(version, oldestPeerVersion)) : versions.max;
     const own = machine().member(nodeId);
     if (own === undefined || own.machineVersion === machineVersion) return undefined;
     return { type: 'update-member', nodeId, name: own.name, address: own.address, machineVersion } as const;
@@ -120,7 +120,7 @@ export class VersionSwitch {
   #reportWait(): void {
     const { machine, report } = this.#ports;
     const { version } = machine();
-    const isWaiting = !this.#isStopped && this.#seenVersion !== undefined && version < previousVersion;
+    const isWaiting = !this.#isStopped && this.#seenVersion !== undefined && version < oldestPeerVersion;
     const names = isWaiting ? this.awaitedMembers.join(', ') : '';
     if (names !== '' && names !== this.#reportedWait) {
       report(

@@ -23,6 +23,7 @@ export const WHOLE_LOG = Number.POSITIVE_INFINITY;
 /** The state as requests see it while earlier entries are unapplied. It records what they read, and finds conflicts. */
 export class PipelinedView implements StateView {
   readonly nowMs: number;
+  readonly wallOffsetMs: number;
   readonly leader: LeaderView;
   /** Above 0 after a conflict: the result is void, and the request must wait until this index is applied. */
   awaitedIndex: LogIndex = 0;
@@ -35,6 +36,7 @@ export class PipelinedView implements StateView {
 
   constructor(view: MachineView, leader: LeaderView, overlay: Overlay, pending: PendingWrites) {
     this.nowMs = view.nowMs;
+    this.wallOffsetMs = view.wallOffsetMs;
     this.#view = view;
     this.#overlay = overlay;
     this.#pending = pending;

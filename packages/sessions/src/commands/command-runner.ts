@@ -83,6 +83,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'allocate-member': ({ state }, command) => done('allocate-member', state.members.allocate(command)),
   'update-member': ({ state }, command) => done('update-member', state.members.update(command)),
   'set-version': runSetVersion,
+  'set-wall-offset': runSetWallOffset,
 };
 
 function runCommand(context: Context, command: Exclude<Command, RequestOf<'mark'>>): Reply {
@@ -173,6 +174,12 @@ function runSetVersion({ state, versions }: Context, { version }: RequestOf<'set
     state.version = version;
   }
   return done('set-version', { version: state.version });
+}
+
+function runSetWallOffset({ state }: Context, { wallOffsetMs }: RequestOf<'set-wall-offset'>): Reply {
+  const previousMs = state.wallOffsetMs;
+  state.wallOffsetMs = wallOffsetMs;
+  return done('set-wall-offset', { previousMs });
 }
 
 function done<C extends keyof SystemAnswers>(operation: C, answer: SystemAnswers[C]): Reply {

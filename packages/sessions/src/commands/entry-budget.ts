@@ -51,6 +51,7 @@ const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt'
   'allocate-member': 'exempt',
   'update-member': 'exempt',
   'set-version': 'exempt',
+  'set-wall-offset': 'exempt',
   mark: 'exempt',
 };
 

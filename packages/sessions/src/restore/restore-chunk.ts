@@ -16,7 +16,7 @@ import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
 import type { SessionRecord } from '../types.ts';
 import { isCounter, summarize } from './page-summary.ts';
 
-const lengthBytes = 4;
+export const lengthBytes = 4;
 const noData = new Uint8Array(0);
 /** Collection IDs in chunks are below this. Every restore reserves that many. */
 export const collectionIdsPerRestore = 2 ** 32;

@@ -6,7 +6,7 @@ import { headAt, headBytesOf, headFlags, isApart, labelsAt, labelsEnd, writeHead
 import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
 import { countSessions, itemIdAt, sessionBatches } from '../snapshots/snapshot-sessions.ts';
 import type { SessionRecord } from '../types.ts';
-import { encodeRestoreChunk, restoreItemBytes } from './restore-chunk.ts';
+import { encodeRestoreChunk, lengthBytes, restoreItemBytes } from './restore-chunk.ts';
 
 /** Collection IDs are renumbered in ranges of this size, which keeps the mapping small. */
 const rangeSize = 256;
@@ -64,6 +64,20 @@ export function withoutFieldRevisions(item: Uint8Array): Uint8Array {
   viewOf(short).setUint32(2, view.getUint32(2) - (to - from));
   viewOf(short).setUint16(head + headAt.fields, 0);
   return short;
+}
+
+/** Adds to the timestamps of the sessions in a valid chunk, in place. */
+export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
+  const view = viewOf(chunk);
+  for (let at = 0; at < chunk.length; at += lengthBytes + view.getUint32(at)) {
+    const item = at + lengthBytes;
+    if (chunk[item + itemIdAt] === hiddenIdByte) continue;
+    const head = item + itemIdAt + view.getUint16(item);
+    const expires = (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
+    for (const field of [headAt.createdAt, headAt.lastAccessedAt, ...(expires ? [headAt.expiresAt] : [])]) {
+      view.setFloat64(head + field, Math.max(0, view.getFloat64(head + field) + shiftMs));
+    }
+  }
 }
 
 function isOfCollection(item: Uint8Array): boolean {

@@ -1,6 +1,16 @@
 /** What clients ask for to take backups. */
 
-import { answer, boolean, bytesOrNull, integer, members, nestedOrNull, request, text } from '../../bytes/parts.ts';
+import {
+  answer,
+  boolean,
+  bytesOrNull,
+  integer,
+  members,
+  nestedOrNull,
+  request,
+  text,
+  trailing,
+} from '../../bytes/parts.ts';
 import { checkCount, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query, write } from '../definition.ts';
@@ -39,6 +49,8 @@ export interface BackupBegun extends BackupPlace {
   readonly shardsDigest: number;
   /** The node seals what it stores: so must whoever stores the backup. */
   readonly isSealed: boolean;
+  /** Wall clock time minus log time. Absent if it is 0, because older clients reject it. */
+  readonly wallOffsetMs?: number | undefined;
 }
 
 export const backupBegin = query({
@@ -61,6 +73,7 @@ export const backupBegin = query({
     sizeBytes: integer,
     shardsDigest: integer,
     isSealed: boolean,
+    wallOffsetMs: trailing(integer),
   }),
   isLinearizable: () => true,
 });

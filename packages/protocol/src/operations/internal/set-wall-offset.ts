@@ -1,0 +1,19 @@
+import { answer, integer, request } from '../../bytes/parts.ts';
+import { systemWrite } from '../definition.ts';
+
+/** Records a step of the members' wall clocks. Log time does not follow it, so no TTL changes. */
+export interface SetWallOffsetCommand {
+  readonly type: 'set-wall-offset';
+  /** Wall clock time minus log time. */
+  readonly wallOffsetMs: number;
+}
+
+export const wallOffsetSince = 5;
+
+export const setWallOffset = systemWrite({
+  type: 'set-wall-offset',
+  code: 148,
+  since: wallOffsetSince,
+  request: request<SetWallOffsetCommand>('set-wall-offset', { wallOffsetMs: integer }),
+  answer: answer<{ readonly previousMs: number }>({ previousMs: integer }),
+});

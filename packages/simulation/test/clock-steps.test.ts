@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { machineVersionMax } from '@holdfast/protocol';
+import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
+import { connectRedis } from '../src/redis/simulated-socket.ts';
+import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
+
+const HOUR_MS = 3_600_000;
+const TTL_MS = 1_800_000;
+
+describe('a step of the wall clocks', () => {
+  let cluster: ScriptedCluster;
+  /** When the key `old` must expire, in true time. */
+  let oldEndsAtMs: number;
+
+  const trueMs = () => WALL_START_MS + cluster.nowMs;
+  const send = ({ machine }: ScriptedNode, ...args: unknown[]) =>
+    cluster.complete(connectRedis(machine).send(...args.map(String)));
+
+  async function startWrong(errorMs: number, firstVersion = machineVersionMax): Promise<void> {
+    cluster = new ScriptedCluster({ redis: true, firstVersion });
+    for (const { clock } of cluster.machines) clock.jump(errorMs);
+    await cluster.grow(3);
+    await send(cluster.node(2), 'SET', 'old', 1, 'PX', TTL_MS);
+    oldEndsAtMs = trueMs() + TTL_MS;
+    for (const { clock } of cluster.machines) clock.setRight();
+  }
+
+  function assertNear(actual: unknown, expectedMs: number, what: string): void {
+    assert.ok(Math.abs(Number(actual) - expectedMs) < 1_000, `${what} is off by ${Number(actual) - expectedMs} ms`);
+  }
+
+  async function assertTimeIsRight(): Promise<void> {
+    for (const node of cluster.live) {
+      const [seconds, micros] = (await send(node, 'TIME')) as string[];
+      assertNear(Number(seconds) * 1_000 + Number(micros) / 1_000, trueMs(), 'TIME');
+      assertNear(await send(node, 'EVAL', "return redis.call('TIME')[1] * 1000 + 500", 0), trueMs(), 'TIME in Lua');
+      const endsAtMs = Math.round(trueMs()) + TTL_MS;
+      await send(node, 'HSET', 'new', 'user', 'ann');
+      await send(node, 'PEXPIREAT', 'new', endsAtMs);
+      assert.equal(await send(node, 'PEXPIRETIME', 'new'), endsAtMs);
+      assertNear(await send(node, 'PTTL', 'new'), TTL_MS, 'the new TTL');
+      assertNear(await send(node, 'PTTL', 'old'), oldEndsAtMs - trueMs(), 'the old TTL');
+    }
+  }
+
+  for (const errorMs of [2 * HOUR_MS, -2 * HOUR_MS, 365 * 24 * HOUR_MS]) {
+    it(`by ${-errorMs} ms moves absolute times and no TTL, also after a failover, a power cut and a join`, async () => {
+      await startWrong(errorMs);
+      await cluster.run(15_000);
+      await assertTimeIsRight();
+      const leader = cluster.needLeader();
+      assert.equal(leader.log.filter((line) => line.includes("the members' clocks were set")).length, 1);
+      leader.machine.crash();
+      await cluster.elect(leader);
+      await assertTimeIsRight();
+      // No checkpoint has the offset yet.
+      for (const { machine } of cluster.live) machine.crash();
+      await cluster.run(60_000);
+      await cluster.boot(...cluster.nodes.slice(0, 3));
+      await cluster.grow(4);
+      await assertTimeIsRight();
+    });
+  }
+
+  it('is followed after the switch, if the cluster was at an older version', async () => {
+    await startWrong(2 * HOUR_MS, machineVersionMax - 1);
+    for (const node of cluster.live) {
+      node.machine.version = machineVersionMax;
+      await cluster.reboot(node);
+      await cluster.converge();
+    }
+    await cluster.run(15_000);
+    // Until then, log time was slewed.
+    oldEndsAtMs = Number(await send(cluster.node(1), 'PEXPIRETIME', 'old'));
+    assert.ok(Math.abs(oldEndsAtMs - WALL_START_MS - TTL_MS) < cluster.nowMs);
+    await assertTimeIsRight();
+  });
+
+  it('changes nothing if it is that of one node, even while another is down', async () => {
+    await startWrong(0);
+    cluster.followers[0]?.machine.crash();
+    for (const jumpMs of [-HOUR_MS, 2 * HOUR_MS]) {
+      cluster.needLeader().machine.clock.jump(jumpMs);
+      await cluster.run(20_000);
+      await assertTimeIsRight();
+    }
+  });
+});
