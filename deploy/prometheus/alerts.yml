@@ -109,12 +109,11 @@ groups:
           command: holdfast backup create DIR
 
       - alert: HoldfastClockOff
-        # A wrong clock differs from all its peers; a correct one agrees with at least one.
-        expr: min by (cluster, namespace, job, peer) (abs(holdfast_peer_clock_offset_seconds)) > 1
+        expr: abs(holdfast_clock_error_seconds) > 1
         for: 5m
         labels: { severity: warning, finding: clock-off }
         annotations:
-          summary: "The clock on {{ $labels.peer }} is off by {{ $value | humanizeDuration }}. Enable NTP."
+          summary: "The clock on {{ $labels.instance }} differs from the cluster's time by {{ $value | humanizeDuration }}. Enable NTP."
           command: timedatectl set-ntp true
 
       - alert: HoldfastMemoryLow

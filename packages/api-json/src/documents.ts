@@ -1,13 +1,18 @@
-/** Sessions and answers as JSON: what `--json` prints, and what the HTTP API says. Times are ISO-8601 in UTC. */
+/**
+ * Sessions and answers as JSON: what `--json` prints, and what the HTTP API says. Times are ISO-8601 in UTC, and
+ * `wallOffsetMs` converts them from log time to the members' wall clocks.
+ */
 
 import { formatTime } from '@holdfast/base';
 import type { Session, SessionMetadata, TxnAnswer, TxnCommand, TxnOperation } from '@holdfast/protocol';
 
-export function metadataDocument(metadata: SessionMetadata): Record<string, unknown> {
+type Item = Pick<Session, 'id' | 'metadata'>;
+
+export function metadataDocument(metadata: SessionMetadata, wallOffsetMs: number): Record<string, unknown> {
   return {
-    createdAt: formatTime(metadata.createdAt),
-    lastAccessedAt: formatTime(metadata.lastAccessedAt),
-    expiresAt: formatTime(metadata.expiresAt),
+    createdAt: formatTime(metadata.createdAt + wallOffsetMs),
+    lastAccessedAt: formatTime(metadata.lastAccessedAt + wallOffsetMs),
+    expiresAt: metadata.expiresAt === null ? null : formatTime(metadata.expiresAt + wallOffsetMs),
     ttlMs: metadata.ttlMs,
     lifetimeMs: metadata.lifetimeMs,
     sizeBytes: metadata.sizeBytes,
@@ -18,13 +23,13 @@ export function metadataDocument(metadata: SessionMetadata): Record<string, unkn
   };
 }
 
-export function itemDocument({ id, metadata }: Pick<Session, 'id' | 'metadata'>): Record<string, unknown> {
-  return { id, metadata: metadataDocument(metadata) };
+export function itemDocument({ id, metadata }: Item, wallOffsetMs: number): Record<string, unknown> {
+  return { id, metadata: metadataDocument(metadata, wallOffsetMs) };
 }
 
 /** @param data of the session, decoded */
-export function sessionDocument({ id, metadata }: Pick<Session, 'id' | 'metadata'>, data: unknown): object {
-  return { id, data: toJson(data), metadata: metadataDocument(metadata) };
+export function sessionDocument({ id, metadata }: Item, data: unknown, wallOffsetMs: number): object {
+  return { id, data: toJson(data), metadata: metadataDocument(metadata, wallOffsetMs) };
 }
 
 /** What happened to a session; `data` only of one that has ended. */
@@ -38,14 +43,17 @@ interface Event {
   readonly data?: unknown;
 }
 
-export function eventDocument({ type, id, revision, next, timeMs, metadata, ...rest }: Event): object {
-  const event = { type, id, revision, next, time: formatTime(timeMs) };
+export function eventDocument(
+  { type, id, revision, next, timeMs, metadata, ...rest }: Event,
+  wallOffsetMs: number,
+): object {
+  const event = { type, id, revision, next, time: formatTime(timeMs + wallOffsetMs) };
   const data = 'data' in rest ? { data: toJson(rest.data) } : {};
-  return { ...event, ...data, metadata: metadataDocument(metadata) };
+  return { ...event, ...data, metadata: metadataDocument(metadata, wallOffsetMs) };
 }
 
 /** @param command that had this answer */
-export function txnDocument(command: TxnCommand, { succeeded, results }: TxnAnswer): object {
+export function txnDocument(command: TxnCommand, { succeeded, results }: TxnAnswer, wallOffsetMs: number): object {
   const operations = succeeded ? command.thenDo : command.elseDo;
   return {
     succeeded,
@@ -58,10 +66,10 @@ export function txnDocument(command: TxnCommand, { succeeded, results }: TxnAnsw
           return {
             id: idAfter(operation),
             value: result.answer.value,
-            metadata: metadataDocument(result.answer.metadata),
+            metadata: metadataDocument(result.answer.metadata, wallOffsetMs),
           };
         default:
-          return itemDocument({ id: idAfter(operation), metadata: result.answer });
+          return itemDocument({ id: idAfter(operation), metadata: result.answer }, wallOffsetMs);
       }
     }),
   };

@@ -1,5 +1,6 @@
 /** The JSON of the command line and of the HTTP API: what people write, and what they get. */
 export * from './documents.ts';
+export { hasTimes, inLogTime } from './filter-times.ts';
 export { membersDocument } from './members-document.ts';
 export * from './parse-units.ts';
 export { readJson } from './read-json.ts';

@@ -2,7 +2,7 @@
 import { access } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { problemOf, RequestError, stalledMs } from '@holdfast/protocol';
-import { type BackupLink, describeStorageFailure, StorageError } from '@holdfast/storage';
+import { type BackupLink, describeStorageFailure, StorageError, wallTimeOf } from '@holdfast/storage';
 import { isNotAhead } from './backup-duty.ts';
 import { bytesOf, type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
 import { ChainCheck } from './chain-check.ts';
@@ -49,13 +49,14 @@ export class BackupSeries {
   }
 
   /**
-   * Returns the log time at which the newest backup ends, or null if there is none. @throws the same errors as `take`
+   * Returns the time at which the newest backup ends, or null if there is none. @throws the same errors as `take`
    */
   async newestMs(): Promise<number | null> {
     const newest = await this.#newest();
     if (newest === undefined) return null;
     const { links } = await openBackup(newest, this.#options);
-    return links.at(-1)?.logTimeMs ?? null;
+    const last = links.at(-1);
+    return last === undefined ? null : wallTimeOf(last);
   }
 
   /** Returns a problem that needs an operator's attention, or null. */

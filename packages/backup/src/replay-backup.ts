@@ -34,7 +34,8 @@ export interface BackupLoss {
 }
 
 /** What is to be restored. */
-export interface StateAtPoint extends Pick<StateFacts, 'revision' | 'logTimeMs' | 'sessions' | 'sizeBytes'> {
+export interface StateAtPoint
+  extends Pick<StateFacts, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
   /** Verified only once the iteration has ended. */
   readonly chunks: AsyncIterable<RestoreChunk>;
   /** Set for a salvage. */
@@ -77,7 +78,8 @@ async function stateOfFull(backup: BackupDirectory, full: BackupLink, salvage: b
   const read = () => backup.read(full);
   const close = () => Promise.resolve();
   const { revision, logTimeMs, sessions } = full;
-  const facts = { revision, logTimeMs, sessions, sizeBytes: (await snapshotFacts(read(), checksum)).sizeBytes };
+  const { sizeBytes, wallOffsetMs } = await snapshotFacts(read(), checksum);
+  const facts = { revision, logTimeMs, wallOffsetMs, sessions, sizeBytes };
   if (salvage) return salvaged(facts, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
   async function* chunks(): AsyncGenerator<RestoreChunk> {
     let found = 0;

@@ -7,6 +7,7 @@ import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts'
 import { requireQuorum } from './require-quorum.ts';
 import { type PointOptions, restorePoint } from './restore-point.ts';
 import { type RestorePlan, restoreSessions } from './restore-sessions.ts';
+import { shiftBetween, shifted, timeOf } from './time-shift.ts';
 import { verifyLinks } from './verify-links.ts';
 
 /** The approximate cost of a merge, per session and per byte of data. */
@@ -30,7 +31,7 @@ export interface RestoreBackupOptions extends KeyOptions, PointOptions, Pick<Res
 /** The result of a restore, including the point in time that was restored. */
 export interface RestoredBackup extends RestoreOutcome {
   readonly backupRevision: number;
-  /** Milliseconds since 1970 by the cluster's clock. */
+  /** Milliseconds since 1970 by the members' wall clocks. */
   readonly backupTimeMs: number;
   /** The backup is of another cluster, whose running clients refuse this one until they are restarted. */
   readonly isOtherCluster: boolean;
@@ -61,17 +62,23 @@ export async function restoreBackup(
   const entries = (point.replayed.at(-1)?.index ?? 0) - point.full.index;
   const state = await stateAt(backup, point, progressOf('replay', entries), options.salvage);
   try {
-    const backupRevision = clusterId === point.full.clusterId ? state.revision : revisionOfOtherCluster;
+    const isOtherCluster = clusterId !== point.full.clusterId;
+    const target = await timeOf(client);
+    // The log time of one cluster is continuous.
+    const shiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
+    const backupTimeMs = state.logTimeMs + shiftMs + (target?.wallOffsetMs ?? 0);
+    const backupRevision = isOtherCluster ? revisionOfOtherCluster : state.revision;
     const deletedAfter = includeDeleted ? null : backupRevision;
-    if (!includeDeleted) warnOfUndoneLogouts(state.logTimeMs, clusterId !== point.full.clusterId, options);
+    if (!includeDeleted) warnOfUndoneLogouts(backupTimeMs, isOtherCluster, options);
     const onBlocking = () => options.warn?.(blockingWarning(state));
     const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking, cancellation };
-    const outcome = await restoreSessions(client, state.chunks, plan, progressOf('restore', state.sessions));
+    const chunks = shifted(state.chunks, shiftMs);
+    const outcome = await restoreSessions(client, chunks, plan, progressOf('restore', state.sessions));
     return {
       ...outcome,
       backupRevision: state.revision,
-      backupTimeMs: state.logTimeMs,
-      isOtherCluster: clusterId !== point.full.clusterId,
+      backupTimeMs,
+      isOtherCluster,
       ...(state.loss && { loss: state.loss }),
     };
   } finally {

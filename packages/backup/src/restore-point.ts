@@ -2,7 +2,7 @@
 
 import { formatTime } from '@holdfast/base';
 import { invalid } from '@holdfast/protocol';
-import type { BackupLink } from '@holdfast/storage';
+import { type BackupLink, wallTimeOf } from '@holdfast/storage';
 import type { BackupLinks } from './backup-files.ts';
 
 export interface RestorePoint {
@@ -16,16 +16,21 @@ export interface RestorePoint {
 }
 
 export interface PointOptions {
-  /** The point in time to restore, in milliseconds since 1970 by the cluster's clock. */
+  /** The point in time to restore, in milliseconds since 1970 by the members' wall clocks. */
   readonly at?: number;
   readonly toRevision?: number;
+  readonly warn?: (warning: string) => void;
 }
+
+const steppedWarning =
+  "the members' clocks were stepped during this backup, and --at counts back from the time that they showed at its end; " +
+  'if the cluster restarted with wrong clocks meanwhile, use --to-revision';
 
 /**
  * The end of a backup, or a moment within it.
  * @throws {RequestError} VALIDATION for a moment that the backup does not reach
  */
-export function restorePoint(links: BackupLinks, { at, toRevision }: PointOptions): RestorePoint {
+export function restorePoint(links: BackupLinks, { at, toRevision, warn }: PointOptions): RestorePoint {
   if (at !== undefined && toRevision !== undefined) {
     throw invalid('--at and --to-revision are mutually exclusive', 'specify only one of them');
   }
@@ -33,10 +38,12 @@ export function restorePoint(links: BackupLinks, { at, toRevision }: PointOption
   const last = incremental.at(-1) ?? full;
   const endless = { full, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };
   if (at !== undefined) {
-    refuseOutside('--at', formatTime(at), at, full.logTimeMs, last.logTimeMs, formatTime);
+    refuseOutside('--at', formatTime(at), at, wallTimeOf(full, last), wallTimeOf(last), formatTime);
+    const { wallOffsetMs = 0 } = last;
+    if (links.some((link) => (link.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(steppedWarning);
+    const timeMsMax = at - wallOffsetMs;
     // What follows a link may still have its very time.
-    const replayed = upTo(incremental, ({ logTimeMs }) => logTimeMs > at);
-    return { ...endless, replayed, timeMsMax: at };
+    return { ...endless, replayed: upTo(incremental, ({ logTimeMs }) => logTimeMs > timeMsMax), timeMsMax };
   }
   if (toRevision !== undefined) {
     refuseOutside('--to-revision', `${toRevision}`, toRevision, full.revision, last.revision, String);

@@ -85,9 +85,9 @@ export async function writeLink(
   begun: Omit<BackupBegun, 'backupId' | 'isSealed'>,
   { chainId, before, progress }: WriteOptions,
 ): Promise<BackupLink> {
-  const { clusterId, revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest } = begun;
+  const { clusterId, revision, logTimeMs, wallOffsetMs, index, term, machineVersion, sessions, shardsDigest } = begun;
   const facts = { revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest };
-  const writer = await backup.begin({ clusterId, chainId, ...facts });
+  const writer = await backup.begin({ clusterId, chainId, ...facts, ...(wallOffsetMs && { wallOffsetMs }) });
   try {
     let bytes = 0;
     let count = 0;

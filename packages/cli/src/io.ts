@@ -62,6 +62,8 @@ export interface SessionClient {
   decodeValue(data: Uint8Array): unknown;
   /** The cluster's time, in which sessions expire; undefined before the first answer. */
   clusterNowMs(): number | undefined;
+  /** The members' wall clock time minus that time. */
+  wallOffsetMs(): number;
   close(): Promise<void>;
 }
 

@@ -10,14 +10,14 @@ const none: Cell = { human: 'none', plain: '' };
 /** Prints the metadata of one session as `meta` does. */
 export function printMetadata(output: Output, id: string, metadata: SessionMetadata): void {
   if (output.json) {
-    output.document(itemDocument({ id, metadata }));
+    output.document(itemDocument({ id, metadata }, output.wallOffsetMs));
     return;
   }
   output.fields([
     ['id', text(id)],
-    ['createdAt', output.time(metadata.createdAt)],
-    ['lastAccessedAt', output.time(metadata.lastAccessedAt)],
-    ['expiresAt', output.time(metadata.expiresAt)],
+    ['createdAt', output.logTime(metadata.createdAt)],
+    ['lastAccessedAt', output.logTime(metadata.lastAccessedAt)],
+    ['expiresAt', output.logTime(metadata.expiresAt)],
     ['ttlMs', duration(metadata.ttlMs)],
     ['lifetimeMs', duration(metadata.lifetimeMs)],
     ['sizeBytes', size(metadata.sizeBytes)],
@@ -35,10 +35,10 @@ function duration(durationMs: number | null): Cell {
 /** Prints one line about a session that was just changed: `stored ID  revision 3, 12 B, expires …`. */
 export function printChange(output: Output, verb: string, id: string, metadata: SessionMetadata): void {
   if (output.json) {
-    output.document(itemDocument({ id, metadata }));
+    output.document(itemDocument({ id, metadata }, output.wallOffsetMs));
     return;
   }
-  const expiry = output.time(metadata.expiresAt);
+  const expiry = output.logTime(metadata.expiresAt);
   if (!output.isTTY) {
     output.line([text(id).plain, metadata.revision, metadata.sizeBytes, expiry.plain].join('\t'));
     return;

@@ -10,7 +10,7 @@ export interface Cell {
 }
 
 /** The client: this machine's clock may be wrong. */
-type ClusterClock = Pick<SessionClient, 'clusterNowMs'>;
+type ClusterClock = Pick<SessionClient, 'clusterNowMs' | 'wallOffsetMs'>;
 
 export class Output {
   readonly #io: Io;
@@ -78,8 +78,19 @@ export class Output {
     }
   }
 
+  /** The members' wall clock time minus log time. */
+  get wallOffsetMs(): number {
+    return this.#clock?.wallOffsetMs() ?? 0;
+  }
+
+  /** Wall clock time. */
   get nowMs(): number {
-    return this.#clock?.clusterNowMs() ?? this.#io.nowMs();
+    return (this.#clock?.clusterNowMs() ?? this.#io.nowMs()) + this.wallOffsetMs;
+  }
+
+  /** A timestamp of a session or token. */
+  logTime(timeMs: number | null): Cell {
+    return this.time(timeMs === null ? null : timeMs + this.wallOffsetMs);
   }
 
   /** A time: with its distance from now for people. */

@@ -7,7 +7,7 @@ import type { Output } from './output.ts';
 /** @param data of the session, decoded */
 export function printSession(output: Output, session: Session, data: unknown, raw: boolean): void {
   if (output.json) {
-    output.document(sessionDocument(session, data));
+    output.document(sessionDocument(session, data, output.wallOffsetMs));
   } else if (raw) {
     output.bytes(data instanceof Uint8Array ? data : new TextEncoder().encode(JSON.stringify(toJson(data))));
   } else {

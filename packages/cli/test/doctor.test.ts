@@ -34,6 +34,16 @@ describe('doctor', () => {
     assert.match(stdout, /failed: \\u001b\[2J/);
   });
 
+  it("compares the cluster's wall clock time with this machine's", async () => {
+    const io = ioFor(clusterOf([]));
+    io.clockDifferenceMs = 7_200_000;
+    const { exitCode, stdout } = await io.run('doctor');
+    assert.equal(exitCode, 10);
+    assert.match(stdout, /^WARNING +clocks .*\n +The cluster's time is 2 h ahead, compared with this machine/m);
+    io.wallOffsetMs = -7_200_000;
+    assert.equal((await io.run('doctor')).exitCode, 0);
+  });
+
   it('does not call a cluster healthy on its status alone', async () => {
     const io = ioFor(clusterOf([]));
     io.overview = undefined;

@@ -106,6 +106,7 @@ export class FakeIo implements Io {
   commandLine = (): Uint8Array | undefined => undefined;
   /** The cluster's clock is ahead by this. */
   clockDifferenceMs = 0;
+  wallOffsetMs = 0;
   nowMs(): number {
     return 3_000;
   }
@@ -136,6 +137,7 @@ export class FakeIo implements Io {
         value instanceof Uint8Array ? Buffer.concat([Buffer.from('!'), value]) : Buffer.from(JSON.stringify(value)),
       decodeValue: (data: Uint8Array) =>
         data[0] === 33 ? new Uint8Array(data.subarray(1)) : (JSON.parse(Buffer.from(data).toString()) as unknown),
+      wallOffsetMs: () => this.wallOffsetMs,
       clusterNowMs: () => (this.requests.length === 0 ? undefined : this.nowMs() + this.clockDifferenceMs),
       close: async () => {
         this.closed += 1;

@@ -26,7 +26,12 @@ describe('an event stream', () => {
       end = () => resolve({ done: true, value: undefined });
     });
     const chunks: string[] = [];
-    for await (const chunk of eventStream({ position: '1.0', next: () => ended, return: () => ended }, true, 1)) {
+    for await (const chunk of eventStream(
+      { position: '1.0', next: () => ended, return: () => ended },
+      true,
+      () => 0,
+      1,
+    )) {
       assert.notEqual(chunk, '');
       if (chunks.push(chunk) === 3) end();
     }

@@ -38,6 +38,9 @@ const factTypes = {
   /** The names of the members that keep the cluster from its next state machine version. */
   upgradeWaitsFor: 'strings',
 
+  /** This node's wall clock minus the cluster's time. */
+  clockErrorMs: 'number',
+
   authAlways: 'boolean',
   /** Of the current root secret and, during a rotation, the next. */
   rootSecretFingerprints: 'strings',

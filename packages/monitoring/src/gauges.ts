@@ -51,6 +51,8 @@ export interface ReplicaGauges {
   readonly disk: DiskRoom;
   /** Undefined: nobody looks. */
   readonly diskFreeBytes: number | undefined;
+  /** This node's wall clock minus the cluster's time. Undefined until it has had a leader. */
+  readonly clockErrorMs: number | undefined;
 }
 
 export interface MemberGauges extends ReplicaGauges {

@@ -5,7 +5,7 @@ export { type NodeFacts, parseFacts } from './facts.ts';
 export type { Gauges, MemberGauges, PeerGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
 export { type JudgedCluster, type JudgedNode, judgedStatus, type TokenLifetime } from './health/cluster.ts';
 export { isShortOfCpu } from './health/cpu.ts';
-export { type Health, judge } from './health/judgement.ts';
+export { type Health, judge, withClientClock } from './health/judgement.ts';
 export { quorumMargin } from './health/quorum.ts';
 export { LoadSampler } from './load-sampler.ts';
 export { Meters } from './meters.ts';

@@ -95,6 +95,15 @@ describe('the health verdict', () => {
     );
   });
 
+  it("clocks that agree with each other, but not with the cluster's time", () => {
+    const nodes = [7_200_000, 7_200_010, 7_205_010].map((clockErrorMs) => ({ facts: { clockErrorMs } }));
+    const { findings } = verdictOf(clusterOf(nodes));
+    assert.deepEqual(
+      findings.map(({ text }) => text.split(/[,.]/)[0]),
+      ["The cluster's time is 2 h behind", 'The clock on n3 is 5 s ahead'],
+    );
+  });
+
   it('a slow disk, a node that cannot keep up, and versions that differ', () => {
     assert.deepEqual(codesOf({ fsyncP99Ms: 900, diskSlowSinceMs: atMs - 130_000 }), ['disk-slow']);
     assert.deepEqual(codesOf({ fsyncP99Ms: 900, diskSlowSinceMs: atMs - 9_000 }), []);

@@ -1,6 +1,6 @@
 export { BackupDirectory, type BackupWriter, makeBackupDirectory } from './backup/backup-directory.ts';
 export type { RemainingFiles } from './backup/file-names.ts';
-export type { BackupLink } from './backup/manifest.ts';
+export { type BackupLink, wallTimeOf } from './backup/manifest.ts';
 export { checksum } from './bytes/bytes.ts';
 export type { Agreement } from './directory/agreement.ts';
 export { COPY_MARKER_FILE, readCopyMarker, writeCopyMarker } from './directory/copy-marker.ts';

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { type BackupLinks, bytesOf } from '@holdfast/backup';
 import { formatTime } from '@holdfast/base';
-import type { BackupDirectory } from '@holdfast/storage';
+import { type BackupDirectory, wallTimeOf } from '@holdfast/storage';
 import { printable } from '../format.ts';
 
 const namesMax = 5;
@@ -26,11 +26,11 @@ export function remarksOn({ remaining }: BackupDirectory, directory: string, lin
   const { unfinished, others } = remaining;
   const remarks: string[] = [];
   if (unfinished.length > 0) {
-    const { number, revision, logTimeMs } = lastOf(links);
+    const last = lastOf(links);
     const isWhole = unfinished.some((name) => name.endsWith('.data'));
     remarks.push(
-      `link ${number + 1} has no manifest and is ignored (${namesOf(unfinished)}): the backup ends with link ` +
-        `${number}, revision ${revision}, ${formatTime(logTimeMs)}`,
+      `link ${last.number + 1} has no manifest and is ignored (${namesOf(unfinished)}): the backup ends with link ` +
+        `${last.number}, revision ${last.revision}, ${formatTime(wallTimeOf(last))}`,
       isWhole
         ? '  it was interrupted just before completion, or its manifest was lost; check other copies of the backup'
         : '  it was interrupted or is still being written',

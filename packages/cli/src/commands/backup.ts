@@ -3,7 +3,7 @@
 import { bytesOf, createBackup, type KeyOptions, linksOf, openBackup, verifyBackup } from '@holdfast/backup';
 import { backUpMachine } from '@holdfast/backup/offline';
 import { formatTime } from '@holdfast/base';
-import type { BackupDirectory } from '@holdfast/storage';
+import { type BackupDirectory, type BackupLink, wallTimeOf } from '@holdfast/storage';
 import { type Command, Option } from 'commander';
 import { remarksOn, summaryOf } from '../backup/backup-summary.ts';
 import { Progress } from '../backup/progress.ts';
@@ -65,7 +65,9 @@ async function createOffline(io: Io, data: string, directory: string, options: C
     warningsOf(
       io,
       options,
-    )(`this node's log ends at ${formatTime(machine.logTimeMs)}; later writes are not in the backup`);
+    )(
+      `this node's log ends at ${formatTime(machine.logTimeMs + machine.wallOffsetMs)}; later writes are not in the backup`,
+    );
     const progress = progressOf(io, 'backup', machine.facts.sizeBytes, options);
     return backUpMachine(machine, directory, { ...keys, clusterId, progress });
   });
@@ -121,12 +123,14 @@ function inspectCommand(io: Io): Command {
       const output = new Output(io, options.json === true);
       const backup = await openBackup(directory, { ...options, warn: warningsOf(io, options) });
       const links = linksOf(backup, directory);
+      const timeOf = (link: BackupLink): number => wallTimeOf(link, links.at(-1));
       if (output.json) {
         const { path, ...rest } = summaryOf(backup, directory, links);
-        const items = links.map(({ logTimeMs, salt: _, previous: __, ...link }, i) => {
+        const items = links.map((link, i) => {
+          const { logTimeMs: _time, wallOffsetMs: _offset, salt: _salt, previous: _previous, ...shown } = link;
           const before = links[i - 1];
-          const from = { fromRevision: before?.revision ?? null, fromTime: formatTime(before?.logTimeMs ?? null) };
-          return { ...link, time: formatTime(logTimeMs), ...from };
+          const from = { fromRevision: before?.revision ?? null, fromTime: before ? formatTime(timeOf(before)) : null };
+          return { ...shown, time: formatTime(timeOf(link)), ...from };
         });
         output.document({ path, clusterId: links[0].clusterId, ...rest, links: items });
         return;
@@ -138,7 +142,7 @@ function inspectCommand(io: Io): Command {
           text(link.kind),
           text(links[i - 1]?.revision ?? null),
           text(link.revision),
-          output.time(link.logTimeMs),
+          output.time(timeOf(link)),
           text(link.sessions),
           size(link.bytes),
           text(link.keyId),

@@ -1,5 +1,5 @@
 /** `doctor`: every health check, with advice and an exit code for scripts. */
-import type { Health } from '@holdfast/monitoring';
+import { type Health, withClientClock } from '@holdfast/monitoring';
 import type { HealthCheck } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
@@ -33,7 +33,7 @@ export function doctorCommand(io: Io): Command {
       await withClient(io, options, async (client) => {
         const status = await client.execute<'status'>({ type: 'status' });
         const output = new Output(io, options.json === true, client);
-        const health = await healthOf(client, status, output.nowMs);
+        const health = withClientClock(await healthOf(client, status, output.nowMs), io.nowMs() - output.nowMs);
         if (output.json) output.document({ clusterId: status.clusterId, ...health });
         else print(output, health);
         const { verdict, checks } = health;

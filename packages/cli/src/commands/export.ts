@@ -50,7 +50,8 @@ async function exportJson(io: Io, flags: ExportFlags): Promise<void> {
   if (flags.replace ?? flags.redisCa ?? flags.redisCert ?? flags.redisKey)
     throw usageError('--replace and the TLS options need a Redis URL', forms);
   await withClient(io, flags, async (client) => {
-    const inexact = await writeJsonLines(io, await SessionReader.open(client, scopeOf(flags.db, flags.prefix)));
+    const reader = await SessionReader.open(client, scopeOf(flags.db, flags.prefix));
+    const inexact = await writeJsonLines(io, reader, () => client.wallOffsetMs());
     if (inexact === 0) return;
     io.stderr.write(`${JSON.stringify({ warnings: [`${inexact} large collections changed while they were read`] })}\n`);
     if (flags.strict) throw new ExitWith(exitCodes.needsAttention);

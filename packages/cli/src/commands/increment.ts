@@ -35,7 +35,8 @@ export function incrementCommand(io: Io): Command {
       await withClient(io, options, async (client) => {
         const { value, metadata } = await client.execute<'increment'>(command, writeOptions(options));
         const output = new Output(io, options.json === true, client);
-        if (output.json) output.document({ id, field, value, metadata: metadataDocument(metadata) });
+        if (output.json)
+          output.document({ id, field, value, metadata: metadataDocument(metadata, output.wallOffsetMs) });
         else output.line(`${value}`);
       });
     });

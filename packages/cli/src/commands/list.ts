@@ -1,6 +1,6 @@
 /** `list` and `count`: which sessions there are. */
 
-import { itemDocument, toJson } from '@holdfast/api-json';
+import { hasTimes, inLogTime, itemDocument, toJson } from '@holdfast/api-json';
 import { checkQuery, decodeStored, type ListFilter, type ListItem, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
@@ -48,9 +48,10 @@ function filtered(command: Command): Command {
  * wrong by hours.
  */
 async function filterByCluster(io: Io, client: SessionClient, options: FilterOptions): Promise<ListFilter> {
-  if (options.expiringIn === undefined && options.idleFor === undefined) return filterOf(options, 0);
+  if (options.expiringIn === undefined && options.idleFor === undefined && !hasTimes(options))
+    return filterOf(options, 0);
   if (client.clusterNowMs() === undefined) await client.execute<'status'>({ type: 'status' });
-  return filterOf(options, client.clusterNowMs() ?? io.nowMs());
+  return filterOf(inLogTime(options, client.wallOffsetMs()), client.clusterNowMs() ?? io.nowMs());
 }
 
 function filterOf(options: FilterOptions, nowMs: number): ListFilter {
@@ -99,7 +100,10 @@ export function listCommand(io: Io): Command {
         });
         const output = new Output(io, options.json === true, client);
         if (output.json) {
-          output.document({ items: items.map((item) => ({ ...itemDocument(item), ...dataDocument(item) })), cursor });
+          output.document({
+            items: items.map((item) => ({ ...itemDocument(item, output.wallOffsetMs), ...dataDocument(item) })),
+            cursor,
+          });
           return;
         }
         output.table(
@@ -110,8 +114,8 @@ export function listCommand(io: Io): Command {
             size(metadata.sizeBytes),
             text(metadata.user),
             text(metadata.tags.length === 0 ? null : metadata.tags.join(',')),
-            output.time(metadata.lastAccessedAt),
-            output.time(metadata.expiresAt),
+            output.logTime(metadata.lastAccessedAt),
+            output.logTime(metadata.expiresAt),
             ...(data === null ? [] : [text(JSON.stringify(toJson(decodeStored(data))))]),
           ]),
         );

@@ -76,7 +76,12 @@ export function saveCommand(io: Io): Command {
         const output = new Output(io, options.json === true, client);
         const saved = metadata !== null;
         if (output.json) {
-          output.document({ id, saved, conflicts, metadata: saved ? metadataDocument(metadata) : null });
+          output.document({
+            id,
+            saved,
+            conflicts,
+            metadata: saved ? metadataDocument(metadata, output.wallOffsetMs) : null,
+          });
         } else if (saved) {
           printChange(output, 'saved', id, metadata);
           if (conflicts > 0) output.hint(`${conflicts} of the fields had been changed concurrently`);

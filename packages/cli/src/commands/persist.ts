@@ -17,7 +17,7 @@ export function persistCommand(io: Io): Command {
       checkCommand(command);
       await withClient(io, options, async (client) => {
         const metadata = await client.execute<'persist'>(command, writeOptions(options));
-        printChange(new Output(io, options.json === true), 'persisted', id, metadata);
+        printChange(new Output(io, options.json === true, client), 'persisted', id, metadata);
       });
     });
 }

@@ -75,7 +75,7 @@ function reportOf({ record, machine, commitIndex, losses }: Survivor, plan: Reco
     retired: plan.retired.map(memberOf),
     lastTerm: machine.appliedTerm,
     lastIndex: machine.appliedIndex,
-    lastTime: formatTime(machine.logTimeMs),
+    lastTime: formatTime(machine.logTimeMs + machine.wallOffsetMs),
     lastRevision: machine.revision,
     uncommittedEntries: Math.max(0, machine.appliedIndex - commitIndex),
     sessions: machine.facts.sessions,

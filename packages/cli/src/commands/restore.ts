@@ -36,7 +36,7 @@ export function restoreCommand(io: Io): Command {
         'those that this cluster has deleted since the backup.',
     )
     .argument('<dir>', 'a backup', pathOption('the directory'))
-    .option('--at <time>', "restore to this point in time, by the cluster's clock", timeOption('--at'))
+    .option('--at <time>', 'restore to this point in time', timeOption('--at'))
     .option('--to-revision <n>', 'restore to this revision', integerOption('--to-revision', 0, Number.MAX_SAFE_INTEGER))
     .option('--replace', 'replace all sessions of the cluster')
     .option('--merge', 'keep existing sessions and add only the missing ones')

@@ -27,7 +27,7 @@ export function takeCommand(io: Io): Command {
       checkCommand(command);
       await withClient(io, options, async (client) => {
         const session = await client.execute<'take'>(command, writeOptions(options));
-        const output = new Output(io, options.json === true);
+        const output = new Output(io, options.json === true, client);
         printSession(output, session, client.decodeValue(session.data), options.raw === true);
       });
     });

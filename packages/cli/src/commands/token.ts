@@ -92,8 +92,8 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
         throw error;
       });
     }
-    const output = new Output(io, options.json === true);
-    if (output.json) output.document({ ...documentOf(info), token });
+    const output = new Output(io, options.json === true, client);
+    if (output.json) output.document({ ...documentOf(info, output), token });
     else output.line(token);
     if (!output.json) await warnOfOpenNodes(client, warningsOf(io, options));
   });
@@ -113,10 +113,15 @@ function listTokens(io: Io, options: ClusterOptions): Promise<void> {
     const quotas = await listQuotas(client);
     const quota = (token: TokenInfo) => quotaOf(quotas, scopeOf(token));
     const output = new Output(io, options.json === true, client);
-    const stateOf = (token: TokenInfo): string => (isTokenExpired(token, output.nowMs) ? 'expired' : 'active');
+    const stateOf = (token: TokenInfo): string =>
+      isTokenExpired(token, output.nowMs - output.wallOffsetMs) ? 'expired' : 'active';
     if (output.json) {
       output.document({
-        items: items.map((token) => ({ ...documentOf(token), state: stateOf(token), quota: quota(token) ?? null })),
+        items: items.map((token) => ({
+          ...documentOf(token, output),
+          state: stateOf(token),
+          quota: quota(token) ?? null,
+        })),
       });
       return;
     }
@@ -124,7 +129,7 @@ function listTokens(io: Io, options: ClusterOptions): Promise<void> {
       ['NAME', 'ROLE', 'PREFIX', 'DB', 'STATE', 'EXPIRES', ...quotaColumns],
       items.map((token) => [
         ...[token.name, token.role, token.prefix, databaseOf(token), stateOf(token)].map(text),
-        output.time(token.expiresAt),
+        output.logTime(token.expiresAt),
         ...quotaCells(quota(token)),
       ]),
     );
@@ -146,12 +151,12 @@ function databaseOf({ prefix, db }: TokenInfo): number | null {
   return db ?? (prefix === null ? null : 0);
 }
 
-function documentOf(token: TokenInfo): object {
+function documentOf(token: TokenInfo, { wallOffsetMs }: Output): object {
   const { createdAt, expiresAt } = token;
   return {
     ...token,
     db: databaseOf(token),
-    createdAt: formatTime(createdAt),
-    expiresAt: expiresAt === null ? null : formatTime(expiresAt),
+    createdAt: formatTime(createdAt + wallOffsetMs),
+    expiresAt: expiresAt === null ? null : formatTime(expiresAt + wallOffsetMs),
   };
 }

@@ -38,7 +38,7 @@ with 4 if a guard failed.
       checkCommand(command);
       await withClient(io, options, async (client) => {
         const answer = await client.execute<'txn'>(command, writeOptions(options));
-        new Output(io, options.json === true).document(txnDocument(command, answer));
+        new Output(io, options.json === true).document(txnDocument(command, answer, client.wallOffsetMs()));
         if (!answer.succeeded) throw new ExitWith(exitCodes.conflict);
       });
     });

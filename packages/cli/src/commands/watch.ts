@@ -65,7 +65,7 @@ export function watchCommand(io: Io): Command {
         try {
           output.hint(`watching from revision ${await watch.begin()}`);
           for await (const event of watch) {
-            output.line(JSON.stringify(eventDocument(event)));
+            output.line(JSON.stringify(eventDocument(event, client.wallOffsetMs())));
             await io.stdout.caughtUp();
             if (io.stdout.isGone) return;
           }

@@ -9,7 +9,7 @@ import { ProgressLine } from './progress-line.ts';
 class ReaderGone extends Error {}
 
 /** Ends early if nobody reads stdout any more. @returns how many collections changed while they were read */
-export async function writeJsonLines(io: Io, reader: SessionReader): Promise<number> {
+export async function writeJsonLines(io: Io, reader: SessionReader, wallOffsetMs: () => number): Promise<number> {
   // In a script, stderr is kept for the error document.
   const progress = new ProgressLine(io, io.stderr.isTTY && !io.stdout.isTTY);
   const write = async (text: string): Promise<void> => {
@@ -24,7 +24,7 @@ export async function writeJsonLines(io: Io, reader: SessionReader): Promise<num
       const types = await Promise.all(sessions.map((session) => reader.typeOf(session)));
       let lines = '';
       for (const [i, session] of sessions.entries()) {
-        const head = JSON.stringify(headOf(reader, session, types[i])).slice(0, -1);
+        const head = JSON.stringify(headOf(reader, session, types[i], wallOffsetMs())).slice(0, -1);
         if (session.data !== null) {
           lines += `${head},"data":${JSON.stringify(toJson(decodeStored(session.data)))}}\n`;
           continue;
@@ -47,7 +47,12 @@ export async function writeJsonLines(io: Io, reader: SessionReader): Promise<num
   return inexact;
 }
 
-function headOf(reader: SessionReader, { id, metadata }: ListItem, type: string | undefined): object {
+function headOf(
+  reader: SessionReader,
+  { id, metadata }: ListItem,
+  type: string | undefined,
+  wallOffsetMs: number,
+): object {
   const place = reader.keyOf(id);
   const key = place && (textOfBytes(place.key) ?? toJson(place.key));
   return {
@@ -55,7 +60,7 @@ function headOf(reader: SessionReader, { id, metadata }: ListItem, type: string 
     database: place?.database ?? null,
     key: key ?? null,
     type: type ?? null,
-    metadata: metadataDocument(metadata),
+    metadata: metadataDocument(metadata, wallOffsetMs),
   };
 }
 

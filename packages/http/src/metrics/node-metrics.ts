@@ -105,6 +105,12 @@ const cluster: readonly Metric[] = [
 
 const peers: readonly Metric[] = [
   {
+    name: 'holdfast_clock_error_seconds',
+    type: 'gauge',
+    help: "Wall clock of this node minus the cluster's time.",
+    read: ({ gauges: { member } }) => sample(seconds(member?.clockErrorMs ?? null)),
+  },
+  {
     name: 'holdfast_peer_up',
     type: 'gauge',
     help: '1 if this node is connected to the peer.',

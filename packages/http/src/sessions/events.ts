@@ -8,6 +8,7 @@ import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
 import { errorDocument } from '../exchange/answer.ts';
 import { failureEvent, streamType } from '../exchange/event-source.ts';
+import { wallOffsetOf } from './session-answer.ts';
 
 const linesType = 'application/x-ndjson';
 /** Proxies end what is silent for a minute. */
@@ -37,7 +38,7 @@ export const events = operation({
     await watch.begin();
     const isLines = /\b(x-ndjson|jsonl|json)\b/.test(asked.headers.accept ?? '');
     const headers = { 'content-type': isLines ? linesType : streamType, 'x-accel-buffering': 'no' };
-    return { status: 200, headers, body: eventStream(watch, isLines) };
+    return { status: 200, headers, body: eventStream(watch, isLines, () => wallOffsetOf(requester)) };
   },
 });
 
@@ -66,7 +67,7 @@ function takeSeat(service: RequestService, signal: AbortSignal): void {
 
 /** How events are written down. */
 interface Form {
-  readonly event: (event: WatchEvent<unknown>) => string;
+  readonly event: (event: WatchEvent<unknown>, wallOffsetMs: number) => string;
   /** That the watch goes on, and has come so far although nothing passed its filter. */
   readonly heartbeat: (position: string) => string;
   readonly failure: (error: unknown) => string;
@@ -74,12 +75,12 @@ interface Form {
 
 /** An event without data is not handed out, but its id is what a browser goes on from. */
 const stream: Form = {
-  event: (event) => `id: ${event.next}\ndata: ${JSON.stringify(eventDocument(event))}\n\n`,
+  event: (event, wallOffsetMs) => `id: ${event.next}\ndata: ${JSON.stringify(eventDocument(event, wallOffsetMs))}\n\n`,
   heartbeat: (position) => `id: ${position}\n\n`,
   failure: failureEvent,
 };
 const lines: Form = {
-  event: (event) => `${JSON.stringify(eventDocument(event))}\n`,
+  event: (event, wallOffsetMs) => `${JSON.stringify(eventDocument(event, wallOffsetMs))}\n`,
   // JSON allows leading whitespace, whereas an empty line would break readers that parse every line.
   heartbeat: () => ' ',
   failure: (error) => `${JSON.stringify(errorDocument(error))}\n`,
@@ -89,6 +90,7 @@ const lines: Form = {
 export async function* eventStream(
   watch: Pick<WatchApi<unknown>, 'next' | 'return' | 'position'>,
   isLines: boolean,
+  wallOffsetMs: () => number,
   heartbeatMs = HEARTBEAT_MS,
 ): AsyncGenerator<string> {
   const form = isLines ? lines : stream;
@@ -100,7 +102,7 @@ export async function* eventStream(
       if (found === undefined) yield form.heartbeat(watch.position ?? '');
       else if (found.done === true) break;
       else {
-        yield form.event(found.value);
+        yield form.event(found.value, wallOffsetMs());
         next = watch.next();
       }
     }

@@ -1,11 +1,12 @@
 /** What can be asked of several sessions, or of all. */
 
-import { itemDocument, toJson, txnDocument } from '@holdfast/api-json';
+import { inLogTime, itemDocument, toJson, txnDocument } from '@holdfast/api-json';
 import { checkQuery, decodeStored, invalid, type ListFilter, txnCommand, txnShapes } from '@holdfast/protocol';
 import { fields, transaction } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
 import { flag, integer, text, time } from '../api/parameter.ts';
 import { json } from '../exchange/answer.ts';
+import { wallOffsetOf } from './session-answer.ts';
 
 const path = '/v1/sessions';
 const filter = {
@@ -32,14 +33,14 @@ export const manySessions: readonly Operation[] = [
     query: { ...filter, limit: integer, cursor: text, withData: flag },
     answers: { 'application/json': 'Page' },
     async run({ requester, query: { limit, cursor = null, withData = false, ...filter }, options }) {
-      const page = await requester.list(filter, {
+      const page = await requester.list(inLogTime(filter, wallOffsetOf(requester)), {
         ...(limit !== undefined && { limit }),
         cursor,
         withData,
         ...options,
       });
       const items = page.items.map(({ data, ...item }) => ({
-        ...itemDocument(item),
+        ...itemDocument(item, wallOffsetOf(requester)),
         ...(data !== null && { data: toJson(decodeStored(data)) }),
       }));
       return json({ items, cursor: page.cursor });
@@ -52,7 +53,8 @@ export const manySessions: readonly Operation[] = [
     summary: 'Counts the sessions that match all filters, or all sessions if there is no filter',
     query: filter,
     answers: { 'application/json': 'Count' },
-    run: async ({ requester, query, options }) => json({ count: await requester.count(query, options) }),
+    run: async ({ requester, query, options }) =>
+      json({ count: await requester.count(inLogTime(query, wallOffsetOf(requester)), options) }),
   }),
   operation({
     name: 'deleteSessions',
@@ -71,7 +73,8 @@ export const manySessions: readonly Operation[] = [
       checkQuery({ type: 'count', filter: query });
       const { user, ...others } = query;
       const isByUser = user !== undefined && Object.keys(others).length === 0;
-      const deleted = isByUser ? requester.deleteByUser(user, options) : requester.deleteMatching(query, options);
+      const matching = inLogTime(query, wallOffsetOf(requester));
+      const deleted = isByUser ? requester.deleteByUser(user, options) : requester.deleteMatching(matching, options);
       return json({ deleted: await deleted });
     },
   }),
@@ -95,7 +98,7 @@ export const manySessions: readonly Operation[] = [
     answers: { 'application/json': 'TxnAnswer' },
     async run({ requester, body, options }) {
       const command = txnCommand(body);
-      return json(txnDocument(command, await requester.execute<'txn'>(command, options)));
+      return json(txnDocument(command, await requester.execute<'txn'>(command, options), wallOffsetOf(requester)));
     },
   }),
   operation({

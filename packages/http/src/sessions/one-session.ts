@@ -16,7 +16,7 @@ import { type Operation, operation } from '../api/operation.ts';
 import { choice, flag, integer, text, texts } from '../api/parameter.ts';
 import { json } from '../exchange/answer.ts';
 import { save } from './save.ts';
-import { changedAnswer, sessionAnswer, withRevision } from './session-answer.ts';
+import { changedAnswer, sessionAnswer, wallOffsetOf, withRevision } from './session-answer.ts';
 import { userLimitOf } from './user-limit.ts';
 
 const path = '/v1/sessions/{id}';
@@ -62,7 +62,7 @@ export const oneSession: readonly Operation[] = [
     answers: changed,
     async run({ requester, id, query: { tag: tags = [], userLimit, whenFull, ...settings }, body, options }) {
       const limit = userLimitOf(userLimit, whenFull);
-      return changedAnswer(id, await requester.store(id, body, { ...settings, ...limit, tags, ...options }));
+      return changedAnswer(requester, id, await requester.store(id, body, { ...settings, ...limit, tags, ...options }));
     },
   }),
   operation({
@@ -75,7 +75,11 @@ export const oneSession: readonly Operation[] = [
     isRepeatable: true,
     answers: changed,
     async run({ requester, id, query: { ifRevision }, body, options }) {
-      return changedAnswer(id, await requester.execute<'patch'>(patchCommand(id, body, ifRevision), options));
+      return changedAnswer(
+        requester,
+        id,
+        await requester.execute<'patch'>(patchCommand(id, body, ifRevision), options),
+      );
     },
   }),
   operation({
@@ -103,7 +107,7 @@ export const oneSession: readonly Operation[] = [
     query: { stale: flag },
     answers: changed,
     async run({ requester, id, query: { stale = false }, options }) {
-      return changedAnswer(id, await requester.execute<'meta'>({ type: 'meta', id, stale }, options));
+      return changedAnswer(requester, id, await requester.execute<'meta'>({ type: 'meta', id, stale }, options));
     },
   }),
   operation({
@@ -130,7 +134,7 @@ export const oneSession: readonly Operation[] = [
     isRepeatable: true,
     answers: changed,
     async run({ requester, id, body, options }) {
-      return changedAnswer(id, await touch(requester, id, { ...body, ...options }));
+      return changedAnswer(requester, id, await touch(requester, id, { ...body, ...options }));
     },
   }),
   operation({
@@ -141,7 +145,7 @@ export const oneSession: readonly Operation[] = [
     isRepeatable: true,
     answers: changed,
     async run({ requester, id, options }) {
-      return changedAnswer(id, await requester.execute<'persist'>({ type: 'persist', id }, options));
+      return changedAnswer(requester, id, await requester.execute<'persist'>({ type: 'persist', id }, options));
     },
   }),
   save,
@@ -156,7 +160,10 @@ export const oneSession: readonly Operation[] = [
     async run({ requester, id, body: { field, ...settings }, options }) {
       const command = incrementCommand(id, field, settings);
       const { value, metadata } = await requester.execute<'increment'>(command, options);
-      return withRevision(json({ id, field, value, metadata: metadataDocument(metadata) }), metadata);
+      return withRevision(
+        json({ id, field, value, metadata: metadataDocument(metadata, wallOffsetOf(requester)) }),
+        metadata,
+      );
     },
   }),
   operation({
@@ -168,7 +175,11 @@ export const oneSession: readonly Operation[] = [
     isRepeatable: true,
     answers: changed,
     async run({ requester, id, body: { newId }, options }) {
-      return changedAnswer(newId, await requester.execute<'regenerate'>({ type: 'regenerate', id, newId }, options));
+      return changedAnswer(
+        requester,
+        newId,
+        await requester.execute<'regenerate'>({ type: 'regenerate', id, newId }, options),
+      );
     },
   }),
   operation({

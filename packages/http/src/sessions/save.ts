@@ -3,7 +3,7 @@ import { type ConflictPolicy, type FieldChanges, invalid, type UserLimit } from 
 import { fields } from '../api/content.ts';
 import { operation } from '../api/operation.ts';
 import { json } from '../exchange/answer.ts';
-import { withRevision } from './session-answer.ts';
+import { wallOffsetOf, withRevision } from './session-answer.ts';
 
 interface Save extends FieldChanges {
   readonly baseRevision: number;
@@ -50,7 +50,10 @@ export const save = operation({
       },
     );
     if (metadata === null) return json({ id, saved: false, conflicts, metadata });
-    return withRevision(json({ id, saved: true, conflicts, metadata: metadataDocument(metadata) }), metadata);
+    return withRevision(
+      json({ id, saved: true, conflicts, metadata: metadataDocument(metadata, wallOffsetOf(requester)) }),
+      metadata,
+    );
   },
 });
 

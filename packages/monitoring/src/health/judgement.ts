@@ -3,12 +3,13 @@ import type { HealthCheck, Verdict } from '@holdfast/protocol';
 import { backups } from './backups.ts';
 import { certificates } from './certificates.ts';
 import type { Check, Found } from './check.ts';
+import { clientClockFinding, clocks } from './clocks.ts';
 import { isUp, isVoter, type JudgedCluster, quorumOf } from './cluster.ts';
 import { connections } from './connections.ts';
 import { cpu } from './cpu.ts';
 import { members } from './members.ts';
 import { memory } from './memory.ts';
-import { clocks, network } from './network.ts';
+import { network } from './network.ts';
 import { quorum } from './quorum.ts';
 import { quotas } from './quotas.ts';
 import { disk, fsync } from './resources.ts';
@@ -52,6 +53,21 @@ export function judge(cluster: JudgedCluster): Health {
   return {
     verdict: verdictOf(cluster, results.flatMap(({ found }) => found).sort(bySeverity)),
     checks: results.map(({ check, found }) => resultOf(check, cluster, found)),
+  };
+}
+
+/** Adds the comparison with the clock of the machine that asks. */
+export function withClientClock({ verdict, checks }: Health, clientAheadMs: number): Health {
+  const found = clientClockFinding(clientAheadMs);
+  if (found === undefined) return { verdict, checks };
+  const { title, ...rest } = found;
+  const finding = { ...rest, level: 'warning' } as const;
+  const headline = verdict.level === 'good' ? { level: finding.level, title } : verdict;
+  return {
+    verdict: { ...headline, findings: [...verdict.findings, finding] },
+    checks: checks.map((check) =>
+      check.name === clocks.name ? { ...check, level: finding.level, findings: [...check.findings, finding] } : check,
+    ),
   };
 }
 

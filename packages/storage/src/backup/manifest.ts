@@ -23,6 +23,8 @@ export interface BackupLink {
   /** What restoring up to here brings back: every change up to this revision, as of this log time (ms). */
   readonly revision: number;
   readonly logTimeMs: number;
+  /** The members' wall clock time minus log time. Absent if it is 0. */
+  readonly wallOffsetMs?: number;
   /** The entry as of which it is: the next link begins behind it. */
   readonly index: number;
   readonly term: number;
@@ -135,7 +137,17 @@ function parse(json: string): BackupLink | undefined {
     salt: textOrNull('salt'),
     previous: textOrNull('previous'),
   };
-  return Object.values(link).includes(undefined) ? undefined : (link as BackupLink);
+  const wallOffsetMs = fields.get('wallOffsetMs') ?? 0;
+  if (Object.values(link).includes(undefined) || !Number.isSafeInteger(wallOffsetMs)) return undefined;
+  return { ...link, ...(wallOffsetMs !== 0 && { wallOffsetMs }) } as BackupLink;
+}
+
+/**
+ * When a link ends, by the members' wall clocks.
+ * @param last of its chain. Clocks are usually stepped to correct them, so that link tells best what time it was.
+ */
+export function wallTimeOf(link: BackupLink, last: BackupLink = link): number {
+  return link.logTimeMs + (last.wallOffsetMs ?? 0);
 }
 
 export function damaged(file: string, problem: string): StorageError {

@@ -1,0 +1,34 @@
+/** Backups hold log time, and that of another cluster may be any distance from the target's. */
+import { type Answers, isRequestError } from '@holdfast/protocol';
+import { type RestoreChunk, shiftTimes } from '@holdfast/sessions';
+import type { BackupClient } from './ports.ts';
+
+type ClusterTime = Answers['time'];
+
+/** Correct clocks differ by no more than this. */
+const agreementMs = 1_000;
+
+export async function timeOf(client: BackupClient): Promise<ClusterTime | undefined> {
+  try {
+    return await client.execute<'time'>({ type: 'time' });
+  } catch (error) {
+    // A node of an earlier release does not know the query, and its cluster has no wall offset.
+    if (isRequestError(error) && error.code === 'NOT_SUPPORTED') return undefined;
+    throw error;
+  }
+}
+
+/** What to add to the times in a backup, so that its TTLs lose the time that has passed on the wall clocks. */
+export function shiftBetween(backup: ClusterTime, target: ClusterTime | undefined): number {
+  const shiftMs = backup.wallOffsetMs - (target?.wallOffsetMs ?? 0);
+  // A backup from the future was taken with clocks that were ahead. It counts as taken now.
+  const mostMs = (target?.logTimeMs ?? Number.POSITIVE_INFINITY) - backup.logTimeMs;
+  return shiftMs > mostMs + agreementMs ? mostMs : shiftMs;
+}
+
+export async function* shifted(chunks: AsyncIterable<RestoreChunk>, shiftMs: number): AsyncGenerator<RestoreChunk> {
+  for await (const next of chunks) {
+    if (shiftMs !== 0) shiftTimes(next.chunk, shiftMs);
+    yield next;
+  }
+}
