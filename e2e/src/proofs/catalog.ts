@@ -118,6 +118,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/poison/directories.ts',
     requires: 'DIR',
   },
+  clocks: {
+    does: 'Corrects clocks that were hours or a year off, also under the release in DIR; then fails over, restarts, joins and restores.',
+    passesIf: 'absolute times and earlier TTLs are right to a second, and clients of that release keep working',
+    minutes: 5,
+    program: 'e2e/src/clocks.ts',
+    requires: 'DIR',
+  },
   upgrade: {
     does: 'Upgrades from 0.2.0, built in DIR, with a hold, rolls back, switches and sends poisonous inputs, under load.',
     passesIf: 'no acknowledged native or Redis write is lost, and the replicas agree after every restart',
