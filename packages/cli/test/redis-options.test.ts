@@ -19,7 +19,7 @@ describe('start with a port for clients of Redis', () => {
     });
     const running = io.run(
       'start --data d --redis 127.0.0.1:6379 --redis-cert c.pem --redis-key k.pem --redis-advertise n1:6379 ' +
-        '--redis-sentinel 127.0.0.1:26379 --redis-sentinel-advertise n1:26380',
+        '--redis-sentinel 127.0.0.1:26379 --redis-sentinel-advertise n1:26380 --redis-sentinel-name sessions',
     );
     while (!io.errors.includes('rediss://127.0.0.1:6379')) await new Promise((done) => setTimeout(done, 1));
     io.stop('SIGTERM');
@@ -30,6 +30,7 @@ describe('start with a port for clients of Redis', () => {
       advertise: 'n1:6379',
       sentinel: '127.0.0.1:26379',
       sentinelAdvertise: 'n1:26380',
+      sentinelName: 'sessions',
       ...certificate,
     });
   });

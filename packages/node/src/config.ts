@@ -2,7 +2,7 @@ import type { Logger } from '@holdfast/base';
 import { isLoopback, splitHostPort } from '@holdfast/base';
 import type { HttpSettings } from '@holdfast/http';
 import { type BackupStatus, RequestError } from '@holdfast/protocol';
-import type { RedisSettings } from '@holdfast/redis';
+import { isMasterName, type RedisSettings } from '@holdfast/redis';
 import type { Codec } from '@holdfast/storage';
 
 /** `listen` defaults to loopback, at the node's port plus 1,000. */
@@ -211,6 +211,13 @@ export function checkConfig(config: NodeConfig): void {
         'specify sizeBytesMax and unusedMsMax as positive numbers',
       );
     }
+  }
+  const masterName = config.redis?.sentinelName;
+  if (masterName !== undefined && !isMasterName(masterName)) {
+    refuse(
+      `${JSON.stringify(masterName)} is not a valid master name`,
+      'use 1 to 128 characters without spaces, commas or =',
+    );
   }
   const redisAddresses = {
     '--redis-advertise': config.redis?.advertise,

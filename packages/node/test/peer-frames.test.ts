@@ -145,7 +145,8 @@ describe('peer frames have the bytes of 0.2.0, and may gain fields', () => {
   });
 
   it('the choice of a master reaches current peers only', () => {
-    const report = { ...endpoints, inService: [2, 3], master: { epoch: 4, nodeId: 2, address: endpoints.redis } };
+    const master = { epoch: 4, nodeId: 2, address: endpoints.redis };
+    const report = { ...endpoints, inService: [2, 3], master, names: ['sessions'] };
     const { encode, decode } = queryMethods['redis-endpoints'].response;
     assert.equal(hex(encode(report, true)), fixtures['redis-endpoints response']);
     assert.deepEqual(decode(encode(report, false), false), report);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { MasterNames } from '@holdfast/redis';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { SentinelGroup } from '../src/gateways/sentinel-group.ts';
 
@@ -14,7 +15,12 @@ describe('a Sentinel whose peers run 0.2.0', () => {
       queries: { handle: () => {}, ask: async (id) => ({ redis: `n${id}:6379`, sentinel: `n${id}:26379` }) as never },
       voters: () => [1, 2, 3],
       linked: () => linked,
-      own: { endpoints: () => ({ redis, sentinel: 'n1:26379' }), refreshSentinel: () => {}, onWithdrawn: () => {} },
+      own: {
+        masterNames: new MasterNames(),
+        endpoints: () => ({ redis, sentinel: 'n1:26379' }),
+        refreshSentinel: () => {},
+        onWithdrawn: () => {},
+      },
     });
     group.start();
     await clock.pass(200);

@@ -6,6 +6,7 @@ export { SharedState } from './cluster/shared-state.ts';
 export { redisExecutor } from './execution/leader.ts';
 export { limitRedisMemory } from './memory-limits.ts';
 export { RedisPort } from './redis-port.ts';
+export { isMasterName, MasterNames } from './sentinel/master-names.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';
 export type { Topology } from './sentinel/topology.ts';
 export type { CacheSettings, RedisSettings } from './settings.ts';

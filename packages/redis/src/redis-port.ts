@@ -1,7 +1,6 @@
 /** The Redis port of a node: unchanged clients of Redis keep their keys in the cluster. */
 import { randomBytes, randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { listenAt, localPrincipal, OpenSockets, Requester, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
@@ -32,12 +31,22 @@ const handshakeTimeoutMs = 10_000;
 const closeWithinMs = 1_000;
 const pollMs = 20;
 
+/**
+ * Clients reconnect without an error if they find the connection closed before they send. A close right behind a reply
+ * would cross their next command, and none can take a transaction along.
+ */
+function isAtRest({ inputBytes, transaction, watched }: Connection): boolean {
+  return inputBytes === 0 && transaction === undefined && watched.size === 0;
+}
+
 export class RedisPort {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
   readonly #dispatcher: Dispatcher;
   readonly #waiters: Waiters;
   readonly #connections = new Map<number, Connection>();
+  /** Those that have been told to move. */
+  readonly #moving = new WeakSet<Connection>();
   readonly #writer = new ReplyWriter();
   readonly #backend: RedisBackend;
   readonly #startedMs = Date.now();
@@ -104,29 +113,40 @@ export class RedisPort {
     this.#facts.channels.deliver(Buffer.from(channel), message, database);
   }
 
-  /** Ends the connections that there are now, after their replies. Clients that can move get time for it. */
-  async sendClientsAway(): Promise<void> {
+  /**
+   * Ends the connections that there are now, after their replies. Clients that can move get time for it.
+   * @param graceMs of a drain. Until then clients may leave by themselves, and the others are closed between two requests.
+   */
+  async sendClientsAway(graceMs?: number): Promise<void> {
     const connections = [...this.#connections.values()];
-    const others = connections.some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherPorts() : [];
+    const open = (): Connection[] => connections.filter(({ id }) => this.#connections.has(id));
+    if (graceMs !== undefined) await this.#pollUntil(graceMs, () => open().length === 0);
+    const others = open().some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherPorts() : [];
     const targets = others.filter(({ isAdvertised }) => isAdvertised).map(({ address }) => address);
     // Clients pass over a number that they have seen, from whichever node.
     const number = Date.now();
-    const moving: Connection[] = [];
-    for (const connection of connections) {
+    for (const connection of open()) {
       const push = movingPush(connection, targets, number);
-      if (push === undefined) connection.close();
-      else {
-        connection.push(push, 0);
-        moving.push(connection);
+      if (push === undefined || this.#moving.has(connection)) continue;
+      connection.push(push, 0);
+      this.#moving.add(connection);
+    }
+    await this.#pollUntil(movingSeconds * 1_000, () => {
+      for (const connection of open()) {
+        // Clients move only once they have all replies. Those behind a load balancer can simply reconnect.
+        if (this.#moving.has(connection) && connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
+        if (!this.#moving.has(connection) && (graceMs === undefined || isAtRest(connection))) connection.close();
       }
-    }
-    const untilMs = performance.now() + movingSeconds * 1_000;
-    while (moving.some(({ id }) => this.#connections.has(id)) && performance.now() < untilMs) {
-      // Clients move only once they have all replies. Those behind a load balancer can simply reconnect.
-      for (const connection of moving) if (connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
-      await sleep(pollMs);
-    }
-    for (const connection of moving) connection.close();
+      return open().every(({ isEnding }) => isEnding);
+    });
+    for (const connection of open()) connection.close();
+  }
+
+  async #pollUntil(timeoutMs: number, isDone: () => boolean): Promise<void> {
+    const { clock } = this.#backend.requests;
+    const untilMs = clock.monotonicMs() + timeoutMs;
+    while (!isDone() && clock.monotonicMs() < untilMs)
+      await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
 
   /** Replies that are ready leave still. */

@@ -13,6 +13,8 @@ export interface RedisSettings {
   readonly sentinel?: string;
   /** `host:port` at which clients reach the Sentinel port, if a port mapping changes it. */
   readonly sentinelAdvertise?: string;
+  /** The master's name in the Sentinel port's listings. Default: `mymaster`. */
+  readonly sentinelName?: string;
   /** Databases with eviction. The leader enforces them, so use the same value on all nodes. Default: no eviction. */
   readonly caches?: readonly CacheSettings[];
 }

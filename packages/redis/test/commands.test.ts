@@ -23,6 +23,13 @@ describe('a command of Redis', () => {
   };
   const many = Array.from({ length: 200 }, (_, i) => `many:${i}`);
 
+  it('has the HELP that its error recommends', async () => {
+    for (const name of ['CLIENT', 'COMMAND', 'CONFIG', 'FUNCTION', 'MEMORY', 'OBJECT', 'PUBSUB', 'SCRIPT', 'SLOWLOG']) {
+      assert.equal(await say(`${name} nothing`), `-ERR unknown subcommand 'nothing'. Try ${name} HELP.`);
+      assert.match(await say(`${name} help`), new RegExp(`^\\*\\d+ \\+${name} `));
+    }
+  });
+
   it('EXEC of many deletions never deletes a key that it only looks at', async () => {
     await say('SET looked-at 1', 'SET many:0 1', 'MULTI', 'EXISTS looked-at', `DEL ${many.join(' ')}`, 'EXEC');
     assert.equal(await say('EXISTS looked-at'), ':1');

@@ -19,11 +19,11 @@ describe('the Sentinel port', () => {
   let sentinel: SentinelPort;
   const connect = (): Wire => new Wire(splitHostPort(sentinel.address).port);
   /** The reply as words, without RESP framing. */
-  const ask = async (subcommand: string): Promise<string> => {
-    const reply = await connect().ask(`SENTINEL ${subcommand} mymaster\r\nPING\r\n`, '+PONG\r\n');
+  const ask = async (subcommand: string, name = 'mymaster'): Promise<string> => {
+    const reply = await connect().ask(`SENTINEL ${subcommand} ${name}\r\nPING\r\n`, '+PONG\r\n');
     return reply
       .split('\r\n')
-      .filter((line) => /^\w/.test(line))
+      .filter((line) => /^[-+]?\w/.test(line) && line !== '+PONG')
       .join(' ');
   };
 
@@ -61,15 +61,49 @@ describe('the Sentinel port', () => {
     assert.match(await subscriber.end(), /mymaster n3 6379 n2 6379/);
   });
 
+  it('answers and announces under the name that a connection asked for', async () => {
+    assert.match(await ask('master', 'sessions'), /^name sessions ip /);
+    const subscriber = connect();
+    await subscriber.ask('SENTINEL get-master-addr-by-name sessions\r\nSUBSCRIBE +switch-master\r\n', ':1\r\n');
+    masters = ['n2:6379'];
+    sentinel.refresh();
+    assert.match(await subscriber.end(), /\nsessions 127.0.0.1 6379 n2 6379/);
+  });
+
+  it('tells monitoring whether there is a master and a quorum', async () => {
+    const info = (): Promise<string> => connect().end('INFO\r\n');
+    const state = 'master0:name=mymaster,status=ok,address=127.0.0.1:6379,slaves=0,sentinels=3';
+    assert.match(await info(), new RegExp(`# Sentinel\r\nsentinel_masters:1\r\n.*${state}\r\n`, 's'));
+    assert.match(await ask('ckquorum'), /^\+OK 3 usable Sentinels/);
+    assert.match(await ask('help', ''), /CKQUORUM/);
+    [masters, sentinels] = [[], []];
+    sentinel.refresh();
+    assert.match(await info(), /status=odown,address=127.0.0.1:6379,slaves=0,sentinels=1/);
+    assert.match(await ask('ckquorum'), /^-NOQUORUM 1 usable Sentinels/);
+    assert.match(await ask('masters', ''), /^name mymaster .* flags s_down,o_down,master,disconnected /);
+  });
+
   it('without a master, closes connections instead of replying nil or an empty list', async () => {
     const subscriber = connect();
     await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
     masters = [];
     sentinel.refresh();
     assert.equal(await subscriber.rest(), '');
-    for (const subcommand of ['get-master-addr-by-name', 'master', 'masters', 'sentinels']) {
+    for (const subcommand of ['get-master-addr-by-name', 'master', 'sentinels']) {
       assert.equal(await connect().ask(`SENTINEL ${subcommand} mymaster\r\n`, '\r\n'), '');
     }
+  });
+});
+
+describe('the Sentinel port with a name', () => {
+  it('lists the master under it, and refuses one that events cannot carry', async () => {
+    const port = await freePort();
+    const redis = { listen: '127.0.0.1:0', sentinel: `127.0.0.1:${port}` };
+    await assert.rejects(startRedisNode({ redis: { ...redis, sentinelName: 'a b' } }), /not a valid master name/);
+    await using _node = await startRedisNode({ redis: { ...redis, sentinelName: 'sessions' } });
+    const replies = await new Wire(port).end('SENTINEL masters\r\nROLE\r\nINFO\r\n');
+    assert.equal(replies.match(/\bsessions\b/g)?.length, 3);
+    assert.doesNotMatch(replies, /mymaster/);
   });
 });
 

@@ -148,7 +148,7 @@ describe('clients of a Redis Sentinel go on with another node', () => {
     nodes.pop();
     // Its clients ask a sentinel again only when their connection ends.
     assert.equal(await connection.rest(), '');
-    assert.equal(await new Wire(first?.sentinel.port ?? 0).ask('SENTINEL masters\r\n', '\r\n'), '');
+    assert.equal(await new Wire(first?.sentinel.port ?? 0).ask('SENTINEL master mymaster\r\n', '\r\n'), '');
   });
 });
 

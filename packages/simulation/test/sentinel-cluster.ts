@@ -46,11 +46,11 @@ export class SentinelCluster extends VirtualCluster {
   }
 
   /** The master that each Sentinel names; undefined if it closes the connection. */
-  masters(machines = this.up): Promise<(string | undefined)[]> {
+  masters(machines = this.up, name = 'mymaster'): Promise<(string | undefined)[]> {
     const ask = async (machine: Machine): Promise<string | undefined> => {
       const client: RespClient = new RespClient((text) => send(text));
       const send = this.#connect(machine, (text) => (text === undefined ? client.onClose() : client.onData(text)));
-      const reply = await client.send('SENTINEL', 'get-master-addr-by-name', 'mymaster');
+      const reply = await client.send('SENTINEL', 'get-master-addr-by-name', name);
       return Array.isArray(reply) ? reply[0] : undefined;
     };
     return this.complete(Promise.all(machines.filter((machine) => this.#ports.has(machine)).map(ask)));
@@ -64,11 +64,12 @@ export class SentinelCluster extends VirtualCluster {
   }
 
   /** A list that grows by `FROM>TO` with every `+switch-master`, and by `closed` at the end of the connection. */
-  subscribe(machine: Machine): string[] {
+  subscribe(machine: Machine, name = 'mymaster'): string[] {
     const events: string[] = [];
     const send = this.#connect(machine, (text) => {
       if (text === undefined) events.push('closed');
-      for (const [, from, to] of text?.matchAll(/mymaster (\w+) 6379 (\w+) 6379/g) ?? []) events.push(`${from}>${to}`);
+      const [, named, from, to] = /(\w+) (\w+) 6379 (\w+) 6379/.exec(text ?? '') ?? [];
+      if (named === name) events.push(`${from}>${to}`);
     });
     send('SUBSCRIBE +switch-master\r\n');
     return events;

@@ -107,11 +107,47 @@ describe('the master that Sentinels name', () => {
     assert.deepEqual(await cluster.masters(), ['dialed']);
   });
 
-  it('is announced by a node that stops, and a drained one disconnects its clients after the switch', async () => {
+  it('is announced under a name that only another Sentinel was asked for, even one that has restarted since', async () => {
+    await open();
+    const [asked = assert.fail(), listening = assert.fail()] = others;
+    assert.deepEqual(await cluster.masters([asked], 'sessions'), [master.name]);
+    await cluster.run(200);
+    for (const machine of others) {
+      await cluster.complete(machine.stop());
+      machine.start();
+      await cluster.settle();
+      await cluster.run(1_000);
+    }
+    const events = cluster.subscribe(listening, 'sessions');
+    master.kill();
+    await cluster.run(1_000);
+    assert.deepEqual(events, [`${master.name}>${(await cluster.master()).name}`]);
+  });
+
+  it('lets requests finish if it is stopped right after a drain, and stops when its last client has left', async () => {
     await open();
     const client = connectRedis(master);
     await cluster.drain(master, 60_000);
-    await cluster.until(() => client.isClosed);
+    let isStopped = false;
+    void master.stop().then(() => (isStopped = true));
+    await cluster.run(2_000);
+    assert.equal(await cluster.complete(client.send('INCR', 'saves')), 1);
+    await cluster.complete(client.send('QUIT'));
+    await cluster.run(1_000);
+    assert.ok(isStopped);
+  });
+
+  it('is announced by a node that stops, and a drained one disconnects its clients after their requests', async () => {
+    await open();
+    const client = connectRedis(master);
+    await cluster.drain(master, 60_000);
+    await cluster.run(4_500);
+    assert.equal(await cluster.complete(client.send('WATCH', 'saves')), 'OK');
+    await cluster.run(1_500);
+    const transaction = [client.send('MULTI'), client.send('INCR', 'saves'), client.send('EXEC')];
+    assert.deepEqual(await cluster.complete(Promise.all(transaction)), ['OK', 'QUEUED', [1]]);
+    await cluster.run(100);
+    assert.ok(client.isClosed);
     const successor = await cluster.master();
     assert.notEqual(successor.name, master.name);
     const events = cluster.subscribe(successor);

@@ -34,6 +34,7 @@ export interface StartOptions {
   readonly redisAdvertise?: string;
   readonly redisSentinel?: string;
   readonly redisSentinelAdvertise?: string;
+  readonly redisSentinelName?: string;
   readonly redisCache?: readonly CacheSettings[];
   readonly name?: string;
   readonly backend?: string;
@@ -122,6 +123,7 @@ export function withStartOptions(command: Command): Command {
         'Sentinel address announced to clients, for use with port mapping',
         listenAddress('--redis-sentinel-advertise'),
       )
+      .option('--redis-sentinel-name <name>', 'master name that the Sentinel port lists (default: mymaster)')
       .option(
         '--redis-cache <db:size:ttl>',
         'use a Redis database as an LRU cache (repeatable). For example, 1:256M:7d limits database 1 to 256M, ' +

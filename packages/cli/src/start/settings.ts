@@ -66,8 +66,10 @@ function httpOf({ http, httpCert, httpKey, httpName }: StartOptions): NonNullabl
 
 function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
   const { redis, redisAdvertise, redisCert, redisKey, redisSentinel, redisSentinelAdvertise, redisCache } = options;
-  if (redisSentinelAdvertise !== undefined && redisSentinel === undefined) {
-    throw usageError('--redis-sentinel-advertise requires a Sentinel listener', 'add --redis-sentinel HOST:PORT');
+  const { redisSentinelName: sentinelName } = options;
+  if ((redisSentinelAdvertise ?? sentinelName) !== undefined && redisSentinel === undefined) {
+    const option = sentinelName === undefined ? '--redis-sentinel-advertise' : '--redis-sentinel-name';
+    throw usageError(`${option} requires a Sentinel listener`, 'add --redis-sentinel HOST:PORT');
   }
   if (redis === undefined) {
     if (redisAdvertise !== undefined) {
@@ -90,6 +92,7 @@ function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
       ...(redisKey === undefined ? {} : { keyFile: resolve(redisKey) }),
       ...(redisSentinel === undefined ? {} : { sentinel: redisSentinel }),
       ...(redisSentinelAdvertise === undefined ? {} : { sentinelAdvertise: redisSentinelAdvertise }),
+      ...(sentinelName === undefined ? {} : { sentinelName }),
       ...(redisCache === undefined ? {} : { caches: redisCache }),
     },
   };

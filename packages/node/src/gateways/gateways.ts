@@ -8,6 +8,7 @@ import {
   databaseOf,
   type Health,
   limitRedisMemory,
+  MasterNames,
   type RedisPort,
   SentinelPort,
   type SharedState,
@@ -32,6 +33,7 @@ export class Gateways {
   readonly #config: NodeConfig;
   readonly #current: CurrentNode = { member: undefined, node: undefined };
   readonly #shared: SharedState;
+  readonly #masterNames = new MasterNames();
   readonly #releaseCaches: () => void;
   #areOpen = false;
   #isClosing = false;
@@ -114,6 +116,8 @@ export class Gateways {
         this.#current.node === undefined ? null : this.#sentinelAddress(this.#current.node.advertised),
       certificate: port.certificate,
       topology: () => this.#topology(redis.advertise ?? port.address),
+      listedName: redis.sentinelName,
+      names: this.#masterNames,
     });
   }
 
@@ -127,10 +131,11 @@ export class Gateways {
         return { address, isAdvertised: advertised !== undefined };
       },
       endpoints: () => ({ redis: this.#masterAddress(nodeAddress), sentinel: this.#sentinelAddress(nodeAddress) }),
+      masterNames: this.#masterNames,
       refreshSentinel: () => this.#sentinel?.refresh(),
       // Most clients ask a Sentinel only when they reconnect.
       onWithdrawn: () => {
-        if (this.#sentinel !== undefined && !this.#isClosing) void this.#redis?.sendClientsAway();
+        if (this.#sentinel !== undefined && !this.#isClosing) void this.#redis?.sendClientsAway(this.#graceMs);
       },
       shared: this.#shared,
       deliver: (published) => this.#redis?.deliver(...published),
@@ -228,6 +233,10 @@ export class Gateways {
     return this.#isClosing && health === 'ready' ? 'draining' : health;
   };
 
+  get #graceMs(): number | undefined {
+    return this.#current.member?.observation.drainGraceMs;
+  }
+
   #keepCaches(node: ServingNode): CacheKeeper {
     return new CacheKeeper(this.#config.redis?.caches ?? [], {
       requester: new Requester(this.requests, { ...localPrincipal('cache eviction'), role: 'app' }),
@@ -247,6 +256,8 @@ export class Gateways {
     this.#shared.stop();
     await this.#current.member?.sentinels.exchange();
     await this.#sentinel?.close();
+    // The port listens meanwhile, because a load balancer cuts the connections of a node that fails its check.
+    if (this.#graceMs !== undefined) await this.#redis?.sendClientsAway(this.#graceMs);
     await this.#redis?.close();
   }
 }

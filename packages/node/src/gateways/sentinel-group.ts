@@ -7,7 +7,7 @@
  */
 import type { Clock, Logger, Timer } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
-import type { Topology } from '@holdfast/redis';
+import type { MasterNames, Topology } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { MasterChoice, SentinelReport } from '../rpc/queries.ts';
 
@@ -19,6 +19,7 @@ const DOWN_AFTER_TICKS = 20;
 /** The listeners of this node. */
 export interface OwnListeners {
   readonly endpoints: () => Pick<SentinelReport, 'redis' | 'sentinel'>;
+  readonly masterNames: MasterNames;
   /** The topology may have changed. */
   readonly refreshSentinel: () => void;
   /** This node went out of service, and no Sentinel that it reaches names it any more. */
@@ -150,6 +151,7 @@ export class SentinelGroup {
     const peer = this.#peer(from);
     peer.report = report;
     peer.silentTicks = 0;
+    for (const name of report.names ?? []) this.#ports.own?.masterNames.add(name);
     if (report.master !== undefined && supersedes(report.master, this.#master)) this.#choose(report.master);
     this.#decide();
   }
@@ -205,7 +207,8 @@ export class SentinelGroup {
   }
 
   #report(): SentinelReport {
-    return { ...this.#endpoints(), inService: this.#candidates().map(({ nodeId }) => nodeId), master: this.#master };
+    const inService = this.#candidates().map(({ nodeId }) => nodeId);
+    return { ...this.#endpoints(), inService, master: this.#master, names: this.#ports.own?.masterNames.all };
   }
 
   #endpoints(): ReturnType<OwnListeners['endpoints']> {

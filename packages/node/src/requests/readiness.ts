@@ -5,6 +5,8 @@ import type { Clock, Replica } from '@holdfast/replica';
 
 /** Load balancers ask every second or so: a write that takes longer would not be called served. */
 const LOOK_MS = 1_000;
+/** An application's request may span several commands, as from taking a session's lock to releasing it. */
+const DRAIN_GRACE_MS = 5_000;
 
 export interface ReadinessPorts {
   readonly clock: Clock;
@@ -40,6 +42,7 @@ export function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: 
 export class Readiness {
   readonly #ports: ReadinessPorts;
   #drainedUntilMs: number | null = null;
+  #graceUntilMs = 0;
   readonly #recent = new Map<Probe, { readonly untilMs: number; readonly problem: Promise<string | undefined> }>();
 
   constructor(ports: ReadinessPorts) {
@@ -52,8 +55,14 @@ export class Readiness {
     return untilMs !== null && this.#ports.clock.wallMs() < untilMs ? untilMs : null;
   }
 
+  /** How much longer a drained node keeps its connections, so that requests in progress can finish. Undefined unless drained. */
+  get drainGraceMs(): number | undefined {
+    return this.health === 'draining' ? Math.max(0, this.#graceUntilMs - this.#ports.clock.monotonicMs()) : undefined;
+  }
+
   /** This node is about to be stopped. It comes back by itself if it is not. @param forMs 0: at once */
   drain(forMs: number): void {
+    if (this.drainedUntilMs === null) this.#graceUntilMs = this.#ports.clock.monotonicMs() + DRAIN_GRACE_MS;
     this.#drainedUntilMs = forMs === 0 ? null : this.#ports.clock.wallMs() + forMs;
   }
 

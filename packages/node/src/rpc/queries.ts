@@ -47,6 +47,8 @@ export interface SentinelReport {
   /** The nodes that the sender hears from and that are in service. Undefined from 0.2.0, whose Sentinels name themselves. */
   readonly inService?: readonly NodeId[] | undefined;
   readonly master?: MasterChoice | undefined;
+  /** By which clients know the master. Undefined before 0.4.0. */
+  readonly names?: readonly string[] | undefined;
 }
 
 const empty = members<Record<never, never>>({});
@@ -61,6 +63,7 @@ const sentinelReport: Schema<SentinelReport> = (isLegacy) =>
     sentinel: address,
     inService: added(nested(each(integer)), isLegacy),
     master: added(nested(members<MasterChoice>({ epoch: integer, nodeId: integer, address: text })), isLegacy),
+    names: added(nested(each(text)), isLegacy),
   });
 const otherPort = mapped(
   parts.trailing(members<OtherPort>({ address: text, isAdvertised: boolean })),

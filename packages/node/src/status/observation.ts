@@ -106,6 +106,10 @@ export class Observation {
     return this.#readiness.health;
   }
 
+  get drainGraceMs(): number | undefined {
+    return this.#readiness.drainGraceMs;
+  }
+
   /** One line why no requests should be sent to this node; undefined when it is ready. */
   problem(probe: Probe): Promise<string | undefined> {
     return this.#readiness.problem(probe);

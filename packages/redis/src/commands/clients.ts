@@ -6,9 +6,9 @@ import { caching, redirectIdOf, tracking, trackingFlags, trackingInfo } from './
 import { nameIn } from './connection.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
+import { helpFor } from './help.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 import { audit, maySeeClient } from './permissions.ts';
-import { unknownSubcommand } from './server.ts';
 
 type Subcommand = (session: ClientSession, args: readonly Buffer[]) => Reply;
 
@@ -31,10 +31,12 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   'no-touch': [3, () => ok],
 };
 
+const subcommandNames = Object.keys(subcommands).map((name) => name.toUpperCase());
+
 function client(session: ClientSession, args: readonly Buffer[]): Reply {
   const name = String(args[1]).toLowerCase();
   const found = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined;
-  if (found === undefined) throw unknownSubcommand('client', args);
+  if (found === undefined) return helpFor(args, subcommandNames);
   const [arity, run] = found;
   if (arity < 0 ? args.length < -arity : args.length !== arity) {
     throw new ReplyError(`ERR wrong number of arguments for 'client|${name}' command`);

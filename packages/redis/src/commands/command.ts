@@ -1,8 +1,8 @@
 /** COMMAND: which commands there are, and where their keys stand. */
 import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import type { Command, ConnectionCommand } from './definition.ts';
+import { helpFor } from './help.ts';
 import { placesOf } from './key-places.ts';
-import { unknownSubcommand } from './server.ts';
 
 function describe(command: Command): Reply {
   const isRead = command.kind === 'keys' && command.access === 'read';
@@ -30,7 +30,7 @@ export function commandOver(all: ReadonlyMap<string, Command>): ConnectionComman
     if (subcommand === 'count') return known.length;
     if (subcommand === 'list') return known.map(({ name }) => name);
     if (subcommand === 'getkeys' && args.length > 2) return keysOf(all, args.slice(2));
-    if (subcommand !== 'info') throw unknownSubcommand('command', args);
+    if (subcommand !== 'info') return helpFor(args, ['COUNT', 'LIST', 'INFO [<name>...]', 'GETKEYS <command>']);
     const asked = names.length === 0 ? known : names.map((name) => all.get(name));
     return asked.map((command) => (command === undefined ? null : describe(command)));
   };

@@ -8,9 +8,9 @@ import { readsKey, writesKey } from './call.ts';
 import { mapKeys, workOf } from './collections/work-limit.ts';
 import { databaseIn } from './connection.ts';
 import { syntaxError } from './expiry-options.ts';
+import { helpFor } from './help.ts';
 import { deleteMany } from './many-keys.ts';
 import { object } from './object.ts';
-import { unknownSubcommand } from './server.ts';
 
 function del(keyspace: Keyspace, { keys }: Call): Reply {
   return keys.filter((key) => keyspace.delete(key)).length;
@@ -67,7 +67,7 @@ function copy(keyspace: Keyspace, call: Call): Reply {
 
 /** MEMORY USAGE: the data as it is stored; what stands around it is not counted. */
 function memory(keyspace: Keyspace, call: Call): Reply {
-  if (call.word(1) !== 'USAGE' || call.args.length < 3) throw unknownSubcommand('memory', call.args);
+  if (call.word(1) !== 'USAGE' || call.args.length < 3) return helpFor(call.args, ['USAGE <key>']);
   return keyspace.valueBytes(call.key) ?? null;
 }
 

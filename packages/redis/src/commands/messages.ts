@@ -9,8 +9,8 @@ import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
 import { invalidationChannel } from '../tracking/tracker.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { checkPattern, MatchBudget } from './glob.ts';
+import { helpFor } from './help.ts';
 import { requireChannel } from './permissions.ts';
-import { unknownSubcommand } from './server.ts';
 
 const nothing = Buffer.alloc(0);
 
@@ -92,7 +92,7 @@ function pubsub({ port, requester }: ClientSession, args: readonly Buffer[]): Re
   if (subcommand === 'numsub') {
     return args.slice(2).flatMap((name) => [name, counts.subscribers(name, principal)]);
   }
-  if (subcommand !== 'channels' || args.length > 3) throw unknownSubcommand('pubsub', args);
+  if (subcommand !== 'channels' || args.length > 3) return helpFor(args, ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB']);
   const pattern = args[2] ?? Buffer.from('*');
   checkPattern(pattern);
   const budget = new MatchBudget();

@@ -1,15 +1,15 @@
 /** OBJECT, which key browsers call. Its encodings are the names that Redis uses for small and large values. */
 import type { Keyspace } from '../execution/keyspace.ts';
-import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ValueType } from '../values/value.ts';
 import type { Call, KeyCommand } from './call.ts';
+import { helpFor } from './help.ts';
 import { integerIn } from './numbers-in-text.ts';
-import { unknownSubcommand } from './server.ts';
 
 const embeddedBytesMax = 44;
 const listpackBytesMax = 4_096;
 const largeEncodings = { hash: 'hashtable', set: 'hashtable', list: 'quicklist', zset: 'skiplist' } as const;
-const help = ['OBJECT ENCODING <key>: the closest Redis encoding.', 'OBJECT REFCOUNT <key>: always 1.'];
+const help = ['ENCODING <key>: the closest Redis encoding.', 'REFCOUNT <key>: always 1.'];
 
 function encodingOf(keyspace: Keyspace, id: string, type: ValueType): string {
   if (type !== 'string') return (keyspace.valueBytes(id) ?? 0) <= listpackBytesMax ? 'listpack' : largeEncodings[type];
@@ -20,8 +20,7 @@ function encodingOf(keyspace: Keyspace, id: string, type: ValueType): string {
 
 function run(keyspace: Keyspace, call: Call): Reply {
   const subcommand = call.word(1).toLowerCase();
-  if (subcommand === 'help') return help.map((line) => new Status(line));
-  if (!['encoding', 'refcount', 'idletime', 'freq'].includes(subcommand)) throw unknownSubcommand('object', call.args);
+  if (!['encoding', 'refcount', 'idletime', 'freq'].includes(subcommand)) return helpFor(call.args, help);
   if (call.args.length !== 3) throw new ReplyError(`ERR wrong number of arguments for 'object|${subcommand}' command`);
   const type = keyspace.typeOf(call.key);
   if (type === undefined) return null;

@@ -11,10 +11,10 @@ import { TimeLimit } from '../lua/time-limit.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Call, KeyCommand } from './call.ts';
 import type { Command } from './definition.ts';
+import { helpFor } from './help.ts';
 import { countedKeys, idsOfKeys } from './key-places.ts';
 import { audit, mayUseChannel } from './permissions.ts';
 import { scriptCaller } from './script-calls.ts';
-import { unknownSubcommand } from './server.ts';
 
 const scriptBytesMax = 262_144;
 
@@ -55,6 +55,8 @@ function bindSha(args: readonly Buffer[], { port }: ClientSession): readonly Buf
   return cached === undefined ? scripts.fetch(sha).then(withText) : withText(cached);
 }
 
+const usage = ['LOAD <script>', 'EXISTS <sha1>...', 'FLUSH', 'KILL'];
+
 async function script(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
   const { scripts } = session.port.shared;
   const subcommand = String(args[1]).toLowerCase();
@@ -67,7 +69,7 @@ async function script(session: ClientSession, args: readonly Buffer[]): Promise<
     await scripts.clearEverywhere();
     return ok;
   }
-  if (subcommand !== 'load' && subcommand !== 'exists') throw unknownSubcommand('script', args);
+  if (subcommand !== 'load' && subcommand !== 'exists') return helpFor(args, usage);
   if (first === undefined || (subcommand === 'load' && args.length > 3)) {
     throw new ReplyError(`ERR wrong number of arguments for 'script|${subcommand}' command`);
   }

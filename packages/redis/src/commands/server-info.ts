@@ -151,13 +151,13 @@ export async function infoText(port: PortFacts, { scope }: Principal, names: rea
   const gauges = port.gauges();
   for (const [title, fieldsOf] of Object.entries(sections)) {
     const isWanted = isAll || (isDefault && title !== 'Commandstats') || names.includes(title.toLowerCase());
-    if (isWanted) parts.push(section(title, fieldsOf(port, gauges)));
+    if (isWanted) parts.push(infoSection(title, fieldsOf(port, gauges)));
   }
   const isRequested = isAll || names.includes('keyspace');
   // The totals include the keys of other scopes.
   if ((isRequested || isDefault) && scope === undefined) {
     const databases = await (isRequested ? port.keyspace() : Promise.race([port.keyspace(), sleep(keyspaceWaitMs)]));
-    if (databases !== undefined) parts.push(section('Keyspace', keyspaceFields(databases, port.nowMs)));
+    if (databases !== undefined) parts.push(infoSection('Keyspace', keyspaceFields(databases, port.nowMs)));
   }
   return parts.join('\r\n');
 }
@@ -173,7 +173,7 @@ function keyspaceFields(databases: ReadonlyMap<number, DatabaseTotals>, nowMs: n
   return fields;
 }
 
-function section(title: string, fields: Fields): string {
+export function infoSection(title: string, fields: Fields): string {
   const lines = Object.entries(fields).map(([name, value]) => `${name}:${value}\r\n`);
   return `# ${title}\r\n${lines.join('')}`;
 }

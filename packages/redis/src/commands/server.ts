@@ -7,6 +7,7 @@ import { MapReply, ok, type Reply, ReplyError, VerbatimText } from '../protocol/
 import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { MatchBudget, matches } from './glob.ts';
+import { helpFor } from './help.ts';
 import { audit } from './permissions.ts';
 import { infoText, maxMemoryBytes } from './server-info.ts';
 
@@ -55,7 +56,7 @@ function config({ port: { keyEvents, meters, tracking }, requester }: ClientSess
     });
     return new MapReply(found.flat());
   }
-  if (subcommand !== 'set') throw unknownSubcommand('config', args);
+  if (subcommand !== 'set') return helpFor(args, ['GET <pattern>...', 'SET <name> <value>...', 'RESETSTAT']);
   if (args.length < 4 || args.length % 2 === 1) {
     throw new ReplyError("ERR wrong number of arguments for 'config|set' command");
   }
@@ -94,7 +95,7 @@ function functions(_: ClientSession, args: readonly Buffer[]): Reply {
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'flush') return ok;
   if (subcommand === 'list') return [];
-  throw unknownSubcommand('function', args);
+  return helpFor(args, ['LIST', 'FLUSH']);
 }
 
 export function timeReply(nowMs: number): Reply {
@@ -102,10 +103,6 @@ export function timeReply(nowMs: number): Reply {
 }
 
 const role: ConnectionCommand['run'] = () => ['master', 0, []];
-
-export function unknownSubcommand(command: string, args: readonly Buffer[]): ReplyError {
-  return new ReplyError(`ERR unknown subcommand '${String(args[1])}'. Try ${command.toUpperCase()} HELP.`);
-}
 
 const one = { kind: 'connection', access: 'monitor' } as const;
 

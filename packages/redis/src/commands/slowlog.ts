@@ -1,16 +1,15 @@
 /** SLOWLOG. It covers the whole cluster, because a script that writes runs on the leader, whichever node received it. */
 import type { SlowEntry, SlowLogPage } from '@holdfast/protocol';
 import type { ClientSession } from '../connection/client-session.ts';
-import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ConnectionCommand } from './definition.ts';
+import { helpFor } from './help.ts';
 import { integerIn } from './numbers-in-text.ts';
-import { unknownSubcommand } from './server.ts';
 
 const defaultCount = 10;
 const help = [
-  'SLOWLOG <subcommand>. The log covers all nodes and protocols. Subcommands are:',
   'GET [<count>]',
-  '    Return the newest <count> entries (default: 10, -1 means all).',
+  '    Return the newest <count> entries of all nodes and protocols (default: 10, -1 means all).',
   'LEN',
   '    Return the number of entries.',
   'RESET',
@@ -21,11 +20,10 @@ async function run({ requester }: ClientSession, args: readonly Buffer[]): Promi
   const read = async (limit: number, reset = false): Promise<SlowLogPage> =>
     (await requester.execute<'slowlog'>({ type: 'slowlog', limit, token: null, reset })).page;
   const subcommand = String(args[1]).toLowerCase();
-  if (!['get', 'len', 'reset', 'help'].includes(subcommand)) throw unknownSubcommand('slowlog', args);
+  if (!['get', 'len', 'reset'].includes(subcommand)) return helpFor(args, help);
   if (args.length > (subcommand === 'get' ? 3 : 2)) {
     throw new ReplyError(`ERR wrong number of arguments for 'slowlog|${subcommand}' command`);
   }
-  if (subcommand === 'help') return help.map((line) => new Status(line));
   if (subcommand === 'len') return (await read(0)).total;
   if (subcommand === 'reset') return read(0, true).then(() => ok);
   const count = args[2] === undefined ? defaultCount : Number(integerIn(args[2]));

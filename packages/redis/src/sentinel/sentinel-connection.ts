@@ -5,25 +5,25 @@ import { greetingIn, loginIn } from '../commands/connection.ts';
 import { matches } from '../commands/glob.ts';
 import { Login } from '../connection/login.ts';
 import { noAuth } from '../connection/refusal.ts';
+import { replyErrorOf } from '../execution/problems.ts';
 import { channelBytesMax } from '../protocol/limits.ts';
 import { MapReply, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
 import { redisVersion } from '../protocol/version.ts';
-import { hostAndPort, masterName, runIdOf, sentinelReply, type Topology } from './topology.ts';
+import { hostAndPort, type SentinelView, sentinelInfo, sentinelReply } from './topology.ts';
 
 /** How long a closing connection may take to read its last messages. */
 const closeWithinMs = 1_000;
-const sentinelText = `redis_version:${redisVersion}\r\nredis_mode:sentinel\r\nloading:0\r\nsentinel_masters:1\r\n`;
 /** Clients may be unauthenticated, so their memory is tightly limited. */
 const unsentBytesMax = 65_536;
 const subscriptionsMax = 32;
 
 export interface SentinelFacts {
   readonly authenticator: Authenticator;
-  /** `host:port` at which clients reach this Sentinel port. */
-  readonly address: () => string;
-  readonly topology: () => Topology;
+  readonly view: (localHost: string) => SentinelView;
+  /** A client knows the master by this name. */
+  readonly onName: (name: string) => void;
 }
 
 /** One client of the Sentinel port. It can only learn addresses, and needs a password only with `--auth always`. */
@@ -37,6 +37,8 @@ export class SentinelConnection implements BufferHolder {
   readonly #channels = new Set<string>();
   readonly #patterns = new Set<string>();
   readonly #login: Login | undefined;
+  /** Of the master, as this client asked for it last. */
+  #name: string | undefined;
   #isAuthenticating = false;
   #version: ProtocolVersion = 2;
 
@@ -59,7 +61,7 @@ export class SentinelConnection implements BufferHolder {
   }
 
   get bufferBytes(): number {
-    let sizeBytes = this.#reader.heldBytes + this.#socket.writableLength;
+    let sizeBytes = this.#reader.heldBytes + this.#socket.writableLength + (this.#name?.length ?? 0);
     for (const names of [this.#channels, this.#patterns]) for (const { length } of names) sizeBytes += length;
     return sizeBytes;
   }
@@ -72,15 +74,20 @@ export class SentinelConnection implements BufferHolder {
     return this.#channels.size + this.#patterns.size > 0;
   }
 
-  /** node-redis subscribes to `+odown`, most other clients to `+switch-master`. */
-  announceSwitch(from: string, to: string): void {
-    this.#publish('+odown', ['master', masterName, ...this.#reached(from), '#quorum 1/1'].join(' '));
-    this.#publish('+switch-master', [masterName, ...this.#reached(from), ...this.#reached(to)].join(' '));
-  }
-
-  announceSentinel(address: string, master: string): void {
-    const words = ['sentinel', address, ...this.#reached(address), '@', masterName, ...this.#reached(master)];
-    this.#publish('+sentinel', words.join(' '));
+  /**
+   * Clients ignore the events of other names, and node-redis subscribes to `+odown` instead of `+switch-master`.
+   * @param names by which clients may know the master
+   */
+  announce(names: readonly string[], master: string, lost: readonly string[], sentinels: readonly string[]): void {
+    const reached = (address: string): string => hostAndPort(address, this.#localHost).join(' ');
+    for (const name of new Set(this.#name === undefined ? names : [this.#name, ...names])) {
+      for (const from of lost) {
+        this.#publish('+odown', `master ${name} ${reached(from)} #quorum 1/1`);
+        this.#publish('+switch-master', `${name} ${reached(from)} ${reached(master)}`);
+      }
+      for (const one of sentinels)
+        this.#publish('+sentinel', `sentinel ${one} ${reached(one)} @ ${name} ${reached(master)}`);
+    }
   }
 
   end(): void {
@@ -150,6 +157,12 @@ export class SentinelConnection implements BufferHolder {
           this.isListening && this.#version === 2 ? ['pong', args[0] ?? ''] : (args[0] ?? new Status('PONG')),
         );
         return;
+      case 'info':
+        this.#write(new VerbatimText(sentinelInfo(this.#facts.view(this.#localHost))));
+        return;
+      case 'role':
+        this.#write(['sentinel', [this.#facts.view(this.#localHost).listedName]]);
+        return;
       case 'quit':
         this.#write(ok);
         this.end();
@@ -168,22 +181,24 @@ export class SentinelConnection implements BufferHolder {
     return new MapReply([...Object.entries(facts).flat(), 'modules', []]);
   }
 
-  #sentinel([subcommand = '']: readonly string[]): void {
-    const { address, topology } = this.#facts;
-    const reply = /^myid$/i.test(subcommand)
-      ? runIdOf(address())
-      : sentinelReply(subcommand, topology(), this.#localHost);
-    // After a nil reply Predis and Lettuce give up. After a closed connection they try the next Sentinel.
-    if (reply === undefined) this.end();
-    else this.#write(reply);
+  #sentinel([subcommand = '', name]: readonly string[]): void {
+    const view = this.#facts.view(this.#localHost);
+    if (name !== undefined && /^(get-master-addr-by-name|master)$/i.test(subcommand)) {
+      this.#name = name;
+      this.#facts.onName(name);
+    }
+    try {
+      const reply = sentinelReply(subcommand, name ?? view.listedName, view);
+      // After a nil reply Predis and Lettuce give up. After a closed connection they try the next Sentinel.
+      if (reply === undefined) this.end();
+      else this.#write(reply);
+    } catch (error) {
+      this.#write(replyErrorOf(error, true));
+    }
   }
 
   get #localHost(): string {
     return (this.#socket.localAddress ?? '').replace(/^::ffff:/, '');
-  }
-
-  #reached(address: string): readonly [host: string, port: string] {
-    return hostAndPort(address, this.#localHost);
   }
 
   #subscribe(verb: string, given: readonly string[]): void {
@@ -225,8 +240,6 @@ function plainReplyTo(name: string, args: readonly string[]): Reply {
   if (name === 'echo') return args[0] ?? '';
   if (name === 'auth' || (name === 'client' && /^set(name|info)$/i.test(args[0] ?? ''))) return ok;
   if (name === 'client' && /^id$/i.test(args[0] ?? '')) return 1;
-  if (name === 'info') return new VerbatimText(sentinelText);
-  if (name === 'role') return ['sentinel', [masterName]];
   if (name === 'command') return [];
   return new ReplyError(`ERR unknown command '${name.slice(0, 128)}', this is the Sentinel port of a node`);
 }

@@ -5,14 +5,16 @@ import type { Authenticator, Resources } from '@holdfast/frontend';
 import { listenAt, OpenSockets, type ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
+import { MasterNames } from './master-names.ts';
 import { withOptionalTls } from './optional-tls.ts';
 import { SentinelConnection, type SentinelFacts } from './sentinel-connection.ts';
-import type { Topology } from './topology.ts';
+import { runIdOf, type Topology } from './topology.ts';
 
 const connectionsMax = 10_000;
 const connectionBytes = 8_192;
 const keepAliveMs = 300_000;
 const closeWithinMs = 1_000;
+const defaultName = 'mymaster';
 
 /** The node behind the port. */
 export interface SentinelBackend {
@@ -23,6 +25,10 @@ export interface SentinelBackend {
   /** Of the Redis port. */
   readonly certificate: ServedCertificate | undefined;
   readonly topology: () => Topology;
+  /** The master's name in listings. Default: `mymaster`. */
+  readonly listedName?: string | undefined;
+  /** The names that the nodes share. */
+  readonly names?: MasterNames;
 }
 
 export class SentinelPort {
@@ -32,6 +38,8 @@ export class SentinelPort {
   readonly #connections = new Set<SentinelConnection>();
   readonly #writer = new ReplyWriter();
   readonly #facts: SentinelFacts;
+  readonly #names: MasterNames;
+  #lastMaster = '0.0.0.0:0';
   /** What clients may believe. */
   #reported: Topology = { masters: [], sentinels: [] };
   /** `host:port` it listens on. */
@@ -44,10 +52,16 @@ export class SentinelPort {
       backend.resources.connections.listener('sentinel', connectionsMax, connectionBytes),
     );
     this.#backend = backend;
+    const { listedName = defaultName, names = new MasterNames() } = backend;
+    this.#names = names;
+    names.add(listedName);
     this.#facts = {
       authenticator: backend.authenticator,
-      address: () => backend.sentinelAddress() ?? this.address,
-      topology: () => this.#update(),
+      view: (localHost) => {
+        const runId = runIdOf(backend.sentinelAddress() ?? this.address);
+        return { ...this.#update(), lastMaster: this.#lastMaster, listedName, runId, localHost };
+      },
+      onName: (name) => names.add(name),
     };
     const accept = (socket: Socket): void => this.accept(socket);
     server.on('connection', backend.certificate === undefined ? accept : withOptionalTls(backend.certificate, accept));
@@ -94,6 +108,7 @@ export class SentinelPort {
     );
     const found = sentinels.filter((address) => !this.#reported.sentinels.includes(address));
     this.#reported = { masters, sentinels };
+    this.#lastMaster = masters[0] ?? this.#lastMaster;
     if (lost.length + found.length > 0) this.#announce(masters[0], lost, found);
     return this.#reported;
   }
@@ -101,12 +116,8 @@ export class SentinelPort {
   /** Some clients switch only on an event, and a killed node sends none: its peers do. */
   #announce(master: string | undefined, lostMasters: readonly string[], newSentinels: readonly string[]): void {
     for (const connection of this.#connections) {
-      if (master === undefined) {
-        connection.end();
-        continue;
-      }
-      for (const address of lostMasters) connection.announceSwitch(address, master);
-      for (const address of newSentinels) connection.announceSentinel(address, master);
+      if (master === undefined) connection.end();
+      else connection.announce(this.#names.all, master, lostMasters, newSentinels);
     }
   }
 

@@ -1,10 +1,16 @@
-/** What the Sentinel port knows about the cluster, and its replies to the SENTINEL command. */
+/** What the Sentinel port knows about the cluster, and its replies to SENTINEL and INFO. */
 import { createHash } from 'node:crypto';
 import { joinHostPort, splitHostPort } from '@holdfast/base';
-import { MapReply, type Reply, ReplyError } from '../protocol/reply.ts';
+import { helpFor } from '../commands/help.ts';
+import { infoSection } from '../commands/server-info.ts';
+import { MapReply, type Reply, ReplyError, Status } from '../protocol/reply.ts';
+import { redisVersion } from '../protocol/version.ts';
 
-/** Queries accept any name; listings and events use this one. */
-export const masterName = 'mymaster';
+const usage = [
+  ...['GET-MASTER-ADDR-BY-NAME', 'MASTER', 'SENTINELS', 'REPLICAS', 'CKQUORUM'].map((word) => `${word} <master-name>`),
+  'MASTERS',
+  'MYID',
+];
 
 export interface Topology {
   /** The master as `host:port`, if there is one. The nodes that name themselves follow: those that run 0.2.0. */
@@ -13,35 +19,68 @@ export interface Topology {
   readonly sentinels: readonly string[];
 }
 
+/** The topology as one client is told it. */
+export interface SentinelView extends Topology {
+  /** Queries accept any name; listings use this one. */
+  readonly listedName: string;
+  /** The master, or else the last one, which listings show as down. */
+  readonly lastMaster: string;
+  readonly runId: string;
+  /** The address to which the client connected. */
+  readonly localHost: string;
+}
+
 /** A wildcard host becomes the address to which the client connected. */
 export function hostAndPort(address: string, localHost: string): readonly [host: string, port: string] {
   const { host, port } = splitHostPort(address);
   return [host === '0.0.0.0' || host === '::' ? localHost : host, String(port)];
 }
 
-/** Undefined if there is no master to report. */
-export function sentinelReply(subcommand: string, topology: Topology, localHost: string): Reply | undefined {
-  const {
-    masters: [address],
-    sentinels,
-  } = topology;
-  const master = address === undefined ? undefined : hostAndPort(address, localHost);
+/**
+ * Undefined if there is no master to report.
+ * @throws {ReplyError}
+ */
+export function sentinelReply(subcommand: string, name: string, view: SentinelView): Reply | undefined {
+  const { masters, sentinels, localHost } = view;
+  const master = masters[0] === undefined ? undefined : hostAndPort(masters[0], localHost);
+  const usable = `${sentinels.length + 1} usable Sentinels.`;
   switch (subcommand.toLowerCase()) {
     case 'get-master-addr-by-name':
       return master;
     case 'master':
-      return master && masterState(master, sentinels.length);
+      return master && masterState(name, view);
     case 'masters':
-      return master && [masterState(master, sentinels.length)];
+      return [masterState(view.listedName, view)];
     // Some clients replace their configured list with this one, so an isolated node must not answer.
     case 'sentinels':
       return master && sentinels.map((sentinel) => sentinelState(sentinel, localHost));
     case 'replicas':
     case 'slaves':
       return [];
+    case 'ckquorum':
+      if (master === undefined) throw new ReplyError(`NOQUORUM ${usable} This node reaches no quorum, or no master`);
+      return new Status(`OK ${usable} Quorum and failover authorization can be reached`);
+    case 'myid':
+      return view.runId;
     default:
-      return new ReplyError(`ERR unknown subcommand '${subcommand}'. Try SENTINEL HELP.`);
+      return helpFor(['sentinel', subcommand], usage);
   }
+}
+
+export function sentinelInfo({ masters, sentinels, listedName, lastMaster, runId, localHost }: SentinelView): string {
+  const address = hostAndPort(lastMaster, localHost).join(':');
+  const status = masters.length > 0 ? 'ok' : 'odown';
+  return [
+    infoSection('Server', { redis_version: redisVersion, redis_mode: 'sentinel', run_id: runId, loading: 0 }),
+    infoSection('Sentinel', {
+      sentinel_masters: 1,
+      sentinel_tilt: 0,
+      sentinel_running_scripts: 0,
+      sentinel_scripts_queue_length: 0,
+      sentinel_simulate_failure_flags: 0,
+      master0: `name=${listedName},status=${status},address=${address},slaves=0,sentinels=${sentinels.length + 1}`,
+    }),
+  ].join('\r\n');
 }
 
 export function runIdOf(address: string): string {
@@ -70,15 +109,16 @@ function sentinelState(address: string, localHost: string): Reply {
   return new MapReply(Object.entries(instanceFields(address, hostAndPort(address, localHost), 'sentinel')).flat());
 }
 
-function masterState(master: readonly [string, string], otherSentinels: number): Reply {
+function masterState(name: string, { masters, sentinels, lastMaster, localHost }: SentinelView): Reply {
+  const flags = masters.length > 0 ? 'master' : 's_down,o_down,master,disconnected';
   const fields = {
-    ...instanceFields(masterName, master, 'master'),
+    ...instanceFields(name, hostAndPort(lastMaster, localHost), flags),
     'info-refresh': '0',
     'role-reported': 'master',
     'role-reported-time': '0',
     'config-epoch': '0',
     'num-slaves': '0',
-    'num-other-sentinels': String(otherSentinels),
+    'num-other-sentinels': String(sentinels.length),
     quorum: '1',
     'failover-timeout': '1000',
     'parallel-syncs': '1',
