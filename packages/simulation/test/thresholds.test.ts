@@ -18,7 +18,6 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.slowRunBudgetMs': { workload: 'counters', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
   'frontend.defaultTimeoutMs': { workload: 'overload' },
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
-  'redis.pendingInvalidationBytes': { workload: 'caching' },
   'redis.trackedKeys': { workload: 'caching' },
   'redis.entryInvalidations': { workload: 'caching' },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },

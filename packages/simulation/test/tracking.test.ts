@@ -219,30 +219,34 @@ describe('client-side caching', function () {
       assert.deepEqual(await invalidatedBy(reader, 'FLUSHDB'), [null]);
       await send(writer, 'SET a 1');
       await send(reader, 'GET a');
+      const broadcast = await track('BCAST');
       const [native, restoreId] = [cluster.requester(leader), 'restore'];
       await cluster.complete(native.execute({ type: 'restore-begin', restoreId, mode: 'replace', deletedAfter: null }));
       await cluster.complete(native.execute({ type: 'restore-commit', restoreId, chunks: 0 }));
-      assert.deepEqual(await invalidatedBy(reader), [null]);
+      assert.deepEqual([await invalidatedBy(reader), broadcast.takeInvalidated()], [['a'], [null]]);
       assert.equal(await send(reader, 'GET a'), null);
       assert.deepEqual(await invalidatedBy(reader, 'SET a 2'), ['a']);
     });
 
-    it('invalidates the oldest keys of a full table, and everything instead of too many keys', async () => {
-      await withThresholds({ 'redis.trackedKeys': 2, 'redis.pendingInvalidationBytes': 200 }, async () => {
-        const reader = await track('', 'MGET a b c');
-        assert.deepEqual(reader.takeInvalidated(), ['a']);
-        await send(reader, 'MGET d e f g h');
-        assert.deepEqual(reader.takeInvalidated(), [null]);
+    it('invalidates the oldest keys of a full table', async () => {
+      await withThresholds({ 'redis.trackedKeys': 2 }, async () => {
+        assert.deepEqual((await track('', 'MGET a b c')).takeInvalidated(), ['a']);
       });
     });
 
-    it('invalidates everything if one write has too many keys and readers, and tracks again afterwards', async () => {
-      await withThresholds({ 'redis.entryInvalidations': 4 }, async () => {
+    it('names every key of a large deletion, and goes on tracking the others', async () => {
+      const keys = Array.from({ length: 8_000 }, (_, at) => `${at}`.padStart(37, 's')).join(' ');
+      await send(writer, `MSET ${keys.replaceAll(' ', ' 1 ')} 1`);
+      const reader = await track('', `MGET other ${keys}`);
+      assert.equal((await invalidatedBy(reader, `DEL ${keys}`)).join(' '), keys);
+      assert.deepEqual(await invalidatedBy(reader, 'SET other 1'), ['other']);
+    });
+
+    it('names the keys of a write that has too many keys and readers for one turn', async () => {
+      await withThresholds({ 'redis.entryInvalidations': 2 }, async () => {
         const [reader, broadcast] = [await track('', 'MGET a b c'), await track('BCAST')];
-        assert.deepEqual(await invalidatedBy(reader, 'MSET a 1 b 1 c 1'), [null]);
-        await send(reader, 'GET c');
-        assert.deepEqual(await invalidatedBy(reader, 'SET c 2'), ['c']);
-        assert.deepEqual(broadcast.takeInvalidated(), [null, 'c']);
+        assert.deepEqual(await invalidatedBy(reader, 'MSET a 1 b 1 c 1'), ['a', 'b', 'c']);
+        assert.deepEqual(broadcast.takeInvalidated(), ['a', 'b', 'c']);
       });
     });
 
@@ -302,7 +306,7 @@ describe('client-side caching', function () {
       const { requests } = follower.node?.replica ?? assert.fail();
       requests.removeExpired = () => new Promise(() => {});
       await cluster.run(2 * boundMs);
-      assert.deepEqual([reader.takeInvalidated(), reader.client.isClosed], [[null], false]);
+      assert.deepEqual([reader.takeInvalidated(), reader.client.isClosed], [['a'], false]);
     });
 
     it('closes the connections that may cache something on a node without a quorum', async () => {

@@ -1,8 +1,5 @@
-import { Threshold } from '@holdfast/base';
 import { databaseOf, keyOf } from '../values/ids.ts';
 
-/** Beyond this, one message that invalidates everything replaces them. */
-const pendingBytes = new Threshold('redis.pendingInvalidationBytes', 1_048_576, [100, 400]);
 const overheadBytes = 64;
 
 export interface Invalidation {
@@ -20,10 +17,6 @@ export class Invalidations {
 
   get isEmpty(): boolean {
     return !this.isEverything && this.#byId.size === 0;
-  }
-
-  get isTooLarge(): boolean {
-    return pendingBytes.isExceededBy(this.sizeBytes);
   }
 
   add(id: string, invalidation: Invalidation): void {

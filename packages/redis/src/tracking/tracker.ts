@@ -138,7 +138,6 @@ export class Tracker {
   invalidate(id: string, invalidation: Invalidation): void {
     if (this.#pending.isEmpty) this.session.wake();
     this.#pending.add(id, invalidation);
-    if (this.#pending.isTooLarge) this.invalidateAll();
   }
 
   invalidateAll(): void {

@@ -27,6 +27,10 @@ export class TrackingTable<Reader> implements Cache {
     return this.#readers.size;
   }
 
+  get ids(): string[] {
+    return [...this.#readers.keys()];
+  }
+
   /** 0: only the size is limited. */
   get keysMax(): number {
     return this.#keysMax ?? trackedKeys.value;

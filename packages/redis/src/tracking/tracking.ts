@@ -10,8 +10,10 @@ import { type TrackedClient, Tracker, type TrackingOptions } from './tracker.ts'
 import { TrackingTable } from './tracking-table.ts';
 
 const mebibyte = 1_048_576;
-/** Keys times their readers, for one log entry. From here on all caches are emptied instead, so that the node does not stall. */
-const entryInvalidations = new Threshold('redis.entryInvalidations', 100_000, [1, 3]);
+/** Keys times their readers. From here on the rest waits for the next turn, so that the node does not stall. */
+const entryInvalidations = new Threshold('redis.entryInvalidations', 20_000, [1, 3]);
+/** A backlog that lasts longer counts as missed changes. */
+const backlogMsMax = 2_000;
 
 export class Tracking implements ChangeListener {
   readonly needsExpiries = true;
@@ -22,6 +24,8 @@ export class Tracking implements ChangeListener {
   readonly #requests: RequestService;
   readonly #report: Logger;
   readonly #tableBytes: number;
+  /** Each step invalidates one key, and yields the number of its readers. Some clients ignore a message without keys. */
+  #backlog: Iterator<number>[] = [];
   /** Only while a connection tracks. */
   #active: { readonly recent: RecentRevisions; readonly leaveBudget: () => void } | undefined;
 
@@ -68,9 +72,7 @@ export class Tracking implements ChangeListener {
     const { state } = this.#requests;
     /** The trackers that a flush in this entry has not reached yet. */
     let unflushed: Tracker[] | undefined;
-    let count = 0;
-    for (const change of changes) {
-      const { id, revision } = change;
+    for (const { id, revision } of changes) {
       this.#active?.recent.note(id, revision);
       if (state.causeOf(id, revision) === 'flush') {
         unflushed = (unflushed ?? [...this.trackers]).filter((tracker) => {
@@ -79,26 +81,21 @@ export class Tracking implements ChangeListener {
           return !isAffected;
         });
       }
-      for (const tracker of this.table.take(id) ?? []) {
-        tracker.invalidate(id, { revision });
-        count += 1;
-      }
-      if (!this.prefixes.isEmpty) count += this.#broadcast(change);
-      if (entryInvalidations.isReachedBy(count)) {
-        this.onGap('bulk');
-        return;
-      }
     }
+    this.#enqueue(this.#invalidate(changes));
   }
 
   onGap(gap: Gap): void {
     if (this.#active !== undefined) this.#active.recent.unknownUntil = this.#feed.revision;
     const affected = [...this.trackers].filter(({ mayHaveCached, isLost }) => mayHaveCached && !isLost);
-    for (const tracker of affected) {
-      if (gap === 'bulk') tracker.invalidateAll();
-      else tracker.lose();
+    if (gap === 'bulk') {
+      for (const tracker of affected) if (tracker.options.mode === 'bcast') tracker.invalidateAll();
+      this.#enqueue(this.#invalidate(this.table.ids.map((id) => ({ id }))));
+      return;
     }
-    if (gap === 'bulk' || affected.length === 0) return;
+    this.#backlog = [];
+    for (const tracker of affected) tracker.lose();
+    if (affected.length === 0) return;
     this.#report(
       'warn',
       'disconnected Redis clients with a client-side cache, because this node may have missed changes',
@@ -108,8 +105,39 @@ export class Tracking implements ChangeListener {
     );
   }
 
+  #enqueue(steps: Iterator<number>): void {
+    if (this.#backlog.push(steps) === 1) this.#work(this.#backlog, this.#requests.clock.monotonicMs());
+  }
+
+  #work(backlog: Iterator<number>[], sinceMs: number): void {
+    const { clock } = this.#requests;
+    for (let count = 0; backlog[0] !== undefined && !entryInvalidations.isReachedBy(count); ) {
+      const step = backlog[0].next();
+      if (step.done === true) backlog.shift();
+      else count += step.value;
+    }
+    if (backlog.length === 0) return;
+    clock.after(0, () => {
+      if (backlog !== this.#backlog) return;
+      if (clock.monotonicMs() - sinceMs > backlogMsMax) this.onGap('missed');
+      else this.#work(backlog, sinceMs);
+    });
+  }
+
+  /** @param keys without a revision, a key is not known to have changed, and is not broadcast */
+  *#invalidate(keys: readonly { readonly id: string; readonly revision?: number }[]): Iterator<number> {
+    for (const { id, revision } of keys) {
+      let count = revision === undefined || this.prefixes.isEmpty ? 0 : this.#broadcast(id, revision);
+      for (const tracker of this.table.take(id) ?? []) {
+        tracker.invalidate(id, { revision });
+        count += 1;
+      }
+      yield count;
+    }
+  }
+
   /** Returns the number of matches. */
-  #broadcast({ id, revision }: SessionChange): number {
+  #broadcast(id: string, revision: number): number {
     const key = keyOf(databaseOf(id), id);
     if (key === undefined) return 0;
     let matches = 0;
