@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Command } from '@holdfast/protocol';
+import { type Command, retryRules } from '@holdfast/protocol';
 import { audit, openAtVersion, store } from './harness.ts';
 
 const begin = (restoreId: string): Command => ({ type: 'restore-begin', restoreId, mode: 'merge', deletedAfter: null });
@@ -7,6 +7,22 @@ const begin = (restoreId: string): Command => ({ type: 'restore-begin', restoreI
 function request(command: Command, sequence: number) {
   return { command, identity: { clientId: new Uint8Array(16).fill(7), bornMs: 1, sequence, lowestUnanswered: 1 } };
 }
+
+describe('the refusals that the client table keeps', () => {
+  it("do not depend on the clients' retry rules", async () => {
+    const node = await openAtVersion(4);
+    node.done(2, begin('first'));
+    const { OVERLOADED } = retryRules;
+    Object.assign(retryRules, { OVERLOADED: { ...OVERLOADED, retry: 'no' } });
+    try {
+      const refused = request(begin('second'), 1);
+      assert.equal(node.failed(3, refused).code, 'OVERLOADED');
+      assert.equal(node.machine.replyTo(refused.identity), undefined);
+    } finally {
+      Object.assign(retryRules, { OVERLOADED });
+    }
+  });
+});
 
 describe('a temporary refusal that version 3 has kept', () => {
   it('does not block the retry after the switch to version 4, and leaves the other replies', async () => {

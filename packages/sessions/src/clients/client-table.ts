@@ -23,7 +23,7 @@
  * 5. Whether a write is applied depends neither on where its client is nor on which bodies were dropped.
  */
 import { Threshold } from '@holdfast/base';
-import { bornTooLate, type Failure, isRetryable, limits, type RequestIdentity } from '@holdfast/protocol';
+import { bornTooLate, type Failure, limits, type RequestIdentity } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import { clientKey } from '../engine/keys.ts';
 import { invariant } from '../invariant.ts';
@@ -34,6 +34,7 @@ import { type Client, decodeClient, encodeClient, idOf, nameOf, type ReplyTotals
 import { KeptReplies, largeReplyBytes } from './kept-replies.ts';
 import { SpilledClients } from './spilled-clients.ts';
 import { spillsClientsSince } from './spilled-format.ts';
+import { isTemporaryRefusal } from './temporary-refusals.ts';
 import { refuseNewClient, refuseReply } from './version-3-limits.ts';
 
 /** The changes that a running checkpoint writes, by client name. */
@@ -175,8 +176,7 @@ export class ClientTable {
 
   /** Version 3 keeps temporary refusals. After the switch, they must not block their retries. */
   #unlessTemporary(reply: Reply | undefined): Reply | undefined {
-    const isTemporary = reply?.ok === false && isRetryable(reply.failure);
-    return isTemporary && this.#state.version >= spillsClientsSince ? undefined : reply;
+    return isTemporaryRefusal(reply) && this.#state.version >= spillsClientsSince ? undefined : reply;
   }
 
   /** Why a request that has no reply must not run, if so. */
@@ -203,7 +203,7 @@ export class ClientTable {
     invariant(sequence >= client.lowestUnanswered, 'an acknowledged write is not applied');
     this.#count(client, -1);
     // A temporary refusal has written nothing. If it were kept, no retry could ever succeed.
-    const isKept = isVersion3 || reply.ok || !isRetryable(reply.failure);
+    const isKept = isVersion3 || !isTemporaryRefusal(reply);
     const sizeBytes = isKept ? replies.add(sequence, reply) : 0;
     if (!isVersion3) {
       if (largeReplyBytes.isExceededBy(sizeBytes)) {
