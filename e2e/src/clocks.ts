@@ -149,8 +149,8 @@ async function checkOldExport(node: NodeProcess, endsAtMs: number): Promise<void
 }
 
 try {
-  for (const hours of [2, -2, 365 * 24]) await run(hours * HOUR_MS, command);
   await run(2 * HOUR_MS, released);
+  for (const hours of [2, -2, 365 * 24]) await run(hours * HOUR_MS, command);
   console.log('holds');
 } finally {
   await rm(directory, { recursive: true, force: true });

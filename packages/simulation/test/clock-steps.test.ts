@@ -40,6 +40,8 @@ describe('a step of the wall clocks', () => {
       assert.equal(await send(node, 'PEXPIRETIME', 'new'), endsAtMs);
       assertNear(await send(node, 'PTTL', 'new'), TTL_MS, 'the new TTL');
       assertNear(await send(node, 'PTTL', 'old'), oldEndsAtMs - trueMs(), 'the old TTL');
+      const meanTtlMs = /avg_ttl=(\d+)/.exec(String(await send(node, 'INFO', 'keyspace')))?.[1];
+      assertNear(meanTtlMs, (TTL_MS + oldEndsAtMs - trueMs()) / 2, 'avg_ttl');
     }
   }
 

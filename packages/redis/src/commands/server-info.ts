@@ -2,7 +2,7 @@
 
 import { release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Principal } from '@holdfast/frontend';
+import type { Requester } from '@holdfast/frontend';
 import type { Gauges } from '@holdfast/monitoring';
 import type { PortFacts } from '../connection/client-session.ts';
 import { redisVersion } from '../protocol/version.ts';
@@ -144,7 +144,11 @@ function secondsSince(startedMs: number): number {
 }
 
 /** @param names of sections, in lower case; none: the default sections */
-export async function infoText(port: PortFacts, { scope }: Principal, names: readonly string[]): Promise<string> {
+export async function infoText(
+  port: PortFacts,
+  { principal, service }: Requester,
+  names: readonly string[],
+): Promise<string> {
   const isAll = names.some((name) => name === 'all' || name === 'everything');
   const isDefault = names.length === 0 || names.includes('default');
   const parts: string[] = [];
@@ -155,9 +159,10 @@ export async function infoText(port: PortFacts, { scope }: Principal, names: rea
   }
   const isRequested = isAll || names.includes('keyspace');
   // The totals include the keys of other scopes.
-  if ((isRequested || isDefault) && scope === undefined) {
+  if ((isRequested || isDefault) && principal.scope === undefined) {
     const databases = await (isRequested ? port.keyspace() : Promise.race([port.keyspace(), sleep(keyspaceWaitMs)]));
-    if (databases !== undefined) parts.push(infoSection('Keyspace', keyspaceFields(databases, port.nowMs)));
+    const logTimeMs = port.nowMs - service.state.wallOffsetMs();
+    if (databases !== undefined) parts.push(infoSection('Keyspace', keyspaceFields(databases, logTimeMs)));
   }
   return parts.join('\r\n');
 }

@@ -31,7 +31,7 @@ async function info({ port, requester }: ClientSession, args: readonly Buffer[])
   return new VerbatimText(
     await infoText(
       port,
-      requester.principal,
+      requester,
       args.slice(1).map((name) => String(name).toLowerCase()),
     ),
   );

@@ -74,6 +74,6 @@ export interface PortFacts extends Pick<RedisBackend, 'health' | 'publishElsewhe
   readonly startedMs: number;
   /** Whether keys can be asked for. */
   readonly isReady: boolean;
-  /** The cluster's time. */
+  /** The time on the members' wall clocks. */
   readonly nowMs: number;
 }
