@@ -4,6 +4,7 @@ export * from './accept-backlog.ts';
 export * from './address.ts';
 export * from './byte-buffer.ts';
 export type * from './clock.ts';
+export * from './debug-checks.ts';
 export * from './elapsed-time.ts';
 export * from './evict-oldest.ts';
 export * from './logger.ts';

@@ -24,6 +24,8 @@ export function memberPage(
   record: SessionRecord,
   { offset, limit }: RequestOf<'read-members'>,
 ): Answers['read-members'] {
+  // Reading a page invalidates the record.
+  const { revision } = record;
   const members =
     record.collectionBytes > 0
       ? openCollection(record.data, machine.readPage)
@@ -35,7 +37,7 @@ export function memberPage(
     if (sizeBytes > PAGE_BYTES && items.length > 0) break;
     items.push(item);
   }
-  return { kind: members.kind, size: members.size, revision: record.revision, items };
+  return { kind: members.kind, size: members.size, revision, items };
 }
 
 /** A small hash is stored as a MessagePack map, and a small set as an array. */

@@ -5,7 +5,7 @@
  * of its retirement, below zero; and 0 in a free slot.
  */
 
-import { copyBytes } from '@holdfast/base';
+import { copyBytes, debugChecks } from '@holdfast/base';
 import { invariant } from '../invariant.ts';
 import { Heap, type Place, type Slab } from './heap.ts';
 import { PlaceList } from './place-list.ts';
@@ -377,6 +377,7 @@ export class Entries {
 
   #free(place: Place): void {
     invariant(this.#momentOf(place) < 0, 'only a retired entry is freed, and only once');
+    if (debugChecks.overwritesFreedMemory) this.heap.overwrite(place);
     this.#setMoment(place, 0);
     this.heap.free(place);
   }

@@ -142,6 +142,12 @@ export class Heap {
     open.push(number);
   }
 
+  /** Fills a slot with a byte that is valid in neither MessagePack nor UTF-8. */
+  overwrite(place: Place): void {
+    const { bytes, slotBytes } = this.slabOf(place);
+    bytes.fill(0xc1, this.offsetOf(place), this.offsetOf(place) + slotBytes);
+  }
+
   slabOf(place: Place): Slab {
     return this.#slabs[place >>> slotBits] as OwnedSlab;
   }

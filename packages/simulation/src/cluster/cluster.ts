@@ -1,3 +1,4 @@
+import { debugChecks } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
 import type { World } from '../world/world.ts';
 import { Machine } from './machine.ts';
@@ -9,6 +10,7 @@ export class Cluster {
   readonly #world: World;
 
   constructor(world: World) {
+    debugChecks.overwritesFreedMemory = true;
     this.#world = world;
     this.machines = Array.from(
       { length: world.profile.machines },
