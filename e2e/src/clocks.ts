@@ -126,7 +126,8 @@ async function run(errorMs: number, executable: string): Promise<void> {
   await Promise.all(cluster.nodes.map((node) => node.start()));
   await addNode(cluster);
   await check('after a full restart and a join', cluster, endsAtMs);
-  assert.match((await doctor()).stdout, /^ok +clocks/m);
+  assert.doesNotMatch((await doctor()).stdout, /^WARNING +clocks/m);
+  await until('doctor has all clocks', async () => /^ok +clocks/m.test((await doctor()).stdout), 30_000);
   console.log(`  clients of the previous release: ${await stopClients()} increments, each applied once`);
   await checkOldExport(first, endsAtMs);
 

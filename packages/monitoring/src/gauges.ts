@@ -51,8 +51,6 @@ export interface ReplicaGauges {
   readonly disk: DiskRoom;
   /** Undefined: nobody looks. */
   readonly diskFreeBytes: number | undefined;
-  /** This node's wall clock minus the cluster's time. Undefined until it has had a leader. */
-  readonly clockErrorMs: number | undefined;
 }
 
 export interface MemberGauges extends ReplicaGauges {
@@ -72,6 +70,8 @@ export interface MemberGauges extends ReplicaGauges {
   /** How often one is to be taken; undefined: not known, or never. */
   readonly backupEveryMs: number | undefined;
   readonly refusesStores: boolean;
+  /** This node's wall clock minus the cluster's time. Undefined while it does not know that. */
+  readonly clockErrorMs: number | undefined;
   /** Those that expire. */
   readonly tokens: readonly TokenLifetime[];
   readonly quotas: readonly QuotaInfo[];

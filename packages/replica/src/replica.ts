@@ -175,7 +175,6 @@ export class Replica {
       logBytes: this.#parts.stored.log.sizeBytes(),
       disk: diskRoom,
       diskFreeBytes,
-      clockErrorMs: this.clusterClock.errorMs,
     };
   }
 

@@ -1,6 +1,6 @@
 import type { MemberGauges, Meters, PeerGauges } from '@holdfast/monitoring';
 import type { BackupStatus, MemberInfo } from '@holdfast/protocol';
-import type { NodeId } from '@holdfast/raft';
+import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Replica, Timer } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
@@ -15,7 +15,7 @@ export interface MemberMeterPorts {
   readonly self: { readonly nodeId: NodeId; readonly name: string; readonly clusterId: string };
   readonly clock: Clock;
   readonly meters: Meters;
-  readonly replica: Pick<Replica, 'gauges' | 'clusterClock' | 'machine' | 'storeRefusal'>;
+  readonly replica: Pick<Replica, 'gauges' | 'clusterClock' | 'raft' | 'machine' | 'storeRefusal'>;
   readonly view: ClusterView;
   readonly queries: PeerQueries;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
@@ -36,6 +36,7 @@ export class MemberMeter {
     this.#ports = ports;
     const { clock, meters, queries, isLinkUp } = ports;
     this.#eventLoop = new EventLoopWatch(clock, meters.eventLoop);
+    meters.facts.provide('clock', () => ({ clockErrorMs: this.#clockErrorMs() }));
     this.#roundTrips = new RoundTrips({
       clock,
       queries,
@@ -78,10 +79,18 @@ export class MemberMeter {
       backup: backupStatus(),
       backupEveryMs,
       refusesStores: replica.storeRefusal !== undefined,
+      clockErrorMs: this.#clockErrorMs(),
       tokens: tokenLifetimes(replica, this.#ports.clock),
       quotas: replica.machine.quotas.list(),
       peers: [...this.#newestOfNames.values()].map((member) => this.#peer(member)),
     };
+  }
+
+  /** A node that is catching up, or has no leader, may have missed a step of the clocks. */
+  #clockErrorMs(): number | undefined {
+    const { clock, replica, isServing } = this.#ports;
+    if (!isServing() || replica.raft.lead === NONE) return undefined;
+    return clock.wallMs() - replica.clusterClock.nowMs() - replica.clusterClock.wallOffsetMs;
   }
 
   get #others(): readonly MemberInfo[] {

@@ -74,11 +74,6 @@ export class ClusterClock {
     return this.#members.wallOffsetMs() ?? 0;
   }
 
-  /** How far this node's wall clock is ahead of the cluster's time; undefined until there has been a leader. */
-  get errorMs(): number | undefined {
-    return this.#isAnchored ? this.#clock.wallMs() - this.nowMs() - this.wallOffsetMs : undefined;
-  }
-
   /** For the leader: the wall offset that a step of the clocks requires, if there has been one. */
   steppedWallOffsetMs(): number | undefined {
     const driftMs = this.#driftMs(this.#clock.monotonicMs());

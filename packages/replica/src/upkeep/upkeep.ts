@@ -50,7 +50,6 @@ export class Upkeep {
     this.#pages = new PageSweeper({ clock, machine, commands, isLeader });
     this.#quotas = new QuotaKeeper({ clock, machine, commands, sweeper: this.sweeper, isLeader, nowMs, report });
     this.#clockSteps = new ClockSteps({ clock, clusterClock, commands, isLeader, report });
-    meters.facts.provide('clock', () => ({ clockErrorMs: clusterClock.errorMs }));
     this.versions = new VersionSwitch({
       nodeId: identity.nodeId,
       isHeld: settings.holdUpgrade === true,
