@@ -8,6 +8,7 @@ import { destroyQuorum, recoverCluster } from './faults/lost-quorum.ts';
 import { Nemesis } from './faults/nemesis.ts';
 import type { Profile } from './faults/profile.ts';
 import { countHits, type ThresholdNumbers } from './faults/thresholds.ts';
+import { followsClocks } from './invariants/cluster-time.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
 import { Violation } from './invariants/violation.ts';
 import { Workload } from './workload/workload.ts';
@@ -194,6 +195,9 @@ export class Simulation {
       );
     };
     await this.world.until(isWell, LIVENESS_MS, 'members settle and converge');
+    const isOnTime = () =>
+      followsClocks(this.cluster.running.map(({ machine, node }) => ({ clock: machine.clock, replica: node.replica })));
+    await this.world.until(isOnTime, LIVENESS_MS, "the cluster's time follows the wall clocks");
     for (const { machine } of this.cluster.running) {
       await this.world.complete(this.#writeThrough(machine), LIVENESS_MS, `a write and a read through ${machine.name}`);
     }

@@ -6,8 +6,6 @@ import type { Life } from './life.ts';
 export const WALL_START_MS = 1_700_000_000_000;
 /** The uptime is told in whole seconds, as by the coarsest systems. */
 const UPTIME_STEP_MS = 1_000;
-/** A wall clock is wrong when it is off by more. */
-const WRONG_MS = 1_000;
 
 /**
  * The clocks of one machine: one that runs while it is awake, maybe fast or slow; its uptime, in which sleep counts; and
@@ -28,10 +26,6 @@ export class MachineClock {
 
   get isAsleep(): boolean {
     return this.#isAsleep;
-  }
-
-  get isWallRight(): boolean {
-    return Math.abs(this.wallErrorMs) <= WRONG_MS;
   }
 
   /** Positive if the wall clock is ahead. */

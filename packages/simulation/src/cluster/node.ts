@@ -9,9 +9,6 @@ import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
-import type { MachineClock } from './machine-clock.ts';
-
-const PROVABLY_SLOW_MS = 2_000;
 
 /** Who a node is. A machine that lost its disk holds another member. */
 export type Member = MemberInternals['identity'];
@@ -53,11 +50,22 @@ export class RunningNode {
   look(): void {
     const { checker, trace, counts } = this.#world;
     const seen = this.#seen;
+    const { applied } = seen;
     if (this.replica.machine !== seen.machine) counts.statesSent += 1;
     checker.look(seen);
     checkLease(this.replica.raft, checker.committed);
     trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
     if (this.replica.raft.lead !== this.#lead) this.#leaderChanged();
+    if (seen.applied !== applied) this.#checkTime();
+  }
+
+  #checkTime(): void {
+    const { time, leader, isTimeInDoubt, profile, scheduler } = this.#world;
+    const { replica } = this;
+    time.observe(replica);
+    if (leader?.replica !== replica || !replica.raft.isLeader || isTimeInDoubt || profile.faults.has('clock-drift'))
+      return;
+    time.checkPace(replica.clusterClock.nowMs(), scheduler.nowMs, profile.faults.has('sleep'));
   }
 
   #leaderChanged(): void {
@@ -66,16 +74,10 @@ export class RunningNode {
     const { lead, term } = this.replica.raft;
     this.#lead = lead;
     world.trace.line(`n${nodeId}`, () => `follows n${lead} in term ${term}`);
+    if (lead === nodeId && term > (world.leader?.term ?? 0)) world.leader = { replica: this.replica, term };
     // Who leads without ever having followed goes by the wall clocks (`replica/cluster-clock`).
-    if (lead === nodeId && !this.#hasFollowed && !canTellTime(world.clocks, this.replica)) world.isTimeInDoubt = true;
+    if (lead === nodeId && !this.#hasFollowed && !world.time.canTellDowntime(world.clocks, this.replica))
+      world.isTimeInDoubt = true;
     this.#hasFollowed ||= lead !== NONE && lead !== nodeId;
   }
-}
-
-/** With three voters or more, one wall clock may be fast, or provably slow because it is behind the log. */
-function canTellTime(clocks: readonly MachineClock[], { machine }: Replica): boolean {
-  const [wrong, ...others] = clocks.filter(({ isWallRight }) => !isWallRight);
-  if (wrong === undefined) return true;
-  if (others.length > 0 || machine.conf.voters.length < 3) return false;
-  return wrong.wallErrorMs > 0 || wrong.wallMs < machine.logTimeMs - PROVABLY_SLOW_MS;
 }

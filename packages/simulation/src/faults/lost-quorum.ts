@@ -5,6 +5,7 @@ import { Life } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { storagePorts } from '../cluster/platform.ts';
 import { Checker } from '../invariants/checker.ts';
+import { ClusterTime } from '../invariants/cluster-time.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { Target } from './fault.ts';
@@ -73,6 +74,8 @@ export async function recoverCluster(world: World, disaster: Disaster): Promise<
   world.counts[isLossless ? 'losslessRecoveries' : 'lossyRecoveries'] += 1;
   // Raft's invariants hold within one epoch.
   world.checker = new Checker();
+  world.time = new ClusterTime();
+  world.leader = undefined;
   machine.service = service;
   machine.start();
 }

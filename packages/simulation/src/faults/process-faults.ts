@@ -7,6 +7,8 @@ const EFFECTS_MAX = 60;
 /** About as many as a join and the start after it have. */
 const START_EFFECTS_MAX = 150;
 const HOUR_MS = 3_600_000;
+/** Longer than a leader needs to record a step of the clocks. */
+const STEP_RECORDED_MS = 4_000;
 
 export const processFaults = {
   'memory-pressure': (target) => {
@@ -98,13 +100,35 @@ export const processFaults = {
   'clock-jump': (target) => {
     const { nemesis } = target.world.random;
     const { machines } = target.cluster;
-    const byMs = nemesis.pick([-HOUR_MS, -5_000, -200, 200, 5_000, HOUR_MS]);
+    const byMs = nemesis.pick([-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS]);
     const clocks = (nemesis.chance(0.3) ? machines : [nemesis.pick(machines)]).map(({ clock }) => clock);
     for (const clock of clocks) clock.jump(byMs);
     if (nemesis.chance(0.5)) return undefined;
     return () => {
       for (const clock of clocks) clock.setRight();
     };
+  },
+
+  /** All clocks are corrected. The power fails once the leader has recorded that, before any disk has the commit index. */
+  'crash-after-step': ({ world, cluster }) => {
+    const { scheduler } = world;
+    const { leader } = cluster;
+    if (leader === undefined) return undefined;
+    const { replica } = leader.node;
+    const { wallOffsetMs } = replica.machine;
+    const untilMs = scheduler.nowMs + STEP_RECORDED_MS;
+    for (const { clock } of cluster.machines) clock.jump(2 * HOUR_MS);
+    const poll = (): void => {
+      if (world.hasHealed || scheduler.nowMs > untilMs) return;
+      if (replica.machine.wallOffsetMs === wallOffsetMs) return void scheduler.after(5, poll);
+      for (const { machine } of cluster.running) {
+        machine.crash();
+        machine.start();
+        world.counts.crashes += 1;
+      }
+    };
+    poll();
+    return undefined;
   },
 
   'clock-drift': (target) => {

@@ -47,6 +47,7 @@ export const faultKinds = [
   'stalled-change',
   'early-election',
   'late-transfer',
+  'crash-after-step',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -255,7 +256,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leaseReads: random.chance(0.3) || options.leaseReads === true,
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
-    firstVersion: faults.has('upgrade') ? machineVersionMax - 1 : machineVersionMax,
+    firstVersion: faults.has('upgrade') ? machineVersionMax - 1 - random.stream('version').below(2) : machineVersionMax,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),

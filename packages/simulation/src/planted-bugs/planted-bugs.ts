@@ -18,6 +18,7 @@ import { requestBugs } from './requests.ts';
 import { restoreBugs } from './restores.ts';
 import { sessionBugs } from './sessions.ts';
 import { storageBugs } from './storage.ts';
+import { timeBugs } from './time.ts';
 
 /** All bugs that the simulation must find. */
 export const plantedBugs: readonly PlantedBug[] = [
@@ -40,4 +41,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...blockingPopBugs,
   ...quotaBugs,
   ...edgeBugs,
+  ...timeBugs,
 ];

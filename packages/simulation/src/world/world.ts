@@ -1,3 +1,4 @@
+import type { Replica } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import { BusyHost } from '../cluster/busy-host.ts';
 import { Life } from '../cluster/life.ts';
@@ -5,6 +6,7 @@ import type { MachineClock } from '../cluster/machine-clock.ts';
 import type { Profile } from '../faults/profile.ts';
 import { Network } from '../host/network.ts';
 import { Checker } from '../invariants/checker.ts';
+import { ClusterTime } from '../invariants/cluster-time.ts';
 import { Identities } from '../invariants/identities.ts';
 import { Violation } from '../invariants/violation.ts';
 import { type Counts, newCounts } from './counts.ts';
@@ -22,6 +24,9 @@ export class World {
   readonly host = new BusyHost(this);
   /** Replaced by a recovery. */
   checker = new Checker();
+  time = new ClusterTime();
+  /** The node that won the latest election. */
+  leader: { readonly replica: Replica; readonly term: number } | undefined;
   readonly identities = new Identities();
   /** The incarnation numbers of nodes that run on a copied disk. */
   readonly copyLives = new Set<number>();

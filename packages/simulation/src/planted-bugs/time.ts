@@ -1,0 +1,34 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+const source = 'docs/concepts.md';
+
+export const timeBugs: readonly PlantedBug[] = [
+  {
+    name: 'a step of the clocks is not recorded',
+    source,
+    breaks: 'absolute times stay wrong after NTP has corrected the clocks',
+    patches: [
+      {
+        file: 'packages/replica/src/upkeep/clock-steps.ts',
+        find: 'isLeader() ? clusterClock.steppedWallOffsetMs() : undefined',
+        replace: 'undefined',
+      },
+    ],
+    options: { faults: ['clock-jump'], nodes: 3, seconds: 5, workload: 'sessions', faultEveryMs: 2_000 },
+    foundBy: ['liveness'],
+  },
+  {
+    name: 'a first leader ignores a step that only its log has',
+    source,
+    breaks: 'after a restart of all nodes, the step counts as downtime, and sessions expire early',
+    patches: [
+      {
+        file: 'packages/replica/src/replica.ts',
+        find: 'logged !== undefined && machine().appliedIndex < logged.index',
+        replace: 'logged !== undefined && false',
+      },
+    ],
+    options: { faults: ['crash-after-step'], nodes: 3, seconds: 8, workload: 'restores', faultEveryMs: 2_000 },
+    foundBy: ['sessions expire on time'],
+  },
+];
