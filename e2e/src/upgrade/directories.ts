@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
-import { hasListeners, isPrevious, released, releasedClient, runReleased } from './release.ts';
+import { hasListeners, hasRowLayout, isPrevious, released, releasedClient, runReleased } from './release.ts';
 
 /** Enough for a flush to go through `engine/BATCH`, and for the log to be compacted. */
 const SESSIONS = 1_500;
@@ -61,7 +61,7 @@ async function takeOver(backend: string, isEncrypted: boolean): Promise<string> 
 
   if (isEncrypted) await run(['recover', '--data', at('n1'), '--dry-run']);
   else await run(['backup', 'create', at('offline'), '--data', at('n1')]);
-  const isConverted = !isPrevious && backend !== 'memory';
+  const isConverted = hasRowLayout && backend !== 'memory';
   if (isConverted) {
     const killed = assert.rejects(node.start(newFlags), /SIGKILL/);
     await Promise.all([killed, killWhen(node, () => existsSync(at('n1/engine.new')))]);

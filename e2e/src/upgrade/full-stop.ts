@@ -39,7 +39,7 @@ await Promise.all([start(n1), start(n2)]);
 await waitsForLastMember();
 await start(n3);
 for (const node of [n1, n2, n3])
-  await until('the switch is logged', async () => /switched to state machine version 4/.test(node.stderr), TIMEOUT_MS);
+  await until('the switch is logged', async () => /switched to state machine version 5/.test(node.stderr), TIMEOUT_MS);
 // A node that could not read its directory would have rejoined under a new id.
 assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
 for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /damaged|rebuilding/);

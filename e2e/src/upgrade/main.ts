@@ -1,180 +1,120 @@
-/** A held rolling upgrade, a rollback, a second upgrade, the switch and poisonous inputs, all under load. */
+/**
+ * A held rolling upgrade, a rollback, a second upgrade and the switch, all under load. The part `v4` starts from the
+ * previous release's state machine version, and `v3` from a cluster that it holds at the one before.
+ */
 import assert from 'node:assert/strict';
+import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Client, isRequestError } from '@holdfast/client';
-import { Redis } from 'ioredis';
+import { Client } from '@holdfast/client';
 import { freePort } from '../../../bench/src/free-port.ts';
-import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
+import { unpackArchive } from '../../../packages/base/test/archive.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
-import { poisons } from '../poison/inputs.ts';
 import { print } from '../proofs/telling.ts';
 import { until } from '../waiting.ts';
-import { RedisWriter } from './redis-writer.ts';
+import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
 import { isPrevious, released } from './release.ts';
 
-const TIMEOUT_MS = 60_000;
+const HOLD = ['--hold-upgrade'];
+/** No release after 0.2.0 bootstraps a cluster at version 3. */
+const secondRelease = new URL('../../../packages/backup/test/fixtures/second-release.json.br', import.meta.url);
 
-assert.ok(isPrevious, 'only version 0.2.0 can be upgraded node by node: use the stress test full-stop');
-const allParts = ['bootstrap', 'rollback', 'switch', 'poison'];
-const parts = process.argv[3]?.split(',') ?? allParts;
-assert.ok(
-  parts.every((part) => allParts.includes(part)),
-  `the parts are ${allParts.join(', ')}`,
-);
-if (parts.includes('bootstrap')) await bootstrapsBesideRelease();
-await using cluster = await ClusterProcess.start(0);
-const redisAddresses = new Map<NodeProcess, string>();
-for (const name of ['n1', 'n2', 'n3']) {
-  const node = new NodeProcess(name, join(cluster.directory, name), []);
-  const joins = cluster.addresses.flatMap((address) => ['--join', address]);
-  cluster.nodes.push(node);
-  redisAddresses.set(node, `127.0.0.1:${await freePort()}`);
-  await start(node, ['--name', name, '--listen', `127.0.0.1:${await freePort()}`, ...joins], released);
-}
-const members = await run('members', '--json');
-await using admin = new Client({ nodes: cluster.addresses, timeoutMs: TIMEOUT_MS });
-const native = new AcknowledgedWriter(cluster.addresses, 'native');
-const redis = new RedisWriter([...redisAddresses.values()]);
-native.start();
-try {
-  await progress();
-  if (parts.includes('rollback')) {
-    await roll('upgrade with hold', ['--hold-upgrade']);
-    await until('status shows the hold', isHeld, TIMEOUT_MS);
-    assert.match((await holdfast(['doctor', '--json', '--node', cluster.addresses.join(',')])).stdout, /upgrade-held/);
-    await roll('rollback', [], released);
-  }
-  if (parts.includes('switch') || parts.includes('poison')) {
-    await roll('upgrade held by one node', [], undefined, ['--hold-upgrade']);
-    await until('status shows the hold', isHeld, TIMEOUT_MS);
-    await releaseHold();
-    await refusesRollback();
-  }
-  if (parts.includes('poison')) await survivesPoison();
-} finally {
-  await Promise.all([native.stop(), redis.stop()]);
-}
+assert.ok(isPrevious, 'only version 0.3.0 can be upgraded node by node: use the stress test full-stop');
+const parts: Readonly<Record<string, () => Promise<void>>> = {
+  bootstrap: bootstrapsBesideRelease,
+  v4: () => upgradesFrom(4),
+  v3: () => upgradesFrom(3),
+};
+for (const name of process.argv[3]?.split(',') ?? Object.keys(parts))
+  await (parts[name] ?? assert.fail(`the parts are ${Object.keys(parts).join(', ')}`))();
 
-/** Founders of both releases must compute the same first state. */
+/** Founders of both releases must compute the same first state, and a founder's hold must last. */
 async function bootstrapsBesideRelease(): Promise<void> {
-  for (const executables of [
-    [released, undefined, undefined],
-    [released, released, undefined],
-  ]) {
+  for (const oldNodes of [1, 2]) {
     await using mixed = await ClusterProcess.start(0);
     const addresses: string[] = [];
     while (addresses.length < 3) addresses.push(`127.0.0.1:${await freePort()}`);
-    const flags = ['--http', 'none', '--expect', '3', '--join', addresses.join(',')];
+    const flags = (i: number) => ['--listen', addresses[i] ?? '', '--http', 'none', ...(i === 2 ? HOLD : [])];
+    const founding = ['--expect', '3', '--join', addresses.join(',')];
     mixed.nodes.push(...addresses.map((_, i) => new NodeProcess(`n${i}`, join(mixed.directory, `n${i}`), [])));
     await Promise.all(
-      mixed.nodes.map((node, i) => node.start(['--listen', addresses[i] ?? '', ...flags], executables[i])),
+      mixed.nodes.map((node, i) => node.start([...flags(i), ...founding], i < oldNodes ? released : undefined)),
     );
     await using client = new Client({ nodes: addresses.slice(2), leaderWrites: false, timeoutMs: TIMEOUT_MS });
-    // Such a key needs version 3.
-    await client.store('k'.repeat(1_000), 1);
-    const { code, stderr } = await holdfast(['check', '--node', addresses.join(',')]);
-    assert.equal(code, 0, stderr);
-    assert.doesNotMatch(mixed.nodes[2]?.stderr ?? assert.fail(), /upgrade|state machine version/);
+    await client.store('a', 1);
+    assert.ok((await client.check()).equal);
+    for (const [i, node] of mixed.nodes.slice(0, oldNodes).entries()) {
+      await node.stop();
+      await node.start(flags(i));
+    }
+    const status = async () => (await holdfast(['status', '--node', addresses.join(',')])).stderr;
+    await until('the hold is reported', async () => /held at state machine version 4/.test(await status()), TIMEOUT_MS);
+    for (const { stderr } of mixed.nodes) assert.doesNotMatch(stderr, /switched to/);
   }
-  print('bootstrap: clusters of both releases start at version 3');
+  print('bootstrap: clusters of both releases start at version 4, and a founder holds them there');
 }
 
-function start(node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> {
-  return node.start(['--http', 'none', '--redis', redisAddresses.get(node) ?? '', ...flags], executable);
-}
+async function upgradesFrom(version: 3 | 4): Promise<void> {
+  await using processes = await ClusterProcess.start(0);
+  const oldFlags = version === 3 ? HOLD : [];
+  if (version === 3) {
+    await unpackArchive(secondRelease, processes.directory);
+    await rename(join(processes.directory, 'plain'), join(processes.directory, 'n1'));
+  }
+  await using cluster = await LoadedCluster.start(processes, oldFlags, released);
+  const [n1, n2, n3] = processes.nodes;
+  assert.ok(n1 && n2 && n3);
+  const verify = async (phase: string) => print(`version ${version}, ${phase}: ${await cluster.verify()}`);
+  const isHeld = async () =>
+    (await cluster.run('status', '--json')).includes(`held at state machine version ${version}`);
 
-async function run(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await holdfast([...args, '--node', cluster.addresses.join(',')]);
-  assert.equal(code, 0, `holdfast ${args.join(' ')}: ${stdout}${stderr}`);
-  return stdout;
-}
-
-async function isHeld(): Promise<boolean> {
-  return (await run('status', '--json')).includes('upgrade-held');
-}
-
-async function progress(): Promise<void> {
-  await native.acknowledge(50, TIMEOUT_MS);
-  redis.streak = 0;
-  await until('every node accepts every kind of Redis write', async () => redis.streak >= 50, TIMEOUT_MS);
-}
-
-/** Restarts each node in turn. One is killed, so that one release also replays the log of the other. */
-async function roll(phase: string, flags: readonly string[], executable?: string, flagsOfN1 = flags): Promise<void> {
-  for (const node of cluster.nodes) {
-    await (node.name === 'n2' ? node.kill() : node.stop());
+  /** One node is killed, so that each release also replays the log of the other. */
+  const replace = async (node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> => {
+    await (node === n2 ? node.kill() : node.stop());
+    assert.doesNotMatch(node.stderr, /switched to/);
     if (executable === released) {
       const { code, stderr } = await holdfast(['downgrade', '--data', node.dataDirectory]);
       assert.equal(code, 0, stderr);
+      assert.match(stderr, new RegExp(`at state machine version ${version};`));
+      assert.equal(stderr.includes('--hold-upgrade'), version === 3);
     }
-    await start(node, node.name === 'n1' ? flagsOfN1 : flags, executable);
-    await progress();
+    await cluster.start(node, flags, executable);
     // Both releases lead a mixed cluster, and compute the same state.
-    if (node.name === 'n2') await leadBy(2);
-    if (node.name === 'n1') await leadBy(3);
-    await progress();
-    await check();
-  }
-  await verify(phase);
-}
+    if (node !== n3) await cluster.leadBy(node === n1 ? n3 : n2);
+  };
 
-async function releaseHold(): Promise<void> {
-  const isLogged = ({ stderr }: NodeProcess) => stderr.includes('switched to state machine version 4');
-  assert.equal(cluster.nodes.some(isLogged), false);
-  const holder = cluster.nodes[0] ?? assert.fail();
-  await holder.stop();
-  await start(holder, []);
-  for (const node of cluster.nodes) await until(`${node.name} logs the switch`, async () => isLogged(node), TIMEOUT_MS);
+  await replace(n1, HOLD);
+  await cluster.catchUp(n1, HOLD);
+  await replace(n2, HOLD);
+  await cluster.catchUp(n3, oldFlags, released);
+  await verify('each release catches up from the log and from a snapshot of the other');
+  await replace(n3, HOLD);
+  await until('status shows the hold', isHeld, TIMEOUT_MS);
+  assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
+  await verify('upgrade with hold');
+
+  for (const node of [n1, n2, n3]) await replace(node, oldFlags, released);
+  await verify('rollback');
+
+  for (const node of [n1, n2, n3]) await replace(node, node === n1 ? HOLD : []);
+  await until('status shows the hold', isHeld, TIMEOUT_MS);
+  await verify('upgrade held by one node');
+
+  for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /switched to/);
+  await n1.stop();
+  await cluster.start(n1, []);
+  for (const node of [n1, n2, n3])
+    await until(
+      'the switch is logged',
+      async () => /switched to state machine version 5/.test(node.stderr),
+      TIMEOUT_MS,
+    );
   assert.equal(await isHeld(), false);
-  await progress();
-  await check();
   await verify('switch');
-}
 
-async function leadBy(nodeId: number): Promise<void> {
-  await admin.execute({ type: 'step-down', to: nodeId });
-}
-
-async function check(): Promise<void> {
-  const { equal, nodes } = await admin.check();
-  assert.ok(equal && nodes.every(({ shardHashes }) => shardHashes !== null), JSON.stringify(nodes));
-}
-
-async function verify(phase: string): Promise<void> {
-  const ids = [...native.ids];
-  for (const address of cluster.addresses) assert.deepEqual(await missingSessions(address, ids), []);
-  // A node that could not read its directory would have rejoined under a new id.
-  assert.equal(await run('members', '--json'), members);
-  for (const { stderr } of cluster.nodes) assert.doesNotMatch(stderr, /damaged/);
-  print(`${phase}: ${ids.length} native and ${await redis.verify()} Redis writes acknowledged, all on every node`);
-}
-
-async function refusesRollback(): Promise<void> {
-  const [node] = cluster.nodes;
-  assert.ok(node);
-  await node.stop();
-  assert.match((await holdfast(['downgrade', '--data', node.dataDirectory])).stderr, /has switched/);
-  await assert.rejects(start(node, [], released), /ended with exit 1.*version 4/s);
-  await start(node, []);
-  await progress();
-  await verify('rollback refused after the switch');
-}
-
-/** Sends a follower the inputs that stop version 0.2.0. */
-async function survivesPoison(): Promise<void> {
-  const leader = await cluster.leader();
-  const follower = cluster.nodes.find((node) => node !== leader) ?? assert.fail();
-  const { address } = follower;
-  await using client = new Client({ nodes: [address], leaderWrites: false, timeoutMs: TIMEOUT_MS });
-  const redis = new Redis(`redis://${redisAddresses.get(follower)}`);
-  using _ = { [Symbol.dispose]: () => redis.disconnect() };
-  for (const [name, { prepare, trigger }] of Object.entries(poisons)) {
-    await prepare({ client, redis, address });
-    await trigger({ client, redis, address }).catch((error: unknown) => {
-      if (name !== 'increments' || !isRequestError(error) || error.code !== 'TOO_LARGE') throw error;
-    });
-    await progress();
-    await check();
-  }
-  await verify('poisonous inputs after the switch');
+  await n1.stop();
+  assert.match((await holdfast(['downgrade', '--data', n1.dataDirectory])).stderr, /has switched/);
+  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*version 5/s);
+  await cluster.start(n1, []);
+  await cluster.run('check');
+  await verify('rollback refused after the switch, and check passes');
 }

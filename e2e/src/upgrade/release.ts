@@ -12,8 +12,10 @@ const clone = resolve(process.env.INIT_CWD ?? '.', process.argv[2] ?? '');
 export const released = commandIn(clone);
 /** The earlier build of version 0.1.0 has neither an HTTP nor a Redis listener. */
 export const hasListeners = existsSync(resolve(clone, 'packages/redis'));
-/** It is 0.2.0, which runs beside this release. Version 0.1.0 does not, and its engine must be converted. */
-export const isPrevious = existsSync(resolve(clone, 'packages/sessions/src/blocks'));
+/** The engine of version 0.1.0 must be converted. */
+export const hasRowLayout = !existsSync(resolve(clone, 'packages/sessions/src/blocks'));
+/** It is 0.3.0, the only release that runs beside this one. */
+export const isPrevious = existsSync(resolve(clone, 'packages/node/src/rpc/legacy.ts'));
 
 if (process.argv[2] === undefined || !existsSync(released)) {
   console.error('the first argument must be the directory of a built clone of a release');

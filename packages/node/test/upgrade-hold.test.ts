@@ -53,6 +53,16 @@ describe('a held upgrade', () => {
     await restart(2);
     assert.deepEqual(versions(), [previous, previous]);
   });
+
+  it('stays at version 3 if the previous release held it there, and then switches to the newest', async () => {
+    cluster = await new ScriptedCluster({ firstVersion: 3 }).grow(3);
+    for (const version of [previous, next, previous, next]) {
+      for (const number of numbers) await restart(number, { version, holdUpgrade: number === 1 });
+      assert.deepEqual(versions(), [3, 3, 3]);
+    }
+    await restart(1);
+    assert.deepEqual(versions(), [next, next, next]);
+  });
 });
 
 describe('the state machine version', () => {

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { brotliDecompressSync } from 'node:zlib';
 import { decodeValue } from '@holdfast/protocol';
 import { BackupDirectory, checksum, NodeDisk } from '@holdfast/storage';
+import { unpackArchive } from '../../base/test/archive.ts';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { builtInVersions, type MachineVersions, readLogRange, SessionMachine } from '../src/index.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -19,10 +17,7 @@ const archive = new URL('fixtures/second-release.json.br', import.meta.url);
 describe('a log that release 0.2.0 wrote', () => {
   const directory = useTemporaryDirectory('suite');
 
-  before(async () => {
-    const files: Record<string, string> = JSON.parse(brotliDecompressSync(await readFile(archive)).toString());
-    for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content, 'base64');
-  });
+  before(() => unpackArchive(archive, directory));
 
   async function replay(versions: MachineVersions) {
     const backup = await BackupDirectory.open({ disk: new NodeDisk(), directory, keyring: undefined, randomBytes });

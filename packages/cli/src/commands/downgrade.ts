@@ -31,6 +31,12 @@ async function downgrade(io: Io, options: DowngradeOptions): Promise<void> {
   if (!output.json) output.hint(`Reading ${printable(options.data)} …`);
   const outcome = await downgradeNode(stoppedNodeOptions(io, options.data, options));
   if (output.json) output.document({ ...outcome });
-  else
-    output.hint(`Checked ${outcome.sessions} sessions; nothing needed to change. Start this node with version 0.3.0.`);
+  else {
+    // Without a hold, 0.3.0 switches the cluster to its own version.
+    const hold = outcome.machineVersion < 4 ? ', and with --hold-upgrade to stay below version 4' : '';
+    output.hint(
+      `Checked ${outcome.sessions} sessions at state machine version ${outcome.machineVersion}; nothing needed to change. ` +
+        `Start this node with release 0.3.0${hold}.`,
+    );
+  }
 }

@@ -42,7 +42,7 @@ export function createMember(
       backupLogBytesMax: config.backupLogBytesMax ?? defaults.backupLogBytesMax,
       cleanupIntervalMs: config.cleanupIntervalMs ?? defaults.cleanupIntervalMs,
       diskSpace: diskSpaceOf(config, ports),
-      holdUpgrade: config.holdUpgrade === true && !isBootstrap(record),
+      holdUpgrade: config.holdUpgrade === true && !isLoneBootstrap(record),
       tickMs: config.tickMs,
       leaseReads: config.leaseReads,
       uncommittedBytesMax: config.uncommittedBytesMax,
@@ -78,9 +78,9 @@ export function createMember(
   });
 }
 
-/** A new cluster has no earlier release to roll back to, and starts at the newest version. */
-function isBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
-  return bootCounter === 1 && configurationIndex <= 1;
+/** A lone founder has no earlier release to roll back to, and must leave the first version. Several start at their common one. */
+function isLoneBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
+  return bootCounter === 1 && configurationIndex === 0;
 }
 
 function diskSpaceOf(

@@ -116,7 +116,7 @@ export class VersionSwitch {
     this.#seenVersion = isBootstrap ? commonVersion : Math.max(version, this.#seenVersion ?? version);
   }
 
-  /** During a rolling upgrade, waiting is normal. Below the previous release's version, it costs features. */
+  /** During a rolling upgrade, waiting is normal. Below version 3, it costs features. */
   #reportWait(): void {
     const { machine, report } = this.#ports;
     const { version } = machine();

@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { watch } from 'node:fs';
+import { join } from 'node:path';
+import { Client } from '@holdfast/client';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
+import { type ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
+import { segmentsOf } from '../log-trimming.ts';
+import { until } from '../waiting.ts';
+import { RedisWriter } from './redis-writer.ts';
+
+export const TIMEOUT_MS = 120_000;
+
+/** Three nodes of any releases, under a native and a Redis writer. Every step ends with progress and equal replicas. */
+export class LoadedCluster implements AsyncDisposable {
+  readonly #processes: ClusterProcess;
+  readonly #redisAddresses: ReadonlyMap<NodeProcess, string>;
+  readonly #admin: Client;
+  readonly #native: AcknowledgedWriter;
+  readonly #redis: RedisWriter;
+  #members = '';
+
+  static async start(processes: ClusterProcess, flags: readonly string[], executable: string): Promise<LoadedCluster> {
+    const redisAddresses = new Map<NodeProcess, string>();
+    for (const name of ['n1', 'n2', 'n3']) {
+      const node = new NodeProcess(name, join(processes.directory, name), []);
+      const joins = processes.addresses.flatMap((address) => ['--join', address]);
+      processes.nodes.push(node);
+      redisAddresses.set(node, `127.0.0.1:${await freePort()}`);
+      const identity = ['--name', name, '--listen', `127.0.0.1:${await freePort()}`, ...joins];
+      await node.start([...commonFlags(redisAddresses.get(node)), ...identity, ...flags], executable);
+    }
+    const cluster = new LoadedCluster(processes, redisAddresses);
+    await cluster.#settle();
+    cluster.#members = await cluster.run('members', '--json');
+    return cluster;
+  }
+
+  private constructor(processes: ClusterProcess, redisAddresses: ReadonlyMap<NodeProcess, string>) {
+    this.#processes = processes;
+    this.#redisAddresses = redisAddresses;
+    this.#admin = new Client({ nodes: processes.addresses, timeoutMs: TIMEOUT_MS });
+    this.#native = new AcknowledgedWriter(processes.addresses, 'native');
+    this.#redis = new RedisWriter([...redisAddresses.values()]);
+    this.#native.start();
+  }
+
+  async start(node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> {
+    await node.start([...commonFlags(this.#redisAddresses.get(node)), ...flags], executable);
+    await this.#settle();
+  }
+
+  async leadBy(node: NodeProcess): Promise<void> {
+    await this.#admin.execute({ type: 'step-down', to: this.#processes.nodes.indexOf(node) + 1 });
+    await this.#settle();
+  }
+
+  /** Keeps a node down twice: until it needs the log of the others, and until it needs a snapshot. */
+  async catchUp(node: NodeProcess, flags: readonly string[], executable?: string): Promise<void> {
+    const newestSegment = async ({ dataDirectory }: NodeProcess) => (await segmentsOf(dataDirectory)).at(-1) ?? '';
+    const keeps = async ({ dataDirectory }: NodeProcess, name: string) =>
+      (await segmentsOf(dataDirectory)).includes(name);
+    for (const needsSnapshot of [false, true]) {
+      await node.stop();
+      await this.#native.acknowledge(50, TIMEOUT_MS);
+      for (const other of this.#processes.nodes.filter((one) => needsSnapshot && one !== node)) {
+        const missed = await newestSegment(other);
+        const isTrimmed = () =>
+          this.#admin.store('filler', randomBytes(500_000)).then(async () => !(await keeps(other, missed)));
+        await until('the missed entries are trimmed', isTrimmed, TIMEOUT_MS);
+      }
+      let hasFetchedSnapshot = false;
+      const watcher = watch(join(node.dataDirectory, 'snapshots'), (_, name) => {
+        hasFetchedSnapshot ||= name?.endsWith('.partial') === true;
+      });
+      await this.start(node, flags, executable).finally(() => watcher.close());
+      assert.equal(hasFetchedSnapshot, needsSnapshot);
+    }
+  }
+
+  async run(...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await holdfast([...args, '--node', this.#processes.addresses.join(',')]);
+    assert.equal(code, 0, `holdfast ${args.join(' ')}: ${stdout}${stderr}`);
+    return stdout;
+  }
+
+  /** Reads every acknowledged write through every node. @returns what was checked */
+  async verify(): Promise<string> {
+    const ids = [...this.#native.ids];
+    for (const address of this.#processes.addresses) assert.deepEqual(await missingSessions(address, ids), []);
+    // A node that could not read its directory would have rejoined under a new id.
+    assert.equal(await this.run('members', '--json'), this.#members);
+    for (const { stderr } of this.#processes.nodes) assert.doesNotMatch(stderr, /damaged/);
+    return `${ids.length} native and ${await this.#redis.verify()} Redis writes acknowledged, all on every node`;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.#native.stop(), this.#redis.stop(), this.#admin.close()]);
+  }
+
+  async #settle(): Promise<void> {
+    await this.#native.acknowledge(50, TIMEOUT_MS);
+    this.#redis.streak = 0;
+    await until('every node accepts every kind of Redis write', async () => this.#redis.streak >= 50, TIMEOUT_MS);
+    const { equal, nodes } = await this.#admin.check();
+    assert.ok(equal && nodes.every(({ shardHashes }) => shardHashes !== null), JSON.stringify(nodes));
+  }
+}
+
+function commonFlags(redisAddress = ''): string[] {
+  return ['--http', 'none', '--log-keep-size', '1M', '--redis', redisAddress];
+}

@@ -1,0 +1,74 @@
+/** What earlier releases wrote opens in this one: data directories, keys and backups. */
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import type { EmbeddedNode } from '@holdfast/node';
+import { downgradeNode } from '@holdfast/node/offline';
+import { machineVersionMax } from '@holdfast/protocol';
+import { unpackArchive } from '../../base/test/archive.ts';
+import { useRealNodes } from '../../node/test/real-nodes.ts';
+import { restoreBackup } from '../src/index.ts';
+
+/**
+ * Each archive holds two clusters of one node, written by that release itself. `plain` is as a killed node left it,
+ * `sealed` as a stopped one did. Of each there is a full backup of revision 4, and an incremental one. The second release
+ * added a Redis list, and the third a quota.
+ */
+const releases = [
+  { name: 'first', heldVersion: 3 },
+  { name: 'second', heldVersion: 3 },
+  { name: 'third', heldVersion: 4 },
+] as const;
+
+for (const { name, heldVersion } of releases) {
+  describe(`what the ${name} release wrote`, () => {
+    const { directory, start, stopAll } = useRealNodes({ listen: '127.0.0.1:0', diskReserveBytes: 0 }, 'suite');
+
+    before(() => unpackArchive(new URL(`fixtures/${name}-release.json.br`, import.meta.url), directory));
+
+    async function checkLast(node: EmbeddedNode): Promise<void> {
+      const client = node.client();
+      assert.deepEqual(await dataOf(node, 'ann', 'long', 'gone', 'counter', 'bob'), [
+        {
+          ...{ cart: ['book'], at: new Date(5), raw: Uint8Array.of(1, 2), big: 2n ** 60n, text: 'héllo 🎉', half: 0.5 },
+          theme: 'dark',
+        },
+        ...['abc'.repeat(2_000), undefined, { n: 3 }, { last: true }],
+      ]);
+      const { items } = await client.list({ user: 'ann', tag: 'ü' });
+      assert.deepEqual(
+        items.map(({ id, metadata }) => [id, metadata.lifetimeMs]),
+        [['ann', 3_153_600_000_000]],
+      );
+      const list = Array.from({ length: 1_000 }, (_, i) => `item ${i}`);
+      if (name !== 'first') assert.deepEqual(await dataOf(node, 'list'), [list]);
+    }
+
+    for (const kind of ['plain', 'sealed'] as const) {
+      it(`opens, ${kind}: a data directory, held and migrated, and a backup with its increment`, async () => {
+        const keys = kind === 'sealed' ? { encryptionKeyFile: join(directory, 'keys') } : {};
+        const downgrade = () => downgradeNode({ dataDirectory: join(directory, kind), log: () => {}, ...keys });
+        await checkLast(await start(kind, { ...keys, holdUpgrade: true }));
+        await stopAll();
+        assert.equal((await downgrade()).machineVersion, heldVersion);
+        await checkLast(await start(kind, keys));
+        await stopAll();
+        await assert.rejects(downgrade(), new RegExp(`switched to state machine version ${machineVersionMax}`));
+
+        const node = await start(kind, keys);
+        await checkLast(node);
+        if (name === 'third') await assert.rejects(node.client().store('q:2', 1), { code: 'QUOTA_EXCEEDED' });
+        const backup = join(directory, `backup-${kind}`);
+        await restoreBackup(node.client(), backup, { ...keys, mode: 'replace', toRevision: 4, includeDeleted: true });
+        assert.deepEqual(await dataOf(node, 'gone', 'counter', 'bob'), [1, { n: 1 }, undefined]);
+        await restoreBackup(node.client(), backup, { ...keys, mode: 'replace', includeDeleted: true });
+        await checkLast(node);
+        await stopAll();
+      });
+    }
+  });
+}
+
+function dataOf(node: EmbeddedNode, ...ids: string[]): Promise<unknown[]> {
+  return Promise.all(ids.map(async (id) => (await node.client().get(id))?.data));
+}
