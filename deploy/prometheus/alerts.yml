@@ -38,8 +38,8 @@ groups:
         for: 2m
         labels: { severity: warning, finding: node-down }
         annotations:
-          summary: "{{ $labels.instance }} cannot be scraped. Restart the node or check the network."
-          command: holdfast start --data DIR
+          summary: "{{ $labels.instance }} cannot be scraped. Restart the node with its usual options, or check the network."
+          command: holdfast doctor
 
       - alert: HoldfastVoterMissing
         # Voters that HoldfastNodeDown cannot see: pending, scaled away or partitioned from their peers.
@@ -106,7 +106,7 @@ groups:
         labels: { severity: warning, finding: backup-old }
         annotations:
           summary: "{{ $labels.job }}{{ with $labels.namespace }} in {{ . }}{{ end }} has had no backup for {{ $value | humanizeDuration }}. Take one now and check the leader's log."
-          command: holdfast backup create DIR
+          command: holdfast doctor
 
       - alert: HoldfastClockOff
         expr: abs(holdfast_clock_error_seconds) > 1

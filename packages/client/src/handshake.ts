@@ -100,7 +100,7 @@ function verifyNode(
   if (known !== undefined) return known;
   const hasToken = credentials.some((own) => tokenNameOf(own) !== null);
   if (hasToken && extensions === undefined) {
-    throw notAuthorised('this node is too old to accept tokens', 'upgrade it, or use the root secret');
+    throw notAuthorised('this node is too old to accept tokens', 'upgrade it, or connect to another node');
   }
   if (proof !== null) throw notAuthorised('the node does not recognize this token', 'use the token of this cluster');
   if (hasToken || tokenRequired || !remote.loopback) {

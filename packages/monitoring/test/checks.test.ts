@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { HealthCheck } from '@holdfast/protocol';
 import { type JudgedNode, judge, parseFacts } from '../src/index.ts';
-import { atMs, clusterOf, codesOf, down } from './clusters.ts';
+import { atMs, clusterOf, codesOf, down, node } from './clusters.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -10,6 +10,26 @@ function checkOf(name: string, ...nodes: readonly Partial<JudgedNode>[]): Health
 }
 
 describe('health checks', () => {
+  it('offer no command that would drop a token or encryption', () => {
+    assert.deepEqual(
+      checkOf('quorum', {}, {}, down(9_000)).findings.map(({ command }) => command),
+      [null, null],
+    );
+    const facts = { authAlways: true, rootSecretFingerprints: ['a'], encryptedAtRest: true };
+    const { checks } = judge({ ...clusterOf([]), nodes: [node('n1', { facts, backupEveryMs: 1_000 })] });
+    assert.deepEqual(
+      checks.flatMap(({ findings }) => findings.flatMap(({ command }) => command ?? [])),
+      [
+        'holdfast start --data DIR --join n1:7400 --token-file FILE --auth always --encryption-key-file KEYS',
+        'holdfast backup create DIR --encryption-key-file KEYS',
+      ],
+    );
+  });
+
+  it('still miss a backup schedule while a node is down', () => {
+    assert.equal(checkOf('backups', {}, {}, down(9_000)).level, 'notice');
+  });
+
   it('suggest removing the stopped voters after scaling from five to three', () => {
     const [finding] = checkOf('quorum', {}, {}, {}, down(9_000), { ...down(9_000), address: '[::1]:7' }).findings;
     assert.match(finding?.text ?? '', /If you scaled down, remove n4 and n5/);
@@ -50,7 +70,7 @@ describe('health checks', () => {
       ['disk', 'disk-headroom', { diskFreeBytes: 2 ** 29 }],
       ['fsync', 'fsync-high', { fsyncP99Ms: 80 }],
       ['memory', 'memory-overcommitted', { facts: { memoryLimitBytes: 100, sessionMemoryLimitBytes: 100 } }],
-      ['memory', 'memory-overcommitted', { facts: { memoryStep: 'none', memoryBudgetBytes: 2, memoryLimitBytes: 1 } }],
+      ['memory', 'memory-overcommitted', { facts: { memoryStep: 'ok', memoryBudgetBytes: 2, memoryLimitBytes: 1 } }],
       ['backups', 'backup-unscheduled'],
       ['settings', 'lease-reads', { facts: { leaseReads: true } }],
       ['settings', 'encryption-partial', { facts: { encryptedAtRest: true } }, { facts: { encryptedAtRest: false } }],

@@ -25,7 +25,7 @@ describe('the health verdict', () => {
         ['no-spare', '2 of 3 voters are up, the minimum for a quorum. Restart or replace n3.'],
         [
           'node-down',
-          'n3 (n3:7400) has been down for 41 s. Restart it or check the network. If it is permanently gone, run "holdfast remove n3:7400".',
+          'n3 (n3:7400) has been down for 41 s. Restart it with its usual options, or check the network. If it is permanently gone, run "holdfast remove n3:7400".',
         ],
       ],
     );

@@ -195,7 +195,7 @@ export function hintForStorageFailure(failure: StorageFailure): string {
     case 'KEY_MISSING':
       return 'set --encryption-key-file to a file that contains this key';
     case 'NOT_SEALED':
-      return 'omit --encryption-key-file. To encrypt a node, start it with an empty data directory, the key file and --join';
+      return 'if this data is meant to be unencrypted, omit --encryption-key-file. To encrypt a node, start it with an empty data directory, the key file and --join';
     case 'BACKUP_DAMAGED':
       return 'nothing was changed; use another copy or another backup. Earlier backups in the chain remain usable: copy their files to another directory';
     case 'IO':

@@ -2,7 +2,7 @@ import { formatDuration } from '@holdfast/base';
 import { isStalled } from '@holdfast/protocol';
 import { type Check, type Found, notice, warning } from './check.ts';
 import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
-import { duration } from './wording.ts';
+import { duration, keyOption } from './wording.ts';
 
 /** A backup is overdue once the next one is due as well. */
 const OVERDUE_FACTOR = 2;
@@ -49,14 +49,13 @@ function overdue({ atMs, nodes }: JudgedCluster): Found[] {
   if (ageMs < Math.max(OVERDUE_FACTOR * everyMs, OVERDUE_MS_MIN)) return [];
   const what = latestMs === undefined ? 'There is no backup yet' : `The last backup is ${duration(ageMs)} old`;
   const text = `${what}, but one is due every ${formatDuration(everyMs)}. Take one now and check the leader's log.`;
-  return [warning('backup-old', 'backups are overdue', text, 'holdfast backup create DIR')];
+  return [warning('backup-old', 'backups are overdue', text, `holdfast backup create DIR${keyOption(nodes)}`)];
 }
 
 function unscheduled({ nodes }: JudgedCluster): Found[] {
-  const maySchedule = (node: JudgedNode) => !isUp(node) || node.backup !== null || node.backupEveryMs !== null;
-  if (nodes.length === 0 || nodes.some(maySchedule)) return [];
-  const text =
-    'No node takes scheduled backups. Set --backup-dir and --backup-every, unless you run "holdfast backup create" yourself.';
+  const schedules = (node: JudgedNode) => node.backup !== null || node.backupEveryMs !== null;
+  if (!nodes.some(isUp) || nodes.some(schedules)) return [];
+  const text = `No ${nodes.every(isUp) ? '' : 'running '}node takes scheduled backups. Set --backup-dir and --backup-every, unless you run "holdfast backup create" yourself.`;
   return [notice('backup-unscheduled', text)];
 }
 

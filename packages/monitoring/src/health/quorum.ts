@@ -1,11 +1,10 @@
 import { splitHostPort } from '@holdfast/base';
 import { bad, type Check, type Found, notice, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
-import { argument, duration, listed, nameAndAddress, names } from './wording.ts';
+import { argument, duration, keyOption, listed, nameAndAddress, names } from './wording.ts';
 
 /** A starting node connects to members one by one, and connections may drop briefly. */
 const DOWN_AFTER_MS = 2_000;
-const START = 'holdfast start --data DIR';
 const RECOVER = 'holdfast recover --data DIR';
 
 export const quorum: Check = {
@@ -70,7 +69,7 @@ function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Fou
   const problem = 'one more failure loses the quorum';
   if (down.length === 0) {
     const text = 'A cluster of two voters tolerates no failure. Add a third node.';
-    return [warning('no-spare', problem, text, `${START} --join ${argument(first)}`)];
+    return [warning('no-spare', problem, text, joinCommand(first, voters))];
   }
   const text = `${up} of ${voters.length} voters are up, the minimum for a quorum.`;
   // Removing members regains a margin only if three remain.
@@ -82,15 +81,16 @@ function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Fou
 
 function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): Found {
   const since = node.downSinceMs === null ? 'is down' : `has been down for ${duration(atMs - node.downSinceMs)}`;
-  const found = (advice: string, command: string | null = null) =>
-    warning('node-down', 'a node is down', `${nameAndAddress(node)} ${since}. ${advice}`, command);
+  // No command is offered: one without the node's options would start it without its token.
+  const found = (advice: string) =>
+    warning('node-down', 'a node is down', `${nameAndAddress(node)} ${since}. ${advice}`);
   if (node.occupant === 'starting') return found('Its process is running but has not loaded its data. Check its log.');
   if (node.occupant === 'other-node') {
     const next = canChangeMembers ? ', or let the new node join as its replacement' : ' if it still exists';
     return found(`Its address is used by a node with an empty or different data directory. Mount the original${next}.`);
   }
   const removal = canChangeMembers ? ` If it is permanently gone, run "holdfast remove ${argument(node)}".` : '';
-  return found(`Restart it or check the network.${removal}`, START);
+  return found(`Restart it with its usual options, or check the network.${removal}`);
 }
 
 function layout(voters: readonly JudgedNode[]): Found[] {
@@ -98,7 +98,7 @@ function layout(voters: readonly JudgedNode[]): Found[] {
   if (first === undefined) return [];
   if (voters.length === 1) {
     const text = 'A single node has no redundancy. Add two nodes for production.';
-    return [notice('single-node', text, `${START} --join ${argument(first)}`)];
+    return [notice('single-node', text, joinCommand(first, voters))];
   }
   const found: Found[] = [];
   if (voters.length > 2 && voters.length % 2 === 0) {
@@ -112,6 +112,13 @@ function layout(voters: readonly JudgedNode[]): Found[] {
     found.push(notice('shared-host', `${names(together)} share the host ${host}. Run each voter on its own host.`));
   }
   return found;
+}
+
+/** A new node must be no less protected than the members. Unless they report otherwise, they have a token. */
+function joinCommand(member: JudgedNode, nodes: readonly JudgedNode[]): string {
+  const token = nodes.some(({ facts }) => facts?.rootSecretFingerprints?.length !== 0) ? ' --token-file FILE' : '';
+  const auth = nodes.some(({ facts }) => facts?.authAlways !== false) ? ' --auth always' : '';
+  return `holdfast start --data DIR --join ${argument(member)}${token}${auth}${keyOption(nodes)}`;
 }
 
 function isDown({ state, downSinceMs }: JudgedNode, atMs: number): boolean {

@@ -17,6 +17,11 @@ export function argument({ address }: JudgedNode): string {
   return /^[\w.:-]+$/.test(address) ? address : `'${address.replaceAll("'", `'\\''`)}'`;
 }
 
+/** For a command that writes sessions to a disk, if a node encrypts them. */
+export function keyOption(nodes: readonly JudgedNode[]): string {
+  return nodes.some(({ facts }) => facts?.encryptedAtRest === true) ? ' --encryption-key-file KEYS' : '';
+}
+
 /** One unit, rounded down: `41 s`, `12 min`, `3 h`, `2 days`. */
 export function duration(durationMs: number): string {
   if (durationMs < 60_000) return `${Math.floor(Math.max(0, durationMs) / 1_000)} s`;

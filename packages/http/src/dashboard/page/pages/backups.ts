@@ -12,9 +12,10 @@ const columns = [{ name: 'Node' }, { name: 'Last backup' }, { name: 'Error' }];
 
 const commands = [
   ['Create a backup', 'holdfast backup create ./backup'],
+  ['Create an encrypted backup', 'holdfast backup create ./backup --encryption-key-file KEYS'],
   ['Verify its integrity', 'holdfast backup verify ./backup'],
   ['List its restore points', 'holdfast backup inspect ./backup'],
-  ['Schedule hourly backups', 'holdfast start --data DIR --backup-dir /backups --backup-every 1h --backup-keep 8'],
+  ['Add to the start options for hourly backups', '--backup-dir /backups --backup-every 1h --backup-keep 8'],
   ['Restore into an empty cluster', 'holdfast restore ./backup'],
 ] as const;
 
