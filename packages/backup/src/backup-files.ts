@@ -1,7 +1,8 @@
 /** Backups in directories of this machine. */
 import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
+import { pathProblem } from '@holdfast/base';
 import { invalid, RequestError } from '@holdfast/protocol';
 import {
   acquireLock,
@@ -25,6 +26,7 @@ export interface KeyOptions {
 
 /** @throws {StorageError} when a manifest is damaged */
 export async function openBackup(directory: string, { encryptionKeyFile, warn }: KeyOptions): Promise<BackupDirectory> {
+  checkPath(directory);
   await refuseFile(directory);
   const keyring = encryptionKeyFile === undefined ? undefined : new Keyring(await readKeyFile(encryptionKeyFile, warn));
   return BackupDirectory.open({
@@ -33,6 +35,16 @@ export async function openBackup(directory: string, { encryptionKeyFile, warn }:
     keyring,
     randomBytes: (count) => new Uint8Array(randomBytes(count)),
   });
+}
+
+/**
+ * Refuses a URL even if a local directory has that name, because its backups must not pass for remote ones.
+ * @throws {RequestError} VALIDATION
+ */
+export function checkPath(directory: string): void {
+  const problem = pathProblem(directory);
+  if (problem !== undefined)
+    throw invalid(problem, 'specify a local path; a tool such as rclone copies to remote storage');
 }
 
 async function refuseFile(directory: string): Promise<void> {
@@ -47,6 +59,7 @@ async function refuseFile(directory: string): Promise<void> {
  * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `IO`
  */
 export async function lockBackup(directory: string): Promise<() => Promise<void>> {
+  checkPath(directory);
   const path = resolve(directory);
   await refuseFile(path);
   await makeBackupDirectory(new NodeDisk(), path);
@@ -74,7 +87,7 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
     hint:
       newest === undefined
         ? 'create one with holdfast backup create DIR'
-        : `specify one of them, such as ${join(directory, newest)}`,
+        : `specify one of them, such as ${resolve(directory, newest)}`,
   });
 }
 

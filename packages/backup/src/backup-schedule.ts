@@ -1,7 +1,7 @@
 /** A node's backups by itself, beside its thread: they cost the node what any other reader does. */
 import { setTimeout } from 'node:timers/promises';
 import { formatTime } from '@holdfast/base';
-import { type BackupStatus, isStalled, problemOf, stalledMs } from '@holdfast/protocol';
+import { type BackupStatus, invalid, isRequestError, isStalled, problemOf, stalledMs } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { graceMs, isBackupDue, isNotAhead } from './backup-duty.ts';
 import type { BackupSeries, TakenInSeries } from './backup-series.ts';
@@ -35,6 +35,7 @@ export class BackupSchedule {
   #running: Promise<void> = Promise.resolve();
 
   constructor(ports: BackupSchedulePorts) {
+    if (!(ports.everyMs >= 0)) throw invalid(`everyMs is ${ports.everyMs}`, 'specify a number of milliseconds');
     this.#ports = ports;
     this.#sinceMs = ports.nowMs();
   }
@@ -51,9 +52,15 @@ export class BackupSchedule {
   }
 
   async #run(): Promise<void> {
-    const { series, everyMs } = this.#ports;
-    // Whatever hides the last one will be told when the next is taken.
-    this.#tell({ timeMs: await series.newestMs().catch(() => null) });
+    const { series, everyMs, log } = this.#ports;
+    try {
+      this.#tell({ timeMs: await series.newestMs() });
+    } catch (error) {
+      // A wrong setting is reported at once, because this node may never get a turn. Anything else may pass until then.
+      const problem = isRequestError(error) && error.code === 'VALIDATION' ? problemOf(error) : null;
+      if (problem !== null) log('error', 'backup failed', { problem });
+      this.#tell({ problem });
+    }
     const lookMs = Math.min(Math.max(everyMs / 10, lookMsMin), lookMsMax);
     while (await this.#pause(lookMs)) {
       if (await this.#isDue()) await this.#take();

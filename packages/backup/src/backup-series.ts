@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { problemOf, RequestError, stalledMs } from '@holdfast/protocol';
 import { type BackupLink, describeStorageFailure, StorageError, wallTimeOf } from '@holdfast/storage';
 import { isNotAhead } from './backup-duty.ts';
-import { bytesOf, type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
+import { bytesOf, checkPath, type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
 import { ChainCheck } from './chain-check.ts';
 import type { BackupClient, BackupLog } from './ports.ts';
 import { removeOldBackups } from './remove-old-backups.ts';
@@ -151,6 +151,7 @@ export class BackupSeries {
   }
 
   async #newest(): Promise<string | undefined> {
+    checkPath(this.#options.directory);
     return (await backupsBelow(this.#directory, this.#options.nowMs())).at(-1);
   }
 }

@@ -1,6 +1,7 @@
 /** Old backups give way to new ones, as far as that is safe. */
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { invalid } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type KeyOptions, linksOf, lockBackup, openBackup } from './backup-files.ts';
 import type { BackupLog, ProgressSink } from './ports.ts';
@@ -25,6 +26,7 @@ export interface RemovalOptions extends KeyOptions {
  */
 export async function removeOldBackups(options: RemovalOptions, progress: ProgressSink): Promise<void> {
   const { directory, keep, log, nowMs } = options;
+  if (!(keep >= 1)) throw invalid(`keep is ${keep}`, 'keep at least 1 backup');
   await removeRest(directory);
   const paths = [...(await backupsBelow(directory, nowMs()))].reverse();
   const [newestPath] = paths;

@@ -1,15 +1,50 @@
 /** An application that is itself a node takes its own backups. */
 
 import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startNode } from '@holdfast/node';
+import { isRequestError } from '@holdfast/protocol';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { createBackup, linksOf, openBackup, restoreBackup, verifyBackup } from '../src/index.ts';
 
 describe('backups of an embedded node', () => {
   const directory = useTemporaryDirectory('test', () => stop());
   let stop = async (): Promise<void> => {};
+
+  it('are refused for a URL, and a data directory of that name opens only if it exists', async () => {
+    const before = process.cwd();
+    process.chdir(directory);
+    try {
+      const config = { dataDirectory: 's3://bucket/n1', listen: '127.0.0.1:0', join: [], log: () => {} };
+      await assert.rejects(
+        startNode(config).then((node) => node.stop()),
+        /is not a local path/,
+      );
+      await mkdir('s3:/bucket/n1', { recursive: true, mode: 0o700 });
+      const node = await startNode(config);
+      stop = () => node.stop();
+      const client = node.client();
+      await createBackup(client, './s3:/bucket/old');
+      const refusal = /is not a local path.* \.\/s3:\/bucket\/old /;
+      await assert.rejects(createBackup(client, 's3://bucket/old', { incremental: true }), refusal);
+      await assert.rejects(restoreBackup(client, 's3://bucket/old'), refusal);
+      await restoreBackup(client, './s3:/bucket/old');
+      // The hint must not lead to a refusal.
+      await mkdir('gs:/series/20260101T000000Z', { recursive: true });
+      await assert.rejects(
+        restoreBackup(client, './gs:/series'),
+        (error) =>
+          isRequestError(error) &&
+          error.failure.code === 'VALIDATION' &&
+          /such as \/.*\/gs:\/series\/2026/.test(error.failure.hint),
+      );
+    } finally {
+      await stop();
+      process.chdir(before);
+    }
+  });
 
   it('are taken, added to, verified, and restored to a moment within them', async () => {
     const node = await startNode({

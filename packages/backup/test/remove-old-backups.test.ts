@@ -114,4 +114,10 @@ describe('old backups', () => {
     assert.equal(await series.warning(), null);
     assert.deepEqual(await hours(), ['03']);
   });
+
+  it('all stay if the number to keep would leave none', async () => {
+    await takeMany(1);
+    assert.match((await (await take(0)).warning()) ?? '', /keep is 0/);
+    assert.equal((await hours()).length, 2);
+  });
 });

@@ -282,6 +282,13 @@ describe('backups that are taken again and again', () => {
       while (states.at(-1)?.endsWith('running')) await setTimeout(10);
     };
 
+    it('fail from the start if the directory is a URL, and say where earlier ones are', async () => {
+      begin(cluster.client, new BackupSeries({ directory: 'gs://bucket/b', log: () => {}, nowMs: () => nowMs }));
+      await look();
+      assert.deepEqual([states[0], told[0]], [states.at(-1), 'error backup failed']);
+      assert.match(states[0] ?? '', /^null gs:\/\/bucket\/b is not a local path.* \.\/gs:\/bucket\/b /);
+    });
+
     it('are told, with why one failed, and tried again later', async () => {
       cluster.failsAtChunk = 0;
       begin();

@@ -10,5 +10,6 @@ export * from './evict-oldest.ts';
 export * from './logger.ts';
 export type { Cache, MemoryPressure } from './memory.ts';
 export * from './passing-map.ts';
+export * from './path-problem.ts';
 export * from './threshold.ts';
 export * from './units.ts';

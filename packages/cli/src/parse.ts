@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { parseDurationMs, parseSizeBytes, parseTimeMs } from '@holdfast/api-json';
+import { pathProblem } from '@holdfast/base';
 import { limits, RequestError } from '@holdfast/protocol';
 import { parseHostPort } from '@holdfast/transport/host-port';
 
@@ -76,8 +77,17 @@ function notAnAddress(name: string, value: string): RequestError {
   return usageError(`${name} "${value}" is not an address`, `write it as HOST:PORT, ${example}`);
 }
 
-/** A path. One that begins with ~ was meant for the shell, which leaves it alone in quotes and behind `=`. */
+/** Refuses what is evidently no path, unless it exists: data that is stored under such a name must stay reachable. */
 export function pathOption(name: string): (value: string) => string {
+  return (value) => {
+    const problem = pathProblem(value);
+    if (problem === undefined || existsSync(value)) return uncheckedPathOption(name)(value);
+    throw usageError(`${name}: ${problem}`, 'specify a local path; a tool such as rclone copies to remote storage');
+  };
+}
+
+/** A path that is checked when it is used. One that begins with ~ was meant for the shell, which leaves it alone in quotes. */
+export function uncheckedPathOption(name: string): (value: string) => string {
   return (value) => {
     if (value === '') throw usageError(`${name} is empty`, 'specify a path; check for an unset shell variable');
     if (!/^~[^/]*(\/|$)/.test(value) || existsSync(value)) return value;

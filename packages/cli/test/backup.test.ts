@@ -156,3 +156,11 @@ describe('the state of a backup at a moment', () => {
     }
   });
 });
+
+describe('backup create', () => {
+  it('warns that the variable of a node does not encrypt it', async () => {
+    const io = new FakeIo();
+    io.env = { HOLDFAST_ENCRYPTION_KEY_FILE: 'keys' };
+    assert.match((await io.run('backup create /dev/null')).stderr, /does not encrypt this backup/);
+  });
+});

@@ -79,6 +79,16 @@ describe('start', () => {
     assert.match(io.errors, /holdfast start --data OTHER_DIR --listen HOST:PORT --join 127\.0\.0\.1:7400/);
   });
 
+  it('starts with a URL as --backup-dir, and keeps its protection in the command for another node', async () => {
+    const io = new FakeIo();
+    io.node = async () => runningNode();
+    const running = io.run('start --data d --backup-dir gs://bucket/b --backup-every 1h --encryption-key-file keys');
+    await until(() => /backup failed/.test(io.errors));
+    io.stop('SIGTERM');
+    assert.equal((await running).exitCode, 0);
+    assert.match(io.errors, /add a node: .* --encryption-key-file keys\n/);
+  });
+
   it('prints ready as one JSON line with --json, and no hints', async () => {
     const io = new FakeIo();
     io.node = async () => runningNode();

@@ -195,6 +195,10 @@ export function checkConfig(config: NodeConfig): void {
   if (config.slowlogThresholdMs !== undefined && !(config.slowlogThresholdMs >= 0)) {
     refuse(`invalid --slowlog-threshold: ${config.slowlogThresholdMs} ms`, 'specify a duration such as 100ms');
   }
+  for (const option of ['tickMs', 'backupEveryMs'] as const) {
+    const durationMs = config[option] ?? 0;
+    if (!(durationMs >= 0)) refuse(`invalid ${option}: ${durationMs}`, 'specify a number of milliseconds');
+  }
   if (name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) {
     refuse(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');
   }

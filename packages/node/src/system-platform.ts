@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { afterAccepts } from '@holdfast/base';
+import { existsSync } from 'node:fs';
+import { afterAccepts, pathProblem } from '@holdfast/base';
+import { invalid } from '@holdfast/protocol';
 import { RedisPort } from '@holdfast/redis';
 import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
 import { atTurnEnd, createHost, generatePrivateKey, peerIdOf } from '@holdfast/transport';
@@ -12,6 +14,13 @@ import { machineMemoryBytes } from './status/memory-limits.ts';
 import { anonymousMemoryBytes, descriptorsMax, processGauges, residentMemoryBytes } from './status/process-gauges.ts';
 import { systemClock } from './system-clock.ts';
 
+/** A directory that exists opens whatever its name, so that its data stays reachable. */
+async function openDirectory(path: string): Promise<DataDirectory> {
+  const problem = pathProblem(path);
+  if (problem !== undefined && !existsSync(path)) throw invalid(problem, 'specify a local data directory');
+  return DataDirectory.open(path);
+}
+
 /** The real clock, disk and network. */
 export const systemPlatform: Platform = {
   clock: systemClock,
@@ -20,7 +29,7 @@ export const systemPlatform: Platform = {
   soon: atTurnEnd,
   yieldTurn: () => new Promise((resolve) => setImmediate<[() => void]>(afterAccepts, resolve)),
   disk: new NodeDisk(),
-  openDirectory: (path) => DataDirectory.open(path),
+  openDirectory,
   setEngineAside,
   generatePrivateKey,
   peerIdOf,

@@ -49,6 +49,8 @@ describe('the configuration of a node', () => {
     [{ sessionMemoryBytes: 1_000 }, /invalid --session-memory: 1000 bytes/, /at least 1M/],
     [{ memoryBytesMax: 512 }, /invalid --max-memory: 512 bytes/, /at least 192M/],
     [{ cleanupIntervalMs: -1 }, /invalid --cleanup-interval: -1/, /10s/],
+    [{ tickMs: Number.NaN }, /invalid tickMs: NaN/, /milliseconds/],
+    [{ backupEveryMs: -1 }, /invalid backupEveryMs: -1/, /milliseconds/],
     // A timer cannot wait that long: it would fire at once, for ever.
     [{ cleanupIntervalMs: 2 ** 31 }, /invalid --cleanup-interval: 2147483648/, /at most 24d/],
     [{ name: '' }, /"" is not a valid node name/, /letters/],

@@ -75,6 +75,8 @@ async function createOffline(io: Io, data: string, directory: string, options: C
 }
 
 async function create(io: Io, directory: string, options: CreateOptions): Promise<void> {
+  if (options.encryptionKeyFile === undefined && io.env.HOLDFAST_ENCRYPTION_KEY_FILE)
+    warningsOf(io, options)('HOLDFAST_ENCRYPTION_KEY_FILE does not encrypt this backup; use --encryption-key-file');
   await withClient(io, options, async (client) => {
     const { backup, holdProblem } = await createBackup(client, directory, {
       ...options,

@@ -27,7 +27,7 @@ export function keyCommand(io: Io): Command {
     .description(
       'Adds a new key to a key file. Nodes that use the file encrypt with it after the next `key rotate`, or their next start.',
     )
-    .argument('<file>', 'the key file')
+    .argument('<file>', 'the key file', pathOption('the file'))
     .option('--json', 'print the result as JSON')
     .action(async (file: string, options: FileOptions) =>
       printMade(io, file, await usable(addKey(file, warningsOf(io, options))), options),

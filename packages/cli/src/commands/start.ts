@@ -1,6 +1,7 @@
 /** `start`: runs one node until it is asked to stop. */
 
 import type { BackupSchedule } from '@holdfast/backup';
+import { pathProblem } from '@holdfast/base';
 import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
@@ -37,6 +38,8 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
     });
   });
   const settings = await settingsOf(io, options, starting.signal);
+  const problem = pathProblem(options.data ?? '');
+  if (problem !== undefined) settings.log('warn', 'using a local directory for --data', { problem });
   const { backupDir, backupEvery, backupKeep } = options;
   const isHalf = (backupDir === undefined) !== (backupEvery === undefined);
   if (isHalf || (backupDir === undefined && backupKeep !== undefined)) throw halfASchedule();
@@ -106,8 +109,9 @@ function announce(io: Io, node: StartedNode, options: StartOptions): void {
   }
   const isStrict = options.auth === 'always';
   const token = options.tokenFile === undefined ? '' : ` --token-file ${options.tokenFile}`;
+  const keys = options.encryptionKeyFile === undefined ? '' : ` --encryption-key-file ${options.encryptionKeyFile}`;
   io.stderr.write(
-    `  add a node:  holdfast start --data OTHER_DIR --listen HOST:PORT --join ${address}${token}${isStrict ? ' --auth always' : ''}\n` +
+    `  add a node:  holdfast start --data OTHER_DIR --listen HOST:PORT --join ${address}${token}${isStrict ? ' --auth always' : ''}${keys}\n` +
       `  use it:      holdfast status --node ${address}${token}\n` +
       see +
       (redis === undefined

@@ -11,6 +11,7 @@ import {
   listenAddress,
   pathOption,
   sizeOption,
+  uncheckedPathOption,
   usageError,
 } from '../parse.ts';
 
@@ -189,7 +190,8 @@ export function withStartOptions(command: Command): Command {
       .option(
         '--backup-dir <dir>',
         'directory for scheduled backups; requires --backup-every',
-        pathOption('--backup-dir'),
+        // A node that started with a URL here must start after an upgrade, so only its backups fail.
+        uncheckedPathOption('--backup-dir'),
       )
       .option(
         '--backup-every <duration>',

@@ -22,6 +22,13 @@ export function parseRedisUrl(text: string): RedisAddress {
   }
   const path = url.pathname.replace(/^\//, '');
   if (!/^\d{0,5}$/.test(path)) throw invalid('the path of the Redis URL must be a database number', example);
+  // Some libraries read these parameters. To ignore them would copy other databases, or send the password unencrypted.
+  for (const [name, value] of url.searchParams) {
+    const asksForTls = /^(ssl|tls)$/.test(name) && !/^(false|0)$/i.test(value) && url.protocol === 'redis:';
+    const selectsDatabase = /^(db|database)$/.test(name) && value !== path;
+    if (asksForTls || selectsDatabase)
+      throw invalid(`the parameter ${name} of the Redis URL is not supported`, example);
+  }
   const decoded = (part: string) => (part === '' ? undefined : decode(part));
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
