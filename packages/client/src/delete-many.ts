@@ -7,6 +7,7 @@ import {
   isRequestError,
   type ListFilter,
   limits,
+  mayBeApplied,
   type Operation,
   type Request,
   RequestError,
@@ -40,7 +41,9 @@ export async function deleteIds(client: Executor, ids: readonly string[], option
   const { requestId, ...each } = options;
   let { deleted, left } = await client.execute<'delete'>({ type: 'delete', ids }, options);
   while (left > 0) {
-    const answer = await client.execute<'delete'>({ type: 'delete', ids: ids.slice(-left) }, each);
+    const answer = await client
+      .execute<'delete'>({ type: 'delete', ids: ids.slice(-left) }, each)
+      .catch(failAfter(deleted));
     deleted += answer.deleted;
     left = answer.left;
   }
@@ -93,18 +96,27 @@ export async function deleteMatching(
   deletedBefore = 0,
 ): Promise<number> {
   checkDeletionFilter(filter);
-  const { onProgress, except, ...each } = options;
+  const { onProgress, ...rest } = options;
   let total = deletedBefore;
-  const count = (deleted: number): void => {
+  await deleteInSteps(client, filter, rest, (deleted) => {
     total += deleted;
     onProgress?.(total);
-  };
+  }).catch((error) => failAfter(total)(error));
+  return total;
+}
+
+async function deleteInSteps(
+  client: Executor,
+  filter: ListFilter,
+  { except, ...each }: Omit<DeleteMatchingOptions, 'onProgress'>,
+  count: (deleted: number) => void,
+): Promise<void> {
   const { user, prefix = '', ...others } = filter;
   if (user !== undefined && except === undefined && Object.keys(others).length === 0) {
     const { deleted, left } = await revoke(client, user, prefix, each);
     if (deleted > 0) count(deleted);
     // The command finds nothing outside the token's scope, whereas a list reports FORBIDDEN.
-    if (left === 0 && (deleted > 0 || prefix === '')) return total;
+    if (left === 0 && (deleted > 0 || prefix === '')) return;
   }
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
   for (let pass = 0; ; pass += 1) {
@@ -126,7 +138,7 @@ export async function deleteMatching(
         count(answer.deleted);
       }
     } while (cursor !== null);
-    if (missed === undefined) return total;
+    if (missed === undefined) return;
     if (pass === passesMax - 1) throw new RequestError({ code: 'CONFLICT', id: missed, currentRevision: null });
   }
 }
@@ -166,6 +178,16 @@ async function counted(step: Promise<Answers['delete']>, left = 1): Promise<Answ
     if (!hasCode(error, 'RESULT_DROPPED')) throw error;
     return { deleted: 0, left };
   }
+}
+
+/** The error of a later step would otherwise say that nothing was written. TIMEOUT leaves that open, and asks for a retry. */
+function failAfter(deleted: number): (error: unknown) => never {
+  return (error) => {
+    if (deleted === 0 || !isRequestError(error) || error.code === 'CONFLICT' || mayBeApplied(error.failure))
+      throw error;
+    const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${deleted}`;
+    throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
+  };
 }
 
 function hasCode(error: unknown, code: FailureCode): error is RequestError {

@@ -204,6 +204,21 @@ describe('deletion of many', () => {
     assert.deepEqual(named, [['a', 'b', 'c', 'd', 'e'], ['c', 'd', 'e'], ['e']]);
   });
 
+  it('that fails partway does not say that nothing was written', async () => {
+    const { node } = await sessions(25, 10, []);
+    const { decide } = node;
+    const full = { code: 'NO_SPACE', problem: 'nothing was written' } as const;
+    node.decide = (got) => {
+      const { request } = got;
+      if (request.type === 'delete') return request.ids.length > 1 ? { answer: { deleted: 1, left: 1 } } : full;
+      return request.type === 'list' && request.cursor !== null ? full : decide(got);
+    };
+    const client = clientOf([node]);
+    await assert.rejects(client.deleteMatching({ prefix: 's' }), { code: 'TIMEOUT', message: /NO_SPACE.*so far: 10/ });
+    await assert.rejects(client.delete(['a', 'b']), { code: 'TIMEOUT', message: /so far: 1/ });
+    await assert.rejects(client.delete(['a']), { code: 'NO_SPACE' });
+  });
+
   it('of a user takes one command, or as many as there are sessions for', async () => {
     const { node } = await sessions(3, 10, []);
     const client = clientOf([node]);

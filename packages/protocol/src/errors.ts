@@ -29,8 +29,8 @@ export type Failure =
   | { readonly code: 'NOT_AUTHORISED'; readonly problem: string; readonly hint: string }
   /** Refused: the token is valid, but its role or scope does not allow the request. `problem` names the missing right. */
   | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
-  /** A read timed out. It is safe to retry. */
-  | { readonly code: 'TIMEOUT'; readonly timeoutMs: number }
+  /** A read timed out or, with a `problem`, an operation in several steps failed partway. It is safe to retry. */
+  | { readonly code: 'TIMEOUT'; readonly timeoutMs: number; readonly problem?: string }
   /**
    * The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice.
    */
@@ -110,7 +110,7 @@ export function describe(failure: Failure): string {
     case 'UNREACHABLE':
       return `no node answered at ${failure.addresses.join(', ')}: ${failure.problem}`;
     case 'TIMEOUT':
-      return `no answer within ${failure.timeoutMs} ms`;
+      return failure.problem ?? `no answer within ${failure.timeoutMs} ms`;
     case 'OUTCOME_UNKNOWN':
       return `timed out: request ${failure.requestId} may or may not have been applied`;
     case 'CLIENT_EXPIRED':

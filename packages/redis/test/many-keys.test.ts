@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { rootPrincipal } from '@holdfast/frontend';
 import { limits, RequestError } from '@holdfast/protocol';
 import type { Call } from '../src/commands/call.ts';
+import { databases } from '../src/commands/databases.ts';
+import type { Database } from '../src/commands/definition.ts';
 import { deleteMany, setMany } from '../src/commands/many-keys.ts';
 
 /** A call whose cluster loses its quorum after some steps. */
@@ -11,14 +14,24 @@ function callFailingAfter(steps: number): Call {
     return 0;
   };
   const keys = Array.from({ length: 2 * limits.idsPerCommandMax }, (_, i) => `k${i}`);
-  const requester = { delete: write, request: write };
+  const items = keys.map((id) => ({ id, metadata: { sizeBytes: 1 } }));
+  const list = async () => ({ items, cursor: null });
+  const service = { audit: { action() {} } };
+  const requester = { delete: write, request: write, list, service, principal: rootPrincipal('test') };
   return { keys, args: { length: 1 + 2 * keys.length }, bytes: () => Buffer.from('v'), requester } as unknown as Call;
+}
+
+function flush(name: string): (call: Call) => Promise<unknown> {
+  const { run } = databases.find((command) => command.name === name) ?? assert.fail();
+  return async ({ requester }) => run({ requester, number: 0 } as Database, [Buffer.from(name)]);
 }
 
 describe('a Redis command that runs in steps', () => {
   for (const [name, command, keys] of [
     ['MSET', setMany, limits.idsPerCommandMax],
     ['DEL', deleteMany, limits.idsPerCommandMax],
+    ['FLUSHDB', flush('flushdb'), 500],
+    ['FLUSHALL', flush('flushall'), 500],
   ] as const) {
     it(`${name} reports a partial write as partial`, async () => {
       await assert.rejects(command(callFailingAfter(0)), { code: 'NO_QUORUM' });

@@ -9,6 +9,7 @@ import { databaseOf, databaseSign, keyOf } from '../values/ids.ts';
 import type { Database, DatabaseCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { allKeys, everything, keysIn, pagesOf, prefixesFor } from './key-search.ts';
+import { failAfter } from './many-keys.ts';
 import { audit } from './permissions.ts';
 import { scan } from './scan.ts';
 
@@ -54,13 +55,7 @@ async function flushdb(database: Database, args: readonly Buffer[]): Promise<Rep
   const { requester, number } = database;
   checkFlush(args);
   audit(requester, 'flushdb', `db=${number}`);
-  for await (const items of pagesOf(database, everything)) {
-    await flushPage(
-      requester,
-      items.filter(({ id }) => keyOf(number, id) !== undefined),
-    );
-  }
-  return ok;
+  return flush(database, ({ id }) => keyOf(number, id) !== undefined);
 }
 
 async function flushall(database: Database, args: readonly Buffer[]): Promise<Reply> {
@@ -69,30 +64,48 @@ async function flushall(database: Database, args: readonly Buffer[]): Promise<Re
   checkFlush(args);
   audit(requester, 'flushall');
   // The pages of database 0 include the ids of all others.
-  for await (const items of pagesOf({ ...database, number: 0 }, everything)) await flushPage(requester, items);
+  return flush({ ...database, number: 0 }, () => true);
+}
+
+async function flush(database: Database, isFlushed: (item: ListItem) => boolean): Promise<Reply> {
+  let flushed = 0;
+  try {
+    for await (const items of pagesOf(database, everything)) {
+      for (const ids of batchesOf(items.filter(isFlushed))) {
+        await flushBatch(database.requester, ids);
+        flushed += ids.length;
+      }
+    }
+  } catch (error) {
+    failAfter(flushed)(error);
+  }
   return ok;
 }
 
-async function flushPage(requester: Requester, items: readonly ListItem[]): Promise<void> {
+function* batchesOf(items: readonly ListItem[]): Generator<string[]> {
   let ids: string[] = [];
   let sizeBytes = 0;
   for (const item of items) {
     ids.push(item.id);
     sizeBytes += item.metadata.sizeBytes;
     if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < flushBatchKeys && item !== items.at(-1)) continue;
-    try {
-      await writeEffects(
-        requester,
-        [{ type: 'delete', ids }],
-        ids.map((id) => ({ id, cause: 'flush' })),
-      );
-    } catch (error) {
-      // While disks are full, only a plain delete is accepted. Subscribers then get `del` events.
-      if (!isOwnFault(error)) throw error;
-      await requester.delete(ids);
-    }
+    yield ids;
     ids = [];
     sizeBytes = 0;
+  }
+}
+
+async function flushBatch(requester: Requester, ids: string[]): Promise<void> {
+  try {
+    await writeEffects(
+      requester,
+      [{ type: 'delete', ids }],
+      ids.map((id) => ({ id, cause: 'flush' })),
+    );
+  } catch (error) {
+    // While disks are full, only a plain delete is accepted. Subscribers then get `del` events.
+    if (!isOwnFault(error)) throw error;
+    await requester.delete(ids);
   }
 }
 

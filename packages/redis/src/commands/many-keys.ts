@@ -48,9 +48,13 @@ export async function setMany(call: Call): Promise<Reply> {
 }
 
 /** The error of a later step would otherwise tell the client that nothing was written. */
-function failAfter(keys: number): (error: unknown) => never {
+export function failAfter(keys: number): (error: unknown) => never {
   return (error) => {
-    if (keys === 0 || !isRequestError(error) || error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error)) throw error;
+    if (!isRequestError(error) || error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error)) throw error;
+    // A step of DEL has steps of its own if the values are large.
+    if (error.failure.code === 'TIMEOUT' && error.failure.problem !== undefined)
+      throw new ReplyError('ERR only some keys were processed: repeat the command');
+    if (keys === 0) throw error;
     throw new ReplyError(`ERR only the first ${keys} keys were processed (${error.code}): repeat the command`);
   };
 }
