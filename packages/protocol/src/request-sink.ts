@@ -5,6 +5,8 @@ import type { Operation, Query } from './operations/table.ts';
 
 /** Where the answer to a request goes. One per connection; the number tells its requests apart. */
 export interface ReplyTarget {
+  /** When a write's timeout began, so that a pause on its way to the log counts. Default: when it is submitted. */
+  readonly sinceMs?: number | undefined;
   /** Answers request `number`. `answer` is the object of `Answers[operation]`; it is encoded before the turn ends. */
   reply(number: number, operation: Operation, answer: object): void;
   /** Tells that request `number` failed. */

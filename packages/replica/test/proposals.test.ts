@@ -39,6 +39,7 @@ describe('proposals', () => {
     proposals = new Proposals({
       self,
       nowMs: () => nowMs,
+      logTimeMs: () => 70_000 + nowMs,
       isBusy: () => isBusy,
       activeVersion: () => 1,
       versionOf: (operationCode) => (operationCode === laterCode ? 2 : 1),
@@ -63,6 +64,26 @@ describe('proposals', () => {
     const { header, commands } = proposed[n] ?? assert.fail(`only ${proposed.length} were proposed`);
     proposals.onApplied(header, replies ?? commands.map(() => ok()));
   }
+
+  it('carry their earliest expiry, and are not proposed again after it', () => {
+    submit(1, { timeoutMs: 2_000 });
+    submit(2, { timeoutMs: 60_000 });
+    proposals.flush();
+    nowMs = 2_000;
+    proposals.onLeader();
+    assert.deepEqual([proposed.map(({ header }) => header.timeMs), target.outcome(2)], [[72_000], 'OUTCOME_UNKNOWN']);
+  });
+
+  it('are left out of their batch if a pause has used up their timeout', () => {
+    nowMs = 5_000;
+    proposals.submit(identity(1), 1, bytes(10), 3_000, Object.assign(new RecordingTarget(), { sinceMs: 0 }), 1);
+    submit(2);
+    proposals.flush();
+    assert.deepEqual(
+      proposed.map(({ commands }) => commands.map((command) => command.identity?.sequence)),
+      [[2]],
+    );
+  });
 
   describe('that the work budget deferred', () => {
     const deferred: Reply = { ok: false, failure: deferral };

@@ -12,6 +12,7 @@ function outcomeOf(failure: Failure, copies: number): string {
   const proposals = new Proposals({
     self: { nodeId: 3, incarnation: 77 },
     nowMs: () => 0,
+    logTimeMs: () => 0,
     isBusy: () => true,
     activeVersion: () => 1,
     versionOf: () => 1,

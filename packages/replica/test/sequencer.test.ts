@@ -25,7 +25,8 @@ const nowMs = 1_700_000_000_000;
 
 function batch(batchNumber: number, command: Command): Uint8Array {
   const identity = { clientId: new Uint8Array(16), bornMs: nowMs, sequence: batchNumber, lowestUnanswered: 1 };
-  const header = { originNode: 1, originIncarnation: 1, batchNumber, timeMs: 0 };
+  const expiresAtMs = batchNumber === 0 ? 0 : nowMs + 1_000;
+  const header = { originNode: 1, originIncarnation: 1, batchNumber, timeMs: expiresAtMs };
   return encodeBatch(
     header,
     [
@@ -70,6 +71,7 @@ async function newLeader(version = 4) {
     isLogFull: false,
     isFirstRead: false,
     executions: 0,
+    elapsedMs: 0,
     /** The next pause for heartbeats. */
     pause: undefined as Promise<void> | undefined,
     finish: (effects: Effects): Effects | Promise<Effects> => effects,
@@ -108,7 +110,7 @@ async function newLeader(version = 4) {
     },
     machine: () => machine,
     clock: new ManualClock(),
-    clusterClock: { nowMs: () => nowMs },
+    clusterClock: { nowMs: () => nowMs + controls.elapsedMs },
     accesses: () => ({ count: () => {}, deferredCount: () => () => {}, isFirstRead: () => controls.isFirstRead }),
     isFull: () => false,
     isReady: () => controls.isReady,
@@ -129,6 +131,16 @@ async function newLeader(version = 4) {
 }
 
 describe('the sequencer', () => {
+  it('drops the batches that expire while they are held or on their way', async () => {
+    const { sequencer, controls, flush } = await newLeader();
+    sequencer.propose(increment(1));
+    sequencer.propose(set(2, 5));
+    controls.elapsedMs = 1_001;
+    assert.deepEqual(flush(), []);
+    sequencer.holdsForwarded(forwarded(set(3, 5)));
+    assert.deepEqual([flush(), controls.executions], [[], 0]);
+  });
+
   it('passes proposals through while no request waits, and on a follower', async () => {
     const { sequencer, raft, flush } = await newLeader();
     assert.equal(sequencer.propose(set(1, 5)), 'appended');

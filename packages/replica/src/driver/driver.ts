@@ -142,7 +142,7 @@ export class Driver {
         }
         if (message.type === 'MsgTimeoutNow' && this.#watchdog.isHung) continue;
         if (message.type === 'MsgProp') {
-          if (raft.isLeader && !admitForwarded(message, work.activeVersion(), clusterClock.nowMs())) continue;
+          if (raft.isLeader && !admitForwarded(message, work.activeVersion(), times.logTimeMs)) continue;
           if (work.holdsForwarded(message)) continue;
           if (raft.isLeader) this.#notes.await(from, raft.lastIndex + 1);
         }

@@ -2,7 +2,6 @@ import { Threshold } from '@holdfast/base';
 import type { WriteParts } from '@holdfast/monitoring';
 import type { ReplyTarget } from '@holdfast/protocol';
 import {
-  type BatchCommand,
   type BatchHeader,
   batchCommandBytes,
   encodeBatch,
@@ -15,6 +14,7 @@ import {
   transferMs,
 } from '@holdfast/protocol';
 import { deferral, firstVersion, type Reply, refuseAbove } from '@holdfast/sessions';
+import { type Batch, lateFailure, type Waiter } from './batch.ts';
 import { isLarge, PendingLimits } from './pending-limits.ts';
 
 const batchBytesMax = new Threshold('replica.batchBytes', limits.batchBytesMax, [64, 4_096]);
@@ -27,32 +27,8 @@ const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /** A proposal not applied for this long may have been lost on its way: it is proposed again. */
 const RESEND_AFTER_MS = 1_000;
-
-/** Who waits for one command. */
-interface Waiter {
-  readonly target: ReplyTarget;
-  readonly number: number;
-  readonly deadlineMs: number;
-}
-
-interface Batch {
-  readonly number: number;
-  commands: BatchCommand[];
-  /** Index-aligned with `commands`; undefined once answered. */
-  waiters: (Waiter | undefined)[];
-  sizeBytes: number;
-  /** Of the state machine, that its commands need. */
-  version: number;
-  /** When its first command came. */
-  readonly openedAtMs: number;
-  earliestDeadlineMs: number;
-  /** When it was last handed to Raft; undefined: never, so nothing of it can be in any log. */
-  proposedAtMs: number | undefined;
-  /** It is in the log of this node as leader: it cannot get lost on the way, only with the leadership. */
-  isAppended: boolean;
-  /** How often it was handed to Raft. Each copy may be committed. */
-  copies: number;
-}
+/** However short its timeout, a command has this long to reach the log, because it expires with its whole batch. */
+const EXPIRY_MS_MIN = 1_000;
 
 /** What Raft says to a proposal. */
 export type ProposeOutcome = 'appended' | 'forwarded' | 'no-leader' | 'overloaded';
@@ -60,6 +36,7 @@ export type ProposeOutcome = 'appended' | 'forwarded' | 'no-leader' | 'overloade
 export interface ProposalsPorts {
   readonly self: { readonly nodeId: number; readonly incarnation: number };
   readonly nowMs: () => number;
+  readonly logTimeMs: () => number;
   /** CPU time is scarce, so larger batches are worth a wait. */
   readonly isBusy: () => boolean;
   /** See `MemoryPressure`. */
@@ -84,6 +61,8 @@ export interface ProposalsPorts {
  * Writes on their way: all commands of one turn become one log entry, and the node that
  * received them answers when it applies that entry. The same commands are proposed again, under the same request
  * identities, after a leader change or a silence; the state machine applies each once.
+ *
+ * No command is proposed after it has expired. Until the leader stamps an entry, its time is that expiry, in log time.
  */
 export class Proposals {
   /** The number of commands that were ever queued. */
@@ -135,9 +114,11 @@ export class Proposals {
     }
     const sizeBytes = batchCommandBytes(command);
     const batch = this.#openBatch(sizeBytes, operationCode === operationCodes.execute);
-    const deadlineMs = this.#ports.nowMs() + timeoutMs;
+    const sinceMs = target.sinceMs ?? this.#ports.nowMs();
+    const [deadlineMs, expiresAtMs] = [sinceMs + timeoutMs, sinceMs + Math.max(timeoutMs, EXPIRY_MS_MIN)];
     batch.commands.push(command);
-    batch.waiters.push({ target, number, deadlineMs });
+    batch.waiters.push({ target, number, deadlineMs, expiresAtMs });
+    batch.expiresAtMs = Math.min(batch.expiresAtMs, expiresAtMs);
     batch.sizeBytes += sizeBytes;
     batch.version = Math.max(batch.version, version);
     if (deadlineMs < batch.earliestDeadlineMs) batch.earliestDeadlineMs = deadlineMs;
@@ -156,7 +137,7 @@ export class Proposals {
     const deadlineMs = this.#ports.nowMs() + timeoutMs;
     batch.earliestDeadlineMs = deadlineMs;
     const target: ReplyTarget = { reply: applied, fail: (_number, failure) => failed(failure) };
-    batch.waiters.push({ target, number: 0, deadlineMs });
+    batch.waiters.push({ target, number: 0, deadlineMs, expiresAtMs: batch.expiresAtMs });
     // A full batch: nothing may be added to it.
     batch.sizeBytes = limits.batchBytesMax;
     this.#queue.push(batch);
@@ -202,7 +183,7 @@ export class Proposals {
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
       // The state machine does not remember a temporary refusal, so it may still apply another copy.
       else if (batch.copies > 1 && !isPermanent(reply.failure))
-        waiter.target.fail(waiter.number, this.#lateFailure(batch, position));
+        waiter.target.fail(waiter.number, lateFailure(batch, position));
       else waiter.target.fail(waiter.number, reply.failure);
     }
     this.#time(batch);
@@ -228,6 +209,7 @@ export class Proposals {
       rest ??= { ...this.#newBatch(), version, proposedAtMs, copies, earliestDeadlineMs, sizeBytes };
       rest.commands.push(command);
       rest.waiters.push(waiter);
+      rest.expiresAtMs = Math.min(rest.expiresAtMs, waiter.expiresAtMs);
       batch.waiters[position] = undefined;
       this.#pending.add(command);
     }
@@ -280,11 +262,17 @@ export class Proposals {
     return isSmall && this.#ports.nowMs() - batch.openedAtMs < GROW_MAX_MS;
   }
 
-  #propose(batch: Batch): ProposeOutcome {
+  #propose(batch: Batch): ProposeOutcome | 'expired' {
     const { self } = this.#ports;
+    // In this order, a pause between the two readings shortens the expiry.
+    const [logTimeMs, nowMs] = [this.#ports.logTimeMs(), this.#ports.nowMs()];
+    // A batch that was proposed before cannot change, so the callers of its other commands must repeat them.
+    if (batch.expiresAtMs <= nowMs) this.#answerLate(batch, batch.copies === 0 ? nowMs : Number.POSITIVE_INFINITY);
+    if (!batch.waiters.some(isWaiting)) return 'expired';
+    const timeMs = logTimeMs + Math.ceil(Math.min(batch.expiresAtMs - nowMs, limits.timeoutMsMax));
     // Encoded anew each time: the leader writes its time into these bytes, and an earlier copy may be in its log.
     const payload = encodeBatch(
-      { originNode: self.nodeId, originIncarnation: self.incarnation, batchNumber: batch.number, timeMs: 0 },
+      { originNode: self.nodeId, originIncarnation: self.incarnation, batchNumber: batch.number, timeMs },
       batch.commands,
       batch.version,
     );
@@ -320,6 +308,7 @@ export class Proposals {
       version: firstVersion,
       openedAtMs: this.#ports.nowMs(),
       earliestDeadlineMs: Number.POSITIVE_INFINITY,
+      expiresAtMs: Number.POSITIVE_INFINITY,
       proposedAtMs: undefined,
       isAppended: false,
       copies: 0,
@@ -343,7 +332,7 @@ export class Proposals {
         continue;
       }
       batch.waiters[position] = undefined;
-      waiter.target.fail(waiter.number, this.#lateFailure(batch, position));
+      waiter.target.fail(waiter.number, lateFailure(batch, position));
     }
     batch.earliestDeadlineMs = earliestDeadlineMs;
     if (batch.proposedAtMs === undefined) this.#removeAnswered(batch);
@@ -358,18 +347,9 @@ export class Proposals {
       this.#pending.remove(command);
       return false;
     });
-    batch.waiters = waiters.filter(isWaiting);
-  }
-
-  #lateFailure(batch: Batch, position: number): Failure {
-    if (batch.proposedAtMs === undefined) {
-      return { code: 'NO_QUORUM', problem: 'timed out waiting for a leader with a quorum; nothing was written' };
-    }
-    const identity = batch.commands[position]?.identity;
-    return {
-      code: 'OUTCOME_UNKNOWN',
-      requestId: identity === undefined ? '' : `${Buffer.from(identity.clientId).toString('hex')}:${identity.sequence}`,
-    };
+    const waiting = waiters.filter(isWaiting);
+    batch.waiters = waiting;
+    batch.expiresAtMs = waiting.reduce((min, { expiresAtMs }) => Math.min(min, expiresAtMs), Number.POSITIVE_INFINITY);
   }
 
   #failAll(batch: Batch, failure: Failure): void {
@@ -389,7 +369,7 @@ export class Proposals {
 
 const stopping: Failure = { code: 'NOT_READY', problem: 'the node is stopping' };
 
-function isWaiting(waiter: Waiter | undefined): boolean {
+function isWaiting(waiter: Waiter | undefined): waiter is Waiter {
   return waiter !== undefined;
 }
 

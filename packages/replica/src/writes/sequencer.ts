@@ -10,9 +10,14 @@ import type { ProposeOutcome } from './proposals.ts';
 /** Further proposals are dropped. Their proposers send them again. */
 const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256, 4_096]);
 
-/** A batch of `execute` requests. */
-interface HeldRequests {
+interface HeldBatch {
   readonly payload: Uint8Array;
+  /** In log time. From then on it is dropped: its callers have given up, and may have written since. */
+  readonly expiresAtMs: number;
+}
+
+/** A batch of `execute` requests. */
+interface HeldRequests extends HeldBatch {
   /** After a conflict, it waits until this index is applied. */
   awaitedIndex: LogIndex;
 }
@@ -35,7 +40,7 @@ export class Sequencer {
   readonly #ports: SequencerPorts;
   /** Batches in order of arrival, by origin and number, so that a resent one is held once. */
   readonly #requests = new Map<string, HeldRequests>();
-  readonly #others = new Map<string, { readonly payload: Uint8Array }>();
+  readonly #others = new Map<string, HeldBatch>();
   readonly #pending: PendingWrites;
   #heldBytes = 0;
   #isExecuting = false;
@@ -63,7 +68,7 @@ export class Sequencer {
     if (!raft.isLeader || batches.length === 0) return false;
     for (const { data } of batches) {
       if (this.#mustHold(data)) this.#hold(data);
-      else this.#append(data, clusterClock.nowMs());
+      else if (!this.#hasExpired(decodeBatchHeader(data).timeMs)) this.#append(data, clusterClock.nowMs());
     }
     return true;
   }
@@ -113,17 +118,21 @@ export class Sequencer {
     return this.#ports.raft.isLeader && (this.#heldBytes > 0 || isRequest(payload));
   }
 
+  #hasExpired(expiresAtMs: number): boolean {
+    return this.#ports.clusterClock.nowMs() > expiresAtMs;
+  }
+
   #hold(payload: Uint8Array): void {
-    const { originNode, originIncarnation, batchNumber } = decodeBatchHeader(payload);
+    const { originNode, originIncarnation, batchNumber, timeMs: expiresAtMs } = decodeBatchHeader(payload);
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
     if (held.has(key) || heldBytesMax.isExceededBy(this.#heldBytes / (this.#ports.queueScale ?? 1))) return;
-    if (held === this.#requests) this.#requests.set(key, { payload, awaitedIndex: 0 });
-    else this.#others.set(key, { payload });
+    if (held === this.#requests) this.#requests.set(key, { payload, expiresAtMs, awaitedIndex: 0 });
+    else this.#others.set(key, { payload, expiresAtMs });
     this.#heldBytes += payload.length;
   }
 
-  #release(held: Map<string, { readonly payload: Uint8Array }>, key: string): void {
+  #release(held: Map<string, HeldBatch>, key: string): void {
     this.#heldBytes -= held.get(key)?.payload.length ?? 0;
     held.delete(key);
     if (this.#heldBytes !== 0 && this.#requests.size + this.#others.size === 0) {
@@ -141,6 +150,10 @@ export class Sequencer {
     this.#isExecuting = true;
     for (const [key, held] of [...this.#requests]) {
       if (pending !== undefined && held.awaitedIndex > machine().appliedIndex) continue;
+      if (this.#hasExpired(held.expiresAtMs)) {
+        this.#release(this.#requests, key);
+        continue;
+      }
       if (round.isSpoiled) {
         driver.wake();
         break;
@@ -191,8 +204,8 @@ export class Sequencer {
   }
 
   #appendOthers(): void {
-    for (const [key, { payload }] of this.#others) {
-      if (!this.#append(payload, this.#ports.clusterClock.nowMs())) return;
+    for (const [key, { payload, expiresAtMs }] of this.#others) {
+      if (!this.#hasExpired(expiresAtMs) && !this.#append(payload, this.#ports.clusterClock.nowMs())) return;
       this.#release(this.#others, key);
     }
   }

@@ -42,6 +42,7 @@ export class Writes {
     this.proposals = new Proposals({
       self: { nodeId: identity.nodeId, incarnation: life },
       nowMs: () => clock.monotonicMs(),
+      logTimeMs: () => core.clusterClock.nowMs(),
       isBusy: () => this.load.isBusy,
       queueScale,
       activeVersion: () => machine().version,

@@ -11,7 +11,8 @@ export function watchAnswers({ requests }: Replica, fail: (violation: Violation)
       if (++answers > 1) fail(new Violation('one answer', 'a replica answers a request twice'));
       return target;
     };
-    return { reply: (...reply) => count().reply(...reply), fail: (...failure) => count().fail(...failure) };
+    const { sinceMs } = target;
+    return { sinceMs, reply: (...reply) => count().reply(...reply), fail: (...failure) => count().fail(...failure) };
   };
   requests.submitWrite = (identity, code, body, timeoutMs, target, number) =>
     submitWrite(identity, code, body, timeoutMs, once(target), number);
