@@ -26,6 +26,11 @@ export function noteAccepted(): void {
   isDraining = true;
 }
 
+/** False once a turn has passed without a connection to accept. */
+export function isAccepting(): boolean {
+  return acceptsInRow > 0;
+}
+
 /** Whether connections have been arriving faster than they are accepted. */
 export function isAcceptFlood(): boolean {
   return isDraining && acceptsInRow >= floodAccepts;

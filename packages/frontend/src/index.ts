@@ -9,6 +9,8 @@ export { OpenSockets } from './open-sockets.ts';
 export * from './principal.ts';
 export { type Admission, type Share, writeCost } from './requests/admission.ts';
 export type { AuditLog } from './requests/audit-log.ts';
+export { isLateWrite, type Sender } from './requests/late-writes.ts';
+export type { PauseWatch } from './requests/pause-watch.ts';
 export { RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';
 export { belongsInSlowLog, firstIdOf } from './requests/slow-requests.ts';

@@ -1,6 +1,6 @@
 import type { Server, Socket } from 'node:net';
 import { Server as TlsServer } from 'node:tls';
-import { afterAccepts, isAcceptFlood, noteAccepted } from '@holdfast/base';
+import { afterAccepts, isAcceptFlood, isAccepting, noteAccepted } from '@holdfast/base';
 import type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
 
 /** Of the sockets that were accepted in a flood, so many begin to be read in one turn of the event loop. */
@@ -45,6 +45,11 @@ export class OpenSockets {
       });
     });
     server.on('tlsClientError', (_error: Error, socket: Socket) => socket.destroy());
+  }
+
+  /** Connections may be waiting to be accepted, or to be read for the first time. */
+  get hasBacklog(): boolean {
+    return isAccepting() || this.#unread.size > 0;
   }
 
   /** Undefined if the socket has closed, or did not come from the server. */

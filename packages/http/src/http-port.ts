@@ -59,6 +59,7 @@ export class HttpPort {
     const slots = connections.listener('http', settings.connectionsMax ?? CONNECTIONS_MAX, connectionBytes);
     const server = createServerFor(certificate, slots);
     const sockets = new OpenSockets(server, slots);
+    backend.requests.pauses.waitFor(() => sockets.hasBacklog);
     const accepted = certificate === undefined ? 'connection' : 'secureConnection';
     server.prependListener(accepted, (socket: Socket) => ClientBuffers.track(socket, memory));
     const names = new Set(

@@ -187,11 +187,12 @@ describe('peer frames have the bytes of 0.2.0, and may gain fields', () => {
     const calls: unknown[][] = [];
     const note = (...values: unknown[]): void => void calls.push(values);
     const target = { reply: note, fail: note };
-    submitRequest(extended(recorded('forwarded write')), 'cluster', { submitWrite: note, submitQuery: note }, target);
+    const sink = { submitWrite: note, submitQuery: note };
+    submitRequest(extended(recorded('forwarded write')), 'cluster', sink, target, (since) => since ?? 7);
     deliverReply(extended(recorded('forwarded reply')), target);
     deliverReply(extended(recorded('forwarded refusal')), target);
     assert.deepEqual(calls, [
-      [identity, 1, body, 500, target, 9],
+      [identity, 1, body, 500, { ...target, sinceMs: 7 }, 9],
       [9, 'drain', { node: 'n2' }],
       [9, failure],
     ]);

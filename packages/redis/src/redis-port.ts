@@ -65,6 +65,7 @@ export class RedisPort {
     const { connections } = backend.requests.resources;
     const slots = connections.listener('redis', connectionsMax, connectionBytes[isEncrypted ? 'tls' : 'plain']);
     this.#sockets = new OpenSockets(server, slots);
+    backend.requests.pauses.waitFor(() => this.#hasBacklog());
     this.#backend = backend;
     this.#dispatcher = new Dispatcher(backend.soon, {
       random: backend.random,
@@ -156,6 +157,11 @@ export class RedisPort {
     const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
     await closed;
     clearTimeout(timer);
+  }
+
+  #hasBacklog(): boolean {
+    const receiving = [...this.#connections.values()].filter((connection) => connection.catchUp());
+    return receiving.length > 0 || this.#sockets.hasBacklog;
   }
 
   get #tcpPort(): number {

@@ -20,7 +20,16 @@ function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
   const principal = rootPrincipal('test');
   const requester = new Requester(ports.requests, principal);
   const port = { meter: new Meters(() => 0).redis };
-  const session = { principal, requester, port, database: 0, version: 2, subscriptions: 0, watched: new Map() };
+  const session = {
+    sender: {},
+    principal,
+    requester,
+    port,
+    database: 0,
+    version: 2,
+    subscriptions: 0,
+    watched: new Map(),
+  };
   const reader = new RequestReader();
   reader.isTrusted = true;
   const replies = new ReplyQueue(ports.requests.resources.memory, () => {});

@@ -37,6 +37,7 @@ import { Resources } from '../resources/resources.ts';
 import { Admission } from './admission.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
+import { PauseWatch } from './pause-watch.ts';
 import { Recorder, type RecorderPorts, Submission } from './submission.ts';
 import { WriteQueue } from './write-queue.ts';
 
@@ -63,6 +64,7 @@ interface PreparedWrite {
 }
 
 const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
+const paused: Failure = { code: 'NOT_READY', problem: 'this node was paused for longer than the timeout of the write' };
 const detached: RequestSink = {
   submitWrite: (_identity, _code, _body, _timeoutMs, target, number) => target.fail(number, starting),
   submitQuery: (_query, _timeoutMs, target, number) => target.fail(number, starting),
@@ -87,6 +89,7 @@ export class RequestService {
   readonly audit: AuditLog;
   readonly resources: Resources;
   readonly admission: Admission;
+  readonly pauses: PauseWatch;
   /** Retry identities for callers whose protocol has none. */
   readonly identities: IdentityPools;
   readonly #recorder: Recorder;
@@ -103,6 +106,7 @@ export class RequestService {
     this.meter = meter;
     this.resources = ports.resources ?? new Resources({ clock, log });
     this.admission = new Admission(clock);
+    this.pauses = new PauseWatch(clock);
     this.#soon = ports.soon;
     this.audit = new AuditLog(clock, log);
     this.#recorder = new Recorder(ports, this.audit);
@@ -138,6 +142,7 @@ export class RequestService {
   /** Ends watches and retries. Requests in progress still get their outcome. */
   close(): void {
     this.#closing.abort(new RequestError({ code: 'NOT_READY', problem: 'this node is stopping' }));
+    this.pauses.stop();
   }
 
   /** For a native connection, which closes it at its end. */
@@ -163,6 +168,7 @@ export class RequestService {
             'number writes consecutively from 1 so that retries can be deduplicated',
           );
         }
+        if (this.pauses.delayMs(submission.startedAtMs) >= timeoutMs) throw new RequestError(paused);
         const identity = { clientId: client.clientId, bornMs: client.bornMs, sequence, lowestUnanswered };
         const write = prepare(client.principal, identity, command, body, number);
         writes.add({

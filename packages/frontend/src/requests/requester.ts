@@ -11,13 +11,13 @@ import {
   type ReplyTarget,
   type Request,
   RequestError,
-  sessionEffect,
   transferMs,
 } from '@holdfast/protocol';
 import { hasAccess, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
+import { isLate, type Sender } from './late-writes.ts';
 import type { RequestService } from './request-service.ts';
-import { type ListenerRequest, RetriedRequest } from './retried-request.ts';
+import { type ListenerRequest, payloadBytes, RetriedRequest } from './retried-request.ts';
 
 /** Lets the replica's own failure, which names the cause, arrive before a plain timeout. */
 const GRACE_MS = 300;
@@ -29,14 +29,22 @@ const GRACE_MS = 300;
 export class Requester extends Operations {
   readonly service: RequestService;
   readonly principal: Principal;
+  /** Undefined for the node's own work. */
+  readonly sender: Sender | undefined;
   readonly #timeoutMs: number;
 
   /** @param timeoutMs the default for each request */
-  constructor(service: RequestService, principal: Principal, timeoutMs = 5_000) {
+  constructor(service: RequestService, principal: Principal, timeoutMs = 5_000, sender?: Sender) {
     super(timeoutMs, service.closing, service.clock);
     this.service = service;
     this.principal = principal;
+    this.sender = sender;
     this.#timeoutMs = timeoutMs;
+  }
+
+  /** Its sender has gone, and its request is too old to be proposed. */
+  isLate(nowMs = this.service.clock.monotonicMs()): boolean {
+    return isLate(this.sender, this.service.pauses, nowMs);
   }
 
   /**
@@ -51,19 +59,23 @@ export class Requester extends Operations {
       throw service.refuse(principal, outsideScope(principal, action, 'keys'));
   }
 
-  /** Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn. */
-  send(request: ListenerRequest, target: ReplyTarget): void {
+  /**
+   * Like `execute`, without a promise or a copy: bytes in the answer are valid until the end of the turn.
+   * @param others whose commands it carries too. It is late if any of them is.
+   */
+  send(request: ListenerRequest, target: ReplyTarget, others?: readonly Requester[]): void {
     const timeoutMs = this.#timeoutMs + transferMs(payloadBytes(request));
-    new RetriedRequest(this.service, this.principal, request, timeoutMs, target).start();
+    new RetriedRequest(this, request, timeoutMs, target, others).start();
   }
 
   /** Like `send`, with a promise. */
-  request<Answer>(request: ListenerRequest): Promise<Answer> {
+  request<Answer>(request: ListenerRequest, others?: readonly Requester[]): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      this.send(request, {
+      const target: ReplyTarget = {
         reply: (_number, _operation, answer) => resolve(answer as Answer),
         fail: (_number, failure) => reject(new RequestError(failure)),
-      });
+      };
+      this.send(request, target, others);
     });
   }
 
@@ -81,7 +93,7 @@ export class Requester extends Operations {
         throw invalid(`${request.type} is read-only and does not accept a request id`, 'omit the request id');
       }
       const repeated = requestId === undefined ? undefined : service.identities.resume(principal.name, requestId);
-      new RetriedRequest(service, principal, request, timeoutMs, {
+      new RetriedRequest(this, request, timeoutMs, {
         reply(_number, operation, value) {
           try {
             // Encoding copies the answer out of the replica's memory.
@@ -118,12 +130,4 @@ export class Requester extends Operations {
       answer.then(resolve, reject).finally(release);
     });
   }
-}
-
-function payloadBytes(request: ListenerRequest): number {
-  if (request.type === 'store') return request.data.length;
-  if (request.type === 'execute') return request.input.length;
-  if (request.type !== 'effects' && request.type !== 'txn') return 0;
-  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations.map(sessionEffect);
-  return parts.reduce((sum, part) => sum + payloadBytes(part), 0);
 }

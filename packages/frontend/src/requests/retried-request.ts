@@ -15,23 +15,38 @@ import {
   mayBeApplied,
   nextStep,
   type Operation,
+  type Query,
   quickWriteBytesMax,
   type RefreshCommand,
   type ReplyTarget,
   type Request,
+  sessionEffect,
+  transferMs,
   type ViewQuery,
 } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
 import type { Ticket } from './identity-pool.ts';
+import { lateWrite, type Sender } from './late-writes.ts';
 import type { RequestService } from './request-service.ts';
 
 /** What clients can send, and what only a listener in this process can. */
 export type ListenerRequest = Request | ViewQuery | ExecuteCommand | EffectsCommand | RefreshCommand;
 
+/** On whose behalf a request is made. */
+interface Origin {
+  readonly service: RequestService;
+  readonly principal: Principal;
+  readonly sender: Sender | undefined;
+  isLate(nowMs: number): boolean;
+}
+
 const hedgeAfterMs = new Threshold('frontend.hedgeAfterMs', failoverAfterMs, [1, 500]);
+/** However long the timeout, a caller's write is checked for lateness again after this time. */
+const ATTEMPT_MS_MAX = 3_000;
 const noEffects: Partial<EffectsAnswer> = {};
 /** How long a write that the leader defers is submitted anew. Redis clients wait no longer. */
 const DEFERRALS_MS = 5_000;
+const expired: Failure = { code: 'NOT_READY', problem: 'this node was paused or busy, and the write has timed out' };
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes are in progress for this token' };
 /** The caller did not choose the client id, so its expiry is this node's problem. */
@@ -43,10 +58,16 @@ const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does no
  *
  * Attempts follow each other, except that a slow `execute` request is hedged: it is sent to a peer as well. Only the attempt
  * that is applied first receives a long output, so neither may be abandoned for the other.
+ *
+ * Every attempt of a write first checks that it is not late. The replica proposes nothing after the attempt's timeout.
  */
 export class RetriedRequest implements ReplyTarget {
   inDoubt = false;
   isRepeat = false;
+  /** When the last attempt began. */
+  sinceMs = 0;
+  readonly #origin: Origin;
+  readonly #others: readonly Origin[] | undefined;
   readonly #service: RequestService;
   readonly #principal: Principal;
   readonly #request: ListenerRequest;
@@ -61,14 +82,16 @@ export class RetriedRequest implements ReplyTarget {
   #retries = 0;
 
   constructor(
-    service: RequestService,
-    principal: Principal,
+    origin: Origin,
     request: ListenerRequest,
     timeoutMs: number,
     target: ReplyTarget,
+    others?: readonly Origin[],
   ) {
-    this.#service = service;
-    this.#principal = principal;
+    this.#origin = origin;
+    this.#others = others;
+    this.#service = origin.service;
+    this.#principal = origin.principal;
     this.#request = request;
     this.#timeoutMs = timeoutMs;
     this.#target = target;
@@ -94,6 +117,8 @@ export class RetriedRequest implements ReplyTarget {
     this.inDoubt ||= lacksOutput;
     if (!this.#endAttempt(!lacksOutput)) return;
     this.#ticket?.identity.answered(this.#ticket.sequence, keptBytesOf(operation as ClientCommand['type'], answer));
+    const { sender } = this.#origin;
+    if (sender !== undefined && this.#ticket !== undefined && outcome !== 'retry') sender.receivedAtMs = this.sinceMs;
     if (outcome === 'retry') this.#submitAnew();
     else this.#target.reply(number, operation, answer);
   }
@@ -127,6 +152,33 @@ export class RetriedRequest implements ReplyTarget {
       service.submitQuery(this.#principal, request, leftMs, this, 0);
       return;
     }
+    if (service.pauses.delayMs(nowMs) > 0) service.pauses.afterCatchUp(() => this.#resume(nowMs));
+    else this.#write(request, nowMs);
+  }
+
+  #resume(heldAtMs: number): void {
+    // A hedged request may have got its reply meanwhile.
+    if (this.#openAttempts === 0) return;
+    this.#openAttempts -= 1;
+    const nowMs = this.#service.clock.monotonicMs();
+    // Catching up does not use up the timeout of a write that has yet to start.
+    if (this.#ticket === undefined) this.#deadlineMs += nowMs - heldAtMs;
+    this.#attempt(nowMs);
+  }
+
+  #write(request: Exclude<ListenerRequest, Query | ViewQuery>, nowMs: number): void {
+    const service = this.#service;
+    const isLate = this.#origin.isLate(nowMs) || this.#others?.some((other) => other.isLate(nowMs)) === true;
+    if (isLate || nowMs > this.#deadlineMs) {
+      if (this.#endAttempt(false)) this.#finish(isLate ? lateWrite : expired, this.inDoubt || this.isRepeat);
+      return;
+    }
+    this.sinceMs = nowMs;
+    const attemptMs = ATTEMPT_MS_MAX + transferMs(payloadBytes(request));
+    const leftMs = Math.max(
+      1,
+      Math.min(this.#deadlineMs - nowMs, this.#origin.sender ? attemptMs : Number.POSITIVE_INFINITY),
+    );
     this.#ticket ??= service.identities.begin(this.#principal.name, keptBytesMaxOf(request), nowMs);
     if (this.#ticket === undefined) {
       this.fail(0, windowsFull);
@@ -184,7 +236,7 @@ export class RetriedRequest implements ReplyTarget {
     const service = this.#service;
     if (service.clock.monotonicMs() - this.#startedAtMs >= DEFERRALS_MS) this.#target.fail(0, deferred);
     else {
-      const next = new RetriedRequest(service, this.#principal, this.#request, this.#timeoutMs, this.#target);
+      const next = new RetriedRequest(this.#origin, this.#request, this.#timeoutMs, this.#target, this.#others);
       next.start(undefined, this.#startedAtMs);
     }
   }
@@ -215,4 +267,12 @@ export class RetriedRequest implements ReplyTarget {
       isUnknown ? { code: 'OUTCOME_UNKNOWN', requestId: formatRequestId({ clientId, bornMs, sequence }) } : failure,
     );
   }
+}
+
+export function payloadBytes(request: ListenerRequest): number {
+  if (request.type === 'store') return request.data.length;
+  if (request.type === 'execute') return request.input.length;
+  if (request.type !== 'effects' && request.type !== 'txn') return 0;
+  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations.map(sessionEffect);
+  return parts.reduce((sum, part) => sum + payloadBytes(part), 0);
 }

@@ -52,6 +52,10 @@ export class Submission implements ReplyTarget {
     this.#target = target;
   }
 
+  get sinceMs(): number | undefined {
+    return this.#target.sinceMs;
+  }
+
   /** Marks it as a request of the native protocol. */
   native(body: Uint8Array): this {
     this.body = body;

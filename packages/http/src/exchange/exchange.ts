@@ -1,9 +1,10 @@
 /** One request and its answer. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { RequestService } from '@holdfast/frontend';
+import type { RequestService, Sender } from '@holdfast/frontend';
 import { failureOf, invalid } from '@holdfast/protocol';
 import { admit, type Door, refuseForeignPages } from './admission.ts';
 import { type Answer, failed, json } from './answer.ts';
@@ -21,6 +22,21 @@ export interface Ports {
   readonly door: Door;
   readonly requests: RequestService;
   readonly bodies: Bodies;
+}
+
+/** The server sends no response after a client has closed its sending half, so that client has gone too. */
+class HttpSender implements Sender {
+  receivedAtMs: number;
+  readonly #socket: Socket;
+
+  constructor(socket: Socket, receivedAtMs: number) {
+    this.#socket = socket;
+    this.receivedAtMs = receivedAtMs;
+  }
+
+  get waitedUntilMs(): number {
+    return this.#socket.readable ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
+  }
 }
 
 /** Answers whatever is asked. Never fails: there would be nobody to tell. */
@@ -43,6 +59,7 @@ async function answerOf(
   response: ServerResponse,
   { router, door, requests, bodies }: Ports,
 ): Promise<Answer> {
+  const sender = new HttpSender(request.socket, requests.clock.monotonicMs());
   refuseForeignPages(request, door);
   const method = (request.method === 'HEAD' ? 'GET' : request.method) as Method;
   const url = request.url ?? '';
@@ -58,7 +75,7 @@ async function answerOf(
   }
   if (!('route' in found)) return found.length === 0 ? notThere(path) : notTaken(method, found);
   const { route, parts } = found;
-  const requester = principal && new MeteredRequester(requests, principal);
+  const requester = principal && new MeteredRequester(requests, principal, undefined, sender);
   let receivedBytes = 0;
   try {
     const answer = await route.answer({
@@ -73,7 +90,9 @@ async function answerOf(
         return signalOfEnd(response);
       },
       async body(sizeBytesMax) {
+        const wasComplete = request.complete;
         const body = await bodies.read(request, sizeBytesMax);
+        if (!wasComplete) sender.receivedAtMs = requests.clock.monotonicMs();
         receivedBytes = body.length;
         return body;
       },

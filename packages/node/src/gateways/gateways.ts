@@ -60,6 +60,7 @@ export class Gateways {
       meter: meters.requests,
       log: config.log,
     });
+    this.requests.pauses.start();
     this.authenticator = createAuthenticator(clock, config, meters, this.requests.audit);
   }
 

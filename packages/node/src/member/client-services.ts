@@ -33,6 +33,8 @@ export class ClientServices {
     this.#forwarding = new Forwarding({
       host,
       clock,
+      logTimeMs: () => replica.clusterClock.nowMs(),
+      pauses: parts.requests.pauses,
       directory,
       clusterId: qualifiedClusterId(identity),
       connectedPeers: () => network.connectedPeers(),

@@ -67,6 +67,7 @@ export class Failover implements RequestSink {
     }
     let isSent = false;
     const forwarded: ReplyTarget = {
+      sinceMs: target.sinceMs,
       reply: (_number, operation, answer) => target.reply(number, operation, answer),
       // A peer also answers OVERLOADED when it has no room for the reply to a write that it has applied.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
@@ -146,6 +147,10 @@ class LocalAttempt implements ReplyTarget {
   constructor(target: ReplyTarget, onFailure: (failure: Failure, passOn: () => void) => void) {
     this.#target = target;
     this.#onFailure = onFailure;
+  }
+
+  get sinceMs(): number | undefined {
+    return this.#target.sinceMs;
   }
 
   reply(number: number, operation: Operation, answer: object): void {

@@ -41,14 +41,14 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
   readonly #channel: Channel;
   readonly #clock: Clock;
   readonly #clusterId: string;
+  readonly #logTimeMs: () => number;
   readonly #pending = new Map<number, Pending>();
   readonly #queuedBytesMax: number;
   #nextId = 0;
 
   constructor(
     channel: Channel,
-    clock: Clock,
-    clusterId: string,
+    { clock, clusterId, logTimeMs }: { clock: Clock; clusterId: string; logTimeMs: () => number },
     onClose: () => void,
     queuedBytesMax = forwardedBytesMax,
   ) {
@@ -56,6 +56,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     this.#channel = channel;
     this.#clock = clock;
     this.#clusterId = clusterId;
+    this.#logTimeMs = logTimeMs;
     channel.onFrame = (frame) => {
       try {
         deliverReply(frame, this);
@@ -78,7 +79,9 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     target: ReplyTarget,
     number: number,
   ): void {
-    this.#send({ identity, operationCode, body, timeoutMs }, unknown, target, number);
+    const [logTimeMs, nowMs] = [this.#logTimeMs(), this.#clock.monotonicMs()];
+    const sinceLogTimeMs = logTimeMs - Math.ceil(nowMs - (target.sinceMs ?? nowMs));
+    this.#send({ identity, operationCode, body, timeoutMs, sinceLogTimeMs }, unknown, target, number);
   }
 
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {

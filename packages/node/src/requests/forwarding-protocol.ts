@@ -34,6 +34,8 @@ export interface ForwardedRequest {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly timeoutMs: number;
+  /** The log time at which the timeout of a write began. 0.3.0 does not send it. */
+  readonly sinceLogTimeMs?: number | null | undefined;
 }
 
 const identity = members<RequestIdentity>({
@@ -52,6 +54,7 @@ const requestFrame = message(
     body: bytes,
     timeoutMs: integer,
     identity: orNull(nested(identity)),
+    sinceLogTimeMs: parts.trailing(orNull(integer)),
   }),
 );
 /** Without an operation, the body is a failure. */
@@ -62,15 +65,29 @@ const replyFrame = message(
 );
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
-  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(request.timeoutMs) }, false);
+  const { timeoutMs, sinceLogTimeMs } = request;
+  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs }, false);
 }
 
-/** @throws for a malformed frame, or one from another cluster or recovery epoch */
-export function submitRequest(frame: Uint8Array, clusterId: string, sink: RequestSink, target: ReplyTarget): void {
-  const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = requestFrame.decode(frame, false);
+/**
+ * @param sinceMsOf when a write's timeout began by this node's clock, since the frame may have waited for a paused process
+ * @throws for a malformed frame, or one from another cluster or recovery epoch
+ */
+export function submitRequest(
+  frame: Uint8Array,
+  clusterId: string,
+  sink: RequestSink,
+  target: ReplyTarget,
+  sinceMsOf: (sinceLogTimeMs: number | undefined) => number,
+): void {
+  const request = requestFrame.decode(frame, false);
+  const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = request;
   if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
   if (identity === null) sink.submitQuery(decodeQuery(operationCode, body), timeoutMs, target, number);
-  else sink.submitWrite(identity, operationCode, body, timeoutMs, target, number);
+  else {
+    const timed = { ...target, sinceMs: sinceMsOf(request.sinceLogTimeMs ?? undefined) };
+    sink.submitWrite(identity, operationCode, body, timeoutMs, timed, number);
+  }
 }
 
 export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {

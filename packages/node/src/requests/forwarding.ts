@@ -1,4 +1,5 @@
 import type { Clock } from '@holdfast/base';
+import type { PauseWatch } from '@holdfast/frontend';
 import { limits, problemOf, type ReplyTarget, type RequestSink, type Session } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Channel, Host } from '@holdfast/transport';
@@ -22,6 +23,8 @@ const LARGE_SHARE = 1 / 64;
 export interface ForwardingPorts {
   readonly host: Host;
   readonly clock: Clock;
+  readonly logTimeMs: () => number;
+  readonly pauses: PauseWatch;
   /** Qualified by the recovery epoch. */
   readonly clusterId: string;
   readonly directory: MemberDirectory;
@@ -70,7 +73,7 @@ export class Forwarding {
   }
 
   async #dial(): Promise<void> {
-    const { host, clock, clusterId, directory, connectedPeers } = this.#ports;
+    const { host, clock, directory, connectedPeers } = this.#ports;
     const peers = connectedPeers().flatMap((nodeId) => directory.get(nodeId) ?? []);
     const peer = peers[this.#dials++ % peers.length];
     if (peer === undefined) return;
@@ -78,7 +81,7 @@ export class Forwarding {
     if (channel === undefined) return;
     this.#channels.add(channel);
     const onClose = (): void => void this.#channels.delete(channel);
-    this.#connection = new ForwardingConnection(channel, clock, clusterId, onClose, this.#queuedBytesMax);
+    this.#connection = new ForwardingConnection(channel, this.#ports, onClose, this.#queuedBytesMax);
     if (this.#isClosed) this.close();
   }
 
@@ -104,12 +107,18 @@ export class Forwarding {
     channel.onClose = () => this.#channels.delete(channel);
     channel.onFrame = (frame) => {
       try {
-        if (this.#admit(channel)) submitRequest(frame, clusterId, local, target);
+        if (this.#admit(channel)) submitRequest(frame, clusterId, local, target, this.#sinceMsOf);
       } catch (error) {
         channel.abort(new Error(problemOf(error)));
       }
     };
   }
+
+  readonly #sinceMsOf = (sinceLogTimeMs: number | undefined): number => {
+    const { clock, logTimeMs, pauses } = this.#ports;
+    const nowMs = clock.monotonicMs();
+    return nowMs - (sinceLogTimeMs === undefined ? pauses.delayMs(nowMs) : Math.max(0, logTimeMs() - sinceLogTimeMs));
+  };
 
   /** Checked for every request, since a member can be removed while it is connected. */
   #admit(channel: Channel): boolean {

@@ -1,4 +1,4 @@
-import { localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
+import { isLateWrite, localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
 import { isRequestError, type SessionChange } from '@holdfast/protocol';
 import { executeOnLeader, runUnits } from '../execution/dispatcher.ts';
 import { replyErrorOf } from '../execution/problems.ts';
@@ -136,7 +136,8 @@ export class Waiters implements ChangeListener {
       }
       return outcomes.length === batch.length && !outcomes.some(({ reply }) => isError(reply));
     } catch (error) {
-      this.#fail(waiters, error, false);
+      const isLate = ({ request }: Waiter): boolean => request.call.requester.isLate();
+      this.#fail(isLateWrite(error) ? waiters.filter(isLate) : waiters, error, false);
       return false;
     } finally {
       for (const waiter of waiters) waiter.endPop();

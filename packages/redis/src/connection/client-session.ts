@@ -10,6 +10,7 @@ import type { Statistics } from '../statistics.ts';
 import type { TrackedClient } from '../tracking/tracker.ts';
 import type { Tracking } from '../tracking/tracking.ts';
 import type { Login } from './login.ts';
+import type { RedisSender } from './redis-sender.ts';
 import type { Transaction } from './transaction.ts';
 
 /** What one connection has told of itself, and where it stands. */
@@ -36,6 +37,7 @@ export interface ClientSession extends TrackedClient {
   /** Submits requests as that principal. @throws {ReplyError} NOAUTH */
   readonly requester: Requester;
   readonly login: Login;
+  readonly sender: RedisSender;
   version: ProtocolVersion;
   database: number;
   name: string;

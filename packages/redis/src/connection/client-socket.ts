@@ -2,11 +2,14 @@ import type { Socket } from 'node:net';
 import { joinHostPort } from '@holdfast/base';
 import { readAheadBytes } from '../protocol/limits.ts';
 import { RequestReader } from '../protocol/request-reader.ts';
+import type { RedisSender } from './redis-sender.ts';
 
 /** With this many bytes of unread replies, no further commands are executed. */
 export const unsentBytesMax = 1_048_576;
 /** Requests that are received ahead of their execution while replies are unread: many clients send a whole pipeline before they read. */
 const pipelineBytesMax = 256 * 1_048_576;
+/** The same after a pause, when a close may wait behind all that the TCP buffers of both ends hold. */
+const catchUpBytesMax = 16 * 1_048_576;
 /** A client that is past that limit and reads nothing for this long is deadlocked. */
 const deadlockMs = 2_000;
 
@@ -19,22 +22,29 @@ export class ClientSocket {
   hasEnded = false;
   isClosed = false;
   readonly #socket: Socket;
+  readonly #sender: RedisSender;
   #isStalled = false;
   #isReading = false;
   #mayBeCongested = false;
 
   /** @param onChange it has ended or closed, or can take more replies */
-  constructor(socket: Socket, onData: (sizeBytes: number) => void, onChange: () => void) {
+  constructor(socket: Socket, sender: RedisSender, onData: (sizeBytes: number) => void, onChange: () => void) {
     this.#socket = socket;
+    this.#sender = sender;
     this.address = joinHostPort(socket.remoteAddress ?? '', socket.remotePort ?? 0);
     this.localAddress = joinHostPort(socket.localAddress ?? '', socket.localPort ?? 0);
     socket.on('data', (bytes: Buffer) => {
       this.reader.push(bytes);
+      sender.onRead(bytes.length);
       onData(bytes.length);
     });
-    socket.on('drain', onChange);
+    socket.on('drain', () => {
+      sender.onDrain();
+      onChange();
+    });
     socket.on('end', () => {
       this.hasEnded = true;
+      sender.onEnd();
       onChange();
     });
     socket.on('error', () => socket.destroy());
@@ -42,6 +52,7 @@ export class ClientSocket {
     socket.once('close', () => {
       this.hasEnded = true;
       this.isClosed = true;
+      sender.onClose();
       onChange();
     });
   }
@@ -59,13 +70,15 @@ export class ClientSocket {
   write(bytes: Uint8Array): void {
     if (!this.#socket.destroyed) this.#socket.write(bytes);
     this.#mayBeCongested = true;
+    this.#sender.onWrite();
   }
 
   /** @param isStarved the connection waits for the rest of a request */
-  regulate(isStarved: boolean): void {
+  regulate(isStarved: boolean, isCatchingUp: boolean): void {
     const { isCongested, reader } = this;
-    const hasRoom =
-      isStarved || (reader.isTrusted && reader.waitingBytes < (isCongested ? pipelineBytesMax : readAheadBytes));
+    const aheadBytesMax = isCongested ? pipelineBytesMax : isCatchingUp ? catchUpBytesMax : readAheadBytes;
+    const hasRoom = isStarved || (reader.isTrusted && reader.waitingBytes < aheadBytesMax);
+    if (isStarved) this.#sender.onStarved();
     if (hasRoom && !this.#isReading) this.#socket.resume();
     else if (!hasRoom) this.#socket.pause();
     this.#isReading = hasRoom;

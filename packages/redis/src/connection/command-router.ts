@@ -10,19 +10,18 @@ import type { Dispatcher } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
 import type { Publication } from '../execution/keyspace.ts';
 import { Pipeline } from '../execution/pipeline.ts';
-import { OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
+import { LateWrite, OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import { EncodedReply, queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter } from './command-meter.ts';
+import { halfCloseMs } from './redis-sender.ts';
 import { authorize, whyNot } from './refusal.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
 
-/** A client that closes its sending half this soon after a command still expects the reply. A later one has given up. */
-const halfCloseMs = 250;
 /** Encoded once, since an overloaded node sends it more often than any other reply. */
 const shed = new EncodedReply(
   Buffer.from('-LOADING not executed: the node receives more commands than the cluster can complete\r\n'),
@@ -87,6 +86,7 @@ export class CommandRouter {
     const next = this.#next;
     if (next !== undefined && this.#replies.length === 0) {
       this.#next = undefined;
+      this.#session.sender.receivedAtMs = this.#session.sender.commandAtMs;
       next();
     }
     if (this.waiter === undefined || !this.#session.isEnding) return;
@@ -310,6 +310,7 @@ export class CommandRouter {
       version: this.#session.version,
       tracking: tracked?.tracking,
       sizeBytes,
+      receivedAtMs: this.#session.sender.commandAtMs,
       settle,
     });
   }
@@ -345,7 +346,7 @@ export class CommandRouter {
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;
       this.#replies.settle(slot, reply, this.#meter.completed(current, arrival, calls, sizeBytes, reply));
-      if (!(reply instanceof OutcomeUnknown)) return;
+      if (!(reply instanceof OutcomeUnknown || reply instanceof LateWrite)) return;
       this.discard();
       this.#session.close();
     };

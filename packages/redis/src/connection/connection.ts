@@ -16,7 +16,7 @@ import type { Dispatcher } from '../execution/dispatcher.ts';
 import type { Publication, WatchedKey } from '../execution/keyspace.ts';
 import { timeoutMs } from '../execution/requests.ts';
 import { subscriptionKinds } from '../messages/channels.ts';
-import { requestBytesMax } from '../protocol/limits.ts';
+import { readAheadBytes, requestBytesMax } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { argumentOverheadBytes, ProtocolError } from '../protocol/request-reader.ts';
@@ -24,6 +24,7 @@ import type { ClientSession, PortFacts } from './client-session.ts';
 import { ClientSocket, unsentBytesMax } from './client-socket.ts';
 import { CommandRouter } from './command-router.ts';
 import { Login } from './login.ts';
+import { RedisSender } from './redis-sender.ts';
 import { noAuth } from './refusal.ts';
 import { ReplyQueue } from './reply-queue.ts';
 import { isForAdministrators, tooManyClients } from './reserved-commands.ts';
@@ -70,6 +71,7 @@ export class Connection implements ClientSession, BufferHolder {
   readonly isNear: boolean;
   readonly watched = new Map<string, WatchedKey>();
   readonly login: Login;
+  readonly sender: RedisSender;
   subscriptions = 0;
   moving: ClientSession['moving'];
   tracker: ClientSession['tracker'];
@@ -86,11 +88,12 @@ export class Connection implements ClientSession, BufferHolder {
   readonly #router: CommandRouter;
   readonly #busyUnits: number;
   #requester: Requester | undefined;
-  #receivedAtMs: number;
   /** An estimate for the commands that are pending or in a transaction. */
   #commandOverheadBytes = 0;
   /** Subscriptions and watched keys, added up again only when their number has changed. */
   #names = { count: 0, sizeBytes: 0 };
+  /** The most that `catchUp` has seen since the last pause. */
+  #backlogBytes = 0;
   #isYielding = false;
   #isEnding = false;
   #isClosed = false;
@@ -98,11 +101,11 @@ export class Connection implements ClientSession, BufferHolder {
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
     this.id = id;
     const wake = (): void => ports.flushSoon(this);
-    this.#socket = new ClientSocket(socket, (sizeBytes) => this.#received(sizeBytes), wake);
+    this.sender = new RedisSender(ports.requests.clock);
+    this.#socket = new ClientSocket(socket, this.sender, (sizeBytes) => this.#received(sizeBytes), wake);
     this.#ports = ports;
     this.#replies = new ReplyQueue(ports.requests.resources.memory, wake);
     this.#busyUnits = ports.requests.resources.memory.share(busyUnitsPerByte, 1_024, busyUnits);
-    this.#receivedAtMs = ports.requests.clock.monotonicMs();
     const isClosing = (): boolean => this.#isEnding || this.#isClosed;
     this.#router = new CommandRouter(this, this.#socket.reader, this.#replies, { ...ports, wake, isClosing });
     this.address = this.#socket.address;
@@ -126,7 +129,7 @@ export class Connection implements ClientSession, BufferHolder {
   }
 
   get idleMs(): number {
-    return this.#ports.requests.clock.monotonicMs() - this.#receivedAtMs;
+    return this.#ports.requests.clock.monotonicMs() - this.sender.lastReadAtMs;
   }
 
   get inputBytes(): number {
@@ -157,7 +160,7 @@ export class Connection implements ClientSession, BufferHolder {
     const { principal } = this;
     if (principal === undefined) throw new ReplyError(noAuth);
     if (this.#requester?.principal !== principal)
-      this.#requester = new Requester(this.#ports.requests, principal, timeoutMs);
+      this.#requester = new Requester(this.#ports.requests, principal, timeoutMs, this.sender);
     return this.#requester;
   }
 
@@ -179,6 +182,16 @@ export class Connection implements ClientSession, BufferHolder {
 
   wake(): void {
     this.#ports.flushSoon(this);
+  }
+
+  /** After a pause, reads further ahead than usual. Returns whether it is still receiving such a backlog. */
+  catchUp(): boolean {
+    const { waitingBytes } = this.#socket.reader;
+    if (waitingBytes < readAheadBytes || this.#socket.hasEnded) return false;
+    const hasGrown = waitingBytes > this.#backlogBytes;
+    if (hasGrown) this.#backlogBytes = waitingBytes;
+    this.wake();
+    return hasGrown;
   }
 
   unsubscribe(): void {
@@ -231,8 +244,7 @@ export class Connection implements ClientSession, BufferHolder {
   }
 
   #received(sizeBytes: number): void {
-    const { clock, resources } = this.#ports.requests;
-    this.#receivedAtMs = clock.monotonicMs();
+    const { resources } = this.#ports.requests;
     const overheadBefore = this.#commandOverheadBytes;
     this.#readOn();
     resources.memory.allocated(sizeBytes + this.#commandOverheadBytes - overheadBefore);
@@ -252,7 +264,9 @@ export class Connection implements ClientSession, BufferHolder {
       this.#replies.add(new ReplyError(`ERR Protocol error: ${error.message}`), this.version);
       this.close();
     }
-    this.#socket.regulate(this.#mayRead());
+    const { isCatchingUp } = this.#ports.requests.pauses;
+    if (!isCatchingUp) this.#backlogBytes = 0;
+    this.#socket.regulate(this.#mayRead(), isCatchingUp);
     if (!this.#socket.isCongested) this.#router.advance(this.#socket.isClosed);
   }
 
@@ -275,6 +289,7 @@ export class Connection implements ClientSession, BufferHolder {
       slot.keep();
     }
     this.#commandOverheadBytes += overheadBytes + args.length * argumentOverheadBytes;
+    this.sender.onParsed(this.#socket.reader.waitingBytes);
     this.#router.take(args);
   }
 

@@ -11,7 +11,7 @@ import { afterPause, mustPause } from './pacing.ts';
 import { plainRefresh, refreshTtl } from './plain-expiry.ts';
 import { forwardGet, getStrings, mayReadMuch, plainGets } from './plain-gets.ts';
 import { plainStores, setString } from './plain-strings.ts';
-import { isOwnFault, isResultDropped, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
+import { isOwnFault, isResultDropped, LateWrite, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
 import { hasScript, type RunHistory, SlowRuns, scriptOf } from './slow-runs.ts';
@@ -133,7 +133,7 @@ export class Dispatcher {
     const { service, principal } = requester;
     this.#slowRuns.add(service.clock, {
       costMs: () => this.#slowRuns.costMs(history, script),
-      start: () => executeRuns(requester, [run]),
+      start: () => executeRuns([run]),
       bypass: () => this.#join(run),
       refuse() {
         for (const unit of units) service.countShed(principal, isRead(unit));
@@ -145,7 +145,7 @@ export class Dispatcher {
   /** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all. */
   #join(run: Run): void {
     if (run.units.some(({ tracking }) => tracking === 'exclusive')) {
-      void executeRuns(run.requester, [run]);
+      void executeRuns([run]);
       return;
     }
     const { name, role, scope } = run.requester.principal;
@@ -159,16 +159,24 @@ export class Dispatcher {
     this.#groups.set(key, runs);
     this.#soon(() => {
       this.#groups.delete(key);
-      void executeRuns(run.requester, runs);
+      void executeRuns(runs);
     });
   }
 }
 
 /** A request may execute only its first units. The runs that it did not reach go into the next one. */
-async function executeRuns(requester: Requester, runs: Run[]): Promise<void> {
-  while (runs.length > 0) {
+async function executeRuns(runs: Run[]): Promise<void> {
+  for (let first = runs[0]; first !== undefined; first = runs[0]) {
     const units = firstUnits(runs);
-    const outcomes = await executeOnLeader(requester, units).catch((error) => failed(units, error));
+    const outcomes = await executeOnLeader(first.requester, units).catch((error) => failed(units, error));
+    if (outcomes[0]?.reply instanceof LateWrite) {
+      // The runs of the other connections are sent again.
+      for (const run of runs.splice(0)) {
+        if (run.requester.isLate()) run.done(run.units.map(() => ({ reply: new LateWrite() })));
+        else runs.push(run);
+      }
+      continue;
+    }
     for (let at = 0; at < outcomes.length; ) {
       const run = runs.shift();
       if (run === undefined) break;
@@ -195,7 +203,8 @@ export async function executeOnLeader(requester: Requester, units: readonly Unit
   try {
     const input = encodeInput(requester.principal, units);
     const counts = { commands: units.length, reads: units.filter(isRead).length };
-    const { output } = await requester.request<EffectsAnswer>({ type: 'execute', ...counts, input });
+    const others = units.flatMap(({ calls: [call] }) => (call && call.requester !== requester ? call.requester : []));
+    const { output } = await requester.request<EffectsAnswer>({ type: 'execute', ...counts, input }, others);
     if (output === null) throw new OutcomeUnknown();
     return decodeOutput(output);
   } catch (error) {

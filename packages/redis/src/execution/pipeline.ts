@@ -23,6 +23,7 @@ function onlyReadsKeys({ calls }: Unit): boolean {
 interface QueuedUnit extends Unit {
   readonly requester: Requester;
   readonly sizeBytes: number;
+  readonly receivedAtMs: number;
   readonly settle: (outcome: Outcome) => void;
 }
 
@@ -115,6 +116,7 @@ export class Pipeline implements Share, RunHistory {
       sizeBytes += unit.sizeBytes;
       cost += costOf(unit);
     }
+    if (requester.sender !== undefined) requester.sender.receivedAtMs = first.receivedAtMs;
     this.#running = units.length;
     this.#keptBytes = Number.POSITIVE_INFINITY;
     this.#refusals = 0;

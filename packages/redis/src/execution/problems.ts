@@ -1,4 +1,5 @@
 /** Failures of the cluster as errors of Redis, by whose first word clients decide what to do. */
+import { isLateWrite } from '@holdfast/frontend';
 import { describe, type Failure, isRequestError, limits, problemOf } from '@holdfast/protocol';
 import { changedMembers, writtenKeys } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
@@ -8,6 +9,13 @@ import { Abort } from './interruptions.ts';
 export class OutcomeUnknown extends ReplyError {
   constructor() {
     super('ERR outcome unknown: no answer in time, it may or may not be written');
+  }
+}
+
+/** The commands behind it must not overtake it, so its connection executes nothing further. */
+export class LateWrite extends ReplyError {
+  constructor() {
+    super('ERR not executed: the command has waited too long, and the client has closed its connection');
   }
 }
 
@@ -35,6 +43,7 @@ export const tooLong = 'ERR string exceeds maximum allowed size (proto-max-bulk-
 export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
   if (error instanceof ReplyError) return error;
   if (!isRequestError(error)) return new ReplyError(`ERR internal error: ${problemOf(error)}`);
+  if (isLateWrite(error)) return new LateWrite();
   const isUnknown = !isRead && (error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error));
   return isUnknown ? new OutcomeUnknown() : new ReplyError(messageOf(error.failure));
 }

@@ -19,9 +19,7 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     name: 'blocking pop hides an unknown outcome',
     source: 'Jepsen: an indefinite error must not be reported as a definite one',
     breaks: 'a pop without a response in time fails with LOADING, although it may have taken an element',
-    patches: [
-      { file: waiters, find: 'this.#fail(waiters, error, false);', replace: 'this.#fail(waiters, error, true);' },
-    ],
+    patches: [{ file: waiters, find: ': waiters, error, false);', replace: ': waiters, error, true);' }],
     options: { ...aimedAt(['isolation', 'partition'], 3), workload: 'queues' },
     foundBy: ['no element is lost'],
   },

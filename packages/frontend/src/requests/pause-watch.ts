@@ -1,0 +1,94 @@
+import { type Clock, Threshold, type Timer } from '@holdfast/base';
+import { failoverAfterMs } from '@holdfast/protocol';
+
+/** Long enough for clients to give up on a node, and to write through another. */
+const pauseMs = new Threshold('frontend.pauseMs', failoverAfterMs, [500, 1_500]);
+const TICK_MS = 100;
+/**
+ * Ticks without a backlog. The first precedes all input. On a busy host, each of the others is one turn of the event loop,
+ * and a connection needs a turn each to be resumed, to be read, and to be found closed.
+ */
+const CATCH_UP_TICKS = 5;
+/** A steady flood of connections must not hold writes back for good. A busy host needs seconds for a full listen queue. */
+const CATCH_UP_TICKS_MAX = 150;
+
+/**
+ * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. Time spent computing is no pause.
+ *
+ * What clients sent meanwhile waits in the sockets, ahead of the news that they have gone. So the node then catches up: it
+ * reads all of that before it proposes a write for any of them.
+ */
+export class PauseWatch {
+  readonly #clock: Clock;
+  readonly #backlogs: (() => boolean)[] = [];
+  #timer: Timer | undefined;
+  #tickAtMs = 0;
+  #tickCpuMs = 0;
+  #catchUp: { readonly sinceMs: number; ticks: number; quietTicks: number } | undefined;
+  #caughtUpAtMs = Number.NEGATIVE_INFINITY;
+  #held: (() => void)[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get isCatchingUp(): boolean {
+    return this.#catchUp !== undefined;
+  }
+
+  /** Input that was read until then may have waited through a pause. */
+  get caughtUpAtMs(): number {
+    return this.#caughtUpAtMs;
+  }
+
+  start(nowMs = this.#clock.monotonicMs()): void {
+    this.#tickAtMs = nowMs;
+    this.#tickCpuMs = this.#clock.cpuMs?.() ?? 0;
+    this.#timer = this.#clock.after(TICK_MS, () => this.#tick());
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (this.#catchUp !== undefined) this.#release();
+  }
+
+  /** @param hasBacklog polled while the node catches up: a listener is still accepting or reading what has waited */
+  waitFor(hasBacklog: () => boolean): void {
+    this.#backlogs.push(hasBacklog);
+  }
+
+  /** How long the input that is read now may have waited because of a pause; 0 once the node has caught up. */
+  delayMs(nowMs: number): number {
+    if (this.#timer === undefined) return 0;
+    // The code that the pause interrupted runs before the next tick.
+    if (nowMs - this.#tickAtMs >= pauseMs.value) {
+      const computedMs = (this.#clock.cpuMs?.() ?? 0) - this.#tickCpuMs;
+      if (pauseMs.isReachedBy(nowMs - this.#tickAtMs - computedMs))
+        this.#catchUp = { sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs, ticks: 0, quietTicks: 0 };
+    }
+    return this.#catchUp === undefined ? 0 : nowMs - this.#catchUp.sinceMs;
+  }
+
+  /** Call only while `delayMs` is positive. */
+  afterCatchUp(run: () => void): void {
+    this.#held.push(run);
+  }
+
+  #tick(): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.delayMs(nowMs);
+    this.start(nowMs);
+    const catchUp = this.#catchUp;
+    if (catchUp === undefined) return;
+    catchUp.ticks += 1;
+    if (this.#backlogs.filter((hasBacklog) => hasBacklog()).length === 0) catchUp.quietTicks += 1;
+    if (catchUp.quietTicks === CATCH_UP_TICKS || catchUp.ticks === CATCH_UP_TICKS_MAX) this.#release();
+  }
+
+  #release(): void {
+    this.#catchUp = undefined;
+    this.#caughtUpAtMs = this.#clock.monotonicMs();
+    for (const run of this.#held.splice(0)) run();
+  }
+}
