@@ -48,6 +48,13 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 10,
     program: 'e2e/src/overload/main.ts',
   },
+  'late-writes': {
+    does: 'Freezes each node in turn for 3 to 30 s, SIZE times, while Redis, HTTP and native clients fail over, save and log out.',
+    passesIf: 'no session returns after its logout',
+    minutes: 9,
+    size: 30,
+    load: async () => (await import('./late-writes.ts')).proveLateWrites,
+  },
   'short-lived-clients': {
     does: 'Sends SIZE simulated callers with request IDs through a restart and a snapshot, then thousands through real followers.',
     passesIf: 'no new client is refused, and no retry is applied twice',

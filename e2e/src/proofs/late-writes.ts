@@ -1,0 +1,119 @@
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Client } from '@holdfast/client';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { ClusterProcess, command, commandIn } from '../cluster-process.ts';
+import { seededRandom } from '../seeded-random.ts';
+import { print } from './telling.ts';
+
+const NODES = 3;
+const USERS_PER_PROTOCOL = 6;
+/** Longer than the pauses that a node does not detect, and short enough that a user logs out within the shortest freeze. */
+const TIMEOUT_MS = 2_500;
+/** After a thaw, for late writes to land. */
+const SETTLE_MS = 4_000;
+
+interface Ports {
+  readonly redis: number;
+  readonly http: number;
+}
+
+/** Sends one write to a node, and resolves to true if that acknowledges it in time. */
+type Write = (node: number, id: string, isSave: boolean) => Promise<boolean>;
+
+/** `HOLDFAST_CLONE` names another built clone whose nodes to test. */
+export async function proveLateWrites(freezes: number): Promise<boolean> {
+  const { HOLDFAST_CLONE: clone } = process.env;
+  await using cluster = await ClusterProcess.start(0);
+  const ports: Ports[] = [];
+  for (let count = 0; count < NODES; count += 1) {
+    const [redis, http] = [await freePort(), await freePort()];
+    const flags = ['--redis', `127.0.0.1:${redis}`, '--http', `127.0.0.1:${http}`];
+    await cluster.add(flags, [], clone === undefined ? command : commandIn(clone));
+    ports.push({ redis, http });
+  }
+  const clients: Client[] = [];
+  const native = (): Write => nativeUser(cluster.addresses, clients);
+  const protocols = { redis: () => redisUser(ports), http: () => httpUser(ports), native };
+  const loggedOut = new Set<string>();
+  const failovers: Record<string, number> = {};
+  const random = seededRandom(1);
+  let isOver = false;
+
+  async function live(protocol: string, write: Write, user: number): Promise<void> {
+    for (let visit = 0; !isOver; visit += 1) {
+      const id = `${protocol}:${user}:${visit}`;
+      let node = Math.floor(random() * NODES);
+      for (const isSave of [true, false]) {
+        while (!(await write(node, id, isSave).catch(() => false))) {
+          node = (node + 1) % NODES;
+          if (isSave) failovers[protocol] = (failovers[protocol] ?? 0) + 1;
+          await sleep(20);
+        }
+      }
+      loggedOut.add(id);
+      await sleep(random() * 400);
+    }
+  }
+
+  const users = Object.entries(protocols).flatMap(([protocol, create]) =>
+    Array.from({ length: USERS_PER_PROTOCOL }, (_, user) => live(protocol, create(), user)),
+  );
+  await using reader = new Client({ nodes: cluster.addresses, timeoutMs: 30_000 });
+  const returned = new Set<string>();
+  for (let round = 0; round < freezes; round += 1) {
+    const node = cluster.nodes[round % NODES];
+    const role = node === (await cluster.leader()) ? 'leader' : 'follower';
+    const seconds = round < NODES ? 3 : 3 + Math.round(27 * random() ** 2);
+    node?.freeze();
+    await sleep(seconds * 1_000);
+    node?.thaw();
+    await sleep(SETTLE_MS);
+    const before = new Set(loggedOut);
+    for await (const { id } of reader.listAll()) if (before.has(id)) returned.add(id);
+    print(`${round + 1}: froze ${node?.name} (${role}) for ${seconds} s; ${returned.size} sessions have returned`);
+  }
+  isOver = true;
+  await Promise.all(users);
+  await Promise.all(clients.map((client) => client.close()));
+  print(`${loggedOut.size} logouts; saves that failed over: ${JSON.stringify(failovers)}`);
+  if (returned.size > 0) print(`returned: ${[...returned].slice(0, 20).join(' ')}`);
+  return returned.size === 0 && Object.keys(failovers).length === Object.keys(protocols).length;
+}
+
+/** Keeps its connections, so that writes wait both on accepted ones and in the listen queue. */
+function redisUser(ports: readonly Ports[]): Write {
+  const sockets = new Map<number, ReturnType<typeof connect>>();
+  return async (node, id, isSave) => {
+    const socket = sockets.get(node) ?? connect(ports[node]?.redis ?? 0, '127.0.0.1').on('error', () => {});
+    sockets.delete(node);
+    // SET is proposed by the node, and HSET is executed by the leader.
+    const save = /[02468]$/.test(id) ? `SET ${id} ann` : `HSET ${id} user ann`;
+    socket.write(`${isSave ? save : `DEL ${id}`}\r\n`);
+    const [reply = '-'] = await once(socket, 'data', { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => []);
+    if (String(reply).startsWith('-')) socket.destroy();
+    else sockets.set(node, socket);
+    return !socket.destroyed;
+  };
+}
+
+function httpUser(ports: readonly Ports[]): Write {
+  return async (node, id, isSave) => {
+    const options = { method: isSave ? 'PUT' : 'DELETE', signal: AbortSignal.timeout(TIMEOUT_MS) };
+    const sent = request(`http://127.0.0.1:${ports[node]?.http}/v1/sessions/${id}`, options).on('error', () => {});
+    const [response] = await once(sent.end(isSave ? '"ann"' : undefined), 'response');
+    return response.resume().statusCode < 300;
+  };
+}
+
+/** One client for each node, so that the logout comes from another client than the abandoned save, without its fence. */
+function nativeUser(addresses: readonly string[], opened: Client[]): Write {
+  const clients = addresses.map((address) => new Client({ nodes: [address], timeoutMs: TIMEOUT_MS }));
+  opened.push(...clients);
+  return async (node, id, isSave) => {
+    await (isSave ? clients[node]?.store(id, 'ann') : clients[node]?.delete(id));
+    return true;
+  };
+}
