@@ -68,6 +68,7 @@ export const workloadKinds = [
   'tokens',
   'reads',
   'caching',
+  'late-writes',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
 
@@ -179,6 +180,7 @@ const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
   tokens: [0, 1],
   reads: [0, 1],
   caching: [0, 1],
+  'late-writes': [0],
 };
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
@@ -240,7 +242,9 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     faultMs: (options.seconds ?? random.stream('seconds').pick(SECONDS[workload] ?? BUSY_SECONDS)) * 1_000,
     faults,
     workload,
-    redis: ['callers', 'quotas', 'tokens', 'overload'].includes(workload) || REDIS_WORKLOADS.includes(workload),
+    redis:
+      ['callers', 'quotas', 'tokens', 'overload', 'late-writes'].includes(workload) ||
+      REDIS_WORKLOADS.includes(workload),
     faultEveryMs: random.pick([3_000, 8_000, 20_000]),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,

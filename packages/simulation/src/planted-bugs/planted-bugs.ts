@@ -5,6 +5,7 @@ import { collectionBugs } from './collections.ts';
 import { edgeBugs } from './edges.ts';
 import { electionBugs } from './elections.ts';
 import { joiningBugs } from './joining.ts';
+import { lateWriteBugs } from './late-writes.ts';
 import { membershipBugs } from './membership.ts';
 import { memoryBugs } from './memory.ts';
 import { overloadBugs } from './overload.ts';
@@ -37,6 +38,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...cachingBugs,
   ...requestBugs,
   ...overloadBugs,
+  ...lateWriteBugs,
   ...collectionBugs,
   ...blockingPopBugs,
   ...quotaBugs,

@@ -3,6 +3,7 @@ import { BoundaryWorkload } from '../boundaries/boundary-workload.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { checkForOrphanPages } from '../invariants/orphan-pages.ts';
 import { Violation } from '../invariants/violation.ts';
+import { LateWrites } from '../late-writes/late-writes.ts';
 import { CachingWorkload } from '../redis/caching-workload.ts';
 import { CollectionWorkload } from '../redis/collection-workload.ts';
 import { CounterWorkload } from '../redis/counter-workload.ts';
@@ -246,6 +247,8 @@ function scenarioOf(world: World, machines: readonly Machine[]): Scenario | unde
       return new Callers(world, machines, random);
     case 'tokens':
       return new TokenWorkload(world, machines, random);
+    case 'late-writes':
+      return new LateWrites(world, machines, random);
     case 'reads':
       return new FreshReads(world, machines);
     default:
