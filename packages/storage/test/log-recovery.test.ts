@@ -111,6 +111,28 @@ describeLog('log recovery', () => {
     assert.equal(await isDamaged(disk), true);
   });
 
+  it('finds zeros over the last records once it has been idle, and syncs for that only once', async () => {
+    const disk = new MemoryDisk();
+    let syncs = 0;
+    const log = await create(disk, { syncs: { start: () => syncs++, stop: () => {} } });
+    for (let index = 2; index <= 9; index += 1) {
+      await append(log, { entries: [entry(index, 1, 200)] });
+      log.recordDurableEnd();
+    }
+    assert.equal(syncs, 8);
+    for (let interval = 0; interval < 6; interval += 1) {
+      log.recordDurableEnd();
+      await append(log, { entries: [] });
+    }
+    assert.equal(syncs, 9);
+    disk.crash(() => 0);
+    const path = pathOf((await disk.list(directory)).find((name) => name.endsWith('.log')));
+    const bytes = disk.contents(path).slice();
+    const lastWrite = findLast(bytes.subarray(0, findLast(bytes, 'HFRC')), 'HFRC');
+    for (let at = lastWrite; at < bytes.length; at += 1) if (bytes[at]) disk.corrupt(path, at, bytes[at]);
+    assert.equal(await isDamaged(disk), true);
+  });
+
   it('reports a torn tail once, and never the end of an intact log', async () => {
     const disk = new MemoryDisk();
     const log = await create(disk);

@@ -28,6 +28,8 @@ import { StallNotices } from './stall-notices.ts';
 
 /** One Raft tick, unless told otherwise; elections and heartbeats count in it. */
 export const TICK_MS = 50;
+/** Two intervals and a sync fit into a second. */
+const DURABLE_END_MS = 400;
 
 /** What the loop has others do. */
 export interface DriverWork {
@@ -82,6 +84,7 @@ export class Driver {
   #wasLeader = false;
   #wasFollower = true;
   #ticker: Timer | undefined;
+  #durableEndTimer: Timer | undefined;
   readonly #notes: CommitNotes;
   readonly #watchdog: DiskWatchdog;
   readonly #tickMs: number;
@@ -109,6 +112,7 @@ export class Driver {
 
   start(): void {
     this.#tick();
+    this.#recordDurableEnd();
     this.wake();
   }
 
@@ -116,6 +120,7 @@ export class Driver {
     this.#stopped = true;
     this.#notes.stop();
     this.#ticker?.cancel();
+    this.#durableEndTimer?.cancel();
   }
 
   get raft(): RawNode {
@@ -249,6 +254,12 @@ export class Driver {
       if (raft.isLeader || !(this.#watchdog.isHung || isLeaderBusy)) raft.tick();
       work.onTick();
     });
+  }
+
+  #recordDurableEnd(): void {
+    const { environment, log } = this.#ports;
+    this.#durableEndTimer = environment.clock.after(DURABLE_END_MS, () => this.#recordDurableEnd());
+    log.recordDurableEnd();
   }
 
   /** Whatever the core cannot take, such as a log that was lost, must stop the node, not only the caller. */

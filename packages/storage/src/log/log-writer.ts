@@ -3,25 +3,17 @@ import type { Disk } from '../disk/disk.ts';
 import type { Keyring } from '../envelope/keyring.ts';
 import { TAG_BYTES } from '../envelope/sealer.ts';
 import { errnoOf, StorageError } from '../errors.ts';
+import { FloorSchedule } from './log-floor.ts';
 import type { LogOptions } from './log-options.ts';
 import { type Checkpoint, encodeState, type LogPosition } from './log-payload.ts';
 import { closeRecord, RECORD_HEADER_BYTES, recordKinds, recordSizeBytes, writeRecordHeader } from './log-record.ts';
 import type { LogIdentity } from './log-recovery.ts';
 import { SegmentSeal } from './log-seal.ts';
-import {
-  encodeSegmentHeader,
-  SEGMENT_HEADER_BYTES,
-  type Segment,
-  segmentName,
-  supersede,
-  writeFloor,
-} from './log-segment.ts';
+import { encodeSegmentHeader, SEGMENT_HEADER_BYTES, type Segment, segmentName, supersede } from './log-segment.ts';
 import type { Spare, SpareSegments } from './log-spares.ts';
 
 /** Most that one write takes; what waits beyond it rides the next. Bounds how long one write holds the event loop. */
 const WRITE_SIZE_BYTES_MAX = 8 * 1_048_576;
-/** The floor slot in the header is written again after so many syncs; it rides the next one. */
-const SYNCS_PER_FLOOR = 64;
 const PADDING = new Uint8Array(8);
 
 /** One piece of log work, encoded but for its header. */
@@ -91,7 +83,7 @@ export class LogWriter {
   /** A new segment was asked for, however much room is left in this one. */
   #wantsSegment = false;
   #failure: StorageError | undefined;
-  #syncs = 0;
+  readonly #floors: FloorSchedule;
   #waiting: (() => void)[] = [];
 
   constructor(options: LogWriterOptions, segments: Segment[], written: WrittenState, sequence: number) {
@@ -101,6 +93,7 @@ export class LogWriter {
     this.#written = written;
     this.#sequence = sequence;
     this.#floor = sequence;
+    this.#floors = new FloorSchedule(sequence + 1);
     this.#ordinal = segments.at(-1)?.ordinal ?? 0;
   }
 
@@ -159,10 +152,15 @@ export class LogWriter {
     this.#fail(error);
   }
 
+  /** See `FloorSchedule.poll`. */
+  pollFloor(): boolean {
+    return this.#floors.poll(this.#floor, this.isIdle);
+  }
+
   /** Writes the floor where a later start finds it, durably. */
   async sealFloor(): Promise<void> {
     const active = this.#active();
-    writeFloor(active, this.#floor);
+    this.#floors.write(active, this.#floor);
     await active.file.sync();
   }
 
@@ -289,8 +287,7 @@ export class LogWriter {
       end += size;
     }
     if (parts.length === 0) return false;
-    this.#syncs += 1;
-    if (this.#syncs % SYNCS_PER_FLOOR === 0) writeFloor(active, this.#floor);
+    this.#floors.beforeSync(active, this.#floor);
     active.file.writeSync(parts, start);
     let offset = start;
     for (const work of batch) {

@@ -261,6 +261,11 @@ export class Log implements Omit<LogView, 'snapshot'> {
     });
   }
 
+  /** Call at intervals. Within two of them, the log records where its durable part ends. Only an idle log syncs for that. */
+  recordDurableEnd(): void {
+    if (this.#writer.pollFloor()) this.append({ entries: [], mustSync: true }, () => {});
+  }
+
   /**
    * Notes durably that the state up to `index` is durable outside the log; the log may then be trimmed up to there.
    * @throws {StorageError} as `append`
