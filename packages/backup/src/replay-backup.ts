@@ -36,6 +36,8 @@ export interface BackupLoss {
 /** What is to be restored. */
 export interface StateAtPoint
   extends Pick<StateFacts, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
+  /** The last log entry that it includes whole. */
+  readonly index: number;
   /** Verified only once the iteration has ended. */
   readonly chunks: AsyncIterable<RestoreChunk>;
   /** Set for a salvage. */
@@ -59,15 +61,16 @@ export async function stateAt(
   const { machine, close } = replay;
   try {
     const problems = problemsOf(replay);
+    const facts = { ...machine.facts, index: machine.appliedIndex - (Number.isFinite(point.revisionMax) ? 1 : 0) };
     if (salvage) {
       await machine.flush();
       const checkpoint = readCheckpoint(replay.engine, checksum);
       if (checkpoint === undefined) throw new Error('a flush leaves a checkpoint');
       const loss = { problems, lostWrites: await lostWrites(backup, point, replay) };
-      return salvaged(machine.facts, await salvageCheckpoint(checkpoint, checksum), loss, close);
+      return salvaged(facts, await salvageCheckpoint(checkpoint, checksum), loss, close);
     }
     for (const problem of problems) throw needsSalvage(problem);
-    return { ...machine.facts, chunks: checkedRestoreChunks(() => snapshotOf(machine), checksum, chunkBytes), close };
+    return { ...facts, chunks: checkedRestoreChunks(() => snapshotOf(machine), checksum, chunkBytes), close };
   } catch (error) {
     await close();
     throw error;
@@ -77,9 +80,9 @@ export async function stateAt(
 async function stateOfFull(backup: BackupDirectory, full: BackupLink, salvage: boolean): Promise<StateAtPoint> {
   const read = () => backup.read(full);
   const close = () => Promise.resolve();
-  const { revision, logTimeMs, sessions } = full;
+  const { revision, index, logTimeMs, sessions } = full;
   const { sizeBytes, wallOffsetMs } = await snapshotFacts(read(), checksum);
-  const facts = { revision, logTimeMs, wallOffsetMs, sessions, sizeBytes };
+  const facts = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes };
   if (salvage) return salvaged(facts, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
   async function* chunks(): AsyncGenerator<RestoreChunk> {
     let found = 0;

@@ -1,5 +1,5 @@
 import { formatTime } from '@holdfast/base';
-import { invalid, type RestoreOutcome } from '@holdfast/protocol';
+import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
 import { revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
 import { bytesOf, type KeyOptions, linksOf, openBackup } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
@@ -22,6 +22,8 @@ export interface RestoreBackupOptions extends KeyOptions, PointOptions, Pick<Res
   readonly mode?: 'replace' | 'merge' | undefined;
   /** Also restore sessions that this cluster deleted after the backup. Default false. */
   readonly includeDeleted?: boolean | undefined;
+  /** Merge even if a salvage of this cluster has lost the evidence of later changes. Default false. */
+  readonly includeUncertain?: boolean | undefined;
   /** Restore what is intact of a damaged backup, and report the rest as `loss`. Default false. */
   readonly salvage?: boolean | undefined;
   /** Called once per phase. `total` is in bytes (verify), log entries (replay) or sessions (restore). */
@@ -69,20 +71,47 @@ export async function restoreBackup(
     const backupTimeMs = state.logTimeMs + shiftMs + (target?.wallOffsetMs ?? 0);
     const backupRevision = isOtherCluster ? revisionOfOtherCluster : state.revision;
     const deletedAfter = includeDeleted ? null : backupRevision;
-    if (!includeDeleted) warnOfUndoneLogouts(backupTimeMs, isOtherCluster, options);
-    const onBlocking = () => options.warn?.(blockingWarning(state));
-    const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking, cancellation };
-    const chunks = shifted(state.chunks, shiftMs);
-    const outcome = await restoreSessions(client, chunks, plan, progressOf('restore', state.sessions));
-    return {
-      ...outcome,
+    const source = {
       backupRevision: state.revision,
       backupTimeMs,
       isOtherCluster,
       ...(state.loss && { loss: state.loss }),
     };
+    if (!includeDeleted && !isOtherCluster && (await isInDoubt(client, state))) {
+      if (mode !== 'replace' && options.includeUncertain !== true) {
+        return {
+          state: 'done',
+          restored: 0,
+          skipped: state.sessions,
+          skippedDeleted: 0,
+          revision: 0,
+          isInDoubt: true,
+          ...source,
+        };
+      }
+      options.warn?.(
+        'a salvage has lost the record of changes after this backup: logouts may be undone, and old values may return',
+      );
+    }
+    if (!includeDeleted) warnOfUndoneLogouts(backupTimeMs, isOtherCluster, options);
+    const onBlocking = () => options.warn?.(blockingWarning(state));
+    const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking, cancellation };
+    const chunks = shifted(state.chunks, shiftMs);
+    const outcome = await restoreSessions(client, chunks, plan, progressOf('restore', state.sessions));
+    return { ...outcome, ...source };
   } finally {
     await state.close();
+  }
+}
+
+async function isInDoubt(client: BackupClient, { revision, index }: StateAtPoint): Promise<boolean> {
+  try {
+    const query = { type: 'restore-status', restoreId: 'none', backup: { revision, index } } as const;
+    return (await client.execute<'restore-status'>(query)).isInDoubt === true;
+  } catch (error) {
+    // A node of an earlier release does not know the question, and its salvages record no doubt.
+    if (isRequestError(error) && error.code === 'VALIDATION') return false;
+    throw error;
   }
 }
 

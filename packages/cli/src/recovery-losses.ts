@@ -45,10 +45,13 @@ function sessionLines({ sessions, unidentifiedSessions, ranges }: Losses): Line[
 function otherLines({ uncertainWrites, tombstones, systemRecords, unfinishedRestore, lostRestore }: Losses): Line[] {
   const lines = uncertainWrites.map((write): Line => ['uncertain write', describeWrite(write)]);
   if (tombstones > 0) {
-    lines.push(['dropped tombstones', `${tombstones}: a late save or a restore can bring these deleted sessions back`]);
+    lines.push([
+      'dropped tombstones',
+      `${tombstones}: restore --merge will skip all earlier backups unless overridden`,
+    ]);
   }
   if (systemRecords > 0) {
-    const effect = 'a retry may be applied twice, and a session may count as never read';
+    const effect = 'a later retry may be applied twice, and a session may count as never read';
     lines.push(['dropped metadata', `${systemRecords} records of clients, events and read counts: ${effect}`]);
   }
   if (lostRestore) lines.push(['dropped restore', 'the sessions of a committed restore are lost: run it again']);

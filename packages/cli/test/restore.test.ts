@@ -76,6 +76,20 @@ describe('restoring a backup', () => {
     assert.doesNotMatch(await restored(0, 0, '--replace'), /skipped because/);
   });
 
+  it('merges a backup that a salvage has put in doubt only on request', async () => {
+    const run = async (...flags: string[]) => {
+      const io = new FakeIo();
+      const outcome = { state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9, isInDoubt: true };
+      io.answer = ({ type }) => (type === 'restore-status' ? outcome : { clusterId: 'c', nodes: [] });
+      const { stderr } = await io.run(['restore', directory, '--merge', ...flags]);
+      return { stderr, isBegun: io.requests.some(({ request }) => request.type === 'restore-begin') };
+    };
+    const [skipped, overridden] = [await run(), await run('--include-uncertain')];
+    assert.deepEqual([skipped.isBegun, overridden.isBegun], [false, true]);
+    assert.match(skipped.stderr, /nothing was restored: .*--include-uncertain/);
+    assert.match(overridden.stderr, /^warning: a salvage has lost .*logouts may be undone/m);
+  });
+
   it('does not suggest --include-deleted for deletions that it cannot undo', async () => {
     const during = /^sessions skipped because they were deleted during the restore: 2$/m;
     assert.match(await restored(2, 2, '--include-deleted'), during);

@@ -3,7 +3,7 @@ import { type Command, decodeValue, encodeValue } from '@holdfast/protocol';
 import { store } from '../../sessions/test/harness.ts';
 import { backUp, openAt } from '../../sessions/test/restore-harness.ts';
 import { salvageSurvivor } from '../src/index.ts';
-import { directoryWith, overwriteText, record, useDirectories } from './stored-directories.ts';
+import { directoryWith, overwriteText, record, recovered, useDirectories } from './stored-directories.ts';
 
 const write = (id: string, value: string): Command => store(id, { data: encodeValue(value), user: 'ann' });
 /** Fills a block, so that it can be lost alone. */
@@ -27,7 +27,7 @@ async function restoreOf(mode: 'replace' | 'merge', values: Record<string, strin
 /** Overwrites `damaged` in the engine's files, and salvages the directory. */
 async function salvage(checkpoints: Command[][], tail: Command[], damaged: string) {
   const { ports } = await directoryWith(checkpoints, tail);
-  overwriteText(ports, damaged);
+  await overwriteText(ports, damaged);
   const { machine, losses, close } = await salvageSurvivor(ports, record);
   const { items } = await machine.list({ filter: {}, limit: 100, cursor: null, withData: true });
   await close();
@@ -44,24 +44,13 @@ describe('salvaging a data directory during a restore', function () {
   for (const mode of ['replace', 'merge'] as const) {
     const kept = mode === 'merge' ? { old: 'live', both: 'live' } : {};
 
-    it(`completes a ${mode} that the log commits`, async () => {
-      const restore = await restoreOf(mode, { both: 'backup', restored: 'backup' });
-      const { values, losses } = await salvage([...old, restore.slice(0, 2)], [...restore.slice(2), later], 'damaged');
-      assert.deepEqual(values, { both: 'backup', restored: 'backup', late: 'backup', later: 'live', ...kept });
-      assert.deepEqual([losses.unfinishedRestore, losses.lostRestore], [false, false]);
-    });
-
-    it(`keeps nothing outdated if a committed ${mode} has lost its upload`, async () => {
-      const restore = await restoreOf(mode, { both: 'backup', restored: large('uploaded') });
-      const touch = { type: 'touch', id: 'restored', ttlMs: 5_000, ifRevision: null } as Command;
-      const tail = [...restore.slice(2), later, touch];
-      const { values, losses } = await salvage([...old.slice(0, 1), restore.slice(0, 2)], tail, 'uploaded');
-      assert.deepEqual(values, { later: 'live', ...kept });
+    it(`keeps nothing outdated if the log commits a ${mode}`, async () => {
+      const restore = await restoreOf(mode, { both: 'backup', restored: 'backup', lost: 'backup' });
+      const tail: Command[] = [...restore.slice(2), { type: 'touch', id: 'restored', ttlMs: 5_000 }];
+      const { values, losses, dropped } = await salvage([...old, restore.slice(0, 2)], tail, 'damaged');
+      assert.deepEqual(values, kept);
       assert.deepEqual([losses.unfinishedRestore, losses.lostRestore], [true, true]);
-      assert.deepEqual(
-        losses.uncertainWrites.map(({ ids }) => ids),
-        [['later'], ['restored']],
-      );
+      assert.ok(dropped.includes('restored') && dropped.includes('lost'));
     });
 
     it(`drops a ${mode} that the log does not commit`, async () => {
@@ -72,26 +61,13 @@ describe('salvaging a data directory during a restore', function () {
     });
   }
 
-  it('does not let a merge replace a lost session by its old value', async () => {
-    const { values, dropped } = await salvage(old, await restoreOf('merge', { lost: 'backup' }), 'damaged');
-    assert.deepEqual([values, dropped], [{ old: 'live', both: 'live', late: 'backup' }, ['lost']]);
-  });
-
-  // The directory of a segment repeats the first key of each block.
-  for (const [lost, ids, kept] of [
-    [
-      'a block',
-      ['logged-out', ...Array.from({ length: 900 }, (_, i) => `${i % 2 ? 'a' : 'z'}:${i}`)],
-      { late: 'backup' },
-    ],
-    ['the directory', ['logged-out'], {}],
-  ] as const) {
-    it(`does not let a restore undo a logout if ${lost} of the tombstones is lost`, async () => {
-      const restore = await restoreOf('replace', { 'logged-out': 'backup' });
-      const logouts: Command[] = [...ids.map((id) => write(id, 'live')), { type: 'delete', ids }];
-      const { values, dropped, losses } = await salvage([...old, logouts], restore, 'logged-out');
-      assert.deepEqual([values, losses.tombstones > 0], [kept, true]);
-      assert.deepEqual(dropped.sort(), 'late' in kept ? ['logged-out'] : ['late', 'logged-out']);
+  it('puts every earlier backup in doubt if tombstones are lost', async () => {
+    const logout: Command[] = [write('logged-out', 'live'), { type: 'delete', ids: ['logged-out'] }];
+    const { ports, revision, appliedIndex: index } = await directoryWith([...old, logout]);
+    await overwriteText(ports, 'logged-out');
+    await recovered(ports, await salvageSurvivor(ports, record), (machine) => {
+      assert.equal(machine.restores.isInDoubt({ revision, index }), true);
+      assert.equal(machine.restores.isInDoubt({ revision: machine.revision, index: machine.appliedIndex }), false);
     });
-  }
+  });
 });

@@ -1,21 +1,12 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { type Command, decodeValue, encodeValue } from '@holdfast/protocol';
-import type { SessionMachine } from '@holdfast/sessions';
-import { checksum, Keyring, MasterKey, openEngine, readNodeRecord, settleRecovery } from '@holdfast/storage';
+import { checksum, Keyring, MasterKey, openEngine } from '@holdfast/storage';
 import { Random } from '../../base/test/random.ts';
 import { bitmapKey, blockKey } from '../../sessions/src/engine/keys.ts';
 import { addition, additions, collectionAt, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { type Driven, store } from '../../sessions/test/harness.ts';
-import {
-  openStorage,
-  openSurvivor,
-  planRecovery,
-  recover,
-  type StorageBootPorts,
-  type Survivor,
-  salvageSurvivor,
-} from '../src/index.ts';
+import { openSurvivor, type Survivor, salvageSurvivor } from '../src/index.ts';
 import {
   copyOf,
   directoryWith,
@@ -23,6 +14,7 @@ import {
   overwrite,
   overwriteText,
   record,
+  recovered,
   useDirectories,
 } from './stored-directories.ts';
 
@@ -31,28 +23,13 @@ const ids = Array.from({ length: SESSIONS }, (_, i) => `session:${i}`);
 const textFor = (id: string, version = 0) => `${id} ${version} `.padEnd(id.endsWith('7') ? 2_000 : 200, '.');
 const write = (id: string, version = 0) =>
   store(id, { data: encodeValue(textFor(id, version)), user: `u${id.at(-2)}` });
-const wallMs = Date.UTC(2030, 0, 1);
+/** Lets the log be trimmed, so that it cannot rebuild the state. */
+const padding = [0, 1].map(() => ids.slice(0, 40).map((id) => write(id)));
 
 describe('salvaging a data directory', function () {
   this.timeout(60_000);
   const random = new Random(1);
   useDirectories();
-
-  /** Completes the recovery, and passes the state that the node would start with. */
-  async function recovered(ports: StorageBootPorts, survivor: Survivor, check: (machine: SessionMachine) => unknown) {
-    await recover(ports, survivor, planRecovery(survivor, { wallMs, dropSessions: false }));
-    await settleRecovery(ports.disk, ports.directory.path);
-    const current = (await readNodeRecord(ports.disk, ports.directory.path)) ?? assert.fail();
-    const { machine, engine, log } = await openStorage(ports, current);
-    try {
-      await machine.verify();
-      await check(machine);
-    } finally {
-      await machine.close();
-      await engine.close();
-      await log.close();
-    }
-  }
 
   function assertReported({ losses, machine }: Survivor, wanted: readonly string[], version = 0): string[] {
     const missing = wanted.filter((id) => machine.get(id) === undefined);
@@ -133,65 +110,93 @@ describe('salvaging a data directory', function () {
     await survivor.close();
   });
 
-  it('replays the log around lost sessions, so that conditional writes to other keys succeed', async () => {
+  it('replays the log around lost sessions, so that Redis writes to other keys succeed', async () => {
     const checkpoints = [ids.map((id) => write(id)), [effects(edit('list', 'list', null, additions('list', 40)))]];
-    const revision = SESSIONS + 2;
-    const guarded = (at: number, command: Command) => ({ ...command, revision: revision + at });
+    const [revision, index] = [SESSIONS + 2, 7];
+    const guarded = (at: number, command: Command) => ({ ...command, revision: revision + at, index: index + at + 1 });
     const { ports, ...made } = await directoryWith(checkpoints, [
-      { type: 'touch', id: 'session:100', ttlMs: 5_000, ifRevision: null } as Command,
-      store('other'),
-      store('other', { data: encodeValue('second'), ifRevision: revision + 2 }),
-      guarded(3, effects(edit('list', 'list', 'list', [addition('list', 'new', 0)]), store('beside'))),
-      guarded(4, effects(store('after'))),
-      // What a leader logs for a request that it defers.
-      guarded(Number.MAX_SAFE_INTEGER - revision, effects()),
+      { type: 'touch', id: 'session:100', ttlMs: 5_000 },
+      guarded(1, effects(edit('list', 'list', 'list', [addition('list', 'new', 0)]), store('beside'))),
+      guarded(2, effects(store('after'))),
     ]);
-    assert.equal(made.revision, revision);
-    overwriteText(ports, 'session:100 0');
-    overwriteText(ports, 'm25');
+    assert.deepEqual(made, { revision, appliedIndex: index });
+    await overwriteText(ports, 'session:100 0');
+    await overwriteText(ports, 'm25');
     await assert.rejects(openSurvivor(await copyOf(ports), record), /damaged|lost/);
     const survivor = await salvageSurvivor(ports, record);
     const missing = assertReported(survivor, ids);
-    const { sessions, unidentifiedSessions, uncertainWrites, ranges } = survivor.losses;
+    const { sessions, unidentifiedSessions, ranges } = survivor.losses;
     assert.deepEqual(sessions.map(({ id }) => id).sort(), [...missing, 'list'].sort());
     assert.ok(missing.includes('session:100') && missing.length < 40);
-    assert.deepEqual([unidentifiedSessions, uncertainWrites], [0, []]);
-    assert.ok(ranges.length > 0);
+    assert.ok(unidentifiedSessions <= 1 && ranges.length > 0);
     await recovered(ports, survivor, async (machine) => {
-      assert.equal(decodeValue(machine.get('other')?.data ?? assert.fail()), 'second');
       assert.ok(machine.get('beside') && machine.get('after'));
-      assert.equal(await machine.count(), SESSIONS - missing.length + 4);
+      assert.equal(await machine.count(), SESSIONS - missing.length + 3);
     });
   });
 
-  it('lists conditional deletions that miss because a lost session has shifted the revisions', async () => {
-    const revision = SESSIONS + 3;
-    const deletion = { type: 'delete', ids: ['guarded'] } as const;
-    const { ports, appliedIndex } = await directoryWith(
-      [ids.map((id) => write(id)), [store('lost', { data: encodeValue('overwritten'), user: 'ann' })]],
-      [
-        { type: 'delete-by-user', user: 'ann' },
-        store('listed'),
-        store('guarded'),
-        { type: 'delete-unchanged', sessions: [{ id: 'listed', revision: revision + 1 }] },
-        {
-          type: 'txn',
-          guards: [{ type: 'revision', id: 'guarded', revision: revision + 2 }],
-          thenDo: [deletion],
-          elseDo: [],
-        },
-      ] as Command[],
+  for (const isApplied of [false, true]) {
+    it(`keeps a demotion and a logout after a patch of a lost session ${isApplied ? 'succeeded' : 'failed'}`, async () => {
+      const role = (name: string) => [{ field: 'role', value: encodeValue(name) }];
+      const admin = (id: string) => store(id, { data: encodeValue({ role: 'admin' }) });
+      const revision = isApplied ? 84 : 83;
+      const rest = { ownChanges: [], unset: [], ttlMs: null, lifetimeMs: null, labels: null };
+      const { ports } = await directoryWith(
+        [...padding, [store('victim', { data: encodeValue({ role: 'overwritten' }) })]],
+        [
+          { type: 'patch', id: 'victim', ifRevision: isApplied ? 81 : 1, set: role('other'), unset: [] },
+          admin('s'),
+          admin('out'),
+          { type: 'save', id: 's', baseRevision: revision, set: role('guest'), policy: 'merge', ...rest },
+          { type: 'delete-unchanged', sessions: [{ id: 'out', revision: revision + 1 }] },
+        ],
+      );
+      await overwriteText(ports, 'overwritten');
+      const { machine, losses, close } = await salvageSurvivor(ports, record);
+      assert.deepEqual(decodeValue(machine.get('s')?.data ?? assert.fail()), { role: 'guest' });
+      assert.equal(machine.get('out'), undefined);
+      assert.deepEqual(losses.sessions.map(({ id }) => id).sort(), ['out', 'victim']);
+      await close();
+    });
+  }
+
+  it('does not repeat a retry whose client record is lost', async () => {
+    const identity = (sequence: number) => ({
+      clientId: Buffer.from('..overwritten...'),
+      bornMs: 0,
+      sequence,
+      lowestUnanswered: sequence,
+    });
+    const login = { command: store('deleted'), identity: identity(1) };
+    const { ports } = await directoryWith(
+      [...padding, [login, { type: 'delete', ids: ['deleted'] }]],
+      [login, { command: store('next'), identity: identity(2) }],
     );
-    const intact = await salvageSurvivor(ports, record);
-    assert.deepEqual([intact.machine.get('listed'), intact.machine.get('guarded')], [undefined, undefined]);
-    await intact.close();
-    overwriteText(ports, 'overwritten');
-    const survivor = await salvageSurvivor(ports, record);
-    assert.deepEqual(survivor.losses.uncertainWrites, [
-      { index: appliedIndex + 4, operation: 'delete-unchanged', ids: ['listed'] },
-      { index: appliedIndex + 5, operation: 'txn', ids: ['guarded'] },
-    ]);
-    await survivor.close();
+    await overwriteText(ports, 'overwritten');
+    const { machine, losses, close } = await salvageSurvivor(ports, record);
+    assert.deepEqual(
+      [machine.get('deleted'), machine.get('next')?.id, losses.systemRecords > 0],
+      [undefined, 'next', true],
+    );
+    await close();
+  });
+
+  it('keeps no stale session if a release that does not write METADATA has run, and a small file is truncated', async () => {
+    const versions = [0, 1, 2, 3].map((version) => ids.slice(0, 100).map((id) => write(id, version)));
+    const old = await directoryWith(versions.slice(0, 1));
+    const original = await directoryWith(versions);
+    const copy = ({ directory }: typeof old.ports) => `${directory.engineDirectory}/METADATA`;
+    writeFileSync(copy(original.ports), readFileSync(copy(old.ports)));
+    const losses: number[] = [];
+    for (const [path, { length }] of filesOf(original.ports)) {
+      if (!/\.(ldb|log)$/.test(path) || length > 4_096) continue;
+      const ports = await copyOf(original.ports);
+      truncateSync(`${ports.directory.engineDirectory}/${path.split('/').at(-1)}`, 10);
+      const survivor = await salvageSurvivor(ports, record);
+      losses.push(assertReported(survivor, ids.slice(0, 100), 3).length);
+      await survivor.close();
+    }
+    assert.ok(losses.includes(0), `${losses}`);
   });
 
   it('names the user of a dropped logout and the token of a dropped revocation', async () => {

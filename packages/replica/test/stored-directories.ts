@@ -5,21 +5,27 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import type { Command } from '@holdfast/protocol';
-import type { LogEntry } from '@holdfast/sessions';
-import { checksum, type Keyring, NodeDisk, type NodeRecord, noCompression, writeNodeRecord } from '@holdfast/storage';
+import type { LogEntry, SessionMachine } from '@holdfast/sessions';
+import {
+  checksum,
+  type EnginePair,
+  type Keyring,
+  NodeDisk,
+  type NodeRecord,
+  noCompression,
+  openEngine,
+  readNodeRecord,
+  settleRecovery,
+  writeNodeRecord,
+} from '@holdfast/storage';
 import { Random } from '../../base/test/random.ts';
-import { LogMaker, store } from '../../sessions/test/harness.ts';
-import { createLog, openStorage, type StorageBootPorts } from '../src/index.ts';
+import { blockKey } from '../../sessions/src/engine/keys.ts';
+import { openAtVersion, type Request, store } from '../../sessions/test/harness.ts';
+import { createLog, openStorage, planRecovery, recover, type StorageBootPorts, type Survivor } from '../src/index.ts';
 
 const identity = { clusterId: 'c0ffee', nodeId: 1, name: 'n1', nonce: 'd1', listen: 'n1:1', advertise: null };
 const storage = { shards: 4, backend: 'disk', bootCounter: 1, hasLog: true };
 export const record: NodeRecord = { ...identity, ...storage, members: [], configurationIndex: 0 };
-const founding: Command[] = [
-  { type: 'allocate-member', peerId: 'p', nonce: 'd1', name: 'n1', address: 'a' },
-  { type: 'update-member', nodeId: 1, name: 'n1', address: 'a', machineVersion: 3 },
-  { type: 'set-version', version: 3 },
-];
 
 const random = new Random(1);
 let root: string;
@@ -52,39 +58,73 @@ function newPorts(keyring?: Keyring): StorageBootPorts {
 
 /** Each of `checkpoints` is applied and flushed. By default, the log keeps only the last of them, and `tail`. */
 export async function directoryWith(
-  checkpoints: Command[][],
-  tail: Command[] = [],
+  checkpoints: Request[][],
+  tail: Request[] = [],
   keyring?: Keyring,
   keepsLog = false,
 ) {
+  const node = await openAtVersion(3);
+  for (const commands of [...checkpoints, [store('last')]])
+    assert.ok(node.applyAll(1, commands).replies.every(({ ok }) => ok));
+  const { appliedIndex, revision } = node.machine;
+  const flushed = node.log.entries.map(({ index }) => index);
+  for (const command of tail) node.log.add(1, [command]);
+  const ports = await directoryOfLog(node.log.entries, flushed, keepsLog ? 0 : appliedIndex - 1, keyring);
+  return { ports, appliedIndex, revision };
+}
+
+/** The engine has the entries up to the last of `checkpoints`. The log keeps at least those after `keptIndex`. */
+export async function directoryOfLog(
+  entries: readonly LogEntry[],
+  checkpoints: readonly number[],
+  keptIndex: number,
+  keyring?: Keyring,
+): Promise<StorageBootPorts> {
   const ports = newPorts(keyring);
   await ports.disk.makeDirectory(ports.directory.path);
   await writeNodeRecord(ports.disk, ports.directory.path, record);
   await createLog(ports, record);
   const { log, engine, machine } = await openStorage(ports, record);
-  const maker = new LogMaker();
-  const append = ({ index, term, payload }: LogEntry) =>
-    new Promise<void>((resolve, reject) => {
-      const entries = [{ type: 'EntryNormal', index, term, data: payload } as const];
-      log.append({ entries, hardState: { term, vote: 1, commit: index } }, (error) =>
-        error ? reject(error) : resolve(),
-      );
-    });
-  for (const commands of [...founding.map((command) => [command]), ...checkpoints, [store('last')]]) {
-    const entry = maker.add(1, commands);
-    await append(entry);
-    assert.ok(machine.apply(entry).replies.every(({ ok }) => ok));
-    await machine.flush({ compacts: false });
+  const lastCheckpoint = Math.max(...checkpoints);
+  for (const entry of entries) {
+    const { index, term, payload: data } = entry;
+    const work = {
+      entries: [{ type: 'EntryNormal', index, term, data } as const],
+      hardState: { term, vote: 1, commit: index },
+    };
+    log.append(work, assert.ifError);
+    if (index > lastCheckpoint) continue;
+    machine.apply(entry);
+    if (checkpoints.includes(index)) await machine.flush({ compacts: false });
+    if (index < lastCheckpoint) continue;
+    await engine.checkpoint();
+    await log.checkpoint({ index, term, conf: machine.conf, data: new Uint8Array(0) });
+    await log.compact(keptIndex);
   }
-  await engine.checkpoint();
-  const { appliedIndex, conf, revision } = machine;
-  await log.checkpoint({ index: appliedIndex, term: 1, conf, data: new Uint8Array(0) });
-  if (!keepsLog) await log.compact(appliedIndex - 1);
-  for (const command of tail) await append(maker.add(1, [command]));
   await machine.close();
   await engine.close();
   await log.close();
-  return { ports, appliedIndex, revision };
+  return ports;
+}
+
+/** Completes the recovery, and passes the state that the node would start with. */
+export async function recovered(
+  ports: StorageBootPorts,
+  survivor: Survivor,
+  check: (machine: SessionMachine) => unknown,
+) {
+  await recover(ports, survivor, planRecovery(survivor, { wallMs: Date.UTC(2030, 0, 1), dropSessions: false }));
+  await settleRecovery(ports.disk, ports.directory.path);
+  const current = (await readNodeRecord(ports.disk, ports.directory.path)) ?? assert.fail();
+  const { machine, engine, log } = await openStorage(ports, current);
+  try {
+    await machine.verify();
+    await check(machine);
+  } finally {
+    await machine.close();
+    await engine.close();
+    await log.close();
+  }
 }
 
 export async function copyOf({ directory, keyring }: StorageBootPorts): Promise<StorageBootPorts> {
@@ -103,8 +143,18 @@ export function overwrite(path: string, offset: number, sizeBytes = 4_096): void
   writeFileSync(path, bytes.fill(0xa5, offset, Math.min(bytes.length, offset + sizeBytes)));
 }
 
-export function overwriteText(ports: StorageBootPorts, text: string): void {
-  for (const [path, bytes] of filesOf(ports)) {
-    for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) overwrite(path, at, 8);
-  }
+/** Overwrites the chosen blocks and no others. In LevelDB's files, their neighbors depend on the timing of compactions. */
+export async function overwriteBlocks({ directory }: StorageBootPorts, choose: (blocks: EnginePair[]) => EnginePair[]) {
+  const engine = await openEngine({ backend: 'disk', directory: directory.engineDirectory });
+  const blocks = Array.from({ length: 1_000 }, (_, number) => blockKey(number)).flatMap((key) => {
+    const value = engine.get(key);
+    return value === undefined ? [] : [{ key, value: Uint8Array.from(value) }];
+  });
+  await engine.write(choose(blocks).map(({ key }) => ({ type: 'put', key, value: new Uint8Array(100).fill(0xa5) })));
+  await engine.checkpoint();
+  await engine.close();
+}
+
+export function overwriteText(ports: StorageBootPorts, text: string): Promise<void> {
+  return overwriteBlocks(ports, (blocks) => blocks.filter(({ value }) => Buffer.from(value).includes(text)));
 }

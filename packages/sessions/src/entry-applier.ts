@@ -17,6 +17,14 @@ import { refuseAbove } from './versions.ts';
 /** After this much work, memory is freed before the next command. It changes no result. */
 const tidyAfterBytes = new Threshold('sessions.tidyAfterBytes', 4 * 1_048_576, [1, 8_192]);
 
+/** For a salvage: decides what runs in place of a logged command. @param workBytes of the entry so far */
+export type CommandFilter = (
+  logged: BatchCommand,
+  decoded: Command,
+  workBytes: number,
+  run: (command: Command | Failure, identity: RequestIdentity | undefined) => Reply,
+) => Reply;
+
 interface ApplierParts {
   readonly context: Context;
   readonly runner: CommandRunner;
@@ -42,7 +50,7 @@ export class EntryApplier {
   }
 
   /** @throws {RequestError} before anything is applied, and the node must stop */
-  apply({ index, term, payload }: LogEntry, revisionMax: number): Applied {
+  apply({ index, term, payload }: LogEntry, revisionMax: number, filter?: CommandFilter): Applied {
     this.#checkNext(index);
     if (payload.length === 0) {
       this.#advance(index, term);
@@ -62,13 +70,18 @@ export class EntryApplier {
     const replies: Reply[] = [];
     const budget = new EntryBudget(work);
     let tidiedAtBytes = 0;
-    for (const { identity } of commands) {
+    for (const logged of commands) {
       if (state.revision >= revisionMax) break;
       const next = replies.length;
       if (next % groupLength === 0) context.records.prefetch(decoded.slice(next, next + groupLength).map(idHashOf));
       const command = decoded[next];
       if (command === undefined) throw new Error('a command was lost in decoding');
-      replies.push(this.#run(command, identity, budget, index));
+      if (filter === undefined || !('type' in command))
+        replies.push(this.#run(command, logged.identity, budget, index));
+      else
+        replies.push(
+          filter(logged, command, work.bytes, (other, identity) => this.#run(other, identity, budget, index)),
+        );
       if (tidyAfterBytes.isReachedBy(work.bytes - tidiedAtBytes)) {
         memory.tidy();
         tidiedAtBytes = work.bytes;

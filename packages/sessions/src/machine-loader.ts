@@ -24,8 +24,8 @@ export interface Loaded {
 }
 
 export interface LoaderOptions extends SessionMachineOptions {
-  /** For a salvage, which corrects the state between entries. */
-  readonly onLoaded?: (state: MachineState, store: TableStore) => void;
+  /** For a salvage, which reads the per-user indexes. */
+  readonly onLoaded?: (store: TableStore) => void;
 }
 
 /**
@@ -44,7 +44,7 @@ export async function loadMachine(engine: Engine, options: LoaderOptions): Promi
   const state = decodeState(root.state.bytes, options.versions);
   const store = new TableStore(engine, state.counters.shards, options);
   await store.load(root);
-  options.onLoaded?.(state, store);
+  options.onLoaded?.(store);
   return loadSystem(state, store);
 }
 

@@ -14,7 +14,7 @@ import { Overlay } from './commands/overlay.ts';
 import { AppliedChanges } from './commands/session-changes.ts';
 import { WorkMeter } from './commands/work-meter.ts';
 import { Flusher } from './engine/flusher.ts';
-import { EntryApplier } from './entry-applier.ts';
+import { type CommandFilter, EntryApplier } from './entry-applier.ts';
 import { EventLog, type EventPageBounds } from './events/event-log.ts';
 import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
@@ -30,7 +30,7 @@ import { RestoreMover } from './restore/restore-mover.ts';
 import { RestoreStaging } from './restore/restore-staging.ts';
 import { Restores } from './restore/restores.ts';
 import { Tombstones } from './restore/tombstones.ts';
-import { Census } from './scans/census.ts';
+import { Census, type CountVisitor } from './scans/census.ts';
 import { DueFinder } from './scans/due-finder.ts';
 import { Lister, type ListPage } from './scans/lister.ts';
 import { installSnapshot } from './snapshots/snapshot-install.ts';
@@ -243,8 +243,8 @@ export class SessionMachine {
    * batch. The entry is not applied then, and the node must stop.
    * @param revisionMax at this revision it stops, even within the entry: nothing may be applied after that
    */
-  apply(entry: LogEntry, revisionMax = Number.POSITIVE_INFINITY): Applied {
-    return this.#applier.apply(entry, revisionMax);
+  apply(entry: LogEntry, revisionMax = Number.POSITIVE_INFINITY, filter?: CommandFilter): Applied {
+    return this.#applier.apply(entry, revisionMax, filter);
   }
 
   /** A configuration change took effect. It is an entry of its own; `conf` is what Raft made of it. */
@@ -296,19 +296,11 @@ export class SessionMachine {
     return this.#lister.list(page, nowMs);
   }
 
-  /** Without a filter it reads nothing, and includes expired sessions that are not yet swept: sweep first. */
-  async count(
-    filter: ListFilter = {},
-    nowMs = this.#state.logTimeMs,
-    visit?: Parameters<Lister['count']>[2],
-  ): Promise<number> {
-    const { counters } = this.#state;
-    if (Object.values(filter).every((value) => value === undefined)) return counters.totalSessions();
-    this.#refuseScans();
-    return this.#lister.count(filter, nowMs, visit);
+  count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs, visit?: CountVisitor): Promise<number> {
+    return this.census.count(filter, nowMs, visit);
   }
 
-  /** Totals from the counters; like `count`, with what is not yet swept. */
+  /** Totals from the counters; with what is not yet swept. */
   stats(): Omit<Answers['stats'], 'backendStats'> {
     const { counters, conflictsTotal } = this.#state;
     return { ...counters.stats(), conflictsTotal };

@@ -24,6 +24,7 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
   readonly merge?: true;
   readonly yes?: true;
   readonly includeDeleted?: true;
+  readonly includeUncertain?: true;
   readonly salvage?: true;
 }
 
@@ -41,6 +42,7 @@ export function restoreCommand(io: Io): Command {
     .option('--replace', 'replace all sessions of the cluster')
     .option('--merge', 'keep existing sessions and add only the missing ones')
     .option('--include-deleted', 'also restore sessions that were deleted since the backup')
+    .option('--include-uncertain', 'merge even if recover --salvage has lost the record of changes since the backup')
     .option('--salvage', 'restore what is intact of a damaged backup, and list what is left out')
     .option('--yes', 'confirm that existing sessions may be removed')
     .option('--encryption-key-file <file>', 'key file for decrypting the backup', pathOption('--encryption-key-file'))
@@ -91,13 +93,24 @@ function printOutcome(
     backupRevision,
     backupTimeMs,
     isOtherCluster,
+    isInDoubt = false,
     loss,
   }: Awaited<ReturnType<typeof restoreBackup>>,
   { replace, includeDeleted }: RestoreOptions,
 ): void {
   const backupTime = formatTime(backupTimeMs);
   if (output.json) {
-    output.document({ restored, skipped, skippedDeleted, revision, backupRevision, backupTime, ...loss });
+    const skippedUncertain = isInDoubt ? skipped : 0;
+    output.document({
+      restored,
+      skipped,
+      skippedDeleted,
+      skippedUncertain,
+      revision,
+      backupRevision,
+      backupTime,
+      ...loss,
+    });
     return;
   }
   output.fields([
@@ -112,6 +125,13 @@ function printOutcome(
     output.hint(
       "the backup is from another cluster: restart that cluster's applications, or they will fail with WRONG_CLUSTER",
     );
+  if (isInDoubt) {
+    output.hint(
+      'nothing was restored: a salvage has lost the record of changes after this backup, so any missing session may be ' +
+        'logged out or outdated. Merge a newer backup, or accept that with --include-uncertain',
+    );
+    return;
+  }
   const others = skipped - skippedDeleted;
   if (others > 0)
     output.hint(`sessions skipped because they have expired${replace ? '' : ' or already exist'}: ${others}`);

@@ -274,7 +274,7 @@ export class Queries {
       case 'backup-end':
         return backups.end(query.backupId);
       case 'restore-status':
-        return machine().restores.outcome(query.restoreId);
+        return machine().restores.outcome(query.restoreId, query.backup);
       case 'list':
         return this.#list(query, nowMs);
       case 'count': {

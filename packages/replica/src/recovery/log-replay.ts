@@ -22,7 +22,6 @@ export interface DroppedEntries {
 interface Replayer {
   readonly machine: SessionMachine;
   apply(entry: LogEntry): unknown;
-  afterEntry?(): Promise<void>;
 }
 
 export function exactReplayer(machine: SessionMachine): Replayer {
@@ -85,6 +84,14 @@ export function entriesAfter(log: Log, appliedIndex: LogIndex): DroppedEntries |
   return { firstIndex, lastIndex, writes };
 }
 
+/** The readable entries with commands, from `from` to before `to`. */
+export function* commandEntries(log: Log, from: LogIndex, to: LogIndex): Generator<LogEntry> {
+  const entries = entriesOf(log, Math.max(from, log.firstIndex()), Math.min(to, log.lastIndex() + 1));
+  for (const { type, index, term, data } of entries) {
+    if (type === 'EntryNormal' && data.length > 0) yield { index, term, payload: data };
+  }
+}
+
 function* entriesOf(log: Log, from: LogIndex, to: LogIndex): Generator<Entry> {
   for (let index = from; index < to; ) {
     const entries = log.entries(index, to, READ_BYTES) ?? [];
@@ -105,8 +112,6 @@ function apply(replayer: Replayer, { type, index, term, data }: Entry): void {
   machine.applyConfChange(index, term, conf);
 }
 
-export async function finishRestore(replayer: Replayer): Promise<void> {
-  const { restores } = replayer.machine;
+export async function finishRestore({ machine: { restores } }: Replayer): Promise<void> {
   if (restores.isMoving) await restores.finish(() => false);
-  await replayer.afterEntry?.();
 }

@@ -1,4 +1,12 @@
-import type { DroppedSession, LoggedWrite, Salvage, UnreadableRange } from '@holdfast/sessions';
+import {
+  type DroppedSession,
+  type LoggedWrite,
+  type LossyReplay,
+  mayBeLost,
+  type Salvage,
+  type UnreadableRange,
+  unreadable,
+} from '@holdfast/sessions';
 import type { DroppedEntries } from './log-replay.ts';
 
 /** What a recovery drops of the survivor's own data. */
@@ -11,7 +19,7 @@ export interface Losses {
   /** Further ones, whose IDs were lost with them. They were in `ranges`. */
   readonly unidentifiedSessions: number;
   readonly ranges: readonly UnreadableRange[];
-  /** Writes to other sessions whose outcome in the replay may differ from the acknowledged one. */
+  /** Writes that were not replayed, because their outcome is unknown. Their sessions are dropped. */
   readonly uncertainWrites: readonly LoggedWrite[];
   /** Records of recent deletions, which keep a restore or a late save from undoing a logout. */
   readonly tombstones: number;
@@ -19,7 +27,7 @@ export interface Losses {
   readonly systemRecords: number;
   /** A restore must be run again. */
   readonly unfinishedRestore: boolean;
-  /** It was committed, but its upload is damaged. Its sessions are missing, and are not counted above. */
+  /** It was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
   readonly lostRestore: boolean;
 }
 
@@ -36,31 +44,29 @@ export const noLosses: Losses = {
   lostRestore: false,
 };
 
-/** What the log tells about the sessions that were lost before it was replayed. */
-export interface ReplayFindings {
-  /** The IDs of the lost sessions that it names. */
-  readonly namedIds: readonly string[];
-  /** Those that it deletes, which are therefore no loss. */
-  readonly deletedIds: ReadonlySet<string>;
-  readonly uncertainWrites: readonly LoggedWrite[];
-  readonly lostRestore: boolean;
-}
+export const inDoubt = 'the outcome of a logged write to it is unknown';
 
-/** Combines the salvages before and after a replay. */
-export function lossesOf(before: Salvage | undefined, findings: ReplayFindings | undefined, after: Salvage): Losses {
-  const known = new Map(before?.dropped.map((session) => [session.id, session]));
-  const identified = findings?.namedIds.filter((id) => !known.has(id)).length ?? 0;
-  const sessions = [...known.values(), ...after.dropped.filter(({ id }) => !known.has(id))];
-  const lostRestore = findings?.lostRestore === true;
+/** Combines the salvages before and after a replay. @param loggedIds lost sessions that the log names */
+export function lossesOf(
+  before: Salvage | undefined,
+  replay: LossyReplay | undefined,
+  after: Salvage,
+  loggedIds: readonly string[],
+): Losses {
+  const problems = new Map([...after.dropped, ...(before?.dropped ?? [])].map(({ id, problem }) => [id, problem]));
+  const named = [...new Set([...loggedIds, ...(replay?.doubtfulIds ?? [])])].filter((id) => !problems.has(id));
+  for (const id of named) problems.set(id, replay?.doubtfulIds.has(id) ? inDoubt : unreadable);
+  const identified = named.filter((id) => before?.lostHashes !== undefined && mayBeLost(before, id)).length;
+  const lostRestore = replay?.lostRestore !== undefined;
   return {
     ...noLosses,
-    sessions: sessions.filter(({ id }) => findings?.deletedIds.has(id) !== true),
+    sessions: [...problems].map(([id, problem]) => ({ id, problem })),
     unidentifiedSessions: Math.max(0, (before?.unidentified ?? 0) - identified) + after.unidentified,
     ranges: [...(before?.ranges ?? []), ...after.ranges],
-    uncertainWrites: findings?.uncertainWrites ?? [],
+    uncertainWrites: replay?.skippedWrites ?? [],
     tombstones: (before?.tombstones ?? 0) + after.tombstones,
     systemRecords: (before?.systemRecords ?? 0) + after.systemRecords,
-    unfinishedRestore: lostRestore || after.restore === 'dropped',
+    unfinishedRestore: lostRestore || (replay?.openRestores.size ?? 0) > 0 || after.restore !== undefined,
     lostRestore,
   };
 }

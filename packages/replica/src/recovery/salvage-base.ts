@@ -21,6 +21,8 @@ export interface SalvageSources {
   readonly engines: WorkEngines;
   /** Undefined if it is damaged. */
   readonly log: Log | undefined;
+  /** Why its end is lost, if it is. */
+  readonly logProblem: string | undefined;
   readonly snapshotFiles: SnapshotFiles;
   readonly options: SessionMachineOptions;
 }
@@ -58,11 +60,11 @@ export async function openSalvageBase(sources: SalvageSources): Promise<SalvageB
     return salvage === undefined ? { engine } : { engine, salvage };
   };
   const fromCheckpoint = async (from: Checkpoint) => {
-    const salvage = await salvageCheckpoint(from, options.hashBytes, { precedesReplay: true });
+    const salvage = await salvageCheckpoint(from, options.hashBytes);
     return install(salvage.chunks(), salvage);
   };
   const fromSnapshot = async (meta: SnapshotMeta) => {
-    const salvage = await salvageSnapshot(() => snapshotFiles.read(meta), options.hashBytes, { precedesReplay: true });
+    const salvage = await salvageSnapshot(() => snapshotFiles.read(meta), options.hashBytes);
     return install(salvage.chunks(), salvage);
   };
   const fromNothing = async () => {

@@ -1,12 +1,13 @@
 /** The newest consistent state that can be made from a damaged directory. */
 import type { LogIndex } from '@holdfast/raft';
-import { LossyReplay, readCheckpoint, SessionMachine, salvageCheckpoint } from '@holdfast/sessions';
+import { LossyReplay, readCheckpoint, SessionMachine, type SessionRecord, salvageCheckpoint } from '@holdfast/sessions';
 import type { Engine, NodeRecord } from '@holdfast/storage';
 import { ApplyFailure } from '../state/apply-failure.ts';
 import { isCovered, machineOptionsOf, openSnapshotFiles } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
-import { checkUntil, entriesAfter, exactReplayer, finishRestore, replayLog } from './log-replay.ts';
-import { type Losses, lossesOf } from './losses.ts';
+import { checkUntil, commandEntries, entriesAfter, exactReplayer, finishRestore, replayLog } from './log-replay.ts';
+import { inDoubt, type Losses, lossesOf } from './losses.ts';
+import { historyOfLost } from './lost-history.ts';
 import { openSalvageBase, type SalvageSources } from './salvage-base.ts';
 import { openSalvageLog } from './salvage-log.ts';
 import { refuseEmpty, type Survivor } from './survivor.ts';
@@ -32,10 +33,9 @@ export async function salvageSurvivor(
   const { log, problem } = await openSalvageLog(ports, record, snapshotFiles.list());
   try {
     const options = machineOptionsOf(ports, record);
-    const sources = { path: ports.directory.path, engines, log, snapshotFiles, options };
+    const sources = { path: ports.directory.path, engines, log, logProblem: problem, snapshotFiles, options };
     const { machine, losses } = await salvageUntilFailure(ports, sources, until);
     const { term = 0, commit = 0 } = log?.initialState().hardState ?? {};
-    const entries = (log && entriesAfter(log, machine.appliedIndex)) ?? null;
     const lastIndex = log?.lastIndex() ?? 0;
     await log?.close();
     let closing: Promise<void> | undefined;
@@ -45,7 +45,7 @@ export async function salvageSurvivor(
       // Only the replay can have applied uncommitted entries.
       commitIndex: commit === 0 || machine.appliedIndex > lastIndex ? machine.appliedIndex : commit,
       term: Math.max(term, machine.appliedTerm),
-      losses: { ...losses, entries, logProblem: problem ?? losses.logProblem },
+      losses,
       close: () => (closing ??= machine.close().then(() => engines.close())),
     };
   } catch (error) {
@@ -67,51 +67,70 @@ async function salvageUntilFailure(
     // More memory may get past a failed allocation, so only `--until` drops that entry.
     if (!(error instanceof ApplyFailure) || /allocation failed/i.test(error.message)) throw error;
     await sources.engines.release();
-    const { machine, losses } = await salvage(ports, sources, error.index);
-    return { machine, losses: { ...losses, logProblem: error.message } };
+    return salvage(ports, sources, error.index, error.message);
   }
 }
 
-async function salvage(ports: StorageBootPorts, sources: SalvageSources, until?: LogIndex): Promise<Salvaged> {
+/** @param failure why entry `until` cannot be applied */
+async function salvage(
+  ports: StorageBootPorts,
+  sources: SalvageSources,
+  until?: LogIndex,
+  failure?: string,
+): Promise<Salvaged> {
   const { engines, log, options } = sources;
-  const base = await openSalvageBase(sources);
-  await engines.release(base.engine);
-  const isLossy = base.salvage !== undefined && LossyReplay.isNeededAfter(base.salvage);
-  const lossy = isLossy ? await LossyReplay.open(base.engine, options, base.salvage) : undefined;
-  const replayer = lossy ?? exactReplayer(await SessionMachine.open(base.engine, options));
+  const { engine, salvage: before } = await openSalvageBase(sources);
+  await engines.release(engine);
+  const logUpTo = (index: LogIndex) => (log === undefined ? [] : commandEntries(log, 0, index + 1));
+  const isLossy = before !== undefined && LossyReplay.isNeededAfter(before);
+  const lossy = isLossy ? await LossyReplay.open(engine, options, before, logUpTo) : undefined;
+  const replayer = lossy ?? exactReplayer(await SessionMachine.open(engine, options));
   const { machine } = replayer;
   const continues = log !== undefined && isCovered(machine, log);
-  const touchedIds = lossy?.touchedIds ?? new Set<string>();
-  let deletedIds: Set<string>;
   try {
     checkUntil(until, machine.appliedIndex, Math.max(machine.appliedIndex, log?.lastIndex() ?? 0));
     if (continues) await replayLog(ports, replayer, log, until);
     else await finishRestore(replayer);
     refuseEmpty(ports, machine);
-    deletedIds = new Set([...touchedIds].filter((id) => machine.get(id) === undefined));
     await machine.flush({ compacts: false });
   } finally {
     await machine.close();
   }
-  const namedIds = [...touchedIds].filter((id) => lossy?.derivedIds.has(id) !== true);
-  const findings = lossy && {
-    namedIds,
-    deletedIds,
-    uncertainWrites: lossy.uncertainWrites,
-    lostRestore: lossy.hasLostRestore,
-  };
-  const { salvaged, after } = await dropDamaged(sources, base.engine, touchedIds);
-  const logProblem = continues
-    ? null
-    : `the log does not continue from the readable state at entry ${machine.appliedIndex}`;
-  return { machine: salvaged, losses: { ...lossesOf(base.salvage, findings, after), logProblem } };
+  const { appliedIndex } = machine;
+  const entries = (log && entriesAfter(log, appliedIndex)) ?? null;
+  // No node gets past an entry that an intact state cannot apply, so nothing after it was acknowledged.
+  const hasLostWrites = !continues || (isLossy && failure !== undefined);
+  const lostWrites = hasLostWrites ? (entries?.writes ?? []) : [];
+  const lostIds = new Set(lostWrites.flatMap(({ ids }) => ids));
+  const lostUsers = new Set(lostWrites.map(({ user }) => user));
+  const isOutdated = !continues && appliedIndex < (log?.lastCheckpoint.index ?? 0);
+  const { salvaged, after } = await dropDamaged(sources, engine, (record) => {
+    if (lossy?.isInDoubt(record) || lostIds.has(record.id) || lostUsers.has(record.user ?? '')) return inDoubt;
+    if (isOutdated) return 'only an outdated checkpoint is readable';
+    return lossy?.lostRestore === 'replace' ? 'a restore has replaced it' : undefined;
+  });
+  const gap = continues ? null : `the log does not continue from the readable state at entry ${appliedIndex}`;
+  const history = historyOfLost(salvaged, log, before === undefined ? [after] : [before, after]);
+  const isMissing = (id: string) => salvaged.get(id) === undefined;
+  const found = lossesOf(before, lossy, after, [...history.namedIds].filter(isMissing));
+  const losses = { ...found, entries, logProblem: sources.logProblem ?? failure ?? gap };
+  const doubtfulIds = losses.sessions.flatMap(({ id, problem }) => (problem === inDoubt ? [id] : []));
+  const isEvidenceLost = hasLostWrites || !!sources.logProblem || losses.tombstones > 0 || losses.lostRestore;
+  salvaged.restores.withhold(
+    [...history.changedIds, ...lostIds, ...doubtfulIds].filter(isMissing),
+    isEvidenceLost ? 'all' : history.firstKnownIndex,
+  );
+  return { machine: salvaged, losses };
 }
 
-async function dropDamaged({ engines, options }: SalvageSources, source: Engine, touchedIds: ReadonlySet<string>) {
+async function dropDamaged(
+  { engines, options }: SalvageSources,
+  source: Engine,
+  unwanted: (record: SessionRecord) => string | undefined,
+) {
   const checkpoint = readCheckpoint(source, options.hashBytes);
   if (checkpoint === undefined) throw new Error('a flush leaves a checkpoint');
-  const unwanted = new Map([...touchedIds].map((id) => [id, 'the log changes it, but its earlier value is lost']));
-  const after = await salvageCheckpoint(checkpoint, options.hashBytes, { unwanted });
+  const after = await salvageCheckpoint(checkpoint, options.hashBytes, unwanted);
   const engine = await engines.create();
   const salvaged = await SessionMachine.install(engine, after.chunks(), options);
   await engines.release(engine);

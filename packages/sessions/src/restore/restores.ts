@@ -1,8 +1,21 @@
-import { type Failure, RequestError, type RestoreOutcome } from '@holdfast/protocol';
+import {
+  type BackupPosition,
+  type Failure,
+  RequestError,
+  type RestoreOutcome,
+  recoveryRevisionGap,
+} from '@holdfast/protocol';
+import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import type { RestoreMover } from './restore-mover.ts';
 import { isMoving } from './restore-state.ts';
+
+/**
+ * A backup is in doubt if its revision or index is below the `revision` of these tombstones. Snapshots take no hidden IDs
+ * for tombstones. A client that deletes such a key only raises the bound.
+ */
+const doubtIds = { revision: '\0holdfast:doubt:revision', index: '\0holdfast:doubt:index' };
 
 /** Restores as those around the machine see them. */
 export class Restores {
@@ -43,11 +56,34 @@ export class Restores {
     return this.#mover.finish(isStopped);
   }
 
+  /**
+   * For a salvage, before its recovery: gives dropped sessions a tombstone that follows every backup.
+   * @param doubtful the backups that may hold other outdated sessions: all, or those before a log index
+   */
+  withhold(ids: readonly string[], doubtful: 'all' | number): void {
+    const { revision, logTimeMs, version } = this.#state;
+    const keep = (id: string, at: number) => this.#mover.ports.tombstones.keep(id, at, logTimeMs, version);
+    for (const id of ids) keep(id, revision + recoveryRevisionGap);
+    if (doubtful === 'all') keep(doubtIds.revision, revision + recoveryRevisionGap);
+    else if (doubtful > this.#doubtBound(doubtIds.index)) keep(doubtIds.index, doubtful);
+  }
+
+  /** Whether a salvage has lost the evidence of what was changed or deleted after a backup of this cluster. */
+  isInDoubt({ revision, index }: BackupPosition): boolean {
+    return revision < this.#doubtBound(doubtIds.revision) || index < this.#doubtBound(doubtIds.index);
+  }
+
+  #doubtBound(id: string): number {
+    return this.#mover.ports.tombstones.get({ id, idHash: hashId(id) }, this.#state.logTimeMs)?.revision ?? 0;
+  }
+
   /** What became of a restore, by the id its client gave it. */
-  outcome(id: string): RestoreOutcome {
+  outcome(id: string, backup?: BackupPosition): RestoreOutcome {
     const { restore } = this.#state;
-    if (restore?.id !== id) return { state: 'unknown', restored: 0, skipped: 0, skippedDeleted: 0, revision: 0 };
+    const doubt = backup && { isInDoubt: this.isInDoubt(backup) };
+    if (restore?.id !== id)
+      return { state: 'unknown', restored: 0, skipped: 0, skippedDeleted: 0, revision: 0, ...doubt };
     const { phase, restored, skipped, skippedDeleted, revision } = restore;
-    return { state: phase === 'done' ? 'done' : 'staging', restored, skipped, skippedDeleted, revision };
+    return { state: phase === 'done' ? 'done' : 'staging', restored, skipped, skippedDeleted, revision, ...doubt };
   }
 }

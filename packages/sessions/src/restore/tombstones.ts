@@ -1,5 +1,6 @@
 import { Threshold } from '@holdfast/base';
 import { utf8OfId, viewOf } from '../bytes.ts';
+import { hashId } from '../hash.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Table } from '../tables/table.ts';
 import type { TableFormat } from '../tables/table-parts.ts';
@@ -18,6 +19,7 @@ export interface Tombstone {
 /** How long the deletion of a session that never expires, or may not in some backup, is remembered. */
 export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 86_400_000, [1_000, 8_000]);
 export const tombstoneKeptMs = tombstoneRetention.defaultValue;
+const salvageRetentionMs = 3_650 * 86_400_000;
 export const deletionTimeSince = 4;
 /**
  * The `deletedAfter` of a backup from another cluster, whose revisions mean nothing here. A deletion then counts if it
@@ -88,7 +90,13 @@ export class Tombstones {
     this.#set(record, { revision, untilMs, deletedAt }, version);
   }
 
-  #set({ id, idHash }: SessionRecord, tombstone: Tombstone, version: number): void {
+  /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
+  keep(id: string, revision: number, timeMs: number, version: number): void {
+    const tombstone = { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
+    this.#set({ id, idHash: hashId(id) }, tombstone, version);
+  }
+
+  #set({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, tombstone: Tombstone, version: number): void {
     encodedView.setFloat64(0, tombstone.revision);
     encodedView.setFloat64(untilAt, tombstone.untilMs);
     encodedView.setFloat64(tombstoneBytes, tombstone.deletedAt);

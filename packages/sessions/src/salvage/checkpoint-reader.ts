@@ -8,14 +8,13 @@ import { RunCursor } from '../blocks/run-cursor.ts';
 import type { RunSet } from '../blocks/run-set.ts';
 import { hiddenIdByte, textOf, utf8Copy } from '../bytes.ts';
 import { nameOf } from '../clients/client-record.ts';
-import { clientRange, keyPrefixBytes, stagedRange } from '../engine/keys.ts';
+import { clientRange, keyPrefixBytes } from '../engine/keys.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
 import { isAccessOf } from '../records/access-table.ts';
 import { tombstoneBytes } from '../restore/tombstones.ts';
 import { writeFixedItem, writeRosterItem, writeSessionItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
-import { generationsOf } from '../snapshots/state-audit.ts';
 import { overflowBytesOf } from '../tables/table-parts.ts';
 import { TableStore } from '../tables/table-store.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
@@ -79,28 +78,21 @@ export class Checkpoint {
   survivingClients(): Set<string> | undefined {
     if (!this.damageOf('system').isFound && !this.damageOf('spilledClients').isFound) return undefined;
     const names = new Set<string>();
-    for (const row of this.#rowsOf(this.#store.tables.system.stored)) {
-      if (row.compareKey(clientRange.from) >= 0 && row.compareKey(clientRange.to) < 0)
-        names.add(nameOf(row.key.subarray(keyPrefixBytes)));
-    }
+    for (const row of this.#clientRows()) names.add(nameOf(row.key.subarray(keyPrefixBytes)));
     return names;
   }
 
-  /** The readable rows as snapshot items. A session whose data is lost does not decode. */
+  /** The readable rows as snapshot items, without an unfinished restore. A session whose data is lost does not decode. */
   *items(): Generator<ItemBytes> {
-    const { tables } = this.#store;
-    const { tombstones, system, spilledClients } = tables;
+    const { tombstones, spilledClients, rosters, sessions, accesses } = this.#store.tables;
     const buffer = new ByteBuffer();
     const item = (kind: number, write: typeof writeSessionItem, row: Row, overflow?: Uint8Array): ItemBytes => {
       buffer.length = 0;
       write(buffer, row, overflow);
       return { kind, payload: buffer.contents.slice() };
     };
-    for (const row of this.#rowsOf(system.stored)) {
-      const isIn = ({ from, to }: typeof clientRange) => row.compareKey(from) >= 0 && row.compareKey(to) < 0;
-      const payload = row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end);
-      if (isIn(clientRange)) yield { kind: itemKinds.client, payload };
-      if (isIn(stagedRange)) yield { kind: itemKinds.staged, payload };
+    for (const row of this.#clientRows()) {
+      yield { kind: itemKinds.client, payload: row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end) };
     }
     for (const row of this.#rowsOf(spilledClients.stored)) {
       yield { kind: itemKinds.spilledClient, payload: row.bytes.subarray(row.keyAt, row.end) };
@@ -109,21 +101,19 @@ export class Checkpoint {
       const kind = row.end - row.valueAt > tombstoneBytes ? itemKinds.timedTombstone : itemKinds.tombstone;
       yield item(kind, writeFixedItem, row);
     }
-    for (const { sessions, rosters, sessionKind, rosterKind } of generationsOf(this.state)) {
-      for (const row of this.#rowsOf(tables[rosters].stored)) yield item(rosterKind, writeRosterItem, row);
-      const { stored, overflow, format } = tables[sessions];
-      for (const row of this.#rowsOf(stored)) {
-        const findAccess = () => tables.accesses.stored.find(row.hash, row.bytes, row.keyAt, row.valueAt);
-        const access = sessions === 'sessions' ? unlessDamaged(findAccess) : undefined;
-        if (access !== undefined && isAccessOf(access, row)) yield item(itemKinds.access, writeFixedItem, access);
-        const find = () => overflow.find(row.hash, row.bytes, row.keyAt, row.valueAt)?.value;
-        yield item(
-          sessionKind,
-          writeSessionItem,
-          row,
-          overflowBytesOf(format, row) > 0 ? unlessDamaged(find) : undefined,
-        );
-      }
+    for (const row of this.#rowsOf(rosters.stored)) yield item(itemKinds.roster, writeRosterItem, row);
+    for (const row of this.#rowsOf(sessions.stored)) {
+      const findIn = (set: RunSet) => unlessDamaged(() => set.find(row.hash, row.bytes, row.keyAt, row.valueAt));
+      const access = findIn(accesses.stored);
+      if (access !== undefined && isAccessOf(access, row)) yield item(itemKinds.access, writeFixedItem, access);
+      const overflow = overflowBytesOf(sessions.format, row) > 0 ? findIn(sessions.overflow) : undefined;
+      yield item(itemKinds.session, writeSessionItem, row, overflow?.value);
+    }
+  }
+
+  *#clientRows(): Generator<Row> {
+    for (const row of this.#rowsOf(this.#store.tables.system.stored)) {
+      if (row.compareKey(clientRange.from) >= 0 && row.compareKey(clientRange.to) < 0) yield row;
     }
   }
 

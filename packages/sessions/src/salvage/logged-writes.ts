@@ -4,6 +4,7 @@ import {
   changedIdsOf,
   decodeBatch,
   decodeCommandBody,
+  type Effect,
   idsOf,
   isRequestError,
 } from '@holdfast/protocol';
@@ -26,18 +27,21 @@ export interface LoggedWrite {
 const routineTypes: readonly string[] = ['access', 'expire', 'reclaim', 'mark', 'quota-baseline', 'evict'];
 
 /** The writes of an entry that matter to an operator. */
-export function writesOf({ index, payload }: LogEntry): LoggedWrite[] {
-  if (payload.length === 0) return [];
-  const commands = unlessDamaged(() => decodeBatch(payload).commands);
+export function writesOf(entry: LogEntry): LoggedWrite[] {
+  const { index } = entry;
+  const commands = commandsOf(entry);
   if (commands === undefined) return [{ index, operation: 'unreadable', ids: [] }];
-  return commands.flatMap(({ operationCode, body }) => {
-    const command = unwrapped(operationCode, body);
-    return command === undefined || isRoutine(command) ? [] : [loggedWrite(index, command)];
-  });
+  return commands.filter((command) => !isRoutine(command)).map((command) => loggedWrite(index, command));
+}
+
+/** Undefined if the entry is malformed. */
+export function commandsOf({ payload }: LogEntry): Command[] | undefined {
+  const commands = payload.length === 0 ? [] : unlessDamaged(() => decodeBatch(payload).commands);
+  return commands?.flatMap(({ operationCode, body }) => unwrapped(operationCode, body) ?? []);
 }
 
 /** Effects without operations only carry a reply. */
-export function isRoutine(command: Command): boolean {
+function isRoutine(command: Command): boolean {
   return command.type === 'effects' ? command.operations.length === 0 : routineTypes.includes(command.type);
 }
 
@@ -63,6 +67,14 @@ export function namedIds(command: Command): readonly string[] {
   if (command.type === 'expire' || command.type === 'evict') return command.ids;
   const ids = isRedisWrite(command) ? changedIdsOf(command) : idsOf(command as ClientCommand);
   return [...new Set(ids)];
+}
+
+/** The users whose sessions a command deletes, or to whom it gives one. */
+export function namedUsers(command: Command | Effect): string[] {
+  if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(namedUsers);
+  if (command.type === 'effects') return command.operations.flatMap(namedUsers);
+  const labels = command.type === 'save' ? command.labels : command.type === 'collection' ? command.store : command;
+  return labels !== null && 'user' in labels && labels.user !== null ? [labels.user] : [];
 }
 
 function isRedisWrite({ type }: Command): boolean {

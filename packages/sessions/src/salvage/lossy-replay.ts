@@ -1,250 +1,281 @@
 /**
- * Replays a log on a state that has lost sessions. Without them, their commands would fail, all later revisions would
- * shift, and conditional writes to other keys would be refused. So a placeholder stands in for a lost session from the
- * first command that names it, and is dropped after the replay.
+ * Replays a log on a state that has lost records. A write is applied only if its outcome cannot depend on what is lost or
+ * in doubt. Any other write is skipped, and puts every session that it may have changed in doubt. Those are dropped later.
  */
 import {
-  type Answers,
   affectedUsers,
   type BatchCommand,
   type ClientCommand,
   type Command,
-  decodeBatch,
   type Effect,
-  encodeBatch,
-  encodeCommandBody,
-  encodeValue,
+  type EffectsCommand,
+  type Failure,
+  type KeyRead,
+  keptBytesMaxOf,
+  needsRoom,
 } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import { nameOf } from '../clients/client-record.ts';
-import { bornAheadMs } from '../clients/client-table.ts';
-import { hashId } from '../hash.ts';
+import { entryWorkBytes } from '../commands/entry-budget.ts';
+import { lookupBytes } from '../commands/work-meter.ts';
+import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
-import type { MachineState } from '../machine-state.ts';
-import { RecordStore } from '../records/record-store.ts';
+import { accessTableSince } from '../records/access-table.ts';
 import { UserRosters } from '../records/user-rosters.ts';
-import type { RestoreState } from '../restore/restore-state.ts';
 import { SessionMachine } from '../session-machine.ts';
-import type { TableStore } from '../tables/table-store.ts';
-import type { LogEntry, Reply, SessionMachineOptions, SessionRecord } from '../types.ts';
-import { isRoutine, type LoggedWrite, loggedWrite, namedIds, unwrapped } from './logged-writes.ts';
-import type { Salvage } from './snapshot-salvage.ts';
+import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
+import { type LoggedWrite, loggedWrite, namedIds, namedUsers, unwrapped } from './logged-writes.ts';
+import { LostClients } from './lost-clients.ts';
+import { RevisionDrift } from './revision-drift.ts';
+import { hasLostSessions, mayBeLost, type Salvage } from './snapshot-salvage.ts';
 
-interface Opened {
-  readonly machine: SessionMachine;
-  readonly state: MachineState;
-  readonly store: TableStore;
-  readonly hashBytes: SessionMachineOptions['hashBytes'];
-}
+/** The client table does not keep it. */
+const skipped: Failure = { code: 'OVERLOADED', problem: 'a salvage has skipped this write' };
+/** A write reads, parses and rewrites its session. */
+const workPerByte = 8;
 
 export class LossyReplay {
   readonly machine: SessionMachine;
-  /** Lost sessions that the log names. Whatever is stored under these IDs is wrong. */
-  readonly touchedIds = new Set<string>();
-  /** Those of them that were not lost themselves: copied from a lost one, or created despite a lost tombstone. */
-  readonly derivedIds = new Set<string>();
-  /** Writes to other keys whose outcome may differ from the one that was acknowledged. */
-  readonly uncertainWrites: LoggedWrite[] = [];
-  /** A restore was committed without its sessions, which were lost. */
-  hasLostRestore = false;
-  readonly #opened: Opened;
+  /** Whatever is stored under these IDs is outdated. */
+  readonly doubtfulIds = new Set<string>();
+  readonly skippedWrites: LoggedWrite[] = [];
+  /** Restores are never replayed. This is the mode of one that was committed; `replace` prevails. */
+  lostRestore: 'merge' | 'replace' | undefined;
+  /** The modes of the restores that have begun, by ID. */
+  readonly openRestores = new Map<string, 'merge' | 'replace'>();
   readonly #salvage: Salvage;
-  /** The restore whose upload is lost, and the revision that it had reserved. */
-  readonly #emptied: { readonly restore: RestoreState | null; readonly revision: number } | undefined;
-  #lastCompleted: RestoreState | null;
-  /** No client that was born later can have been in the checkpoint. */
-  readonly #bornMsMax: number;
+  readonly #rosters: UserRosters;
+  readonly #drift: RevisionDrift;
+  readonly #clients: LostClients | undefined;
+  /** Their indexes may be wrong. */
+  readonly #doubtfulUsers: Set<string>;
+  /** All their sessions are in doubt, and are too many for the index. */
+  readonly #droppedUsers = new Set<string>();
+  /** Stored whole under an ID that a lost session may have had. Only their creation may have been earlier. */
+  readonly #overwritten = new Set<string>();
+  /** The last execution round with skipped effects, and whether the last effects were applied. */
+  #doubtfulRound: number | undefined;
+  #areEffectsInStep = true;
+  /** Bounds on a session in doubt, and on what the skipped writes have added to a quota and to the current entry's work. */
+  #sessionBytesMax: number;
+  readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
 
-  private constructor(opened: Opened, salvage: Salvage) {
-    const { restore } = opened.state;
-    this.machine = opened.machine;
-    this.#opened = opened;
+  private constructor(machine: SessionMachine, rosters: UserRosters, salvage: Salvage, applied: Iterable<LogEntry>) {
+    const { survivingClients, restore } = salvage;
+    this.machine = machine;
     this.#salvage = salvage;
-    this.#bornMsMax = opened.state.logTimeMs + bornAheadMs;
-    this.#emptied = salvage.restore === 'emptied' ? { restore, revision: restore?.revision ?? 0 } : undefined;
-    this.#lastCompleted = restore?.phase === 'done' ? restore : null;
+    this.#rosters = rosters;
+    this.#drift = new RevisionDrift(machine);
+    this.#clients = survivingClients && new LostClients(survivingClients, machine.logTimeMs, applied);
+    this.#doubtfulUsers = new Set(salvage.lostIdsByUser.keys());
+    this.#sessionBytesMax = salvage.lostBytes;
+    if (restore?.phase === 'staging') this.openRestores.set(restore.id, restore.mode);
+    else if (restore !== undefined) this.#loseRestore(restore.mode);
   }
 
-  static isNeededAfter({ lostHashes, unidentified, tombstones, restore, survivingClients }: Salvage): boolean {
-    if (survivingClients !== undefined) return true;
-    return lostHashes.size > 0 || unidentified > 0 || tombstones > 0 || restore === 'emptied';
-  }
-
-  /** @param engine holds the salvaged state */
-  static async open(engine: Engine, options: SessionMachineOptions, salvage: Salvage): Promise<LossyReplay> {
-    let loaded: Pick<Opened, 'state' | 'store'> | undefined;
-    const loader: LoaderOptions = {
-      ...options,
-      onLoaded: (state, store) => {
-        loaded = { state, store };
-      },
-    };
-    const machine = await SessionMachine.open(engine, loader);
-    if (loaded === undefined) throw new Error('the engine holds no checkpoint');
-    return new LossyReplay({ ...loaded, machine, hashBytes: options.hashBytes }, salvage);
-  }
-
-  apply(entry: LogEntry): void {
-    if (entry.payload.length === 0) {
-      this.machine.apply(entry);
-      return;
-    }
-    const { header, commands } = decodeBatch(entry.payload);
-    const decoded = commands.map(({ operationCode, body }) => unwrapped(operationCode, body));
-    const named = new Set<string>();
-    const adapted = commands.map((command, i) => this.#adapt(command, decoded[i], named));
-    this.#catchUp(decoded[0]);
-    const mayNameRestored = decoded.map((command) => this.#mayNameRestored(command));
-    const underLimit = decoded.map((command) => this.#sessionsUnderLimit(command));
-    const isChanged = adapted.some((command, i) => command !== commands[i]);
-    const { replies } = this.machine.apply(isChanged ? { ...entry, payload: encodeBatch(header, adapted) } : entry);
-    for (const [i, command] of decoded.entries()) {
-      if (command === undefined || isRoutine(command)) continue;
-      const others = underLimit[i];
-      const mayDiffer = others !== undefined || mayNameRestored[i] || this.#mayBeRepeat(commands[i]);
-      if (!mayDiffer && !this.#isUncertain(command, replies[i])) continue;
-      const write = loggedWrite(entry.index, command);
-      this.uncertainWrites.push({ ...write, ids: [...new Set([...write.ids, ...(others ?? [])])] });
-    }
-  }
-
-  /** Call after each entry, once its restore is applied. A backup's version of a lost or deleted session is outdated. */
-  async afterEntry(): Promise<void> {
-    const { state } = this.#opened;
-    const { restore } = state;
-    if (restore?.phase !== 'done' || restore === this.#lastCompleted) return;
-    this.#lastCompleted = restore;
-    if (restore === this.#emptied?.restore) {
-      this.hasLostRestore = true;
-      state.revision = Math.max(state.revision, this.#emptied.revision);
-    }
-    const { lostHashes, hasLostTombstone } = this.#salvage;
-    let cursor: string | null = null;
-    do {
-      const page: Answers['list'] = await this.machine.list({ filter: {}, limit: 1_000, cursor, withData: false });
-      for (const { id } of page.items) {
-        const idHash = hashId(id);
-        if (lostHashes.has(idHash)) this.touchedIds.add(id);
-        else if (hasLostTombstone(idHash) && this.machine.get(id)?.revision === restore.revision) this.#derive(id);
-      }
-      cursor = page.cursor;
-    } while (cursor !== null);
-  }
-
-  /** Without the record of its client, a retry is applied again, and a long-lived client's write is refused. */
-  #mayBeRepeat(command: BatchCommand | undefined): boolean {
-    const { survivingClients } = this.#salvage;
-    if (survivingClients === undefined || command?.identity === undefined) return false;
-    const { bornMs, clientId } = command.identity;
-    return bornMs <= this.#bornMsMax && !survivingClients.has(nameOf(clientId));
+  static isNeededAfter(salvage: Salvage): boolean {
+    const { systemRecords, survivingClients, restore } = salvage;
+    return hasLostSessions(salvage) || salvage.tombstones + systemRecords > 0 || !!survivingClients || !!restore;
   }
 
   /**
-   * A per-user limit that misses a lost session admits a login that was refused, or keeps a session that was dropped.
-   * @returns the user's sessions; undefined unless the command has such a limit
+   * @param engine holds the salvaged state
+   * @param logUpTo the readable entries with commands
    */
-  #sessionsUnderLimit(command: Command | undefined): string[] | undefined {
-    if (command === undefined || command.type === 'delete-by-user' || command.type === 'revoke-sessions')
-      return undefined;
-    const users = affectedUsers(command as ClientCommand).filter((user) => this.#salvage.repairedUsers.has(user));
-    if (users.length === 0) return undefined;
-    const rosters = new UserRosters(this.#opened.store.tables.rosters);
-    return users.flatMap((user) => rosters.get(user).ids);
+  static async open(
+    engine: Engine,
+    options: SessionMachineOptions,
+    salvage: Salvage,
+    logUpTo: (index: number) => Iterable<LogEntry>,
+  ): Promise<LossyReplay> {
+    let rosters: UserRosters | undefined;
+    const loader: LoaderOptions = { ...options, onLoaded: ({ tables }) => (rosters = new UserRosters(tables.rosters)) };
+    const machine = await SessionMachine.open(engine, loader);
+    if (rosters === undefined) throw new Error('the engine holds no checkpoint');
+    return new LossyReplay(machine, rosters, salvage, logUpTo(machine.appliedIndex));
   }
 
-  /** After a lost restore, any session that is missing may have been in the backup. */
-  #mayNameRestored(command: Command | undefined): boolean {
-    if (!this.hasLostRestore || command === undefined || isRoutine(command)) return false;
-    return namedIds(command).some((id) => this.machine.get(id) === undefined);
+  apply(entry: LogEntry): void {
+    this.#uncounted.workBytes = 0;
+    this.machine.apply(entry, undefined, this.#filter);
   }
 
-  /** @param named the IDs in the earlier commands of the entry, which are not applied yet; it is extended */
-  #adapt(logged: BatchCommand, command: Command | undefined, named: Set<string>): BatchCommand {
-    if (command === undefined) return logged;
-    if (command.type === 'restore-chunk' && command.restoreId === this.#emptied?.restore?.id) {
-      return { ...logged, body: encodeCommandBody({ ...command, chunk: new Uint8Array(0) }) };
+  isInDoubt({ id, user }: SessionRecord): boolean {
+    return this.doubtfulIds.has(id) || (user !== null && this.#droppedUsers.has(user));
+  }
+
+  readonly #filter: CommandFilter = (logged, decoded, workBytes, run) => {
+    const { machine } = this;
+    const command = unwrapped(logged.operationCode, logged.body);
+    const isOfLostClient = logged.identity !== undefined && this.#clients?.includes(logged.identity) === true;
+    const identity = isOfLostClient ? { ...logged.identity, bornMs: machine.logTimeMs } : logged.identity;
+    if (command === undefined || (identity !== undefined && machine.replyTo(identity) !== undefined)) {
+      if (command?.type === 'effects' && command.operations.length > 0) this.#areEffectsInStep = false;
+      return run(decoded, identity);
     }
-    const revision = ('ifRevision' in command ? command.ifRevision : null) ?? 1;
-    // A sweep removes only what has expired.
-    const expiresAt = command.type === 'expire' ? 0 : null;
-    const effects = command.type === 'effects' ? command.operations : [];
-    const sources = new Set(effects.map((effect) => (effect.type === 'collection' ? effect.source : null)));
-    for (const id of namedIds(command)) {
-      // The leader changed a collection that it had, so a missing one is lost even if its hash is unknown.
-      const isLost = this.#salvage.lostHashes.has(hashId(id)) || (sources.has(id) && !named.has(id));
-      if (isLost) this.#standIn(id, revision, expiresAt);
-      named.add(id);
+    if (this.#skipsUpkeep(command)) return run(skipped, identity);
+    if (command.type === 'expire') {
+      if (this.#drift.max > 0 || command.ids.some((id) => this.#isDoubtful(id))) this.#drift.widen();
+      return run({ ...command, ids: command.ids.filter((id) => !this.#isDoubtful(id)) }, identity);
     }
-    if (command.type === 'regenerate' && this.touchedIds.has(command.id)) this.#derive(command.newId);
-    if (command.type !== 'effects') return logged;
-    const operations = command.operations.map((effect) => this.#adaptEffect(effect));
-    // Placeholders, and the revisions that follow them, differ from what the leader read.
-    const guard = command.dependencies && { dependencies: { ...command.dependencies, reads: [] } };
-    if (guard === undefined && operations.every((effect, i) => effect === command.operations[i])) return logged;
-    return { ...logged, body: encodeCommandBody({ ...command, operations, ...guard }) };
-  }
-
-  /** A change to the members of a lost collection would be refused, with all other effects of its command. */
-  #adaptEffect(effect: Effect): Effect {
-    if (effect.type !== 'collection' || effect.source === null || !this.touchedIds.has(effect.source)) return effect;
-    this.#derive(effect.store.id);
-    return { ...effect.store, data: encodeValue({}) };
-  }
-
-  #derive(id: string): void {
-    if (!this.touchedIds.has(id)) this.derivedIds.add(id);
-    this.touchedIds.add(id);
-  }
-
-  /** A command on a placeholder may have had no effect. Redis effects state the revision that the state should have. */
-  #catchUp(first: Command | undefined): void {
-    const { state } = this.#opened;
-    // A deferral has no operations, and states a revision that never occurs.
-    if (first?.type === 'effects' && !isRoutine(first)) state.revision = Math.max(state.revision, first.revision ?? 0);
-  }
-
-  #isUncertain(command: Command, reply: Reply | undefined): boolean {
     const ids = namedIds(command);
-    const lost = ids.filter((id) => this.touchedIds.has(id)).length;
-    if (lost > 0 && lost === ids.length) return false;
-    if (reply?.ok !== true || ('outcome' in reply.answer && reply.answer.outcome === 'retry')) return true;
-    // A deletion by user takes no revision if all its sessions are lost, so later revision checks can fail wrongly.
-    if (command.type === 'delete-unchanged') return (reply.answer as Answers['delete-unchanged']).changed > 0;
-    if (command.type !== 'txn') return false;
-    const { succeeded } = reply.answer as Answers['txn'];
-    return lost > 0 || (!succeeded && command.guards.some(({ type }) => type === 'revision'));
+    const users = affectedUsers(command as ClientCommand);
+    const mayRepeat = isOfLostClient && this.#clients?.mayRepeat(logged.identity, machine.logTimeMs) === true;
+    const overwritten = this.#overwrite(command);
+    // Repeating or advancing other administration does no harm.
+    const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
+    if (isChecked && (mayRepeat || this.#mayHitLimit(logged, ids, workBytes) || this.#mayDiffer(command, ids, users))) {
+      this.#skip(logged, command, ids, users);
+      return run(skipped, identity);
+    }
+    const reply = run(command.type === 'effects' ? this.#withoutDoubts(logged, command) : decoded, identity);
+    if (command.type === 'effects' && command.operations.length > 0) {
+      this.#areEffectsInStep = reply.ok && 'outcome' in reply.answer && reply.answer.outcome === 'applied';
+    }
+    for (const id of overwritten) if (machine.get(id) === undefined) this.#overwritten.delete(id);
+    for (const id of ids) this.#drift.noteWritten(id);
+    return reply;
+  };
+
+  /** Restores, and commands that may take a revision although they change no session. */
+  #skipsUpkeep(command: Command): boolean {
+    const countsInSessions = this.machine.version < accessTableSince || this.openRestores.size > 0;
+    if (command.type === 'reclaim' || (command.type === 'access' && countsInSessions)) this.#drift.widen();
+    else if (command.type === 'restore-begin') this.openRestores.set(command.restoreId, command.mode);
+    else if (command.type === 'restore-commit' || command.type === 'restore-drop') {
+      const mode = this.openRestores.get(command.restoreId);
+      this.openRestores.delete(command.restoreId);
+      if (mode !== undefined && command.type === 'restore-commit') this.#loseRestore(mode);
+    } else return command.type === 'restore-chunk';
+    return true;
   }
 
-  #standIn(id: string, revision: number, expiresAt: number | null): void {
-    const { state, store, hashBytes } = this.#opened;
-    const idHash = hashId(id);
-    if (this.touchedIds.has(id) || this.machine.get(id) !== undefined) return;
-    this.touchedIds.add(id);
-    const data = encodeValue({});
-    const placeholder: SessionRecord = {
-      id,
-      idHash,
-      shard: idHash % state.counters.shards,
-      data,
-      dataHash: hashBytes(data, 0) >>> 0,
-      sizeBytes: data.length,
-      collectionBytes: 0,
-      createdAt: state.logTimeMs,
-      lastAccessedAt: state.logTimeMs,
-      accessCount: 0,
-      expiresAt,
-      ttlMs: null,
-      lifetimeMs: null,
-      user: null,
-      tags: [],
-      labelsHash: 0,
-      createdRevision: 1,
-      revision,
-      fieldsRevision: 1,
-      fields: [],
-      fieldsHash: 0,
+  #loseRestore(mode: 'merge' | 'replace'): void {
+    if (this.lostRestore !== 'replace') this.lostRestore = mode;
+    this.#drift.widen(Number.POSITIVE_INFINITY);
+  }
+
+  /** If the hashes of lost sessions are lost too, any absent ID may be one of them. A plain store does not depend on that. */
+  #overwrite(command: Command): string[] {
+    if (this.#salvage.lostHashes !== undefined) return [];
+    const ids = (command.type === 'effects' ? command.operations : [command])
+      .filter((write) => write.type === 'store')
+      .filter(({ ifAbsent, ifRevision, keepTtl, lifetimeMs }) => !ifAbsent && !keepTtl && !ifRevision && !lifetimeMs)
+      .map(({ id }) => id)
+      .filter((id) => this.machine.get(id) === undefined);
+    for (const id of ids) this.#overwritten.add(id);
+    this.#uncounted.sessions += ids.length;
+    if (ids.length > 0) for (const user of namedUsers(command)) this.#doubtfulUsers.add(user);
+    return ids;
+  }
+
+  #dependsOnCreation(command: Command): boolean {
+    if (command.type === 'txn' || ('lifetimeMs' in command && command.lifetimeMs !== null)) return true;
+    return command.type === 'save' && command.baseRevision < (this.machine.get(command.id)?.createdRevision ?? 0);
+  }
+
+  #isDoubtful(id: string): boolean {
+    const record = this.machine.get(id);
+    if (record !== undefined) return this.isInDoubt(record) || this.lostRestore === 'replace';
+    const isLost = mayBeLost(this.#salvage, id) && !this.#overwritten.has(id);
+    return isLost || this.doubtfulIds.has(id) || this.lostRestore !== undefined;
+  }
+
+  #mayDiffer(command: Command, ids: readonly string[], users: readonly string[]): boolean {
+    if (command.type === 'effects') {
+      const { dependencies, revision, index } = command;
+      if (dependencies !== undefined) return dependencies.round === this.#doubtfulRound;
+      // In their own entry, effects are stale only after earlier ones have failed.
+      return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
+    }
+    const areIndexesKnown = this.#salvage.areUsersKnown && this.lostRestore === undefined;
+    return (
+      command.type === 'evict' ||
+      ids.some((id) => this.#isDoubtful(id) || (this.#overwritten.has(id) && this.#dependsOnCreation(command))) ||
+      users.some((user) => !areIndexesKnown || this.#doubtfulUsers.has(user)) ||
+      this.#drift.affects(command)
+    );
+  }
+
+  /** The entry's work budget may have deferred the write, or a quota may have refused it. */
+  #mayHitLimit({ operationCode, body }: BatchCommand, ids: readonly string[], workBytes: number): boolean {
+    const uncounted = this.#uncounted;
+    if (entryWorkBytes.isReachedBy(2 * workBytes + uncounted.workBytes)) return true;
+    if (uncounted.sessions === 0 || !needsRoom(operationCode)) return false;
+    const addedBytes = uncounted.sizeBytes + body.length + ids.length * (this.#sizeOf(ids) + lookupBytes);
+    return this.machine.quotas.all.some(
+      ({ covers, limits, sessions, sizeBytes }) =>
+        ids.some(covers) &&
+        (sessions + uncounted.sessions + ids.length > (limits.sessionsMax ?? Infinity) ||
+          sizeBytes + addedBytes > (limits.sizeBytesMax ?? Infinity)),
+    );
+  }
+
+  #skip(logged: BatchCommand, command: Command, ids: readonly string[], users: readonly string[]): void {
+    const doubted = new Set(ids);
+    for (const user of users) {
+      const roster = this.#rosters.get(user);
+      for (const id of roster.ids) doubted.add(id);
+      if (roster.untracked > 0) this.#droppedUsers.add(user);
+    }
+    this.#doubt(logged, command, [...doubted]);
+    // A large reply defers the later writes of its client.
+    if (keptBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
+    if (command.type === 'effects') {
+      this.#doubtfulRound = command.dependencies?.round;
+      this.#areEffectsInStep = false;
+    }
+    this.skippedWrites.push({ ...loggedWrite(this.machine.appliedIndex + 1, command), ids: [...doubted] });
+  }
+
+  /** The leader has computed effects from the whole state, so those on other keys hold whatever is lost. */
+  #withoutDoubts(logged: BatchCommand, command: EffectsCommand): EffectsCommand {
+    const { machine } = this;
+    const doubted = new Set(namedIds(command).filter((id) => this.#isDoubtful(id)));
+    const isLeftOut = (effect: Exclude<Effect, { type: 'delete' }>): boolean => {
+      if (effect.type !== 'collection') return doubted.has(effect.id);
+      if (effect.source !== null && doubted.has(effect.source)) doubted.add(effect.store.id);
+      return doubted.has(effect.store.id);
     };
-    state.counters.add(placeholder);
-    new RecordStore(store.tables.sessions, state).put(placeholder);
+    const operations = command.operations
+      .filter((effect) => effect.type === 'delete' || !isLeftOut(effect))
+      .map((effect) =>
+        effect.type === 'delete' ? { ...effect, ids: effect.ids.filter((id) => !doubted.has(id)) } : effect,
+      );
+    // What the leader has read can have expired since, but cannot have changed.
+    const hasExpired = ({ expiresAt }: KeyRead) => expiresAt !== null && expiresAt <= machine.logTimeMs;
+    const dependencies = command.dependencies && {
+      ...command.dependencies,
+      reads: command.dependencies.reads.filter(hasExpired),
+    };
+    const stated = command.revision;
+    const isCurrent = stated !== null && stated >= machine.revision && stated <= machine.revision + this.#drift.max;
+    if (doubted.size > 0) this.#doubt(logged, command, [...doubted]);
+    return {
+      ...command,
+      operations,
+      revision: isCurrent ? machine.revision : stated,
+      ...(dependencies && { dependencies }),
+    };
+  }
+
+  #doubt({ body }: BatchCommand, command: Command, ids: readonly string[]): void {
+    this.#drift.widen();
+    for (const user of namedUsers(command)) this.#doubtfulUsers.add(user);
+    for (const id of ids) {
+      this.doubtfulIds.add(id);
+      const user = this.machine.get(id)?.user ?? null;
+      if (user !== null) this.#doubtfulUsers.add(user);
+    }
+    this.#sessionBytesMax = Math.max(this.#sessionBytesMax, this.#sizeOf(ids) + body.length);
+    const sizeBytes = Math.max(1, ids.length) * (this.#sessionBytesMax + lookupBytes);
+    this.#uncounted.sessions += ids.length;
+    this.#uncounted.sizeBytes += sizeBytes;
+    this.#uncounted.workBytes += workPerByte * sizeBytes;
+  }
+
+  /** The size of the largest of these sessions. */
+  #sizeOf(ids: readonly string[]): number {
+    const sizeOf = ({ sizeBytes = 0, collectionBytes = 0 } = {}) => sizeBytes + collectionBytes;
+    return ids.reduce((largest, id) => Math.max(largest, sizeOf(this.machine.get(id))), 0);
   }
 }

@@ -31,6 +31,7 @@ export class SetDamage {
   isFound = false;
   /** The key hashes of the lost rows, where known. */
   readonly hashes = new Set<number>();
+  hasUnknownHashes = false;
   readonly ranges: UnreadableRange[] = [];
   /** Readable rows that may have been deleted: keeping them could undo a logout. */
   readonly doubtfulIds: string[] = [];
@@ -52,12 +53,15 @@ export function loadReadableSegment(source: SegmentSource, fields: Fields): void
   const rebuilt = stored === undefined && holdsSessions ? rebuildDirectory(set, lastBlock) : undefined;
   const directory = stored ?? rebuilt?.directory;
   damage.isFound ||= stored === undefined;
+  damage.hasUnknownHashes ||= directory === undefined || rebuilt?.isTruncated === true;
   if (directory === undefined) {
     lose(damage, { records: liveRows, after: null, before: null });
     return;
   }
   const segment = set.addSegment(new Run(), rebuilt?.firstBlock ?? lastBlock - directory.blocks, directory);
   const live = liveBitmapOf(io.engine, segment, liveRows, rebuilt?.isTruncated === true);
+  // A rebuilt directory may lack the first blocks too.
+  damage.hasUnknownHashes ||= rebuilt !== undefined && live === undefined;
   const scan = new SegmentScan(source, segment, live);
   for (let block = 0; block < directory.blocks; block += 1) scan.add(block);
   scan.end(liveRows);

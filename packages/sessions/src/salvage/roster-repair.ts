@@ -31,6 +31,8 @@ function decodeRosterItem(item: Uint8Array): Roster & { readonly user: string } 
 
 /** Takes all kept sessions and all indexes twice: first to `count`, and after `findBroken` to `collect`. */
 export class RosterRepair {
+  /** A broken index omits some IDs. */
+  hasUntracked = false;
   readonly #balances = new Map<string, Balance>();
   readonly #broken = new Map<string, Rebuilt>();
 
@@ -54,25 +56,24 @@ export class RosterRepair {
     return this.#broken.size > 0;
   }
 
-  get brokenUsers(): ReadonlySet<string> {
-    return new Set(this.#broken.keys());
-  }
-
   collectSession({ user, id, createdRevision }: SessionRecord): void {
     if (user !== null) this.#broken.get(user)?.sessions.set(id, createdRevision);
   }
 
   /** @returns whether the index will be replaced */
   collectRoster(item: Uint8Array): boolean {
-    const { user, ids } = decodeRosterItem(item);
+    const { user, ids, untracked } = decodeRosterItem(item);
     const rebuilt = this.#broken.get(user);
-    if (rebuilt !== undefined) rebuilt.listedIds = ids;
-    return rebuilt !== undefined;
+    if (rebuilt === undefined) return false;
+    rebuilt.listedIds = ids;
+    this.hasUntracked ||= untracked > 0;
+    return true;
   }
 
-  /** IDs that an index lists, although its user has no such session. */
-  *missingIds(): Generator<string> {
-    for (const { listedIds, sessions } of this.#broken.values()) yield* listedIds.filter((id) => !sessions.has(id));
+  /** For each broken index: the IDs that it lists, although its user has no such session. */
+  missingIds(): Map<string, string[]> {
+    const missing = ({ listedIds, sessions }: Rebuilt) => listedIds.filter((id) => !sessions.has(id));
+    return new Map([...this.#broken].map(([user, rebuilt]) => [user, missing(rebuilt)]));
   }
 
   /** Listed sessions keep their order, and the others follow by age. */

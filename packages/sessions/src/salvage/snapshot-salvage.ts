@@ -8,6 +8,7 @@ import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, encodeState, type MachineState } from '../machine-state.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { CollectionCheck } from '../restore/collection-check.ts';
+import type { RestoreState } from '../restore/restore-state.ts';
 import { ItemWriter } from '../snapshots/item-writer.ts';
 import { sealedItems } from '../snapshots/sealed-items.ts';
 import {
@@ -22,7 +23,6 @@ import type { SessionRecord } from '../types.ts';
 import type { Checkpoint } from './checkpoint-reader.ts';
 import { withSoundFields } from './field-repair.ts';
 import type { UnreadableRange } from './readable-segments.ts';
-import { emptied, emptyChunks, isUploadIntact, uploadKinds } from './restore-salvage.ts';
 import { RosterRepair } from './roster-repair.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
@@ -37,49 +37,58 @@ export interface Salvage {
   /** The number of further ones. They were in `ranges`. */
   readonly unidentified: number;
   readonly ranges: readonly UnreadableRange[];
-  /** The `hashId` of every lost record, where known. */
-  readonly lostHashes: ReadonlySet<number>;
-  /** The users whose index was rebuilt, as after the loss of one of their sessions. */
-  readonly repairedUsers: ReadonlySet<string>;
+  /** The `hashId` of every lost record. Undefined if some are unknown. */
+  readonly lostHashes: ReadonlySet<number> | undefined;
+  /** The size of their data. */
+  readonly lostBytes: number;
+  /** For each user whose index was rebuilt. */
+  readonly lostIdsByUser: ReadonlyMap<string, readonly string[]>;
+  /** Whether that map has every lost session of a user. */
+  readonly areUsersKnown: boolean;
   /** Lost records of deletions. */
   readonly tombstones: number;
-  /** Whether one of them may be that of the session with this `hashId`. */
-  readonly hasLostTombstone: (idHash: number) => boolean;
   /** Lost records of clients, events, restores and read counts. */
   readonly systemRecords: number;
   /** See `Checkpoint.survivingClients`. */
   readonly survivingClients?: ReadonlySet<string> | undefined;
-  /** What became of an unfinished restore. */
-  readonly restore: 'kept' | 'emptied' | 'dropped' | undefined;
+  /** An unfinished restore, which is dropped. */
+  readonly restore: RestoreState | undefined;
   /** Reads the source again. */
   readonly chunks: () => AsyncIterable<Uint8Array>;
 }
 
-interface SalvageOptions {
-  /** Further sessions to drop, with the reason by ID. */
-  readonly unwanted?: ReadonlyMap<string, string>;
-  /** A log will be replayed on the result. Otherwise an unfinished restore is dropped. */
-  readonly precedesReplay?: boolean;
-}
+/** The reason to drop a readable session, if there is one. */
+type Unwanted = (record: SessionRecord) => string | undefined;
 
 /** Every call must return the same items in the same order. */
 type ReadItems = () => AsyncIterable<ItemBytes> | Iterable<ItemBytes>;
 
 const systemTables = ['system', 'spilledClients', 'accesses'] as const;
-const unreadable = 'its record is in a damaged block';
+const rewrittenKinds: readonly number[] = [
+  itemKinds.state,
+  itemKinds.staged,
+  itemKinds.stagedSession,
+  itemKinds.stagedRoster,
+];
+export const unreadable = 'its record is in a damaged block';
+
+export function hasLostSessions({ lostHashes }: Salvage): boolean {
+  return lostHashes?.size !== 0;
+}
+
+/** For an ID that the salvaged state does not have. */
+export function mayBeLost({ lostHashes }: Salvage, id: string): boolean {
+  return lostHashes?.has(hashId(id)) ?? true;
+}
 
 /**
  * @param read the chunks of a snapshot, which is read several times
  * @throws {RequestError} CORRUPT if the snapshot itself fails its checksum, UPGRADE_REQUIRED
  */
-export async function salvageSnapshot(
-  read: () => AsyncIterable<Uint8Array>,
-  hashBytes: HashBytes,
-  options: SalvageOptions = {},
-): Promise<Salvage> {
+export async function salvageSnapshot(read: () => AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<Salvage> {
   const items = () => sealedItems(preambles.state, read(), hashBytes);
   for await (const { kind, payload } of items()) {
-    if (kind === itemKinds.state) return salvage(decodeState(payload), items, hashBytes, options);
+    if (kind === itemKinds.state) return salvage(decodeState(payload), items, hashBytes);
   }
   throw damagedSnapshot('the state record is missing');
 }
@@ -87,19 +96,19 @@ export async function salvageSnapshot(
 export async function salvageCheckpoint(
   checkpoint: Checkpoint,
   hashBytes: HashBytes,
-  options: SalvageOptions = {},
+  unwanted?: Unwanted,
 ): Promise<Salvage> {
   const problems = new Map([...checkpoint.lostIds()].map((id) => [id, unreadable]));
-  const salvaged = await salvage(checkpoint.state, () => checkpoint.items(), hashBytes, options, problems);
-  const { ranges, hashes } = checkpoint.damageOf('sessions');
-  const tombstones = checkpoint.damageOf('tombstones');
+  const salvaged = await salvage(checkpoint.state, () => checkpoint.items(), hashBytes, unwanted, problems);
+  const { ranges, hashes, hasUnknownHashes } = checkpoint.damageOf('sessions');
+  const areHashesKnown = !hasUnknownHashes && (hashes.size > 0 || salvaged.unidentified === 0);
+  const droppedHashes = salvaged.dropped.map(({ id }) => hashId(id));
   return {
     ...salvaged,
     ranges,
-    lostHashes: new Set([...salvaged.lostHashes, ...hashes]),
-    tombstones: tombstones.rows,
-    // The hashes are lost with a segment's directory.
-    hasLostTombstone: (idHash) => tombstones.hashes.has(idHash) || tombstones.hashes.size < tombstones.rows,
+    lostHashes: areHashesKnown ? new Set([...droppedHashes, ...hashes]) : undefined,
+    areUsersKnown: salvaged.areUsersKnown && !checkpoint.damageOf('rosters').isFound,
+    tombstones: checkpoint.damageOf('tombstones').rows,
     systemRecords: systemTables.reduce((sum, table) => sum + checkpoint.damageOf(table).rows, 0),
     survivingClients: checkpoint.survivingClients(),
   };
@@ -110,7 +119,7 @@ async function salvage(
   state: MachineState,
   read: ReadItems,
   hashBytes: HashBytes,
-  { unwanted, precedesReplay = false }: SalvageOptions,
+  unwanted?: Unwanted,
   problems = new Map<string, string>(),
 ): Promise<Salvage> {
   const { shards } = state.counters;
@@ -140,7 +149,7 @@ async function salvage(
   do
     await visit((record, item) => {
       if (record === undefined) return drop(idOfItem(item), 'its record is damaged');
-      const problem = unwanted?.get(record.id);
+      const problem = isHiddenId(record.id) ? undefined : unwanted?.(record);
       return problem === undefined ? collections.add(record) : drop(record.id, problem);
     });
   while (collections.endPass());
@@ -163,16 +172,12 @@ async function salvage(
     );
   }
   const missing = state.counters.totalSessions() - counters.totalSessions();
-  if (missing > problems.size) for (const id of rosters.missingIds()) if (!problems.has(id)) drop(id, unreadable);
+  const lostIdsByUser = rosters.missingIds();
+  const listedIds = missing > problems.size ? [...lostIdsByUser.values()].flat() : [];
+  for (const id of listedIds) if (!problems.has(id)) drop(id, unreadable);
 
-  const salvaged = { ...state, counters };
-  let restore: Salvage['restore'];
-  if (state.restore !== null && state.restore.phase !== 'done') {
-    if (!precedesReplay) restore = 'dropped';
-    else restore = (await isUploadIntact(state.restore, read(), decode)) ? 'kept' : 'emptied';
-    if (restore !== 'kept') salvaged.restore = restore === 'emptied' ? emptied(state.restore) : null;
-  }
-  const omittedKinds = [itemKinds.state, ...(restore === 'kept' ? [] : uploadKinds)];
+  const restore = state.restore !== null && state.restore.phase !== 'done' ? state.restore : undefined;
+  const salvaged = { ...state, counters, restore: restore === undefined ? state.restore : null };
   async function* chunks(): AsyncGenerator<Uint8Array> {
     const writer = new ItemWriter(hashBytes);
     writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));
@@ -180,15 +185,12 @@ async function salvage(
     let [position, bufferedBytes] = [0, 0];
     for await (const { kind, payload } of read()) {
       position += 1;
-      if (omitted.has(position) || omittedKinds.includes(kind)) continue;
+      if (omitted.has(position) || rewrittenKinds.includes(kind)) continue;
       writer.add(kind, kind === itemKinds.session ? withSoundFields(payload, decode) : payload);
       bufferedBytes += payload.length;
       if (bufferedBytes < chunkBytesMax) continue;
       bufferedBytes = 0;
       yield* writer.takeChunks();
-    }
-    if (restore === 'emptied' && salvaged.restore !== null) {
-      for (const { kind, payload } of emptyChunks(salvaged.restore)) writer.add(kind, payload);
     }
     for (const { kind, parts } of rosters.rebuiltItems()) {
       const buffer = writer.begin(kind);
@@ -202,10 +204,11 @@ async function salvage(
     dropped: [...problems].map(([id, problem]) => ({ id, problem })),
     unidentified: Math.max(0, missing - problems.size),
     ranges: [],
-    lostHashes: new Set([...problems.keys()].map((id) => hashId(id))),
-    repairedUsers: rosters.brokenUsers,
+    lostHashes: missing > problems.size ? undefined : new Set([...problems.keys()].map((id) => hashId(id))),
+    lostBytes: state.counters.totalBytes() - counters.totalBytes(),
+    lostIdsByUser,
+    areUsersKnown: !rosters.hasUntracked,
     tombstones: 0,
-    hasLostTombstone: () => false,
     systemRecords: 0,
     restore,
     chunks,

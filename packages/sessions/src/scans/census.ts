@@ -1,10 +1,12 @@
-/** Session totals by group, such as by Redis database. Local and in memory: not part of the replicated state. */
-import type { GroupTotals } from '@holdfast/protocol';
+/** Session totals by filter, or by group, such as by Redis database. Local and in memory: not part of the replicated state. */
+import type { GroupTotals, ListFilter } from '@holdfast/protocol';
 import type { MachineState } from '../machine-state.ts';
 import type { SessionHead } from '../records/record-codec.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { ShardCounters } from '../records/shard-counters.ts';
 import type { Lister } from './lister.ts';
+
+export type CountVisitor = Parameters<Lister['count']>[2];
 
 /** Must have few distinct results. */
 type GroupOf = (id: string) => number;
@@ -36,6 +38,13 @@ export class Census {
     this.#state = state;
     this.#lister = lister;
     this.#refuseScans = refuseScans;
+  }
+
+  /** Without a filter it reads nothing, and includes expired sessions that are not yet swept: sweep first. */
+  async count(filter: ListFilter, nowMs: number, visit?: CountVisitor): Promise<number> {
+    if (Object.values(filter).every((value) => value === undefined)) return this.#state.counters.totalSessions();
+    this.#refuseScans();
+    return this.#lister.count(filter, nowMs, visit);
   }
 
   /**

@@ -1,12 +1,14 @@
-/** Damages one block of a stopped node, and checks that a salvage reports exactly what it loses. */
+/** Damages one block of a stopped node. A salvage, and a merge after it, must leave no session in an outdated state. */
 import { crc32 } from 'node:zlib';
-import type { Answers } from '@holdfast/protocol';
-import { openSurvivor, type StorageBootPorts, salvageSurvivor } from '@holdfast/replica';
-import type { SessionMachine } from '@holdfast/sessions';
-import type { NodeRecord } from '@holdfast/storage';
+import { type Answers, type Command, encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
+import { openStorage, openSurvivor, type StorageBootPorts, salvageSurvivor } from '@holdfast/replica';
+import { restoreChunks, type SessionMachine } from '@holdfast/sessions';
+import { checksum, type NodeRecord } from '@holdfast/storage';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
+
+type Backup = Awaited<ReturnType<typeof backUpCheckpoint>>;
 
 /** Leaves the damage on the disk. */
 export async function checkSalvage(
@@ -14,8 +16,10 @@ export async function checkSalvage(
   ports: StorageBootPorts,
   record: NodeRecord,
 ): Promise<void> {
+  const backup = await backUpCheckpoint(ports, record);
   const intact = await openSurvivor(ports, record);
-  const expected = await digestsOf(intact.machine);
+  const expected = await sessionDigests(intact.machine);
+  const expectedAfterMerge = await merge(intact.machine, backup);
   await intact.close();
 
   const { disk, directory } = ports;
@@ -29,31 +33,70 @@ export async function checkSalvage(
   await engine.close();
 
   const { machine, losses, close } = await salvageSurvivor({ ...ports, report: () => {} }, record);
-  const found = await digestsOf(machine);
+  const found = await sessionDigests(machine);
+  const merged = expectedAfterMerge && !machine.restores.isInDoubt(backup) ? await merge(machine, backup) : undefined;
   await close();
-  const reported = new Set([
-    ...losses.sessions.map(({ id }) => id),
-    ...losses.uncertainWrites.flatMap(({ ids }) => ids),
-  ]);
-  const differing = [...new Set([...expected.keys(), ...found.keys()])].filter(
-    (id) => found.get(id) !== expected.get(id) && !reported.has(id),
-  );
-  const wrong = differing.filter((id) => found.has(id));
-  // Nobody can count the sessions of a lost upload.
-  if (wrong.length > 0 || (differing.length > losses.unidentifiedSessions && !losses.lostRestore)) {
-    const problem = wrong.length > 0 ? `${wrong} are stale or were deleted` : `${differing} are missing`;
-    throw new Violation('a salvage reports its losses', `${problem}; reported: ${JSON.stringify(losses)}`);
-  }
+  const check = (invariant: string, ids: readonly string[], problem: string, countMax = 0) => {
+    if (ids.length > countMax) throw new Violation(invariant, `${ids} ${problem}; reported: ${JSON.stringify(losses)}`);
+  };
+  const outdated = (actual: Map<string, string> | undefined, wanted: Map<string, string> | undefined) =>
+    [...(actual ?? [])].flatMap(([id, digest]) => (digest === wanted?.get(id) ? [] : [id]));
+  check('a salvage keeps nothing outdated', outdated(found, expected), 'are stale or were deleted');
+  check('a merge after a salvage undoes nothing', outdated(merged, expectedAfterMerge), 'are stale or were deleted');
+  const named = new Set(losses.sessions.map(({ id }) => id));
+  const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));
+  // Nobody can count the sessions of a lost restore.
+  if (!losses.lostRestore) check('a salvage reports its losses', unnamed, 'are missing', losses.unidentifiedSessions);
   counts.salvages += 1;
   counts.sessionsLostInSalvages += losses.sessions.length + losses.unidentifiedSessions;
 }
 
-async function digestsOf(machine: SessionMachine): Promise<Map<string, number>> {
-  const digests = new Map<string, number>();
+async function backUpCheckpoint(ports: StorageBootPorts, record: NodeRecord) {
+  const { machine, engine, log } = await openStorage(ports, record);
+  await machine.restores.finish(() => false);
+  const snapshot = await machine.snapshotChunks({ withoutMembers: true });
+  const chunks: Uint8Array[] = [];
+  for await (const { chunk } of restoreChunks(snapshot.chunks, checksum, 65_536)) chunks.push(chunk);
+  await snapshot.release();
+  for (const part of [machine, engine, log]) await part.close();
+  return { chunks, revision: machine.revision, index: machine.appliedIndex };
+}
+
+/** Undefined if another restore is open. */
+async function merge(machine: SessionMachine, { chunks, revision }: Backup): Promise<Map<string, string> | undefined> {
+  const restoreId = 'after the salvage';
+  const commands: Command[] = [
+    { type: 'restore-begin', restoreId, mode: 'merge', deletedAfter: revision },
+    ...chunks.map((chunk, number): Command => ({ type: 'restore-chunk', restoreId, number, chunk })),
+    { type: 'restore-commit', restoreId, chunks: chunks.length },
+  ];
+  for (const command of commands) {
+    const header = { originNode: 1, originIncarnation: 1, batchNumber: 1, timeMs: machine.logTimeMs };
+    const logged = {
+      identity: undefined,
+      operationCode: operationCodes[command.type],
+      body: encodeCommandBody(command),
+    };
+    const entry = {
+      index: machine.appliedIndex + 1,
+      term: machine.appliedTerm,
+      payload: encodeBatch(header, [logged]),
+    };
+    if (machine.apply(entry).replies[0]?.ok !== true) return undefined;
+  }
+  await machine.restores.finish(() => false);
+  return sessionDigests(machine);
+}
+
+/** By ID: a digest of what an application relies on. Revisions, creation times and read counts may differ after a salvage. */
+export async function sessionDigests(machine: SessionMachine): Promise<Map<string, string>> {
+  const digests = new Map<string, string>();
   let cursor: string | null = null;
   do {
     const page: Answers['list'] = await machine.list({ filter: {}, limit: 1_000, cursor, withData: true });
-    for (const { id, data } of page.items) digests.set(id, crc32(data ?? ''));
+    for (const { id, data, metadata } of page.items) {
+      digests.set(id, [crc32(data ?? ''), metadata.user, metadata.expiresAt].join());
+    }
     cursor = page.cursor;
   } while (cursor !== null);
   return digests;

@@ -1,6 +1,18 @@
 /** What clients ask for to bring the sessions of a backup back. */
 
-import { answer, boolean, bytes, choice, integer, integerOrNull, request, text, trailing } from '../../bytes/parts.ts';
+import {
+  answer,
+  boolean,
+  bytes,
+  choice,
+  integer,
+  integerOrNull,
+  members,
+  nested,
+  request,
+  text,
+  trailing,
+} from '../../bytes/parts.ts';
 import { checkCount, checkText, tooLarge } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query, write } from '../definition.ts';
@@ -120,9 +132,16 @@ export const restoreDrop = write({
   answer: answer<{ readonly dropped: boolean }>({ dropped: boolean }),
 });
 
+export interface BackupPosition {
+  readonly revision: number;
+  readonly index: number;
+}
+
 export interface RestoreStatusQuery {
   readonly type: 'restore-status';
   readonly restoreId: string;
+  /** Asks for `isInDoubt`. Nodes before 0.4.0 refuse it with VALIDATION. */
+  readonly backup?: BackupPosition;
 }
 /** What became of a restore. */
 export interface RestoreOutcome {
@@ -135,6 +154,8 @@ export interface RestoreOutcome {
   readonly skippedDeleted: number;
   /** The revision of every restored session. While staging, it is 0 if the commit will block the cluster. */
   readonly revision: number;
+  /** A salvage has lost the evidence of what was changed or deleted after the `backup` of the request. */
+  readonly isInDoubt?: boolean;
 }
 
 export const restoreStatus = query({
@@ -142,7 +163,10 @@ export const restoreStatus = query({
   code: 78,
   access: 'admin',
   keys: 'all',
-  request: request<RestoreStatusQuery>('restore-status', { restoreId: text }),
+  request: request<RestoreStatusQuery>('restore-status', {
+    restoreId: text,
+    backup: trailing(nested(members<BackupPosition>({ revision: integer, index: integer }))),
+  }),
   check: ({ restoreId }) => checkRestoreId(restoreId),
   answer: answer<RestoreOutcome>({
     state: choice('unknown', 'staging', 'done'),
@@ -150,6 +174,7 @@ export const restoreStatus = query({
     skipped: integer,
     skippedDeleted: integer,
     revision: integer,
+    isInDoubt: trailing(boolean),
   }),
   isLinearizable: () => true,
 });

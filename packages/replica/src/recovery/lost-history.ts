@@ -1,0 +1,53 @@
+/** Finds out which lost sessions a later merge may bring back from a backup. */
+
+import { affectedUsers, type ClientCommand } from '@holdfast/protocol';
+import type { LogIndex } from '@holdfast/raft';
+import {
+  commandsOf,
+  hasLostSessions,
+  namedIds as idsNamedBy,
+  mayBeLost,
+  type Salvage,
+  type SessionMachine,
+} from '@holdfast/sessions';
+import type { Log } from '@holdfast/storage';
+import { commandEntries } from './log-replay.ts';
+
+/** What the readable log tells about lost sessions. */
+export interface LostHistory {
+  /** Those whose IDs it has. */
+  readonly namedIds: ReadonlySet<string>;
+  /** Those that it may change after `firstKnownIndex`. */
+  readonly changedIds: ReadonlySet<string>;
+  /** For a backup before this index, or for any backup, it does not tell which are unchanged. */
+  readonly firstKnownIndex: LogIndex | 'all';
+}
+
+/**
+ * A tombstone needs a revision, and the log does not tell at which one a lost session was changed. So only the newest backup
+ * is told apart: a change either follows it, or does not matter.
+ */
+export function historyOfLost(machine: SessionMachine, log: Log | undefined, all: readonly Salvage[]): LostHistory {
+  const salvages = all.filter(hasLostSessions);
+  const [namedIds, changedIds] = [new Set<string>(), new Set<string>()];
+  if (log === undefined || salvages.length === 0) return { namedIds, changedIds, firstKnownIndex: 0 };
+  const newestBackup = Math.min(machine.heldIndices.at(-1) ?? 0, machine.appliedIndex);
+  let firstKnownIndex = Math.max(log.firstIndex() - 1, newestBackup);
+  let hasUnknownDeletions = false;
+  for (const entry of commandEntries(log, 0, machine.appliedIndex + 1)) {
+    // An expiry adds nothing to what a backup holds.
+    for (const command of commandsOf(entry)?.filter(({ type }) => type !== 'expire') ?? []) {
+      const ids = idsNamedBy(command).filter((id) => salvages.some((salvage) => mayBeLost(salvage, id)));
+      for (const id of ids) if (salvages.every(({ lostHashes }) => lostHashes !== undefined)) namedIds.add(id);
+      if (entry.index <= firstKnownIndex) continue;
+      if (command.type === 'restore-commit') firstKnownIndex = entry.index;
+      const users = affectedUsers(command as ClientCommand);
+      const idsOfUsers = users.flatMap((user) =>
+        salvages.flatMap(({ lostIdsByUser }) => lostIdsByUser.get(user) ?? []),
+      );
+      for (const id of [...ids, ...idsOfUsers]) changedIds.add(id);
+      hasUnknownDeletions ||= users.length > 0 && salvages.some(({ areUsersKnown }) => !areUsersKnown);
+    }
+  }
+  return { namedIds, changedIds, firstKnownIndex: hasUnknownDeletions ? 'all' : firstKnownIndex };
+}

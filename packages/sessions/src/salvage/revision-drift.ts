@@ -1,0 +1,62 @@
+import type { Command, TxnOperation } from '@holdfast/protocol';
+import type { SessionMachine } from '../session-machine.ts';
+
+/**
+ * A skipped write may have taken a revision. From then on, a revision of the replay can be up to `max` below the one that
+ * clients saw, so a condition on it may have another outcome.
+ */
+export class RevisionDrift {
+  max = 0;
+  readonly #machine: SessionMachine;
+  /** Revisions up to this one are those that clients saw. */
+  #lastExact = Number.POSITIVE_INFINITY;
+  /** By ID: the first inexact revision of the session. */
+  readonly #firstInexact = new Map<string, number>();
+
+  constructor(machine: SessionMachine) {
+    this.#machine = machine;
+  }
+
+  widen(revisions = 1): void {
+    this.#lastExact = Math.min(this.#lastExact, this.#machine.revision);
+    this.max += revisions;
+  }
+
+  noteWritten(id: string): void {
+    const revision = this.#machine.get(id)?.revision ?? 0;
+    if (revision > this.#lastExact && !this.#firstInexact.has(id)) this.#firstInexact.set(id, revision);
+  }
+
+  /** Whether the replay cannot tell how a logged revision compares with one of its own. */
+  isAmbiguous(logged: number | null, own = 0): boolean {
+    return logged !== null && Math.min(logged, own) > this.#lastExact && logged <= own + this.max;
+  }
+
+  /** @param written in a transaction, the revision that its earlier operations may have given to a session */
+  affects(command: Command | TxnOperation, written?: number): boolean {
+    const check = (id: string, logged: number | null) =>
+      this.isAmbiguous(logged, written ?? this.#machine.get(id)?.revision);
+    switch (command.type) {
+      case 'txn':
+        return (
+          command.guards.some((guard) => guard.type === 'revision' && check(guard.id, guard.revision)) ||
+          [...command.thenDo, ...command.elseDo].some((part) => this.affects(part, this.#machine.revision + 1))
+        );
+      case 'delete-unchanged':
+        return command.sessions.some(({ id, revision }) => check(id, revision));
+      case 'load-members':
+        return (
+          check(command.id, command.ifRevision) || (!!command.base && check(command.base.id, command.base.revision))
+        );
+      case 'save': {
+        const { id, baseRevision, ownChanges, policy } = command;
+        // A base is a revision that the session had. It can precede the creation only if the ID was in use before.
+        const isReused = (this.#machine.get(id)?.createdRevision ?? 0) > (this.#firstInexact.get(id) ?? Infinity);
+        if (policy !== 'reject' && !isReused && written === undefined) return false;
+        return check(id, baseRevision) || ownChanges.some(({ revision }) => check(id, revision));
+      }
+      default:
+        return 'ifRevision' in command && check(command.id, command.ifRevision);
+    }
+  }
+}
