@@ -9,6 +9,7 @@ import { Nemesis } from './faults/nemesis.ts';
 import type { Profile } from './faults/profile.ts';
 import { countHits, type ThresholdNumbers } from './faults/thresholds.ts';
 import { followsClocks } from './invariants/cluster-time.ts';
+import { checkDurableEnd } from './invariants/durable-end.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
 import { Violation } from './invariants/violation.ts';
 import { Workload } from './workload/workload.ts';
@@ -220,6 +221,7 @@ export class Simulation {
     const [reader] = running;
     if (reader !== undefined) {
       await this.world.complete(this.#workload.readAll(reader.machine), LIVENESS_MS, 'every session is read');
+      await this.world.complete(checkDurableEnd(this.world, reader.machine), LIVENESS_MS, 'the log is idle');
     }
   }
 

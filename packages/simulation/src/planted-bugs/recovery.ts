@@ -75,4 +75,36 @@ export const recoveryBugs: readonly PlantedBug[] = [
     foundBy: ['ended tokens are refused'],
     options: { workload: 'tokens', nodes: 3, seconds: 20, faults: ['unnoticed'] },
   },
+  {
+    name: 'idle log does not record its end',
+    source: 'damage before the durable end of the WAL is reported',
+    breaks: 'zeros over the last acknowledged writes pass for a torn write',
+    patches: [{ file: 'packages/replica/src/driver/driver.ts', find: '    log.recordDurableEnd();\n', replace: '' }],
+    foundBy: ['damage to an idle log is reported'],
+    options: { nodes: 1, seconds: 2, faults: [] },
+  },
+  {
+    name: 'salvage trusts shifted revisions',
+    source: 'after a salvage, a session is in its last acknowledged state or dropped',
+    breaks: 'a conditional write is refused in the replay, and the old value stays',
+    patches: [
+      { file: 'packages/sessions/src/salvage/revision-drift.ts', find: '    this.max += revisions;\n', replace: '' },
+    ],
+    foundBy: ['a salvage keeps nothing outdated'],
+    options: { nodes: 1, seconds: 3, faults: ['lost-quorum'] },
+  },
+  {
+    name: 'salvage leaves no tombstones',
+    source: 'a merge after a salvage restores no session that the log changed or deleted',
+    breaks: 'a merge brings back a lost session that was logged out',
+    patches: [
+      {
+        file: 'packages/sessions/src/restore/restores.ts',
+        find: '    for (const id of ids) keep(id, revision + recoveryRevisionGap);\n',
+        replace: '',
+      },
+    ],
+    foundBy: ['a merge after a salvage undoes nothing'],
+    options: { nodes: 1, seconds: 3, faults: ['lost-quorum'] },
+  },
 ];

@@ -1,0 +1,39 @@
+import { Log, MemoryDisk, StorageError } from '@holdfast/storage';
+import type { Machine } from '../cluster/machine.ts';
+import { DATA_DIRECTORY } from '../cluster/platform.ts';
+import type { World } from '../world/world.ts';
+import { Violation } from './violation.ts';
+
+/** A second, and time for a slow sync. */
+const IDLE_MS = 1_100;
+const RECORD_MAGIC = 'HFRC';
+
+/** Once a log has been idle, a copy with zeros over its last records must be refused, or still have every entry. */
+export async function checkDurableEnd({ scheduler, random }: World, machine: Machine): Promise<void> {
+  const { node, member } = machine;
+  const lastIndex = node?.stored.log.lastIndex();
+  await scheduler.sleep(IDLE_MS);
+  if (node === undefined || member === undefined || machine.node !== node) return;
+  if (node.stored.log.lastIndex() !== lastIndex) return;
+  const disk = new MemoryDisk();
+  disk.restore(machine.disk.copy());
+  const directory = `${DATA_DIRECTORY}/log`;
+  const path = `${directory}/${(await disk.list(directory))
+    .filter((name) => name.endsWith('.log'))
+    .sort()
+    .at(-1)}`;
+  const bytes = Buffer.from(disk.contents(path));
+  // A reused file ends in the records of its earlier segment ID.
+  const segmentId = bytes.subarray(8, 16);
+  const from = bytes.lastIndexOf(RECORD_MAGIC, bytes.lastIndexOf(segmentId, bytes.lastIndexOf(segmentId) - 1));
+  if (from < 0) return;
+  for (let at = from; at < bytes.length; at += 1) if (bytes[at]) disk.corrupt(path, at, bytes[at]);
+  const options = { directory, clusterId: member.clusterId, nodeId: member.nodeId, randomBytes: random.disk.bytes };
+  const log = await Log.open(disk, { ...options, segmentSizeBytes: 4_096 }).catch((error: unknown) => {
+    if (!(error instanceof StorageError) || error.code !== 'LOG_DAMAGED') throw error;
+  });
+  await log?.close();
+  if (log === undefined || log.lastIndex() === lastIndex) return;
+  const problem = `${machine.who} takes the loss of entries ${log.lastIndex() + 1} to ${lastIndex} for a torn write`;
+  throw new Violation('damage to an idle log is reported', problem);
+}
