@@ -70,7 +70,7 @@ describe('restoring a backup', () => {
     assert.match(both, /^sessions skipped because they have expired: 1$/m);
     assert.match(
       both,
-      /^sessions skipped because they were deleted after revision 2: 2; use --include-deleted to restore them$/m,
+      /^sessions skipped because they were deleted after revision 2: 2; --include-deleted restores them, which undoes these logouts$/m,
     );
     assert.match(await restored(1, 0, '--merge'), /^sessions skipped because they have expired or already exist: 1$/m);
     assert.doesNotMatch(await restored(0, 0, '--replace'), /skipped because/);
@@ -109,7 +109,7 @@ describe('restoring a backup', () => {
     const { stderr } = await io.run(['restore', directory, '--merge']);
     const begin = io.requests.map(({ request }) => request).find((request) => request.type === 'restore-begin');
     assert.equal(begin?.deletedAfter, revisionOfOtherCluster);
-    assert.match(stderr, /deleted in this cluster: 2; use --include-deleted/);
+    assert.match(stderr, /deleted in this cluster: 2; --include-deleted restores/);
   });
 
   it('estimates the pause of a merge from the uncompressed size', async () => {

@@ -142,7 +142,7 @@ function printOutcome(
   }
   const when = isOtherCluster ? 'in this cluster' : `after revision ${backupRevision}`;
   const which = `sessions skipped because they were deleted ${when}: ${skippedDeleted}`;
-  output.hint(`${which}; use --include-deleted to restore them`);
+  output.hint(`${which}; --include-deleted restores them, which undoes these logouts`);
 }
 
 function printLoss(output: Output, { dropped, problems, lostWrites }: BackupLoss): void {
