@@ -1,5 +1,5 @@
-// Checks types, style and unused code, and runs every test. The checks and the unit tests report first.
-//   node scripts/test.mjs [--unit] [mocha options]     --unit: only the unit tests, without the checks
+// Runs one tier of the tests. The short one checks types, style and unused code too, and the long one has all other tests.
+//   node scripts/test.mjs [--long | --unit] [mocha options]     --unit: only the unit tests, without the checks
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -30,6 +30,18 @@ const integration = [
   'packages/raft/test/save-load.test.ts',
 ];
 
+/** The short tier's tests besides the unit and network tests. They start no node process. */
+const shortInProcess = [
+  'packages/@(frontend|session-store|key-store|store-conformance|express-session)/test/**/*.test.ts',
+  'packages/redis/test/@(commands|doubles|glob|pipeline|protocol|reply-writer|request-reader).test.ts',
+  'packages/http/test/@(sessions|conditions|exchange).test.ts',
+];
+/** A short simulation, the manual, and real nodes on every protocol. */
+const shortQueued = [
+  'packages/simulation/test/@(clock-steps|failover|virtual-cluster).test.ts',
+  'e2e/test/@(cluster|mixed-history|manual-limits|manual-tables).test.ts',
+];
+
 const checks = [
   { name: 'types', program: 'tsc', args: ['-p', 'tsconfig.test.json'] },
   { name: 'style', program: 'biome', args: ['check', '.'] },
@@ -37,6 +49,10 @@ const checks = [
 ];
 const unit = { name: 'unit', args: [...testsOf([`packages/@(${pure})`]), ...without(integration)] };
 const network = { name: 'network', args: testsOf([`packages/@(${sensitive})`]) };
+const short = {
+  inProcess: [{ name: 'in-process nodes', args: shortInProcess }],
+  queue: [{ name: 'clusters', args: shortQueued }],
+};
 /** A restarted node needs its ephemeral port back, so these runs never overlap. */
 const inProcess = [
   { name: 'in-process nodes', args: testsOf(others) },
@@ -70,7 +86,7 @@ function testsOf(folders) {
   return folders.map((folder) => `${folder}/test/**/*.test.ts`);
 }
 
-const asked = process.argv.slice(2).filter((word) => word !== '--unit');
+const asked = process.argv.slice(2).filter((word) => word !== '--unit' && word !== '--long');
 const results = [];
 /** The output of runs that ended while another one was printing. */
 const held = [];
@@ -102,11 +118,18 @@ async function drain(runs, niceness) {
 }
 
 /** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
-async function runAll() {
-  const quick = drain([...checks, unit], BACKGROUND_NICENESS);
+async function runShort() {
+  const checked = drain([...checks, unit], BACKGROUND_NICENESS);
   const quiet = run(network);
-  const starts = [Promise.all([quick, quiet]), quiet, quiet.then(() => drain(inProcess, 0))];
-  await Promise.all(starts.map((start) => start.then(() => drain(queue, BACKGROUND_NICENESS))));
+  await Promise.all([checked, quiet.then(() => drain(short.inProcess, 0)), quiet.then(() => drain(short.queue, 0))]);
+}
+
+async function runLong() {
+  const rest = (runs) =>
+    runs.map((each) => ({ ...each, args: [...each.args, ...without([...shortInProcess, ...shortQueued])] }));
+  const shared = rest(queue);
+  const starts = [drain(rest(inProcess), 0), Promise.resolve(), Promise.resolve()];
+  await Promise.all(starts.map((start) => start.then(() => drain(shared, BACKGROUND_NICENESS))));
 }
 
 function printTimes(counts) {
@@ -125,7 +148,7 @@ const isUnitOnly = process.argv.includes('--unit');
 if (asked.some((word) => word.includes('.test.ts')))
   await drain([...(isUnitOnly ? [] : checks), { name: 'files', args: [] }]);
 else if (isUnitOnly) await run({ ...unit, args: ['--parallel', '--jobs', '2', ...unit.args] });
-else await runAll();
+else await (process.argv.includes('--long') ? runLong() : runShort());
 
 const lines = existsSync(countsPath) ? readFileSync(countsPath, 'utf8').trimEnd().split('\n') : [];
 const counts = lines.map((line) => JSON.parse(line));
