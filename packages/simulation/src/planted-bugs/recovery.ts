@@ -1,4 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { manySalvages } from './settings.ts';
 
 /** Mistakes in what nodes and clients do after something was lost: a connection, a disk, or part of the log. */
 export const recoveryBugs: readonly PlantedBug[] = [
@@ -90,6 +91,7 @@ export const recoveryBugs: readonly PlantedBug[] = [
     patches: [
       { file: 'packages/sessions/src/salvage/revision-drift.ts', find: '    this.max += revisions;\n', replace: '' },
     ],
+    setting: manySalvages,
     foundBy: ['a salvage keeps nothing outdated'],
     options: { nodes: 1, seconds: 3, faults: ['lost-quorum'] },
   },
@@ -104,6 +106,7 @@ export const recoveryBugs: readonly PlantedBug[] = [
         replace: '',
       },
     ],
+    setting: manySalvages,
     foundBy: ['a merge after a salvage undoes nothing'],
     options: { nodes: 1, seconds: 3, faults: ['lost-quorum'] },
   },

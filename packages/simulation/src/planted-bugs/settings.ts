@@ -42,6 +42,18 @@ export const manySessions: readonly SourcePatch[] = [
   { file, find: 'ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),', replace: 'ttlMsMax: 5_000,' },
 ];
 
+/** Many sessions and a short log, which cannot rebuild them. The survivor is salvaged repeatedly, each time without another block. */
+export const manySalvages: readonly SourcePatch[] = [
+  ...manySessions,
+  { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
+  { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: true' },
+  {
+    file: 'packages/simulation/src/faults/lost-quorum.ts',
+    find: 'await trySalvage(world, disaster);',
+    replace: 'for (let count = 0; count < 8; count += 1) await trySalvage(world, disaster);',
+  },
+];
+
 /** Mostly reads, which do not wait for the disk, of sessions that are stored for a moment and then touched for long. */
 export const readsBesideTouches: readonly SourcePatch[] = [
   ...busyCluster,
