@@ -74,8 +74,8 @@ export class AcknowledgedWriter {
 }
 
 /** Those of `ids` that the node at `address` does not know. */
-export async function missingSessions(address: string, ids: readonly string[]): Promise<string[]> {
-  await using client = new Client({ nodes: [address], timeoutMs: 10_000 });
+export async function missingSessions(address: string, ids: readonly string[], timeoutMs = 10_000): Promise<string[]> {
+  await using client = new Client({ nodes: [address], timeoutMs });
   const missing: string[] = [];
   const inFlight = 128;
   for (let first = 0; first < ids.length; first += inFlight) {

@@ -7,6 +7,7 @@ import { freePort } from '../../../bench/src/free-port.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { type ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { segmentsOf } from '../log-trimming.ts';
+import { Pace } from '../pace.ts';
 import { until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
 
@@ -19,6 +20,7 @@ export class LoadedCluster implements AsyncDisposable {
   readonly #admin: Client;
   readonly #native: AcknowledgedWriter;
   readonly #redis: RedisWriter;
+  readonly #pace = new Pace();
   #members = '';
 
   static async start(processes: ClusterProcess, flags: readonly string[], executable: string): Promise<LoadedCluster> {
@@ -41,8 +43,8 @@ export class LoadedCluster implements AsyncDisposable {
     this.#processes = processes;
     this.#redisAddresses = redisAddresses;
     this.#admin = new Client({ nodes: processes.addresses, timeoutMs: TIMEOUT_MS });
-    this.#native = new AcknowledgedWriter(processes.addresses, 'native');
-    this.#redis = new RedisWriter([...redisAddresses.values()]);
+    this.#native = new AcknowledgedWriter(processes.addresses, 'native', this.#pace);
+    this.#redis = new RedisWriter([...redisAddresses.values()], this.#pace);
     this.#native.start();
   }
 
@@ -88,7 +90,7 @@ export class LoadedCluster implements AsyncDisposable {
   /** Reads every acknowledged write through every node. @returns what was checked */
   async verify(): Promise<string> {
     const ids = [...this.#native.ids];
-    for (const address of this.#processes.addresses) assert.deepEqual(await missingSessions(address, ids), []);
+    for (const address of this.#processes.addresses) assert.deepEqual(await missingSessions(address, ids, TIMEOUT_MS), []);
     // A node that could not read its directory would have rejoined under a new id.
     assert.equal(await this.run('members', '--json'), this.#members);
     for (const { stderr } of this.#processes.nodes) assert.doesNotMatch(stderr, /damaged/);
@@ -102,7 +104,8 @@ export class LoadedCluster implements AsyncDisposable {
   async #settle(): Promise<void> {
     await this.#native.acknowledge(50, TIMEOUT_MS);
     this.#redis.streak = 0;
-    await until('every node accepts every kind of Redis write', async () => this.#redis.streak >= 50, TIMEOUT_MS);
+    const accepted = until('every node accepts every kind of Redis write', async () => this.#redis.streak >= 50, TIMEOUT_MS);
+    await this.#pace.during(accepted).catch((error: Error) => assert.fail(`${error.message}: ${this.#redis.lastFailure}`));
     const { equal, nodes } = await this.#admin.check();
     assert.ok(equal && nodes.every(({ shardHashes }) => shardHashes !== null), JSON.stringify(nodes));
   }

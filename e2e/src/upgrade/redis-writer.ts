@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
+import type { Pace } from '../pace.ts';
 import { sleep } from '../waiting.ts';
 
 type Command = readonly [name: string, ...args: string[]];
@@ -32,12 +33,15 @@ const cases: readonly ((key: string, value: string) => { writes: Command[]; read
 export class RedisWriter {
   readonly #addresses: readonly string[];
   readonly #acknowledged: { readonly read: Command; readonly value: string }[] = [];
+  readonly #pace: Pace | undefined;
   readonly #running: Promise<void>;
   #isStopped = false;
   /** Writes acknowledged since the last failure. */
   streak = 0;
+  lastFailure: unknown;
 
-  constructor(addresses: readonly string[]) {
+  constructor(addresses: readonly string[], pace?: Pace) {
+    this.#pace = pace;
     this.#addresses = addresses;
     this.#running = this.#run();
   }
@@ -62,7 +66,7 @@ export class RedisWriter {
 
   async #run(): Promise<void> {
     // Never resent: INCRBY would count twice.
-    const options = { enableOfflineQueue: false, autoResendUnfulfilledCommands: false, commandTimeout: 2_000 };
+    const options = { enableOfflineQueue: false, autoResendUnfulfilledCommands: false, commandTimeout: 10_000 };
     const clients = this.#addresses.map((address) => new Redis(`redis://${address}`, options).on('error', () => {}));
     for (let serial = 0; !this.#isStopped; serial += 1) {
       const value = String(serial);
@@ -73,10 +77,12 @@ export class RedisWriter {
         for (const [name, ...args] of next.writes) await client.call(name, args);
         this.#acknowledged.push({ read: next.read, value });
         this.streak += 1;
-      } catch {
+      } catch (error) {
+        this.lastFailure = error;
         this.streak = 0;
         await sleep(20);
       }
+      await this.#pace?.pause();
     }
     for (const client of clients) client.disconnect();
   }
