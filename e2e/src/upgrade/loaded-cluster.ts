@@ -90,7 +90,8 @@ export class LoadedCluster implements AsyncDisposable {
   /** Reads every acknowledged write through every node. @returns what was checked */
   async verify(): Promise<string> {
     const ids = [...this.#native.ids];
-    for (const address of this.#processes.addresses) assert.deepEqual(await missingSessions(address, ids, TIMEOUT_MS), []);
+    for (const address of this.#processes.addresses)
+      assert.deepEqual(await missingSessions(address, ids, TIMEOUT_MS), []);
     // A node that could not read its directory would have rejoined under a new id.
     assert.equal(await this.run('members', '--json'), this.#members);
     for (const { stderr } of this.#processes.nodes) assert.doesNotMatch(stderr, /damaged/);
@@ -104,8 +105,14 @@ export class LoadedCluster implements AsyncDisposable {
   async #settle(): Promise<void> {
     await this.#native.acknowledge(50, TIMEOUT_MS);
     this.#redis.streak = 0;
-    const accepted = until('every node accepts every kind of Redis write', async () => this.#redis.streak >= 50, TIMEOUT_MS);
-    await this.#pace.during(accepted).catch((error: Error) => assert.fail(`${error.message}: ${this.#redis.lastFailure}`));
+    const accepted = until(
+      'every node accepts every kind of Redis write',
+      async () => this.#redis.streak >= 50,
+      TIMEOUT_MS,
+    );
+    await this.#pace
+      .during(accepted)
+      .catch((error: Error) => assert.fail(`${error.message}: ${this.#redis.lastFailure}`));
     const { equal, nodes } = await this.#admin.check();
     assert.ok(equal && nodes.every(({ shardHashes }) => shardHashes !== null), JSON.stringify(nodes));
   }
