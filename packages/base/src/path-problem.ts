@@ -1,5 +1,7 @@
-/** A URL, also after its slashes were merged, or a target of scp or rclone. One letter is a drive of Windows. */
-const remote = /^([\w.+@-]{2,}:\/|(s3|gs|arn):)/i;
+/** A URL, also after its slashes were merged. One letter is a drive of Windows. */
+const url = /^([\w.+@-]{2,}:\/|(s3|gs|arn):)/i;
+/** `:backend:…` and `remote:bucket/…` of rclone, and `user@host:…` of scp. A colon before a digit may be that of a time. */
+const remote = /^(:\w+[:,]|[\w.+-]{2,}:[a-z].*\/|[\w.-]+@[\w.-]+:(?!\d))/i;
 const variable = /^\$[{(]?[A-Z_]/;
 
 /**
@@ -15,7 +17,7 @@ export function pathProblem(path: string): string | undefined {
 }
 
 function causeOf(path: string): string | undefined {
-  if (remote.test(path)) return 'is not a local path';
+  if (url.test(path) || remote.test(path)) return 'is not a local path';
   if (variable.test(path)) return 'contains a variable that was not expanded';
   return path === '-' ? 'is a stream, not a path' : undefined;
 }
