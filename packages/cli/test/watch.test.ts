@@ -34,6 +34,18 @@ describe('watch', () => {
     assert.equal(io.closed, 1);
   });
 
+  it("follows a step of the members' clocks on the same connection", async () => {
+    const io = new FakeIo();
+    io.happen = async function* () {
+      yield created;
+      io.answer = () => ({ logTimeMs: 2_000, wallOffsetMs: 7_200_000 });
+      io.nowMs = () => 10_000;
+      yield expired;
+    };
+    const { stdout } = await io.run('watch');
+    assert.deepEqual(stdout.match(/(?<="time":")[^"]+/g), ['1970-01-01T00:00:01.000Z', '1970-01-01T02:00:02.000Z']);
+  });
+
   for (const [reason, code] of [
     ['SIGINT', 130],
     ['SIGTERM', 0],

@@ -1,13 +1,15 @@
 /** `watch`: what happens to sessions, until it is stopped. */
 
 import { eventDocument } from '@holdfast/api-json';
-import { checkQuery, describe, formatPlace, parsePlace } from '@holdfast/protocol';
+import { checkQuery, describe, formatPlace, isRequestError, parsePlace } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
-import type { Io, StopReason } from '../io.ts';
+import type { Io, SessionClient, StopReason } from '../io.ts';
 import { Output } from '../output.ts';
 import { integerOption } from '../parse.ts';
+
+const wallOffsetEveryMs = 1_000;
 
 interface WatchFlags extends ClusterOptions {
   readonly prefix?: string;
@@ -64,8 +66,9 @@ export function watchCommand(io: Io): Command {
         });
         try {
           output.hint(`watching from revision ${await watch.begin()}`);
+          const wallOffsetMs = currentWallOffset(io, client);
           for await (const event of watch) {
-            output.line(JSON.stringify(eventDocument(event, client.wallOffsetMs())));
+            output.line(JSON.stringify(eventDocument(event, await wallOffsetMs())));
             await io.stdout.caughtUp();
             if (io.stdout.isGone) return;
           }
@@ -76,4 +79,21 @@ export function watchCommand(io: Io): Command {
       });
       if (stopped !== undefined) exitAfter(stopped);
     });
+}
+
+/** The client learns the wall offset when it connects, but a watch may outlast a step of the members' clocks. */
+function currentWallOffset(io: Io, client: SessionClient): () => Promise<number> {
+  let offsetMs = client.wallOffsetMs();
+  let askedAtMs = io.nowMs();
+  return async () => {
+    if (Math.abs(io.nowMs() - askedAtMs) < wallOffsetEveryMs) return offsetMs;
+    try {
+      offsetMs = (await client.execute<'time'>({ type: 'time' }, { timeoutMs: wallOffsetEveryMs })).wallOffsetMs;
+    } catch (error) {
+      // Events go on with the last offset, as during an election or on a node that does not know the query.
+      if (!isRequestError(error)) throw error;
+    }
+    askedAtMs = io.nowMs();
+    return offsetMs;
+  };
 }
