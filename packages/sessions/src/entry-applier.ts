@@ -11,7 +11,7 @@ import { hashId } from './hash.ts';
 import { groupLength } from './records/record-store.ts';
 import { afterEntry, beforeEntry } from './restore/restore-commands.ts';
 import type { Restores } from './restore/restores.ts';
-import type { Applied, LogEntry, Reply } from './types.ts';
+import type { Applied, ApplyObserver, LogEntry, Reply } from './types.ts';
 import { refuseAbove } from './versions.ts';
 
 /** After this much work, memory is freed before the next command. It changes no result. */
@@ -33,6 +33,7 @@ interface ApplierParts {
   readonly restores: Restores;
   /** Frees and evicts records. No command may be running. */
   readonly memory: { tidy(): void };
+  readonly observer: ApplyObserver | undefined;
 }
 
 /** Takes the entries of the log in order: log time, what ends with it, and every command once. */
@@ -56,7 +57,7 @@ export class EntryApplier {
       this.#advance(index, term);
       return { index, header: undefined, replies: [], workBytes: 0 };
     }
-    const { context, clients, events, memory } = this.#parts;
+    const { context, clients, events, memory, observer } = this.#parts;
     const { state, times, versions, work } = context;
     const { header, commands } = decodeBatch(payload, versions.max);
     // All are decoded before one is run: an unknown command must not leave half an entry applied.
@@ -69,6 +70,7 @@ export class EntryApplier {
     this.#isApplying = true;
     const replies: Reply[] = [];
     const budget = new EntryBudget(work);
+    const observe = observer?.(index, state, (id) => context.records.look(id, hashId(id)) !== undefined);
     let tidiedAtBytes = 0;
     for (const logged of commands) {
       if (state.revision >= revisionMax) break;
@@ -76,12 +78,12 @@ export class EntryApplier {
       if (next % groupLength === 0) context.records.prefetch(decoded.slice(next, next + groupLength).map(idHashOf));
       const command = decoded[next];
       if (command === undefined) throw new Error('a command was lost in decoding');
-      if (filter === undefined || !('type' in command))
-        replies.push(this.#run(command, logged.identity, budget, index));
-      else
-        replies.push(
-          filter(logged, command, work.bytes, (other, identity) => this.#run(other, identity, budget, index)),
-        );
+      const reply =
+        filter === undefined || !('type' in command)
+          ? this.#run(command, logged.identity, budget, index)
+          : filter(logged, command, work.bytes, (other, identity) => this.#run(other, identity, budget, index));
+      replies.push(reply);
+      observe?.(command, logged.identity, reply);
       if (tidyAfterBytes.isReachedBy(work.bytes - tidiedAtBytes)) {
         memory.tidy();
         tidiedAtBytes = work.bytes;

@@ -19,7 +19,15 @@ export { SessionMachine } from './session-machine.ts';
 export { logRangeChunks, readLogRange } from './snapshots/log-range.ts';
 export { recoveredSnapshot } from './snapshots/recovered-snapshot.ts';
 export { countSessions, sessionBatches, snapshotFacts } from './snapshots/snapshot-sessions.ts';
-export type { Applied, LogEntry, MemberRecord, Reply, SessionMachineOptions, SessionRecord } from './types.ts';
+export type {
+  Applied,
+  ApplyObserver,
+  LogEntry,
+  MemberRecord,
+  Reply,
+  SessionMachineOptions,
+  SessionRecord,
+} from './types.ts';
 export {
   builtInVersions,
   firstVersion,

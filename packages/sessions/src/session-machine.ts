@@ -104,7 +104,7 @@ export class SessionMachine {
     this.restores = new Restores(state, mover);
     this.#runner = new CommandRunner(this.#context, changes);
     const applied = { context, clients, events: this.#events, restores: this.restores };
-    this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store });
+    this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer: options.observer });
     this.#lister = new Lister({ records, rosters, shards: this.shards, cursorSecret, yieldTurn });
     this.treeCheck = new TreeCheck(state, records, yieldTurn, hashBytes);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());

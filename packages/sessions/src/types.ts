@@ -1,6 +1,6 @@
 /** The words of the state machine. */
 
-import type { BatchHeader, CommandType, Failure } from '@holdfast/protocol';
+import type { BatchHeader, Command, CommandType, Failure, RequestIdentity } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { BlockOptions } from './blocks/block-io.ts';
 import type { EventLogOptions } from './events/event-log.ts';
@@ -66,6 +66,13 @@ export interface Applied {
   readonly workBytes: number;
 }
 
+/** For the simulator's model. Called when an entry begins; the function that it returns is called after each command. */
+export type ApplyObserver = (
+  index: LogIndex,
+  state: { readonly revision: number; readonly logTimeMs: number; readonly wallOffsetMs: number },
+  isStored: (id: string) => boolean,
+) => ((command: Command | Failure, identity: RequestIdentity | undefined, reply: Reply) => void) | undefined;
+
 /** A node that was given a Raft id. */
 export interface MemberRecord {
   readonly nodeId: NodeId;
@@ -120,4 +127,5 @@ export interface SessionMachineOptions {
   readonly versions?: MachineVersions;
   /** State of an empty engine. Default: index 1, term 1, node 1 the only voter, as every log begins. */
   readonly founding?: Founding;
+  readonly observer?: ApplyObserver;
 }

@@ -24,6 +24,13 @@ describe('an absolute lifetime', () => {
     assert.deepEqual([free.expiresAt, free.lifetimeMs], [null, null]);
   });
 
+  it('begins anew for a session that replaces an expired one which is not swept yet', async () => {
+    const node = await Driven.open();
+    node.done(1_000, store('a', { lifetimeMs: 500 }));
+    const next = node.done<SessionMetadata>(2_000, store('a', { lifetimeMs: 500 }));
+    assert.deepEqual([next.createdAt, next.expiresAt], [2_000, 2_500]);
+  });
+
   it('stays with keepTtl and with a new id, and in a snapshot', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a', { ttlMs: 100, lifetimeMs: 150 }));

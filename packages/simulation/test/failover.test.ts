@@ -41,6 +41,23 @@ describe('failover in virtual time', function () {
     assert.equal(cluster.world.counts.forwardedFrames, forwardedFrames);
   });
 
+  it('calls the outcome of a forwarded write unknown if the peer applies it and does not answer', async () => {
+    const { network } = cluster.world;
+    network.setLink(leader.name, follower.name, 'lossy');
+    await cluster.complete(cluster.requester(follower).store('k', 1));
+    for (const { name } of cluster.machines) network.setLink(name, follower.name, 'stalled');
+    await assert.rejects(cluster.complete(cluster.requester(follower, 100).store('k', 2)), { code: 'OUTCOME_UNKNOWN' });
+    assert.equal((await cluster.complete(cluster.requester(leader).get('k')))?.data, 2);
+  });
+
+  it('aborts a Redis transaction whose watched key was deleted through another node', async () => {
+    const redis = connectRedis(follower);
+    await cluster.complete(Promise.all([redis.send('SET', 'k', 'v'), redis.send('WATCH', 'k')]));
+    assert.equal(await cluster.complete(connectRedis(leader).send('DEL', 'k')), 1);
+    const sent = [redis.send('MULTI'), redis.send('SET', 'k', 'w'), redis.send('EXEC'), redis.send('GET', 'k')];
+    assert.deepEqual(await cluster.complete(Promise.all(sent)), ['OK', 'QUEUED', null, null]);
+  });
+
   it('forwards a Redis GET after two seconds if its node cannot reach the leader', async () => {
     const redis = connectRedis(follower);
     await cluster.complete(redis.send('SET', 'k', 'v'));

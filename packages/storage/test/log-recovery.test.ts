@@ -148,6 +148,29 @@ describeLog('log recovery', () => {
     assert.deepEqual(reported, [[path, 3]]);
   });
 
+  it('takes no unsynced record for damage if a power cut leaves only the updated header', async () => {
+    // One of these syncs also writes the header.
+    for (let syncs = 60; syncs <= 66; syncs += 1) {
+      let hangs = false;
+      const disk = new MemoryDisk({
+        delay: (operation) => (operation === 'sync' && hangs ? new Promise(() => {}) : undefined),
+      });
+      const log = await create(disk);
+      for (let index = 2; index <= syncs; index += 1) await append(log, { entries: [entry(index, 1, 8)] });
+      const durable = disk.copy();
+      const path = pathOf((await disk.list(directory)).findLast((name) => name.endsWith('.log')));
+      hangs = true;
+      log.append({ entries: [entry(syncs + 1, 1, 8)] }, () => assert.fail('never durable'));
+      await new Promise(setImmediate);
+      const header = disk.contents(path).slice(0, 512);
+      const restarted = new MemoryDisk();
+      restarted.restore(durable);
+      for (const [at, byte] of restarted.contents(path).slice(0, 512).entries())
+        if (byte !== header[at]) restarted.corrupt(path, at, byte ^ (header[at] ?? 0));
+      assert.equal((await open(restarted)).lastIndex(), syncs);
+    }
+  });
+
   it('cuts a tail that a power cut tore, and goes on writing after it', async () => {
     let hangs = false;
     const disk = new MemoryDisk({

@@ -1,7 +1,7 @@
 /** One client's channel: the handshake, then frames of requests in and frames of replies out. */
 
 import type { Logger } from '@holdfast/base';
-import { PassingMap } from '@holdfast/base';
+import { PassingMap, Threshold } from '@holdfast/base';
 import type { BufferHolder, ConnectionSlot, RequestService, WriteQueue } from '@holdfast/frontend';
 import {
   decodeRequestFrame,
@@ -33,14 +33,14 @@ const handshakeTimeoutMs = 5_000;
 const handshakeFrameBytesMax = 4_096;
 /** How long a restricted connection has its place. */
 const restrictedMs = 60_000;
-const openRequestsMax = 4_096;
+const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
 const openBytesMax = 16 * 1_048_576;
 /** Replies waiting for a slow reader: from here on nothing more is read from it... */
 const queuedBytesMax = 4 * 1_048_576;
 /** ...and from here on what it asked already and may ask again is refused instead of queued. */
-const queuedQueryBytesMax = 16 * 1_048_576;
+const queuedQueryBytesMax = new Threshold('node.queuedQueryReplyBytes', 16 * 1_048_576, [256, 8_192]);
 /** A frame of replies is closed when it has reached this; failures are counted with an estimate. */
-const replyFrameBytes = 2 * 1_048_576;
+const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64, 4_096]);
 const failureBytes = 2_048;
 /** What a pending request takes in memory besides its bytes, about. */
 const requestOverheadBytes = 512;
@@ -229,7 +229,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     const { restriction, requests } = this.#ports;
     if (restriction !== undefined && !this.#isServed(request)) {
       requests.reject(client.principal, request, restriction.refusal, this);
-    } else if (this.#open.size > openRequestsMax || this.#openBytes > openBytesMax + excessOf(request)) {
+    } else if (openRequestsMax.isExceededBy(this.#open.size) || this.#openBytes > openBytesMax + excessOf(request)) {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
     } else requests.submitEncoded(client, request, this, this.#writes);
@@ -246,13 +246,14 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
 
   /** Writes are answered always: that nothing was written, as OVERLOADED says, would not be true of them. */
   #isOverfull(operation: Operation): boolean {
-    if (this.#channel.queuedBytes + this.#repliesBytes <= queuedQueryBytesMax) return false;
+    if (!queuedQueryBytesMax.isExceededBy(this.waitingReplyBytes)) return false;
     return isQueryCode(operationCodes[operation]);
   }
 
   #push(reply: WireReply): void {
     const sizeBytes = replyHeadBytes + (reply.ok ? reply.body.length : failureBytes);
-    const isFull = this.#repliesBytes + sizeBytes > replyFrameBytes || this.#replies.length >= limits.itemsPerFrameMax;
+    const isFull =
+      replyFrameBytes.isExceededBy(this.#repliesBytes + sizeBytes) || this.#replies.length >= limits.itemsPerFrameMax;
     if (this.#replies.length > 0 && isFull) this.#flush();
     if (this.#replies.length === 0) this.#ports.soon(this.#flush);
     this.#replies.push(reply);

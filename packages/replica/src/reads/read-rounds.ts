@@ -19,7 +19,7 @@ const READS_OF_LOAD = 3;
 const READS_WORTH_A_ROUND = 32;
 const GROW_MAX_MS = 10;
 /** A round not confirmed for this long is asked again, under another id. A slow answer to an earlier one still counts. */
-const RETRY_AFTER_MS = 1_000;
+const retryAfterMs = new Threshold('replica.readRetryMs', 1_000, [1, 200]);
 
 /** A query that waits for its read index. */
 export interface WaitingRead {
@@ -138,7 +138,7 @@ export class ReadRounds {
     for (const [context, round] of this.#rounds) {
       const failure: Failure = round.confirmed === undefined ? unconfirmed : behind;
       round.reads = this.#expire(round.reads, nowMs, failure);
-      if (round.confirmed !== undefined || nowMs - round.askedAtMs < RETRY_AFTER_MS) continue;
+      if (round.confirmed !== undefined || !retryAfterMs.isReachedBy(nowMs - round.askedAtMs)) continue;
       if (round.reads.length === 0) this.#rounds.delete(context);
       else this.#askAgain(round, nowMs);
     }

@@ -5,15 +5,23 @@ import { Random } from '../world/random.ts';
 /** By threshold name. */
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
+/** No workload reaches these, so they keep their defaults. */
+const FIXED =
+  /^(node\.(openRequests|queuedQueryReplyBytes|replyFrameBytes)|replica\.readRetryMs|storage\.syncsPerFloor)$/;
+
+function variedThresholds(): Threshold[] {
+  return allThresholds().filter(({ name }) => !FIXED.test(name));
+}
+
 export function thresholdNames(): string[] {
-  return allThresholds().map(({ name }) => name);
+  return variedThresholds().map(({ name }) => name);
 }
 
 /** @param lowest exactly these are lowered, as far as possible; undefined: the seed decides */
 export function drawThresholds(seed: number, lowest: readonly string[] | undefined): ThresholdNumbers {
   const share = new Random(seed, 'thresholds').pick([0, 0.2, 0.5, 0.5, 0.9]);
   const values: Record<string, number> = {};
-  for (const threshold of allThresholds()) {
+  for (const threshold of variedThresholds()) {
     // A stream for each, so that a new threshold does not change the others.
     const random = new Random(seed, threshold.name);
     if (lowest?.includes(threshold.name)) values[threshold.name] = threshold.simulatedRange[0];

@@ -140,8 +140,8 @@ export const readBugs: readonly PlantedBug[] = [
       ...busyCluster,
       {
         file: 'packages/replica/src/reads/read-rounds.ts',
-        find: 'const RETRY_AFTER_MS = 1_000;',
-        replace: 'const RETRY_AFTER_MS = 100;',
+        find: "'replica.readRetryMs', 1_000",
+        replace: "'replica.readRetryMs', 100",
       },
     ],
     options: aimedAt(['delay', 'reordering', 'duplication']),

@@ -1,6 +1,7 @@
+import { Threshold } from '@holdfast/base';
 import { type Segment, writeFloor } from './log-segment.ts';
 
-const SYNCS_PER_FLOOR = 64;
+const syncsPerFloor = new Threshold('storage.syncsPerFloor', 64, [1, 4]);
 
 /**
  * Decides when the floor in the segment header is rewritten. Records state their floors too, but damage at the end of the
@@ -19,7 +20,8 @@ export class FloorSchedule {
   /** Lets the floor share the sync of other records. */
   beforeSync(active: Segment, floor: number): void {
     this.#syncs += 1;
-    if (this.#isDue || this.#syncs % SYNCS_PER_FLOOR === 0) this.write(active, floor);
+    if (syncsPerFloor.isReachedBy(this.#syncs)) this.#syncs = 0;
+    if (this.#isDue || this.#syncs === 0) this.write(active, floor);
   }
 
   write(active: Segment, floor: number): void {

@@ -1,0 +1,12 @@
+/** What the simulator needs to run commands on its own keyspace: `@holdfast/redis/simulated`. Not a stable interface. */
+export { Call } from './commands/call.ts';
+export { idsOfKeys } from './commands/key-places.ts';
+export { commandGroups, executableOf } from './commands/table.ts';
+export { decodeInput, decodeOutput } from './execution/codec.ts';
+export type { Listing } from './execution/interruptions.ts';
+export type { Keyspace } from './execution/keyspace.ts';
+export type { Reply } from './protocol/reply.ts';
+export { ReplyWriter } from './protocol/reply-writer.ts';
+export type { ListValue, ScoredMember, SortedSetValue } from './values/collections.ts';
+export { InlineHash, InlineSet } from './values/inline-collections.ts';
+export { encodeSum } from './values/numbers.ts';
