@@ -103,11 +103,17 @@ export class Synchronizer {
 
   async #refreshDatabases(): Promise<Map<number, number>> {
     const { scope, skipped } = this.#context;
-    const counts = await countKeys(this.#source.connection, scope.database);
+    const { connection } = this.#source;
+    const counts = await countKeys(connection, scope.database);
     for (const database of counts.keys()) {
       if (scope.database !== undefined && database !== scope.database) continue;
-      if (database < databasesMax) this.#databases.add(database);
-      else skipped.set(database, 'all keys', `in databases beyond ${databasesMax - 1}`);
+      if (database >= databasesMax) skipped.set(database, 'all keys', `in databases beyond ${databasesMax - 1}`);
+      else if (this.#databases.has(database) || (await connection.select(database))) this.#databases.add(database);
+      else
+        throw invalid(
+          `Redis at ${connection.address} has keys in database ${database}, but refuses to select it`,
+          'allow SELECT, or end the URL with /0 to copy only database 0',
+        );
     }
     return counts;
   }

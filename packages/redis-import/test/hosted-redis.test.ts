@@ -91,6 +91,12 @@ describe('import and export: hosted services', () => {
     });
   }
 
+  it('an import fails if it cannot select a database that has keys', async () => {
+    await using server = await startRedisServer('--rename-command', 'SELECT', '');
+    await server.redis.multi().set('login', '1').move('login', 1).exec();
+    await assert.rejects(t.run(from(server)), saying(/keys in database 1.*\/0/));
+  });
+
   it('an export names the key at which Redis closes the connection', async function () {
     this.timeout(30_000);
     await using server = await startRedisServer('--proto-max-bulk-len', '1mb');
