@@ -60,7 +60,9 @@ export const lateWriteBugs: readonly PlantedBug[] = [
     name: 'late write: forwarding restarts the timeout',
     source: 'gRPC deadlines: every hop checks the time that is left',
     breaks: 'a node that resumes proposes the requests that a peer forwarded long ago',
-    patches: [{ file: 'packages/node/src/requests/forwarding.ts', find: ', this.#sinceMsOf);', replace: ');' }],
+    patches: [
+      { file: 'packages/node/src/requests/forwarding.ts', find: ', this.#sinceMsOf);', replace: ', () => undefined);' },
+    ],
     ...common,
   },
 ];
