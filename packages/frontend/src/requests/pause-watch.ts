@@ -16,15 +16,18 @@ const CATCH_UP_TICKS_MAX = 150;
  * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. Time spent computing is no pause.
  *
  * What clients sent meanwhile waits in the sockets, ahead of the news that they have gone. So the node then catches up: it
- * reads all of that before it proposes a write for any of them.
+ * reads all of that before it proposes a write for any of them. It also finds the leader first. Otherwise a write would wait
+ * for that after its connection was last checked, just when its client is about to give up.
  */
 export class PauseWatch {
   readonly #clock: Clock;
   readonly #backlogs: (() => boolean)[] = [];
+  /** Settles once the node has reached the current leader, or has failed to. */
+  probe: () => Promise<void> = () => Promise.resolve();
   #timer: Timer | undefined;
   #tickAtMs = 0;
   #tickCpuMs = 0;
-  #catchUp: { readonly sinceMs: number; ticks: number; quietTicks: number } | undefined;
+  #catchUp: { readonly sinceMs: number; ticks: number; quietTicks: number; isProbed: boolean } | undefined;
   #caughtUpAtMs = Number.NEGATIVE_INFINITY;
   #held: (() => void)[] = [];
 
@@ -65,7 +68,7 @@ export class PauseWatch {
     if (nowMs - this.#tickAtMs >= pauseMs.value) {
       const computedMs = (this.#clock.cpuMs?.() ?? 0) - this.#tickCpuMs;
       if (pauseMs.isReachedBy(nowMs - this.#tickAtMs - computedMs))
-        this.#catchUp = { sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs, ticks: 0, quietTicks: 0 };
+        this.#catchUp = { sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs, ticks: 0, quietTicks: 0, isProbed: false };
     }
     return this.#catchUp === undefined ? 0 : nowMs - this.#catchUp.sinceMs;
   }
@@ -81,9 +84,14 @@ export class PauseWatch {
     this.start(nowMs);
     const catchUp = this.#catchUp;
     if (catchUp === undefined) return;
+    const onProbed = (): void => {
+      catchUp.isProbed = true;
+    };
+    if (catchUp.ticks === 0) this.probe().then(onProbed, onProbed);
     catchUp.ticks += 1;
     if (this.#backlogs.filter((hasBacklog) => hasBacklog()).length === 0) catchUp.quietTicks += 1;
-    if (catchUp.quietTicks === CATCH_UP_TICKS || catchUp.ticks === CATCH_UP_TICKS_MAX) this.#release();
+    if ((catchUp.isProbed && catchUp.quietTicks >= CATCH_UP_TICKS) || catchUp.ticks === CATCH_UP_TICKS_MAX)
+      this.#release();
   }
 
   #release(): void {

@@ -11,6 +11,9 @@ import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
 
+/** After a pause, writes wait this long at most for the node to find the leader. */
+const LEADER_PROBE_MS = 3_000;
+
 /** Serves clients: the request path, and the native listener in front of it. */
 export class ClientServices {
   readonly native: ClientHandler;
@@ -50,6 +53,7 @@ export class ClientServices {
       probe: (timeoutMs) => readThrough(replica, timeoutMs),
     });
     this.#failover = failover;
+    parts.requests.pauses.probe = () => readThrough(replica, LEADER_PROBE_MS);
     parts.requests.attach(failover, () => replica.clusterClock.nowMs(), localStateOf(context, failover), reception);
     authenticator.useTokens(tokenSourceOf(context, failover));
     this.native = new ClientHandler({

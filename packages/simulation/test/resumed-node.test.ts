@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { connectRedis } from '../src/redis/simulated-socket.ts';
+import { ScriptedCluster } from './scripted-cluster.ts';
+
+describe('a leader that resumes after a freeze', () => {
+  it('proposes no waiting write before it has found its successor, by when the client may have logged out', async () => {
+    const cluster = await new ScriptedCluster({ redis: true }).grow(3);
+    const frozen = cluster.needLeader();
+    frozen.machine.life?.pause();
+    await cluster.run(5_000);
+    const other = connectRedis(cluster.needLeader().machine);
+    const abandoned = connectRedis(frozen.machine);
+    void abandoned.send('SET', 's', 'ann');
+    cluster.holds = (_, to) => to === frozen.nodeId;
+    frozen.machine.life?.resume();
+    await cluster.run(1_000);
+    abandoned.end();
+    await cluster.complete(other.send('DEL', 's'));
+    cluster.release();
+    await cluster.run(5_000);
+    assert.equal(await cluster.complete(other.send('EXISTS', 's')), 0);
+  });
+});
