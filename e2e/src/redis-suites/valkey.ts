@@ -13,6 +13,7 @@ const otherUnits = [
   'multi',
   'protocol',
   'pubsub',
+  'pubsubshard',
   'quit',
   'scripting',
   'tracking',
@@ -22,6 +23,8 @@ const otherUnits = [
 const replacements: Readonly<Record<string, readonly [original: string, replacement: string]>> = {
   // It runs its tests twice under the same names, with FUNCTION and with EVAL.
   scripting: ['is_eval {0 1}', 'is_eval {1}'],
+  // Its first block needs no server of its own, unlike the tests of replication behind it.
+  pubsubshard: ['pubsubshard external:skip', 'pubsubshard'],
   // The tests of MOVE rely on the FLUSHDB of a stream test.
   keyspace: ['test {MOVE basic usage}', 'r flushdb; $&'],
 };

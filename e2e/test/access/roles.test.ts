@@ -194,7 +194,7 @@ describe('roles', function () {
     for (const request of requests) if ((await refusalOf(holder, request)) === undefined) allowed.push(request.type);
     assert.deepEqual(allowed.sort(), ['delete-by-user', 'keys', 'members', 'revoke-sessions', 'slowlog', 'status']);
     const onKeys = commands.filter((name) => commandOf(Buffer.from(name))?.kind === 'keys');
-    for (const name of [...onKeys, 'watch', 'select', 'publish', 'subscribe']) {
+    for (const name of [...onKeys, 'watch', 'select', 'publish', 'subscribe', 'spublish', 'ssubscribe']) {
       assert.match(
         await replyTo(holder, [name, ...sampleArguments(name)].join(' ')),
         /^-NOPERM .* outside the scope/,

@@ -45,7 +45,8 @@ export class Member {
         random: environment.random,
         tickMs: parts.settings.tickMs,
         collectionPageBytes: instruments?.collectionPageBytes,
-        subscriberCount: (channel, database) => parts.redis?.shared.counts.receivers(channel, database) ?? 0,
+        subscriberCount: (publication) => parts.redis?.shared.counts.receivers(publication) ?? 0,
+        info: (requester, args) => parts.redis?.info(requester, args) ?? '',
       }),
       peers: {
         send: (messages) => this.#network.links.send(messages),

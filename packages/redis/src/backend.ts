@@ -1,5 +1,6 @@
 import type { Backend } from '@holdfast/frontend';
 import type { SharedState } from './cluster/shared-state.ts';
+import type { Publication } from './messages/channels.ts';
 
 /** The Redis port of another node. */
 export interface OtherPort {
@@ -22,7 +23,7 @@ export interface RedisBackend extends Backend {
   /** Of the other nodes that serve now. It never fails. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
   /** Hands a message to the subscribers of the other nodes, at most once. */
-  readonly publishElsewhere: (channel: Uint8Array, message: Uint8Array, database: number) => void;
+  readonly publishElsewhere: (publication: Publication) => void;
   /** Runs once all that is ready in this turn of the event loop has been read. */
   readonly soon: (run: () => void) => void;
   readonly random: () => number;

@@ -3,8 +3,13 @@
 export type { Health, OtherPort, RedisBackend } from './backend.ts';
 export { CacheKeeper } from './caches/cache-keeper.ts';
 export { SharedState } from './cluster/shared-state.ts';
+export { infoText } from './commands/server-info.ts';
+export type { PortFacts } from './connection/client-session.ts';
+export type { ExecutionEnvironment } from './execution/keyspace.ts';
 export { redisExecutor } from './execution/leader.ts';
 export { limitRedisMemory } from './memory-limits.ts';
+export type { Publication } from './messages/channels.ts';
+export { portFacts } from './port-facts.ts';
 export { RedisPort } from './redis-port.ts';
 export { isMasterName, MasterNames } from './sentinel/master-names.ts';
 export { SentinelPort } from './sentinel/sentinel-port.ts';

@@ -1,25 +1,24 @@
 /** The Redis port of a node: unchanged clients of Redis keep their keys in the cluster. */
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
-import { listenAt, localPrincipal, OpenSockets, Requester, ServedCertificate } from '@holdfast/frontend';
+import { listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
 import { problemOf, RequestError } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
 import { Waiters } from './blocking/waiters.ts';
+import { infoText } from './commands/server-info.ts';
 import type { PortFacts } from './connection/client-session.ts';
 import { Connection } from './connection/connection.ts';
 import { movingPush, movingSeconds } from './connection/moving.ts';
 import { tooManyClients } from './connection/reserved-commands.ts';
 import { Dispatcher } from './execution/dispatcher.ts';
-import type { Publication } from './execution/keyspace.ts';
 import { valueBytesWithin } from './memory-limits.ts';
-import { ChangeFeed } from './messages/change-feed.ts';
-import { KeyEvents } from './messages/key-events.ts';
+import type { Publication } from './messages/channels.ts';
+import { portFacts } from './port-facts.ts';
 import { nullList } from './protocol/reply.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
-import { Tracking } from './tracking/tracking.ts';
 
 /** As Redis takes by default. */
 const connectionsMax = 10_000;
@@ -49,9 +48,7 @@ export class RedisPort {
   readonly #moving = new WeakSet<Connection>();
   readonly #writer = new ReplyWriter();
   readonly #backend: RedisBackend;
-  readonly #startedMs = Date.now();
-  readonly #runId = randomBytes(20).toString('hex');
-  readonly #facts: PortFacts;
+  readonly facts: PortFacts;
   #flushing: Connection[] = [];
   /** Differs between nodes, so that a REDIRECT behind a load balancer cannot name an unrelated client. */
   #idBase = 0;
@@ -70,10 +67,11 @@ export class RedisPort {
     this.#dispatcher = new Dispatcher(backend.soon, {
       random: backend.random,
       valueBytesMax: valueBytesWithin(backend.requests.resources.memory),
-      subscriberCount: (channel, database) => backend.shared.counts.receivers(channel, database),
+      subscriberCount: (publication) => backend.shared.counts.receivers(publication),
+      info: (requester, args) => infoText(this.facts, requester, args),
     });
-    this.#facts = this.#makeFacts(statistics);
-    this.#waiters = new Waiters(backend.requests, this.#facts.changes);
+    this.facts = portFacts(backend, statistics, this.#connections, () => this.#tcpPort);
+    this.#waiters = new Waiters(backend.requests, this.facts.changes);
   }
 
   /** @throws {RequestError} VALIDATION */
@@ -104,15 +102,10 @@ export class RedisPort {
     return new RedisPort(createServer(), backend, statistics);
   }
 
-  readonly #publish = ({ channel, message, database }: Publication): void => {
-    this.#backend.publishElsewhere(channel, message, database);
-    this.deliver(channel, message, database);
+  readonly #publish = (publication: Publication): void => {
+    this.#backend.publishElsewhere(publication);
+    this.facts.channels.deliver(publication);
   };
-
-  /** Tells the subscribers here what was published at another node. */
-  deliver(channel: Uint8Array, message: Uint8Array, database: number | null): void {
-    this.#facts.channels.deliver(Buffer.from(channel), message, database);
-  }
 
   /**
    * Ends the connections that there are now, after their replies. Clients that can move get time for it.
@@ -169,7 +162,7 @@ export class RedisPort {
   }
 
   accept(socket: Socket): void {
-    const { meter } = this.#facts;
+    const { meter } = this.facts;
     const open = this.#sockets.find(socket);
     if (open?.slot.isReserved === true) {
       meter.rejectedConnections += 1;
@@ -178,7 +171,7 @@ export class RedisPort {
     const id = this.#idBase + ++meter.acceptedConnections;
     const connection = new Connection(id, socket, {
       slot: open?.slot,
-      facts: this.#facts,
+      facts: this.facts,
       authenticator: this.#backend.authenticator,
       dispatcher: this.#dispatcher,
       waiters: this.#waiters,
@@ -216,35 +209,4 @@ export class RedisPort {
       }
     }
   };
-
-  #makeFacts(statistics: Statistics): PortFacts {
-    const port = this;
-    const { shared } = this.#backend;
-    const { channels } = shared;
-    const { requests, report } = this.#backend;
-    const changes = new ChangeFeed(requests);
-    const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
-    return {
-      shared,
-      channels,
-      changes,
-      keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
-      tracking: new Tracking(changes, requests, report),
-      publishElsewhere: this.#backend.publishElsewhere,
-      health: this.#backend.health,
-      sessions: this.#connections,
-      runId: this.#runId,
-      startedMs: this.#startedMs,
-      ...statistics,
-      get tcpPort() {
-        return port.#tcpPort;
-      },
-      get isReady() {
-        return port.#backend.hasStarted();
-      },
-      get nowMs() {
-        return port.#backend.timeMs;
-      },
-    };
-  }
 }

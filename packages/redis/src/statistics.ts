@@ -13,6 +13,8 @@ export interface Statistics {
   readonly meter: RedisMeter;
   readonly meters: Meters;
   readonly gauges: () => Gauges;
-  /** Non-empty databases of the local replica, by number; undefined while its state is unavailable. */
-  readonly keyspace: () => Promise<ReadonlyMap<number, DatabaseTotals> | undefined>;
+  /** Resolves when the local replica has counted its keys, or cannot. */
+  readonly countKeys: () => Promise<unknown>;
+  /** Its non-empty databases, by number. Until they are counted, it starts the count and returns undefined. */
+  readonly keyspace: () => ReadonlyMap<number, DatabaseTotals> | undefined;
 }

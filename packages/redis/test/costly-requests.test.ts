@@ -19,7 +19,7 @@ let nowMs = 0;
 const clock = Object.assign(new ManualClock(), { monotonicMs: () => nowMs });
 const principal = { name: '', role: 'root', address: '' };
 const service = { clock, meter: testService().meter };
-const environment = { random: () => 0, subscriberCount: () => 0 };
+const environment = { random: () => 0, subscriberCount: () => 0, info: () => '' };
 
 function callOf(name: string, keys: readonly string[], methods: Partial<Requester> = {}): Call {
   const requester = { service, principal, ...methods } as unknown as Requester;

@@ -26,7 +26,7 @@ describe('a run of Redis commands on the leader', () => {
   const context = {
     clock: Object.assign(new ManualClock(), { monotonicMs: () => nowMs }),
     view: { nowMs: 0, leader: { requestStall: () => true } } as StateView,
-    environment: { random: () => 0, subscriberCount: () => 0 },
+    environment: { random: () => 0, subscriberCount: () => 0, info: () => '' },
   };
 
   /** One command for each duration. Several form a transaction. */

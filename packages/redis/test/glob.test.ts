@@ -40,7 +40,7 @@ describe('patterns of keys', () => {
       Array.from({ length: 5 }, (_, i) => `*${'a'.repeat(1_000)}${i}`),
     );
     subscribe('last', ['*aa']);
-    channels.deliver(Buffer.alloc(32_000, 'a'), Buffer.alloc(0), 0);
+    channels.deliver({ channel: Buffer.alloc(32_000, 'a'), message: Buffer.alloc(0), database: 0, isSharded: false });
     assert.deepEqual(log, ['first received', 'costly closed', 'last received']);
   });
 

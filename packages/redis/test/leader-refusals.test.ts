@@ -18,7 +18,7 @@ import { decodeArguments, encodeArguments } from '../src/lua/abi.ts';
 import { ok } from '../src/protocol/reply.ts';
 import { encodeValue } from '../src/values/value.ts';
 
-const environment = { random: () => 0, subscriberCount: () => 0 };
+const environment = { random: () => 0, subscriberCount: () => 0, info: () => '' };
 /** Time stands still, and only timers without a delay fire. */
 const clock: Clock = {
   monotonicMs: () => 0,

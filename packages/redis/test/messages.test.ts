@@ -45,7 +45,8 @@ describe('subscribers of the Redis port', () => {
     await using theirs = await startRedisServer();
     const lines = `UNSUBSCRIBE|SUBSCRIBE|SUBSCRIBE a b a|PSUBSCRIBE a* "\\xff?"|PING|PING x|GET k|PUBSUB NUMSUB a c
       PUBSUB NUMPAT|PUBSUB CHANNELS b*|UNSUBSCRIBE b c|UNSUBSCRIBE|PUNSUBSCRIBE a*|PUNSUBSCRIBE|PUBLISH a x|SUBSCRIBE a
-      RESET|PUBLISH a x|CONFIG SET notify-keyspace-events Exg|CONFIG GET notify*|CONFIG SET notify-keyspace-events Q
+      SSUBSCRIBE a s|SUBSCRIBE s|UNSUBSCRIBE|GET k|PUBSUB SHARDCHANNELS s*|PUBSUB SHARDNUMSUB a c|PUBSUB NUMSUB a
+      SUNSUBSCRIBE a c|SUNSUBSCRIBE|SUNSUBSCRIBE|SPUBLISH a x|SSUBSCRIBE a|RESET|SPUBLISH a x|PUBLISH a x|CONFIG SET notify-keyspace-events Exg|CONFIG GET notify*|CONFIG SET notify-keyspace-events Q
       CONFIG SET notify-keyspace-events KEA|CONFIG GET notify*|QUIT|`.replace(/\||\n/g, '\r\n');
     for (const version of [2, 3]) {
       const [ours, expected] = await Promise.all(

@@ -52,6 +52,34 @@ describe('several nodes as one Redis server', function () {
     assert.equal(await b.eval("return redis.call('exists', 'lost')", 0), 0);
   });
 
+  it('delivers shard messages from commands and scripts to the shard subscribers of all nodes only', async () => {
+    const heard: string[] = [];
+    const [far, plain] = [open(2), open(2)];
+    far.on('smessage', (_, message) => heard.push(message));
+    plain.on('pmessage', (_, __, message) => heard.push(`plain ${message}`));
+    await Promise.all([far.ssubscribe('shard'), plain.psubscribe('sha*')]);
+    assert.deepEqual(await a.pubsub('SHARDNUMSUB', 'shard'), ['shard', 1]);
+    assert.equal(await a.spublish('shard', '1'), 1);
+    assert.equal(await a.eval("return redis.call('spublish', 'shard', '2')", 0), 1);
+    assert.equal(await a.publish('shard', '3'), 1);
+    await until('all messages arrive', async () => heard.length >= 3, 20_000);
+    assert.deepEqual(heard.sort(), ['1', '2', 'plain 3']);
+    await Promise.all([far.sunsubscribe(), plain.punsubscribe()]);
+  });
+
+  it('gives a script the fields of INFO, even on a leader without a Redis listener', async () => {
+    const fieldsOf = (text: unknown): unknown => String(text).match(/^(# \w+|\w+:)/gm);
+    await a.set('counted', '1');
+    const keyspace = () => a.eval("return redis.call('INFO', 'keyspace')", 0);
+    await until('the leader has counted its keys', async () => /^db0:keys=/m.test(String(await keyspace())), 20_000);
+    for (const command of ['eval', 'eval_ro']) {
+      for (const sections of [[], ['memory'], ['Keyspace', 'cpu']]) {
+        const reply = await a.call(command, "return redis.call('INFO', unpack(ARGV))", 0, ...sections);
+        assert.deepEqual(fieldsOf(reply), fieldsOf(await a.info(...sections)));
+      }
+    }
+  });
+
   it('counts subscribers on all nodes as soon as they are confirmed', async () => {
     const [near, far] = [open(1), open(2)];
     await Promise.all([

@@ -40,7 +40,7 @@ describe('subscriber counts of peers', () => {
   const afterRepair = async (): Promise<number> => {
     sender.start(stoppedClock);
     await setImmediate();
-    return receiver.counts.subscribers(channel, root);
+    return receiver.counts.subscribers('named', channel, root);
   };
 
   beforeEach(async () => {
@@ -53,11 +53,14 @@ describe('subscriber counts of peers', () => {
     const tenant = (db: number): Principal => ({ ...root, role: 'app', scope: { db, prefix: 't:' } });
     await Promise.all([subscribe(tenant(1)), subscribe(tenant(2))]);
     assert.deepEqual(
-      [root, tenant(1)].map((caller) => receiver.counts.subscribers(channel, caller)),
+      [root, tenant(1)].map((caller) => receiver.counts.subscribers('named', channel, caller)),
       [3, 1],
     );
     assert.deepEqual(receiver.counts.names('named', tenant(3)), []);
-    assert.equal(receiver.counts.receivers(channel, 1), 2);
+    assert.equal(
+      receiver.counts.receivers({ channel: channel, message: Buffer.alloc(0), database: 1, isSharded: false }),
+      2,
+    );
   });
 
   it('recover from a lost update, a partition and restarts', async () => {

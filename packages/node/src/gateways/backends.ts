@@ -57,7 +57,7 @@ export function redisBackend(
     soon,
     random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
-    publishElsewhere: (channel, message, database) => current.member?.redisPeers.publish([channel, message, database]),
+    publishElsewhere: (publication) => current.member?.redisPeers.publish(publication),
     get timeMs() {
       return current.member?.wallTimeMs ?? clock.wallMs();
     },

@@ -7,8 +7,11 @@ import {
   CacheKeeper,
   databaseOf,
   type Health,
+  infoText,
   limitRedisMemory,
   MasterNames,
+  type PortFacts,
+  portFacts,
   type RedisPort,
   SentinelPort,
   type SharedState,
@@ -39,6 +42,7 @@ export class Gateways {
   #isClosing = false;
   #http: HttpPort | undefined;
   #redis: RedisPort | undefined;
+  #redisFacts: PortFacts | undefined;
   #sentinel: SentinelPort | undefined;
   #caches: CacheKeeper | undefined;
 
@@ -94,14 +98,23 @@ export class Gateways {
       const subject = httpBackend(this.#platform, backend, this.#current, this.meters);
       this.#http = await HttpPort.open({ ...http, listen, names }, subject);
     }
-    if (redis === undefined) return;
     const subject = redisBackend(this.#platform, backend, this.#current, this.#shared, this.#health);
-    const port = await this.#platform.openRedisPort(redis, subject, {
+    const statistics: Statistics = {
       meter: this.meters.redis,
       meters: this.meters,
       gauges: () => ({ process: this.#platform.process.gauges(), member: this.#current.member?.observation.gauges() }),
-      keyspace: this.#keyspace,
-    });
+      countKeys: this.#countKeys,
+      keyspace: () => {
+        void this.#countKeys();
+        return this.#current.member?.observation.census.known;
+      },
+    };
+    if (redis === undefined) {
+      this.#redisFacts = portFacts(subject, statistics);
+      return;
+    }
+    const port = await this.#platform.openRedisPort(redis, subject, statistics);
+    this.#redisFacts = port.facts;
     this.#redis = port;
     this.meters.facts.provide('redis-listener', () => ({
       redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),
@@ -139,7 +152,7 @@ export class Gateways {
         if (this.#sentinel !== undefined && !this.#isClosing) void this.#redis?.sendClientsAway(this.#graceMs);
       },
       shared: this.#shared,
-      deliver: (published) => this.#redis?.deliver(...published),
+      info: (requester, args) => (this.#redisFacts === undefined ? '' : infoText(this.#redisFacts, requester, args)),
     };
   }
 
@@ -157,7 +170,7 @@ export class Gateways {
     this.#shared.start(this.#platform.clock);
     this.#caches = this.#keepCaches(node);
     // Counts the keys now, so that the first INFO does not wait for it.
-    if (this.#redis !== undefined) void this.#keyspace();
+    if (this.#redis !== undefined) void this.#countKeys();
     const { name, peerId, address, advertised, clusterId, failed } = node;
     const http = this.httpAddress(advertised);
     return {
@@ -193,7 +206,7 @@ export class Gateways {
     this.requests.audit.flush();
   }
 
-  readonly #keyspace: Statistics['keyspace'] = async () =>
+  readonly #countKeys: Statistics['countKeys'] = async () =>
     this.#current.member?.observation.census.totals(databaseOf).catch(() => undefined);
 
   /** If both ports listen on the same host, the host of --redis-advertise (the name in a certificate) applies to both. */

@@ -1,7 +1,7 @@
 /** What the Redis ports of a cluster tell each other: where they are, and what is published. Nothing of it is stored. */
 
 import type { NodeId } from '@holdfast/raft';
-import type { OtherPort, SharedState } from '@holdfast/redis';
+import type { ExecutionEnvironment, OtherPort, Publication, SharedState } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { Published } from '../rpc/queries.ts';
 import type { OwnListeners } from './sentinel-group.ts';
@@ -13,14 +13,16 @@ const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 64;
 
 /** The Redis port of this node. */
-export interface OwnRedisPort extends OwnListeners {
+export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
   /** Null: there is none, or clients should not come to it now. */
   readonly offer: () => OtherPort | null;
   readonly shared: SharedState;
-  readonly deliver: (published: Published) => void;
 }
 
+const publishKinds = ['publish-in-database', 'publish-to-shard'] as const;
+
 interface Batch {
+  readonly kind: (typeof publishKinds)[number];
   readonly messages: Published[];
   sizeBytes: number;
 }
@@ -39,10 +41,14 @@ export class RedisPeers {
     this.linked = linked;
     if (own !== undefined) queries.handle('redis-state', ({ body }, from) => own.shared.answer(from, body));
     queries.handle('redis-port', () => own?.offer() ?? null);
-    queries.handle('publish-in-database', ({ messages }) => {
-      for (const published of messages) own?.deliver(published);
-      return {};
-    });
+    for (const kind of publishKinds) {
+      const isSharded = kind === 'publish-to-shard';
+      queries.handle(kind, ({ messages }) => {
+        for (const [channel, message, database] of messages)
+          own?.shared.channels.deliver({ channel: Buffer.from(channel), message, database, isSharded });
+        return {};
+      });
+    }
   }
 
   askState(nodeId: NodeId, body: Uint8Array): Promise<Uint8Array> {
@@ -55,17 +61,17 @@ export class RedisPeers {
     return ports.filter((port) => port !== null);
   }
 
-  publish(published: Published): void {
-    const [channel, message] = published;
+  publish({ channel, message, database, isSharded }: Publication): void {
+    const kind = isSharded ? 'publish-to-shard' : 'publish-in-database';
     for (const nodeId of this.linked()) {
       const batches = this.#waiting.get(nodeId) ?? [];
       if (batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > this.#waitingBytesMax) continue;
       let batch = batches.at(-1);
-      if (batch === undefined || batch.sizeBytes > BATCH_BYTES) {
-        batch = { messages: [], sizeBytes: 0 };
+      if (batch?.kind !== kind || batch.sizeBytes > BATCH_BYTES) {
+        batch = { kind, messages: [], sizeBytes: 0 };
         batches.push(batch);
       }
-      batch.messages.push(published);
+      batch.messages.push([channel, message, database]);
       batch.sizeBytes += OVERHEAD_BYTES + channel.length + message.length;
       if (!this.#waiting.has(nodeId)) void this.#send(nodeId, batches);
     }
@@ -75,7 +81,7 @@ export class RedisPeers {
   async #send(nodeId: NodeId, batches: Batch[]): Promise<void> {
     this.#waiting.set(nodeId, batches);
     for (let batch = batches.shift(); batch !== undefined && this.linked().includes(nodeId); batch = batches.shift()) {
-      await this.#queries.ask(nodeId, { kind: 'publish-in-database', messages: batch.messages }).catch(() => {});
+      await this.#queries.ask(nodeId, { kind: batch.kind, messages: batch.messages }).catch(() => {});
     }
     this.#waiting.delete(nodeId);
   }

@@ -112,8 +112,9 @@ export const queries = {
   'redis-port': query(1_000, empty, otherPort),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
-  /** Messages for the peer's Redis subscribers. The only query that must not be retried. */
+  /** Messages for the peer's Redis subscribers. These two queries alone must not be retried. */
   'publish-in-database': query(3_000, members({ messages: each(published) }), empty),
+  'publish-to-shard': query(3_000, members({ messages: each(published) }), empty),
   /** A request to the peer's `SharedState`. */
   'redis-state': query(1_000, members({ body: bytes }), bytes),
 };

@@ -3,7 +3,14 @@ import type { Fields } from '@holdfast/protocol';
 import { MatchBudget, matches } from '../commands/glob.ts';
 import { maySeeClient } from '../commands/permissions.ts';
 import { Abort } from '../execution/interruptions.ts';
-import { type Channels, receives, type SubscriberGroup, type SubscriptionKind } from '../messages/channels.ts';
+import {
+  type Channels,
+  type Publication,
+  receives,
+  type SubscriberGroup,
+  type SubscriptionKind,
+  subscriptionKinds,
+} from '../messages/channels.ts';
 import type { Peers } from './peers.ts';
 
 interface CountedAudience {
@@ -30,12 +37,13 @@ export class SubscriberCounts {
   /** Applies an update from a `SubscriptionFeed`. False after a gap: the peer then sends everything again. */
   update(from: number, fields: Fields): boolean {
     const [stream, sequence] = [fields.integer('stream'), fields.integer('sequence')];
-    if (sequence === 0) this.#ofPeers.set(from, { stream, sequence, named: new Map(), patterns: new Map() });
+    if (sequence === 0)
+      this.#ofPeers.set(from, { stream, sequence, shard: new Map(), named: new Map(), patterns: new Map() });
     const counts = this.#ofPeers.get(from);
     if (counts?.stream !== stream || counts.sequence !== sequence) return false;
     counts.sequence += 1;
     while (fields.left > 0) {
-      const audiences = counts[fields.choice('kind', ['named', 'patterns'])];
+      const audiences = counts[fields.choice('kind', subscriptionKinds)];
       const bytes = Buffer.from(fields.bytes('name'));
       const groups = readGroups(fields.list('groups'));
       if (groups.length === 0) audiences.delete(bytes.toString('latin1'));
@@ -45,20 +53,21 @@ export class SubscriberCounts {
   }
 
   /** The reply of PUBLISH. It omits patterns once they are too expensive, as delivery then closes their connections. */
-  receivers(channel: Buffer, database: number): number {
+  receivers({ channel, database, isSharded }: Publication): number {
     const matching: CountedAudience[] = [];
     const { spend } = new MatchBudget();
     try {
-      for (const audience of this.#all('patterns'))
+      for (const audience of isSharded ? [] : this.#all('patterns'))
         if (matches(audience.bytes, channel, spend)) matching.push(audience);
     } catch (error) {
       if (!(error instanceof Abort)) throw error;
     }
-    return total([...this.#named(channel), ...matching], (group) => receives(group, channel, database));
+    matching.push(...this.#named(isSharded ? 'shard' : 'named', channel));
+    return total(matching, (group) => receives(group, channel, database));
   }
 
-  subscribers(channel: Buffer, caller: Principal): number {
-    return total(this.#named(channel), (group) => maySeeClient(caller, group));
+  subscribers(kind: SubscriptionKind, channel: Buffer, caller: Principal): number {
+    return total(this.#named(kind, channel), (group) => maySeeClient(caller, group));
   }
 
   /** The channels or patterns with a subscriber that the caller may see. */
@@ -67,8 +76,8 @@ export class SubscriberCounts {
     return [...new Map(visible.map(({ bytes }) => [bytes.toString('latin1'), bytes])).values()];
   }
 
-  #named(channel: Buffer): CountedAudience[] {
-    return this.#tables('named').flatMap((table) => table.get(channel.toString('latin1')) ?? []);
+  #named(kind: SubscriptionKind, channel: Buffer): CountedAudience[] {
+    return this.#tables(kind).flatMap((table) => table.get(channel.toString('latin1')) ?? []);
   }
 
   #all(kind: SubscriptionKind): CountedAudience[] {

@@ -10,7 +10,7 @@ export class SubscriptionFeed {
   readonly #channels: Channels;
   readonly #ask: (request: Request) => Promise<Fields | undefined>;
   readonly #random: () => number;
-  readonly #changed = { named: new Set<string>(), patterns: new Set<string>() };
+  readonly #changed = { shard: new Set<string>(), named: new Set<string>(), patterns: new Set<string>() };
   #stream = 0;
   #sequence = 0;
   #last = Promise.resolve();
@@ -47,6 +47,7 @@ export class SubscriptionFeed {
 
   async #sendChanges(): Promise<'applied' | 'gap' | 'failed'> {
     if (!this.hasStarted) this.#stream = Math.floor(this.#random() * 2 ** 32);
+    // Shard channels are sent last, so that a peer that does not know them has applied the rest.
     const pending = subscriptionKinds.flatMap((kind) => {
       const names = [...(this.hasStarted ? this.#changed[kind] : this.#channels[kind].audiences.keys())];
       this.#changed[kind].clear();

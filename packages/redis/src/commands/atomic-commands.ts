@@ -4,14 +4,13 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Keyspace } from '../execution/keyspace.ts';
-import { ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import { redisVersion } from '../protocol/version.ts';
+import { ok, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import { keyOf } from '../values/ids.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { checkFlush } from './databases.ts';
 import { MatchBudget } from './glob.ts';
 import { everything, prefixesFor } from './key-search.ts';
-import { checkPublish } from './messages.ts';
+import { publicationIn } from './messages.ts';
 import { audit, requireDatabase } from './permissions.ts';
 import { optionsIn } from './scan.ts';
 import { timeReply } from './server.ts';
@@ -90,18 +89,14 @@ function flush(keyspace: Keyspace, call: Call): Reply {
   return ok;
 }
 
-function publish(keyspace: Keyspace, call: Call): Reply {
-  const { requester } = call;
-  const [channel, message] = [call.bytes(1), call.bytes(2)];
-  checkPublish(requester, channel, message);
-  const database = requester.principal.scope?.db ?? call.database;
-  keyspace.publish({ channel, message, database });
-  return keyspace.environment.subscriberCount(channel, database);
+function publish(keyspace: Keyspace, { requester, database, args }: Call): Reply {
+  const publication = publicationIn(requester, database, args);
+  keyspace.publish(publication);
+  return keyspace.environment.subscriberCount(publication);
 }
 
-/** Scripts look here for the version. What differs between nodes is left out. */
-function info(): Reply {
-  return `# Server\r\nredis_version:${redisVersion}\r\nredis_mode:standalone\r\n\r\n# Replication\r\nrole:master\r\n`;
+function info({ environment }: Keyspace, { requester, args }: Call): Reply {
+  return new VerbatimText(environment.info(requester, args));
 }
 
 const reads = { kind: 'keys', access: 'read', keys: [1, 0, 1] } as const;
@@ -120,6 +115,7 @@ const commands: readonly KeyCommand[] = [
   { ...writes, name: 'flushdb', arity: -1, run: flush },
   { ...writes, name: 'flushall', arity: -1, run: flush },
   { ...writes, name: 'publish', arity: 3, run: publish },
+  { ...writes, name: 'spublish', arity: 3, run: publish },
   { ...reads, name: 'time', arity: 1, run: ({ view }) => timeReply(view.nowMs + view.wallOffsetMs) },
   { ...reads, name: 'ping', arity: -1, run: (_, { args }) => args[1] ?? new Status('PONG') },
   { ...reads, name: 'echo', arity: 2, run: (_, call) => call.bytes(1) },

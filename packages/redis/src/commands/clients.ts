@@ -99,6 +99,7 @@ function lineOf(session: ClientSession): string {
     db: session.database,
     sub: session.port.channels.named.of(session).size,
     psub: session.port.channels.patterns.of(session).size,
+    ssub: session.port.channels.shard.of(session).size,
     multi: session.transaction === undefined ? -1 : 0,
     watch: session.watched.size,
     qbuf: session.inputBytes,

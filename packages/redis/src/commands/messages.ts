@@ -2,7 +2,7 @@
 
 import type { Requester } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
-import type { SubscriptionKind } from '../messages/channels.ts';
+import type { Publication, SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
 import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
 import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -19,9 +19,12 @@ function nameOf(bytes: Buffer): string {
   throw new ReplyError(`ERR channel is too long: the limit is ${channelBytesMax} bytes`);
 }
 
-function confirmation(session: ClientSession, verb: string, name: string | undefined): readonly Reply[] {
-  session.subscriptions = session.port.channels.countOf(session);
-  return [verb, name === undefined ? null : Buffer.from(name, 'latin1'), session.subscriptions];
+function confirmation(session: ClientSession, verb: string, kind: SubscriptionKind, name?: string): readonly Reply[] {
+  const { channels } = session.port;
+  session.subscriptions = channels.countOf(session);
+  const shardCount = channels.shard.of(session).size;
+  const count = kind === 'shard' ? shardCount : session.subscriptions - shardCount;
+  return [verb, name === undefined ? null : Buffer.from(name, 'latin1'), count];
 }
 
 function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
@@ -29,19 +32,19 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     const { channels, keyEvents, sessions } = session.port;
     const names = args.slice(1).map(nameOf);
     // Patterns, keyspace notifications and invalidations are filtered message by message.
-    for (const name of kind === 'named' ? names : []) {
-      if (!isAboutKeys(name) && name !== invalidationChannel)
+    for (const name of kind === 'patterns' ? [] : names) {
+      if (kind === 'shard' || (!isAboutKeys(name) && name !== invalidationChannel))
         requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
     }
     if (kind === 'patterns') args.slice(1).forEach(checkPattern);
     channels[kind].checkRoom(session, names);
     const add = (name: string): readonly Reply[] => {
       channels[kind].add(session, name);
-      return confirmation(session, verb, name);
+      return confirmation(session, verb, kind, name);
     };
     // The connection may have ended while the watch began.
     const subscribe = (): Reply => (sessions.has(session.id) ? new Push(names.map(add)) : null);
-    const reply = names.some(isAboutKeys) ? await keyEvents.whenWatching(subscribe) : subscribe();
+    const reply = kind !== 'shard' && names.some(isAboutKeys) ? await keyEvents.whenWatching(subscribe) : subscribe();
     await session.port.shared.announceSubscriptions();
     return reply;
   };
@@ -52,10 +55,10 @@ function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand 
   const run: ConnectionCommand['run'] = async (session, args) => {
     const { channels, keyEvents } = session.port;
     const names = args.length > 1 ? args.slice(1).map(nameOf) : [...channels[kind].of(session)];
-    if (names.length === 0) return new Push([confirmation(session, verb, undefined)]);
+    if (names.length === 0) return new Push([confirmation(session, verb, kind)]);
     const confirmations = names.map((name) => {
       channels[kind].remove(session, name);
-      return confirmation(session, verb, name);
+      return confirmation(session, verb, kind, name);
     });
     keyEvents.endIfUnwanted();
     await session.port.shared.announceSubscriptions();
@@ -64,47 +67,54 @@ function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand 
   return { kind: 'connection', name: verb, access: 'monitor', arity: -1, isForSubscribers: true, isAlone: true, run };
 }
 
-/** @throws {ReplyError} */
-export function checkPublish(requester: Requester, channel: Buffer, message: Buffer): void {
-  requireChannel(requester, 'publish', channel);
+/** The arguments of PUBLISH or SPUBLISH. @throws {ReplyError} */
+export function publicationIn(requester: Requester, database: number, args: readonly Buffer[]): Publication {
+  const [, channel = nothing, message = nothing] = args;
+  const verb = String(args[0]).toLowerCase();
+  requireChannel(requester, verb, channel);
   nameOf(channel);
   if (message.length > messageBytesMax)
     throw new ReplyError(`ERR message is too long: the limit is ${messageBytesMax} bytes`);
+  return { channel, message, database: requester.principal.scope?.db ?? database, isSharded: verb === 'spublish' };
 }
 
-function publish(session: ClientSession, [, name = nothing, bytes = nothing]: readonly Buffer[]): Reply {
-  const { port, requester } = session;
-  checkPublish(requester, name, bytes);
+function publish({ port, requester, database }: ClientSession, args: readonly Buffer[]): Reply {
+  const given = publicationIn(requester, database, args);
   // Copies: a message that waits would keep all the bytes that came with it.
-  const [channel, message] = [Buffer.from(name), Buffer.from(bytes)];
-  const database = requester.principal.scope?.db ?? session.database;
-  port.publishElsewhere(channel, message, database);
-  const receivers = port.shared.counts.receivers(channel, database);
-  port.channels.deliver(channel, message, database);
+  const publication = { ...given, channel: Buffer.from(given.channel), message: Buffer.from(given.message) };
+  port.publishElsewhere(publication);
+  const receivers = port.shared.counts.receivers(publication);
+  port.channels.deliver(publication);
   return receivers;
 }
+
+const usage = ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB', 'SHARDCHANNELS [<pattern>]', 'SHARDNUMSUB'];
 
 function pubsub({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const { counts } = port.shared;
   const { principal } = requester;
   const subcommand = String(args[1]).toLowerCase();
+  const kind = subcommand.startsWith('shard') ? 'shard' : 'named';
   if (subcommand === 'numpat' && args.length === 2) return counts.names('patterns', principal).length;
-  if (subcommand === 'numsub') {
-    return args.slice(2).flatMap((name) => [name, counts.subscribers(name, principal)]);
+  if (/^(shard)?numsub$/.test(subcommand)) {
+    return args.slice(2).flatMap((name) => [name, counts.subscribers(kind, name, principal)]);
   }
-  if (subcommand !== 'channels' || args.length > 3) return helpFor(args, ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB']);
+  if (!/^(shard)?channels$/.test(subcommand) || args.length > 3) return helpFor(args, usage);
   const pattern = args[2] ?? Buffer.from('*');
   checkPattern(pattern);
   const budget = new MatchBudget();
-  return counts.names('named', principal).filter((name) => budget.matchesKey(pattern, name));
+  return counts.names(kind, principal).filter((name) => budget.matchesKey(pattern, name));
 }
 
 export const messages: readonly ConnectionCommand[] = [
   subscribing('subscribe', 'named'),
   subscribing('psubscribe', 'patterns'),
+  subscribing('ssubscribe', 'shard'),
   unsubscribing('unsubscribe', 'named'),
   unsubscribing('punsubscribe', 'patterns'),
+  unsubscribing('sunsubscribe', 'shard'),
   // Whoever gets a message finds what was written before it.
   { kind: 'connection', name: 'publish', access: 'write', arity: 3, isAlone: true, run: publish },
+  { kind: 'connection', name: 'spublish', access: 'write', arity: 3, isAlone: true, run: publish },
   { kind: 'connection', name: 'pubsub', access: 'read', arity: -2, run: pubsub },
 ];

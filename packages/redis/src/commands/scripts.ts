@@ -153,6 +153,6 @@ function run(source: Buffer, keyspace: Keyspace, call: Call, commandOf: (name: B
 
 function permits({ requester: { principal }, database }: Call, command: Command, args: readonly Buffer[]): boolean {
   if (!hasAccess(principal, command.access)) return false;
-  if (command.name === 'publish') return args[1] !== undefined && mayUseChannel(principal, args[1]);
+  if (/^s?publish$/.test(command.name)) return args[1] !== undefined && mayUseChannel(principal, args[1]);
   return command.kind !== 'keys' || idsOfKeys(command, args, database).every((id) => mayUseKey(principal, id));
 }

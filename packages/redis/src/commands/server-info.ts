@@ -4,7 +4,9 @@ import { release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Requester } from '@holdfast/frontend';
 import type { Gauges } from '@holdfast/monitoring';
-import type { PortFacts } from '../connection/client-session.ts';
+import type { ClientSession, PortFacts } from '../connection/client-session.ts';
+import type { SubscriptionKind } from '../messages/channels.ts';
+import { type Reply, VerbatimText } from '../protocol/reply.ts';
 import { redisVersion } from '../protocol/version.ts';
 import type { DatabaseTotals } from '../statistics.ts';
 import { databasesMax } from '../values/ids.ts';
@@ -56,10 +58,9 @@ function clientFields({ sessions, tracking, meters }: PortFacts): Fields {
   const all = [...sessions.values()];
   const largest = (buffer: 'inputBytes' | 'outputBytes'): number =>
     all.reduce((max, session) => Math.max(max, session[buffer]), 0);
-  const max = meters.connections.listeners.get('redis')?.max;
   return {
     connected_clients: all.length,
-    ...(max !== undefined && { maxclients: max }),
+    maxclients: meters.connections.listeners.get('redis')?.max ?? 0,
     client_recent_max_input_buffer: largest('inputBytes'),
     client_recent_max_output_buffer: largest('outputBytes'),
     tracking_clients: tracking.trackers.size,
@@ -103,7 +104,7 @@ function humanBytes(sizeBytes: number): string {
 }
 
 function statsFields({ meter, meters, sessions, channels, tracking }: PortFacts, { member }: Gauges): Fields {
-  const distinct = (kind: 'named' | 'patterns'): number =>
+  const distinct = (kind: SubscriptionKind): number =>
     new Set([...sessions.values()].flatMap((session) => [...channels[kind].of(session)])).size;
   const evictedByQuotas = member?.quotas.reduce((sum, { evictedTotal }) => sum + evictedTotal, 0) ?? 0;
   return {
@@ -120,6 +121,7 @@ function statsFields({ meter, meters, sessions, channels, tracking }: PortFacts,
     keyspace_misses: meters.requests.keyspaceMisses,
     pubsub_channels: distinct('named'),
     pubsub_patterns: distinct('patterns'),
+    pubsubshard_channels: distinct('shard'),
     tracking_total_keys: tracking.table.keys,
     tracking_total_items: tracking.table.items,
     tracking_total_prefixes: tracking.prefixes.size,
@@ -143,27 +145,33 @@ function secondsSince(startedMs: number): number {
   return Math.floor((Date.now() - startedMs) / 1_000);
 }
 
-/** @param names of sections, in lower case; none: the default sections */
-export async function infoText(
-  port: PortFacts,
-  { principal, service }: Requester,
-  names: readonly string[],
-): Promise<string> {
-  const isAll = names.some((name) => name === 'all' || name === 'everything');
-  const isDefault = names.length === 0 || names.includes('default');
-  const parts: string[] = [];
+function isWanted(title: string, args: readonly Buffer[]): 'requested' | 'default' | undefined {
+  const names = args.slice(1).map((name) => String(name).toLowerCase());
+  if (['all', 'everything', title.toLowerCase()].some((name) => names.includes(name))) return 'requested';
+  return (names.length === 0 || names.includes('default')) && title !== 'Commandstats' ? 'default' : undefined;
+}
+
+/** The totals include the keys of other scopes. */
+function wantsKeyspace({ principal }: Requester, args: readonly Buffer[]): ReturnType<typeof isWanted> {
+  return principal.scope === undefined ? isWanted('Keyspace', args) : undefined;
+}
+
+export async function info({ port, requester }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+  const wanted = wantsKeyspace(requester, args);
+  if (wanted === 'requested') await port.countKeys();
+  else if (wanted === 'default') await Promise.race([port.countKeys(), sleep(keyspaceWaitMs)]);
+  return new VerbatimText(infoText(port, requester, args));
+}
+
+/** Scripts use this too. They cannot wait, so they get the keyspace section once the keys have been counted. */
+export function infoText(port: PortFacts, requester: Requester, args: readonly Buffer[]): string {
   const gauges = port.gauges();
-  for (const [title, fieldsOf] of Object.entries(sections)) {
-    const isWanted = isAll || (isDefault && title !== 'Commandstats') || names.includes(title.toLowerCase());
-    if (isWanted) parts.push(infoSection(title, fieldsOf(port, gauges)));
-  }
-  const isRequested = isAll || names.includes('keyspace');
-  // The totals include the keys of other scopes.
-  if ((isRequested || isDefault) && principal.scope === undefined) {
-    const databases = await (isRequested ? port.keyspace() : Promise.race([port.keyspace(), sleep(keyspaceWaitMs)]));
-    const logTimeMs = port.nowMs - service.state.wallOffsetMs();
-    if (databases !== undefined) parts.push(infoSection('Keyspace', keyspaceFields(databases, logTimeMs)));
-  }
+  const parts = Object.entries(sections).flatMap(([title, fieldsOf]) =>
+    isWanted(title, args) ? infoSection(title, fieldsOf(port, gauges)) : [],
+  );
+  const databases = wantsKeyspace(requester, args) && port.keyspace();
+  const logTimeMs = port.nowMs - requester.service.state.wallOffsetMs();
+  if (databases !== undefined) parts.push(infoSection('Keyspace', keyspaceFields(databases, logTimeMs)));
   return parts.join('\r\n');
 }
 

@@ -3,13 +3,13 @@
 import { slowEntriesMax } from '@holdfast/monitoring';
 import type { ClientSession } from '../connection/client-session.ts';
 import { eventFlagsIn } from '../messages/key-events.ts';
-import { MapReply, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
+import { MapReply, ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { databasesMax } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { MatchBudget, matches } from './glob.ts';
 import { helpFor } from './help.ts';
 import { audit } from './permissions.ts';
-import { infoText, maxMemoryBytes } from './server-info.ts';
+import { info, maxMemoryBytes } from './server-info.ts';
 
 const settings: Readonly<Record<string, string>> = {
   appendonly: 'yes',
@@ -26,16 +26,6 @@ const trackingSetting = 'tracking-table-max-keys';
 
 /** How Redis lays values out in its memory: nobody would see a difference. */
 const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
-
-async function info({ port, requester }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
-  return new VerbatimText(
-    await infoText(
-      port,
-      requester,
-      args.slice(1).map((name) => String(name).toLowerCase()),
-    ),
-  );
-}
 
 function config({ port: { keyEvents, meters, tracking }, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const subcommand = String(args[1]).toLowerCase();

@@ -13,9 +13,9 @@ import {
 import type { Waiter } from '../blocking/waiter.ts';
 import type { Waiters } from '../blocking/waiters.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
-import type { Publication, WatchedKey } from '../execution/keyspace.ts';
+import type { WatchedKey } from '../execution/keyspace.ts';
 import { timeoutMs } from '../execution/requests.ts';
-import { subscriptionKinds } from '../messages/channels.ts';
+import { type Publication, subscriptionKinds } from '../messages/channels.ts';
 import { readAheadBytes, requestBytesMax } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';

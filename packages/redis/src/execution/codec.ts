@@ -83,7 +83,12 @@ export function encodeOutput(
   return encodeArray([
     outcomes.map(({ reply, publications = [], reads }, i) => [
       packReply(reply, units[i]),
-      publications.map(({ channel, message, database }) => [channel, message, database]),
+      publications.map(({ channel, message, database, isSharded }) => [
+        channel,
+        message,
+        database,
+        ...(isSharded ? [true] : []),
+      ]),
       ...(reads === undefined ? [] : [[reads.revision, Number(isWritten), reads.ids]]),
     ]),
     ...(tookMs > 0 ? [tookMs] : []),
@@ -99,6 +104,7 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
       channel: bufferOf(from.bytes('channel')),
       message: bufferOf(from.bytes('message')),
       database: from.integer('database'),
+      isSharded: from.left > 0 && from.boolean('isSharded'),
     })),
     reads: outcome.left > 0 ? readReadSet(outcome.list('reads')) : undefined,
   }));

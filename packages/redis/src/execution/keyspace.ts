@@ -1,5 +1,7 @@
+import type { Requester } from '@holdfast/frontend';
 import type { ChangeCause, MemberChange, SessionMetadata, StateView, ViewedSession } from '@holdfast/protocol';
 import { collectionPageBytes, IdMap, limits, memberChangeBytes } from '@holdfast/protocol';
+import type { Publication } from '../messages/channels.ts';
 import { changedMembers } from '../protocol/limits.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import type { HashValue, ListValue, SetValue, SortedSetValue } from '../values/collections.ts';
@@ -37,17 +39,13 @@ export interface ExecutionEnvironment {
   /** Of the values that one unit reads, and of its reply, if the node's memory budget lowers these limits. */
   readonly valueBytesMax?: ValueLimits | undefined;
   readonly random: () => number;
-  readonly subscriberCount: (channel: Buffer, database: number) => number;
+  readonly subscriberCount: (publication: Publication) => number;
+  /** The reply of this node to INFO with these arguments. */
+  readonly info: (requester: Requester, args: readonly Buffer[]) => string;
 }
 
 /** The ids that searches found in the view, by the names of the searches. */
 export type Listings = (name: string) => readonly string[] | Abort | undefined;
-
-export interface Publication {
-  readonly channel: Buffer;
-  readonly message: Buffer;
-  readonly database: number;
-}
 
 /** A key at the time of WATCH. */
 export interface WatchedKey {

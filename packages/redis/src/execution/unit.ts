@@ -1,7 +1,8 @@
 import type { Call } from '../commands/call.ts';
+import type { Publication } from '../messages/channels.ts';
 import type { Reply } from '../protocol/reply.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
-import type { Publication, WatchedKey } from './keyspace.ts';
+import type { WatchedKey } from './keyspace.ts';
 
 /** What takes effect atomically: a command, a script, or the commands of a transaction. */
 export interface Unit {

@@ -4,11 +4,19 @@ import { matches, stepsMax } from '../commands/glob.ts';
 import { mayUseChannel } from '../commands/permissions.ts';
 import { Push, ReplyError } from '../protocol/reply.ts';
 
-/** Of channels, and of patterns, for one connection. */
+/** Of each kind, for one connection. */
 const subscriptionsMax = 10_000;
 const subscriptionBytesMax = 16 * 1_048_576;
 /** What a message takes in memory besides its bytes, about. */
 const overheadBytes = 64;
+
+export interface Publication {
+  readonly channel: Buffer;
+  readonly message: Uint8Array;
+  /** The publisher's. Channels span databases, except for scoped subscribers. Null when it is not known. */
+  readonly database: number | null;
+  readonly isSharded: boolean;
+}
 
 export interface Subscriber {
   /** Checked for every message: it can change after subscribing. */
@@ -18,7 +26,8 @@ export interface Subscriber {
   destroy(): void;
 }
 
-export const subscriptionKinds = ['named', 'patterns'] as const;
+/** Shard channels are channels in a namespace of their own, which patterns do not match. */
+export const subscriptionKinds = ['shard', 'named', 'patterns'] as const;
 export type SubscriptionKind = (typeof subscriptionKinds)[number];
 
 /** The subscribers of one channel or pattern that have the same scope. */
@@ -53,7 +62,7 @@ export function isAboutKeys(name: string): boolean {
   return name.startsWith('__key');
 }
 
-/** Subscriptions of one kind: to channels, or to patterns. */
+/** Subscriptions of one kind. */
 class Subscriptions {
   readonly audiences = new Map<string, Audience>();
   readonly #names = new Map<Subscriber, Set<string>>();
@@ -106,10 +115,12 @@ class Subscriptions {
 }
 
 export class Channels {
+  readonly shard: Subscriptions;
   readonly named: Subscriptions;
   readonly patterns: Subscriptions;
 
   constructor(onChange?: (kind: SubscriptionKind, name: string) => void) {
+    this.shard = new Subscriptions((name) => onChange?.('shard', name));
     this.named = new Subscriptions((name) => onChange?.('named', name));
     this.patterns = new Subscriptions((name) => onChange?.('patterns', name));
   }
@@ -119,34 +130,35 @@ export class Channels {
   }
 
   countOf(subscriber: Subscriber): number {
-    return this.named.of(subscriber).size + this.patterns.of(subscriber).size;
+    return subscriptionKinds.reduce((sum, kind) => sum + this[kind].of(subscriber).size, 0);
   }
 
   principalChanged(subscriber: Subscriber): void {
-    for (const kind of [this.named, this.patterns]) for (const name of kind.of(subscriber)) kind.onChange(name);
+    for (const kind of subscriptionKinds) for (const name of this[kind].of(subscriber)) this[kind].onChange(name);
   }
 
   leave(subscriber: Subscriber): void {
-    for (const kind of [this.named, this.patterns]) {
-      for (const name of kind.of(subscriber)) kind.remove(subscriber, name);
+    for (const kind of subscriptionKinds) {
+      for (const name of this[kind].of(subscriber)) this[kind].remove(subscriber, name);
     }
   }
 
-  /**
-   * Channels span databases, except for scoped subscribers.
-   * @param database the publisher's; null when it is not known
-   */
-  deliver(channel: Buffer, message: Uint8Array, database: number | null): void {
-    this.#send(channel, message, false, (principal) => receives(principal, channel, database));
+  deliver({ channel, message, database, isSharded }: Publication): void {
+    this.#send(channel, message, isSharded ? 'shard' : 'plain', (principal) => receives(principal, channel, database));
   }
 
   /** Delivers a keyspace notification to the subscribers that may read the key. */
   notify(channel: Buffer, message: Uint8Array, id: string): void {
-    this.#send(channel, message, true, (principal) => mayUseKey(principal, id));
+    this.#send(channel, message, 'key-event', (principal) => mayUseKey(principal, id));
   }
 
-  /** @param isKeyEvent a pattern such as `*` does not get it: what it gets must not depend on who else listens */
-  #send(channel: Buffer, message: Uint8Array, isKeyEvent: boolean, isFor: (principal: Principal) => boolean): void {
+  /** A pattern such as `*` gets no key events: what it gets must not depend on who else listens. */
+  #send(
+    channel: Buffer,
+    message: Uint8Array,
+    type: 'plain' | 'shard' | 'key-event',
+    isFor: (principal: Principal) => boolean,
+  ): void {
     const sizeBytes = overheadBytes + channel.length + message.length;
     const tell = ({ subscribers }: Audience, push: Push): void => {
       for (const subscriber of subscribers) {
@@ -155,15 +167,16 @@ export class Channels {
         subscriber.push(push, sizeBytes);
       }
     };
-    const named = this.named.audiences.get(channel.toString('latin1'));
-    if (named !== undefined) tell(named, new Push([['message', channel, message]]));
+    const named = (type === 'shard' ? this.shard : this.named).audiences.get(channel.toString('latin1'));
+    if (named !== undefined) tell(named, new Push([[type === 'shard' ? 'smessage' : 'message', channel, message]]));
+    if (type === 'shard') return;
     let [steps, totalSteps, costliestSteps] = [0, 0, 0];
     let costliest: Audience | undefined;
     const spend = (count: number): void => {
       steps += count;
     };
     for (const [pattern, audience] of this.patterns.audiences) {
-      if (isKeyEvent && !isAboutKeys(pattern)) continue;
+      if (type === 'key-event' && !isAboutKeys(pattern)) continue;
       steps = 0;
       if (matches(audience.bytes, channel, spend))
         tell(audience, new Push([['pmessage', audience.bytes, channel, message]]));

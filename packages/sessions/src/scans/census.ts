@@ -26,6 +26,7 @@ interface Tally {
   readonly counters: ShardCounters;
   readonly groupOf: GroupOf;
   readonly groups: Promise<ReadonlyMap<number, Sums>>;
+  counted?: ReadonlyMap<number, Sums>;
 }
 
 export class Census {
@@ -58,12 +59,15 @@ export class Census {
     if (this.#tally?.counters !== counters || this.#tally.groupOf !== groupOf) {
       this.#tally = { counters, groupOf, groups: this.#scan(counters, groupOf) };
     }
-    const totals = new Map<number, GroupTotals>();
-    for (const [group, { count, sizeBytes, expiring, high, low }] of await this.#tally.groups) {
-      const meanExpiresAt = expiring === 0 ? 0 : (high * half + low) / expiring;
-      if (count > 0) totals.set(group, { count, sizeBytes, expiring, meanExpiresAt });
-    }
-    return totals;
+    const tally = this.#tally;
+    tally.counted = await tally.groups;
+    return totalsOf(tally.counted);
+  }
+
+  /** The totals by the function that was used last, if they need no scan. */
+  get known(): ReadonlyMap<number, GroupTotals> | undefined {
+    const counted = this.#tally?.counters === this.#state.counters ? this.#tally.counted : undefined;
+    return counted && totalsOf(counted);
   }
 
   async #scan(counters: ShardCounters, groupOf: GroupOf): Promise<ReadonlyMap<number, Sums>> {
@@ -97,4 +101,13 @@ export class Census {
       throw error;
     }
   }
+}
+
+function totalsOf(groups: ReadonlyMap<number, Sums>): Map<number, GroupTotals> {
+  const totals = new Map<number, GroupTotals>();
+  for (const [group, { count, sizeBytes, expiring, high, low }] of groups) {
+    const meanExpiresAt = expiring === 0 ? 0 : (high * half + low) / expiring;
+    if (count > 0) totals.set(group, { count, sizeBytes, expiring, meanExpiresAt });
+  }
+  return totals;
 }
