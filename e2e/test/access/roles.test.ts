@@ -192,7 +192,15 @@ describe('roles', function () {
     const holder = await cluster.createToken('scoped', { role: 'app', prefix: 'scoped:' });
     const allowed: string[] = [];
     for (const request of requests) if ((await refusalOf(holder, request)) === undefined) allowed.push(request.type);
-    assert.deepEqual(allowed.sort(), ['delete-by-user', 'keys', 'members', 'revoke-sessions', 'slowlog', 'status']);
+    assert.deepEqual(allowed.sort(), [
+      'delete-by-user',
+      'keys',
+      'members',
+      'revoke-sessions',
+      'slowlog',
+      'status',
+      'time',
+    ]);
     const onKeys = commands.filter((name) => commandOf(Buffer.from(name))?.kind === 'keys');
     for (const name of [...onKeys, 'watch', 'select', 'publish', 'subscribe', 'spublish', 'ssubscribe']) {
       assert.match(
