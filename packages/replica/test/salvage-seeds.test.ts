@@ -21,6 +21,8 @@ import {
 
 /** More with `HOLDFAST_SALVAGE_SEEDS=300`. */
 const SEEDS = Number(process.env.HOLDFAST_SALVAGE_SEEDS ?? 4);
+/** Its log has a refused creation of a token after one that the salvage skips. */
+const REFUSED_TOKEN_SEED = 113;
 
 const damages = {
   'one block': (ports: StorageBootPorts, random: Random) => overwriteBlocks(ports, (blocks) => [random.pick(blocks)]),
@@ -44,7 +46,7 @@ describe('a salvage after random damage, and a merge of an older backup', functi
   this.timeout(120_000);
   useDirectories();
 
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  for (const seed of new Set([...Array.from({ length: SEEDS }, (_, i) => i + 1), REFUSED_TOKEN_SEED])) {
     const damage =
       (['one block', 'engine files', 'one block', 'a block and the log'] as const)[seed % 4] ?? 'one block';
 

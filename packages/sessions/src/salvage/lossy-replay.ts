@@ -50,6 +50,8 @@ export class LossyReplay {
   readonly #doubtfulUsers: Set<string>;
   /** All their sessions are in doubt, and are too many for the index. */
   readonly #droppedUsers = new Set<string>();
+  /** Names whose token may be missing. A creation that was refused because the name was taken must not succeed now. */
+  readonly #doubtfulTokens = new Set<string>();
   /** Stored whole under an ID that a lost session may have had. Only their creation may have been earlier. */
   readonly #overwritten = new Set<string>();
   /** The last execution round with skipped effects, and whether the last effects were applied. */
@@ -123,7 +125,10 @@ export class LossyReplay {
     const overwritten = this.#overwrite(command);
     // Repeating or advancing other administration does no harm.
     const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
-    if (isChecked && (mayRepeat || this.#mayHitLimit(logged, ids, workBytes) || this.#mayDiffer(command, ids, users))) {
+    const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
+    if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
+      this.#doubtfulTokens.add(command.name);
+    if (isChecked && (isUncertain() || this.#mayDiffer(command, ids, users))) {
       this.#skip(logged, command, ids, users);
       return run(skipped, identity);
     }
@@ -187,6 +192,7 @@ export class LossyReplay {
       // In their own entry, effects are stale only after earlier ones have failed.
       return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
     }
+    if (command.type === 'create-token') return this.#doubtfulTokens.has(command.name);
     const areIndexesKnown = this.#salvage.areUsersKnown && this.lostRestore === undefined;
     return (
       command.type === 'evict' ||
