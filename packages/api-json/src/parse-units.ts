@@ -41,10 +41,10 @@ export function parseSizeBytes(text: string, what = 'the size'): number {
   });
 }
 
-/** Undefined if the result is out of range, or is 0 only by rounding: 0 turns many settings off. */
+/** Undefined if the result is out of range. Nothing is rounded to 0, which turns many settings off. */
 function rounded(value: number): number | undefined {
-  const whole = Math.round(value);
-  return Number.isSafeInteger(whole) && (whole > 0 || value === 0) ? whole : undefined;
+  const whole = value > 0 ? Math.max(1, Math.round(value)) : value;
+  return Number.isSafeInteger(whole) ? whole : undefined;
 }
 
 /**

@@ -14,13 +14,14 @@ describe('durations and sizes', () => {
     ['1h30m', 5_400_000],
     ['1m0.5s', 60_500],
     ['10000us', 10],
+    ['0.1ms', 1],
     ['0s', 0],
     ['0', 0],
   ] as const) {
     it(`${text} is ${durationMs} ms`, () => assert.equal(parseDurationMs(text), durationMs));
   }
 
-  for (const text of ['', '5', '-5s', '5 s', 's', '1e3s', '5S', '99999999999999999d', 'Infinity', '1h30', '0.1ms']) {
+  for (const text of ['', '5', '-5s', '5 s', 's', '1e3s', '5S', '99999999999999999d', 'Infinity', '1h30']) {
     it(`${JSON.stringify(text)} is no duration`, () => {
       assert.throws(() => parseDurationMs(text, '--ttl'), { message: /^--ttl .* is not a duration$/ });
     });
@@ -41,7 +42,7 @@ describe('durations and sizes', () => {
     it(`${text} is ${sizeBytes} bytes`, () => assert.equal(parseSizeBytes(text), sizeBytes));
   }
 
-  for (const text of ['', '-1', '4iB', '4MBs', '0.25', 'k', '1 k', '0x10']) {
+  for (const text of ['', '-1', '4iB', '4MBs', 'k', '1 k', '0x10']) {
     it(`${JSON.stringify(text)} is no size`, () => assert.throws(() => parseSizeBytes(text), { code: 'VALIDATION' }));
   }
 

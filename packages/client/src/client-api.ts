@@ -5,6 +5,8 @@ import type { WatchApi, WatchOptions } from './watch.ts';
  * The public interface of `Client`. Prefer it as a parameter type: unlike the class, it also accepts a client from
  * another installed copy of this package.
  */
-export interface ClientApi extends Omit<Client, 'watch'> {
+export interface ClientApi extends Omit<Client, 'watch' | 'wallOffsetMs'> {
+  /** Clients before 0.4.0 lack it. */
+  wallOffsetMs?(): number;
   watch<T = unknown>(options?: WatchOptions): WatchApi<T>;
 }

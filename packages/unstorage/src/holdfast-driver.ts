@@ -49,7 +49,8 @@ export function holdfastDriver<C extends AnyClient = Client>(
       const { createdAt, lastAccessedAt, sizeBytes, revision } = metadata;
       const leftMs = store.leftMsOf(metadata);
       const ttl = leftMs === undefined ? {} : { ttl: Math.round(leftMs / 1_000) };
-      return { birthtime: new Date(createdAt), atime: new Date(lastAccessedAt), size: sizeBytes, revision, ...ttl };
+      const dateOf = (timeMs: number): Date => new Date(timeMs + (store.client.wallOffsetMs?.() ?? 0));
+      return { birthtime: dateOf(createdAt), atime: dateOf(lastAccessedAt), size: sizeBytes, revision, ...ttl };
     },
     getKeys: (base) => store.keys(base),
     clear: (base) => store.clear(base),

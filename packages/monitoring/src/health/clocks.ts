@@ -64,5 +64,5 @@ function isOff(errorMs: number): boolean {
 }
 
 function distance(aheadMs: number): string {
-  return `${duration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+  return `${duration(1_000 * Math.round(Math.abs(aheadMs) / 1_000))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
 }

@@ -50,7 +50,7 @@ export class ClockSteps {
     const command = { type: 'set-wall-offset', wallOffsetMs } as const;
     const { previousMs } = await commands.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
     const stepMs = wallOffsetMs - previousMs;
-    const step = `${stepMs < 0 ? 'back' : 'forward'} by ${formatDuration(Math.abs(stepMs))}`;
+    const step = `${stepMs < 0 ? 'back' : 'forward'} by ${formatDuration(1_000 * Math.round(Math.abs(stepMs) / 1_000))}`;
     const message = `the members' clocks were set ${step}: absolute times now follow them, and remaining TTLs are unchanged`;
     if (stepMs !== 0) report('warn', message, { stepMs, wallOffsetMs });
   }
