@@ -42,12 +42,25 @@ export async function proveLateWrites(freezes: number): Promise<boolean> {
   const random = seededRandom(1);
   let isOver = false;
 
+  /** For the report, with times since the start. */
+  const histories = new Map<string, string>();
+  const startMs = Date.now();
+  const now = (): number => Date.now() - startMs;
+
+  async function attempt(write: Write, node: number, id: string, isSave: boolean): Promise<boolean> {
+    const sentAtMs = now();
+    const isDone = await write(node, id, isSave).catch(() => false);
+    const step = `${isSave ? 'save' : 'logout'} at n${node + 1} ${sentAtMs}-${now()} ms${isDone ? '' : ' abandoned'}`;
+    histories.set(id, `${histories.get(id) ?? ''}${step}; `);
+    return isDone;
+  }
+
   async function live(protocol: string, write: Write, user: number): Promise<void> {
     for (let visit = 0; !isOver; visit += 1) {
       const id = `${protocol}:${user}:${visit}`;
       let node = Math.floor(random() * NODES);
       for (const isSave of [true, false]) {
-        while (!(await write(node, id, isSave).catch(() => false))) {
+        while (!(await attempt(write, node, id, isSave))) {
           node = (node + 1) % NODES;
           if (isSave) failovers[protocol] = (failovers[protocol] ?? 0) + 1;
           await sleep(20);
@@ -70,16 +83,20 @@ export async function proveLateWrites(freezes: number): Promise<boolean> {
     node?.freeze();
     await sleep(seconds * 1_000);
     node?.thaw();
+    const thawedAtMs = now();
     await sleep(SETTLE_MS);
     const before = new Set(loggedOut);
-    for await (const { id } of reader.listAll()) if (before.has(id)) returned.add(id);
+    for await (const { id, metadata } of reader.listAll()) {
+      if (!before.has(id) || returned.has(id)) continue;
+      returned.add(id);
+      print(`  ${id}: ${histories.get(id)}thaw at ${thawedAtMs} ms; back at ${metadata.createdAt - startMs} ms`);
+    }
     print(`${round + 1}: froze ${node?.name} (${role}) for ${seconds} s; ${returned.size} sessions have returned`);
   }
   isOver = true;
   await Promise.all(users);
   await Promise.all(clients.map((client) => client.close()));
   print(`${loggedOut.size} logouts; saves that failed over: ${JSON.stringify(failovers)}`);
-  if (returned.size > 0) print(`returned: ${[...returned].slice(0, 20).join(' ')}`);
   return returned.size === 0 && Object.keys(failovers).length === Object.keys(protocols).length;
 }
 

@@ -8,7 +8,7 @@ describe('a client socket', () => {
   it('adds no listener when it is ended again, since Node.js warns of many in the log', () => {
     const socket = new Socket();
     const ignore = (): void => {};
-    const client = new ClientSocket(socket, new RedisSender(systemClock), ignore, ignore);
+    const client = new ClientSocket(socket, new RedisSender(systemClock, { ticks: 0 }), ignore, ignore);
     client.end();
     const listeners = socket.listenerCount('finish');
     client.end();

@@ -5,10 +5,11 @@ import { RedisSender } from '../src/connection/redis-sender.ts';
 describe('the sender of Redis commands', () => {
   let clock: ManualClock;
   let sender: RedisSender;
+  const pauses = { ticks: 0 };
 
   beforeEach(() => {
     clock = new ManualClock();
-    sender = new RedisSender(clock);
+    sender = new RedisSender(clock, pauses);
     sender.onRead(100);
   });
 
@@ -36,8 +37,16 @@ describe('the sender of Redis commands', () => {
     assert.equal(sender.waitedUntilMs, Number.NEGATIVE_INFINITY);
   });
 
+  it('still waits if a busy node notices its end late', async () => {
+    await clock.pass(400);
+    pauses.ticks += 1;
+    sender.onEnd();
+    assert.equal(sender.waitedUntilMs, 400);
+  });
+
   it('has given up if it ends later', async () => {
     await clock.pass(300);
+    pauses.ticks += 3;
     sender.onEnd();
     sender.onWrite();
     assert.equal(sender.waitedUntilMs, Number.NEGATIVE_INFINITY);

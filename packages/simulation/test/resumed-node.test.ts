@@ -13,11 +13,12 @@ describe('a leader that resumes after a freeze', () => {
     void abandoned.send('SET', 's', 'ann');
     cluster.holds = (_, to) => to === frozen.nodeId;
     frozen.machine.life?.resume();
-    await cluster.run(1_000);
+    await cluster.run(4_000);
     abandoned.end();
     await cluster.complete(other.send('DEL', 's'));
     cluster.release();
     await cluster.run(5_000);
     assert.equal(await cluster.complete(other.send('EXISTS', 's')), 0);
+    assert.match(frozen.log.join(), /dropped writes that waited too long/);
   });
 });

@@ -22,6 +22,8 @@ const CATCH_UP_TICKS_MAX = 150;
 export class PauseWatch {
   readonly #clock: Clock;
   readonly #backlogs: (() => boolean)[] = [];
+  /** Counts the ticks. A busy or paused node has at most one in each turn of its event loop. */
+  ticks = 0;
   /** Settles once the node has reached the current leader, or has failed to. */
   probe: () => Promise<void> = () => Promise.resolve();
   #timer: Timer | undefined;
@@ -80,6 +82,7 @@ export class PauseWatch {
 
   #tick(): void {
     const nowMs = this.#clock.monotonicMs();
+    this.ticks += 1;
     this.delayMs(nowMs);
     this.start(nowMs);
     const catchUp = this.#catchUp;

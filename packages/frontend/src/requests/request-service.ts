@@ -63,6 +63,8 @@ interface PreparedWrite {
   readonly scoped: { readonly scope: NonNullable<Principal['scope']>; readonly command: ClientCommand } | undefined;
 }
 
+const LATE_WARNING_EVERY_MS = 10_000;
+
 const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
 const paused: Failure = { code: 'NOT_READY', problem: 'this node was paused for longer than the timeout of the write' };
 const detached: RequestSink = {
@@ -95,6 +97,8 @@ export class RequestService {
   readonly #recorder: Recorder;
   readonly #soon: RecorderPorts['soon'];
   readonly #closing = new AbortController();
+  readonly #log: Logger;
+  #warnedOfLateAtMs = Number.NEGATIVE_INFINITY;
   #nativeSink = detached;
   #sink = detached;
   #state = noState;
@@ -108,6 +112,7 @@ export class RequestService {
     this.admission = new Admission(clock);
     this.pauses = new PauseWatch(clock);
     this.#soon = ports.soon;
+    this.#log = log;
     this.audit = new AuditLog(clock, log);
     this.#recorder = new Recorder(ports, this.audit);
     this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#birthTimeMs() });
@@ -120,6 +125,13 @@ export class RequestService {
 
   get state(): Omit<LocalState, 'submitView'> {
     return this.#state;
+  }
+
+  /** The client has gone, so only the log can tell that its write was dropped. */
+  noteLateWrite(nowMs: number): void {
+    if (nowMs - this.#warnedOfLateAtMs < LATE_WARNING_EVERY_MS) return;
+    this.#warnedOfLateAtMs = nowMs;
+    this.#log('warn', 'dropped writes that waited too long, because their clients have closed their connections');
   }
 
   /**

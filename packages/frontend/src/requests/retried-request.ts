@@ -169,6 +169,7 @@ export class RetriedRequest implements ReplyTarget {
   #write(request: Exclude<ListenerRequest, Query | ViewQuery>, nowMs: number): void {
     const service = this.#service;
     const isLate = this.#origin.isLate(nowMs) || this.#others?.some((other) => other.isLate(nowMs)) === true;
+    if (isLate) service.noteLateWrite(nowMs);
     if (isLate || nowMs > this.#deadlineMs) {
       if (this.#endAttempt(false)) this.#finish(isLate ? lateWrite : expired, this.inDoubt || this.isRepeat);
       return;

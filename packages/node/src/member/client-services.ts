@@ -11,8 +11,8 @@ import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
 
-/** After a pause, writes wait this long at most for the node to find the leader. */
-const LEADER_PROBE_MS = 3_000;
+/** After a pause, writes wait this long at most for the node to reconnect to its peers and find the leader. */
+const LEADER_PROBE_MS = 10_000;
 
 /** Serves clients: the request path, and the native listener in front of it. */
 export class ClientServices {

@@ -70,7 +70,8 @@ export function encodeRequest(clusterId: string, number: number, request: Forwar
 }
 
 /**
- * @param sinceMsOf when a write's timeout began by this node's clock, since the frame may have waited for a paused process
+ * @param sinceMsOf when a write's timeout began by this node's clock. Undefined after a pause: only the sender knows
+ *   whether the client still waits, so it must send the write again.
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(
@@ -78,15 +79,16 @@ export function submitRequest(
   clusterId: string,
   sink: RequestSink,
   target: ReplyTarget,
-  sinceMsOf: (sinceLogTimeMs: number | undefined) => number,
+  sinceMsOf: (sinceLogTimeMs: number | undefined) => number | undefined,
 ): void {
   const request = requestFrame.decode(frame, false);
   const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = request;
   if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
   if (identity === null) sink.submitQuery(decodeQuery(operationCode, body), timeoutMs, target, number);
   else {
-    const timed = { ...target, sinceMs: sinceMsOf(request.sinceLogTimeMs ?? undefined) };
-    sink.submitWrite(identity, operationCode, body, timeoutMs, timed, number);
+    const sinceMs = sinceMsOf(request.sinceLogTimeMs ?? undefined);
+    if (sinceMs === undefined) target.fail(number, { code: 'NOT_READY', problem: 'this node was paused' });
+    else sink.submitWrite(identity, operationCode, body, timeoutMs, { ...target, sinceMs }, number);
   }
 }
 

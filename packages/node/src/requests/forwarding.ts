@@ -114,10 +114,11 @@ export class Forwarding {
     };
   }
 
-  readonly #sinceMsOf = (sinceLogTimeMs: number | undefined): number => {
+  readonly #sinceMsOf = (sinceLogTimeMs: number | undefined): number | undefined => {
     const { clock, logTimeMs, pauses } = this.#ports;
     const nowMs = clock.monotonicMs();
-    return nowMs - (sinceLogTimeMs === undefined ? pauses.delayMs(nowMs) : Math.max(0, logTimeMs() - sinceLogTimeMs));
+    if (pauses.delayMs(nowMs) > 0) return undefined;
+    return nowMs - (sinceLogTimeMs === undefined ? 0 : Math.max(0, logTimeMs() - sinceLogTimeMs));
   };
 
   /** Checked for every request, since a member can be removed while it is connected. */

@@ -101,7 +101,7 @@ export class Connection implements ClientSession, BufferHolder {
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
     this.id = id;
     const wake = (): void => ports.flushSoon(this);
-    this.sender = new RedisSender(ports.requests.clock);
+    this.sender = new RedisSender(ports.requests.clock, ports.requests.pauses);
     this.#socket = new ClientSocket(socket, this.sender, (sizeBytes) => this.#received(sizeBytes), wake);
     this.#ports = ports;
     this.#replies = new ReplyQueue(ports.requests.resources.memory, wake);

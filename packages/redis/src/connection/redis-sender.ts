@@ -1,8 +1,10 @@
 import type { Clock } from '@holdfast/base';
-import type { Sender } from '@holdfast/frontend';
+import type { PauseWatch, Sender } from '@holdfast/frontend';
 
 /** A client that closes its sending half this soon after a command still expects the reply. A later one has given up. */
 export const halfCloseMs = 250;
+/** The same in ticks of the `PauseWatch`, because a busy node notices the close later than it arrived. */
+const HALF_CLOSE_TICKS = 2;
 /** Reads this close together share the time of the first, so that a trickle of bytes takes little memory. */
 const SAME_READ_MS = 100;
 
@@ -20,19 +22,23 @@ export class RedisSender implements Sender {
   /** When the command that was parsed last was read to its end. */
   commandAtMs = 0;
   readonly #clock: Clock;
+  readonly #pauses: Pick<PauseWatch, 'ticks'>;
+  #lastReadTick = 0;
   /** The reads whose bytes are not all parsed, each with its end in the stream. */
   readonly #reads: { endBytes: number; readonly atMs: number }[] = [];
   #readBytes = 0;
   /** Set while the connection may be half open. */
   #writtenAtMs: number | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, pauses: Pick<PauseWatch, 'ticks'>) {
     this.#clock = clock;
+    this.#pauses = pauses;
     this.lastReadAtMs = clock.monotonicMs();
   }
 
   onRead(sizeBytes: number): void {
     this.lastReadAtMs = this.#clock.monotonicMs();
+    this.#lastReadTick = this.#pauses.ticks;
     this.#readBytes += sizeBytes;
     const last = this.#reads.at(-1);
     if (last !== undefined && this.lastReadAtMs - last.atMs < SAME_READ_MS) last.endBytes = this.#readBytes;
@@ -52,7 +58,9 @@ export class RedisSender implements Sender {
 
   onEnd(): void {
     const nowMs = this.#clock.monotonicMs();
-    this.#writtenAtMs = nowMs - this.lastReadAtMs <= halfCloseMs ? nowMs : undefined;
+    const isPrompt =
+      nowMs - this.lastReadAtMs <= halfCloseMs || this.#pauses.ticks - this.#lastReadTick <= HALF_CLOSE_TICKS;
+    this.#writtenAtMs = isPrompt ? nowMs : undefined;
     this.waitedUntilMs = this.#writtenAtMs ?? Number.NEGATIVE_INFINITY;
   }
 

@@ -61,7 +61,11 @@ export const lateWriteBugs: readonly PlantedBug[] = [
     source: 'gRPC deadlines: every hop checks the time that is left',
     breaks: 'a node that resumes proposes the requests that a peer forwarded long ago',
     patches: [
-      { file: 'packages/node/src/requests/forwarding.ts', find: ', this.#sinceMsOf);', replace: ', () => undefined);' },
+      {
+        file: 'packages/node/src/requests/forwarding.ts',
+        find: ', this.#sinceMsOf);',
+        replace: ', () => this.#ports.clock.monotonicMs());',
+      },
     ],
     ...common,
   },
