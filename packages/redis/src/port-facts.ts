@@ -28,7 +28,7 @@ export function portFacts(
     health,
     sessions,
     runId: randomBytes(20).toString('hex'),
-    startedMs: Date.now(),
+    startedMs: performance.now(),
     ...statistics,
     get tcpPort() {
       return tcpPort();

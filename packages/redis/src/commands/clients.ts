@@ -91,7 +91,7 @@ function lineOf(session: ClientSession): string {
     addr: session.address,
     laddr: session.localAddress,
     name: session.name,
-    age: Math.floor((Date.now() - session.bornMs) / 1_000),
+    age: Math.floor((performance.now() - session.bornMs) / 1_000),
     idle: Math.floor(session.idleMs / 1_000),
     flags:
       `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}${trackingFlags(session)}` ||

@@ -142,7 +142,7 @@ function commandFields({ meter }: PortFacts): Fields {
 }
 
 function secondsSince(startedMs: number): number {
-  return Math.floor((Date.now() - startedMs) / 1_000);
+  return Math.floor((performance.now() - startedMs) / 1_000);
 }
 
 function isWanted(title: string, args: readonly Buffer[]): 'requested' | 'default' | undefined {

@@ -67,7 +67,7 @@ export class Connection implements ClientSession, BufferHolder {
   readonly id: number;
   readonly address: string;
   readonly localAddress: string;
-  readonly bornMs = Date.now();
+  readonly bornMs = performance.now();
   readonly isNear: boolean;
   readonly watched = new Map<string, WatchedKey>();
   readonly login: Login;
