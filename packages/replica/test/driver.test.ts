@@ -199,7 +199,7 @@ describe('the driver', () => {
     assert.equal(fatal.length, 1);
   });
 
-  it('stamps the time into batches of followers, and drops one that no node could apply', async () => {
+  it("gives an expiry to a follower's batch that has none, and drops one that no node could apply", async () => {
     const { driver, events, fatal, clock } = await startDriver(1, [1]);
     driver.campaign();
     await settled();
@@ -215,12 +215,12 @@ describe('the driver', () => {
     forward(newer);
     forward(Uint8Array.of(200, 0, 0), 'EntryConfChange'); // a kind of change that nobody knows
     forward(Uint8Array.of(0, 0), 'EntryConfChange');
-    await clock.pass(250);
     forward(batch(77));
+    forward(batch());
     await settled();
     assert.deepEqual(
       events.filter((event) => event.startsWith('applied')),
-      ['applied 2', `applied 3 at ${clock.wallStartMs + 250}`],
+      ['applied 2', 'applied 3 at 77', 'applied 4 at 3000'],
     );
     assert.deepEqual(fatal, []);
   });
