@@ -32,12 +32,12 @@ const integration = [
 
 /** The short tier's tests besides the unit and network tests. They start no node process. */
 const shortInProcess = [
-  'packages/@(frontend|session-store|key-store|store-conformance|express-session)/test/**/*.test.ts',
+  'packages/@(frontend|session-store|key-store|store-conformance)/test/**/*.test.ts',
   'packages/redis/test/@(commands|doubles|glob|pipeline|protocol|reply-writer|request-reader).test.ts',
   'packages/http/test/@(sessions|conditions|exchange).test.ts',
 ];
 /** A short simulation, the manual, and real nodes on every protocol. */
-const shortQueued = [
+const shortClusters = [
   'packages/simulation/test/@(clock-steps|failover|virtual-cluster).test.ts',
   'e2e/test/@(cluster|mixed-history|manual-limits|manual-tables).test.ts',
 ];
@@ -49,10 +49,10 @@ const checks = [
 ];
 const unit = { name: 'unit', args: [...testsOf([`packages/@(${pure})`]), ...without(integration)] };
 const network = { name: 'network', args: testsOf([`packages/@(${sensitive})`]) };
-const short = {
-  inProcess: [{ name: 'in-process nodes', args: shortInProcess }],
-  queue: [{ name: 'clusters', args: shortQueued }],
-};
+const withNodes = [
+  { name: 'in-process nodes', args: shortInProcess },
+  { name: 'clusters', args: shortClusters },
+];
 /** A restarted node needs its ephemeral port back, so these runs never overlap. */
 const inProcess = [
   { name: 'in-process nodes', args: testsOf(others) },
@@ -119,14 +119,16 @@ async function drain(runs, niceness) {
 
 /** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
 async function runShort() {
-  const checked = drain([...checks, unit], BACKGROUND_NICENESS);
-  const quiet = run(network);
-  await Promise.all([checked, quiet.then(() => drain(short.inProcess, 0)), quiet.then(() => drain(short.queue, 0))]);
+  await Promise.all([
+    drain([...checks], BACKGROUND_NICENESS),
+    drain([unit], BACKGROUND_NICENESS),
+    drain([network, ...withNodes], 0),
+  ]);
 }
 
 async function runLong() {
   const rest = (runs) =>
-    runs.map((each) => ({ ...each, args: [...each.args, ...without([...shortInProcess, ...shortQueued])] }));
+    runs.map((each) => ({ ...each, args: [...each.args, ...without([...shortInProcess, ...shortClusters])] }));
   const shared = rest(queue);
   const starts = [drain(rest(inProcess), 0), Promise.resolve(), Promise.resolve()];
   await Promise.all(starts.map((start) => start.then(() => drain(shared, BACKGROUND_NICENESS))));
