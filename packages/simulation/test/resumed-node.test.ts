@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { inspect } from 'node:util';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { ScriptedCluster } from './scripted-cluster.ts';
 
@@ -21,4 +22,20 @@ describe('a leader that resumes after a freeze', () => {
     assert.equal(await cluster.complete(other.send('EXISTS', 's')), 0);
     assert.match(frozen.log.join(), /dropped writes that waited too long/);
   });
+
+  for (const hasOtherGivenUp of [false, true]) {
+    it(`${hasOtherGivenUp ? 'refuses' : 'executes'} a waiting write if ${hasOtherGivenUp ? 'another' : 'no'} client has given up`, async () => {
+      const cluster = await new ScriptedCluster({ redis: true }).grow(3);
+      const { machine } = cluster.needLeader();
+      const [waiting, other] = [connectRedis(machine), connectRedis(machine)];
+      machine.life?.pause();
+      const reply = waiting.send('SET', 's', 'ann');
+      void other.send('SET', 'other', 'bob');
+      await cluster.run(3_000);
+      if (hasOtherGivenUp) other.end();
+      machine.life?.resume();
+      assert.match(inspect(await cluster.complete(reply)), hasOtherGivenUp ? /LOADING/ : /OK/);
+      assert.equal(await cluster.complete(waiting.send('EXISTS', 's')), hasOtherGivenUp ? 0 : 1);
+    });
+  }
 });

@@ -12,26 +12,35 @@ const CATCH_UP_TICKS = 5;
 /** A steady flood of connections must not hold writes back for good. A busy host needs seconds for a full listen queue. */
 const CATCH_UP_TICKS_MAX = 150;
 
+interface HeldWrite {
+  isLate(nowMs: number): boolean;
+  /** @param mustRefuse its client may be about to fail over */
+  resume(mustRefuse: boolean): void;
+}
+
 /**
  * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. Time spent computing is no pause.
  *
  * What clients sent meanwhile waits in the sockets, ahead of the news that they have gone. So the node then catches up: it
  * reads all of that before it proposes a write for any of them. It also finds the leader first. Otherwise a write would wait
  * for that after its connection was last checked, just when its client is about to give up.
+ *
+ * If some clients did give up, others may be a moment from it, and could log out through a peer before their write has reached
+ * the log. All waiting writes are refused then.
  */
 export class PauseWatch {
   readonly #clock: Clock;
   readonly #backlogs: (() => boolean)[] = [];
   /** Counts the ticks. A busy or paused node has at most one in each turn of its event loop. */
   ticks = 0;
-  /** Settles once the node has reached the current leader, or has failed to. */
-  probe: () => Promise<void> = () => Promise.resolve();
+  /** `findLeader` settles once the node has reached the current leader, or has failed to. */
+  cluster = { hasPeers: (): boolean => false, findLeader: (): Promise<void> => Promise.resolve() };
   #timer: Timer | undefined;
   #tickAtMs = 0;
   #tickCpuMs = 0;
   #catchUp: { readonly sinceMs: number; ticks: number; quietTicks: number; isProbed: boolean } | undefined;
   #caughtUpAtMs = Number.NEGATIVE_INFINITY;
-  #held: (() => void)[] = [];
+  #held: HeldWrite[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -76,8 +85,8 @@ export class PauseWatch {
   }
 
   /** Call only while `delayMs` is positive. */
-  afterCatchUp(run: () => void): void {
-    this.#held.push(run);
+  afterCatchUp(write: HeldWrite): void {
+    this.#held.push(write);
   }
 
   #tick(): void {
@@ -90,7 +99,7 @@ export class PauseWatch {
     const onProbed = (): void => {
       catchUp.isProbed = true;
     };
-    if (catchUp.ticks === 0) this.probe().then(onProbed, onProbed);
+    if (catchUp.ticks === 0) this.cluster.findLeader().then(onProbed, onProbed);
     catchUp.ticks += 1;
     if (this.#backlogs.filter((hasBacklog) => hasBacklog()).length === 0) catchUp.quietTicks += 1;
     if ((catchUp.isProbed && catchUp.quietTicks >= CATCH_UP_TICKS) || catchUp.ticks === CATCH_UP_TICKS_MAX)
@@ -100,6 +109,7 @@ export class PauseWatch {
   #release(): void {
     this.#catchUp = undefined;
     this.#caughtUpAtMs = this.#clock.monotonicMs();
-    for (const run of this.#held.splice(0)) run();
+    const mustRefuse = this.cluster.hasPeers() && this.#held.some((write) => write.isLate(this.#caughtUpAtMs));
+    for (const write of this.#held.splice(0)) write.resume(mustRefuse);
   }
 }

@@ -46,6 +46,7 @@ const ATTEMPT_MS_MAX = 3_000;
 const noEffects: Partial<EffectsAnswer> = {};
 /** How long a write that the leader defers is submitted anew. Redis clients wait no longer. */
 const DEFERRALS_MS = 5_000;
+const resumed: Failure = { code: 'NOT_READY', problem: 'the write waited while this node was paused' };
 const expired: Failure = { code: 'NOT_READY', problem: 'this node was paused or busy, and the write has timed out' };
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes are in progress for this token' };
@@ -152,23 +153,35 @@ export class RetriedRequest implements ReplyTarget {
       service.submitQuery(this.#principal, request, leftMs, this, 0);
       return;
     }
-    if (service.pauses.delayMs(nowMs) > 0) service.pauses.afterCatchUp(() => this.#resume(nowMs));
+    if (service.pauses.delayMs(nowMs) > 0)
+      service.pauses.afterCatchUp({
+        isLate: (atMs) => this.#isLate(atMs),
+        resume: (mustRefuse) => this.#resume(nowMs, mustRefuse),
+      });
     else this.#write(request, nowMs);
   }
 
-  #resume(heldAtMs: number): void {
+  #resume(heldAtMs: number, mustRefuse: boolean): void {
     // A hedged request may have got its reply meanwhile.
     if (this.#openAttempts === 0) return;
-    this.#openAttempts -= 1;
     const nowMs = this.#service.clock.monotonicMs();
+    if (mustRefuse && this.#origin.sender !== undefined && !this.#isLate(nowMs)) {
+      if (this.#endAttempt(false)) this.#finish(resumed, this.inDoubt || this.isRepeat);
+      return;
+    }
+    this.#openAttempts -= 1;
     // Catching up does not use up the timeout of a write that has yet to start.
     if (this.#ticket === undefined) this.#deadlineMs += nowMs - heldAtMs;
     this.#attempt(nowMs);
   }
 
+  #isLate(nowMs: number): boolean {
+    return this.#origin.isLate(nowMs) || this.#others?.some((other) => other.isLate(nowMs)) === true;
+  }
+
   #write(request: Exclude<ListenerRequest, Query | ViewQuery>, nowMs: number): void {
     const service = this.#service;
-    const isLate = this.#origin.isLate(nowMs) || this.#others?.some((other) => other.isLate(nowMs)) === true;
+    const isLate = this.#isLate(nowMs);
     if (isLate) service.noteLateWrite(nowMs);
     if (isLate || nowMs > this.#deadlineMs) {
       if (this.#endAttempt(false)) this.#finish(isLate ? lateWrite : expired, this.inDoubt || this.isRepeat);

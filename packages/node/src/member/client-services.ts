@@ -53,7 +53,10 @@ export class ClientServices {
       probe: (timeoutMs) => readThrough(replica, timeoutMs),
     });
     this.#failover = failover;
-    parts.requests.pauses.probe = () => readThrough(replica, LEADER_PROBE_MS);
+    parts.requests.pauses.cluster = {
+      hasPeers: () => directory.members().length > 1,
+      findLeader: () => readThrough(replica, LEADER_PROBE_MS),
+    };
     parts.requests.attach(failover, () => replica.clusterClock.nowMs(), localStateOf(context, failover), reception);
     authenticator.useTokens(tokenSourceOf(context, failover));
     this.native = new ClientHandler({
