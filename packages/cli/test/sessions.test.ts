@@ -274,7 +274,7 @@ describe('list', () => {
     const io = new FakeIo();
     io.answer = () => ({ items: [], cursor: null });
     await io.run('list --created-after 2026-01-02T03:04');
-    const { request } = io.requests[0] ?? {};
+    const { request } = io.requests.at(-1) ?? {};
     assert.ok(request?.type === 'list');
     assert.equal(request.filter.createdAfter, Date.parse('2026-01-02T03:04:00Z'));
   });

@@ -54,6 +54,7 @@ describe('a rolling upgrade', () => {
     await cluster.reboot(...cluster.live);
     await cluster.elect();
     await client.store(cluster.node(1), 's');
+    await cluster.converge();
     assert.equal(codeOf(await touch(2, 's')), 'ok');
     // The log of the old program holds the switch: it stops there, and skips nothing.
     cluster.node(3).machine.crash();
