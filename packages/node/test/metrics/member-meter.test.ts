@@ -18,6 +18,7 @@ describe('how a member stands', () => {
       meters: new Meters(() => 0),
       replica: {
         gauges: () => ({}),
+        raft: { lead: 0 },
         machine: { tokens: none, quotas: none },
         clusterClock: { peerOffsetMs: () => undefined },
       },
