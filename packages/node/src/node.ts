@@ -162,7 +162,10 @@ async function start(
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
   const current = isRefused ? await replacement.replace(known, told, host, address) : known;
-  const identified = await identify(platform, config, current, host, address, directory, copyGuard);
+  const identified = await identify(platform, config, current, host, address, directory, copyGuard, (waiting) =>
+    door.explain(waiting),
+  );
+  door.explain(undefined);
   const open = (record: NodeRecord) => openStored(ports, record, directory, { ...config, clock, host });
   const beganMs = clock.monotonicMs();
   const { record, stored } = await openOrReplace(open, identified, directory, replacement, host, address);

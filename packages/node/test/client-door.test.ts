@@ -13,6 +13,10 @@ describe('the native listener', () => {
     const early = await dial('early');
     await early.hello();
     assert.equal(early.refused?.code, 'NOT_READY');
+    listener.explain('waiting for n2');
+    const waiting = await dial('waiting');
+    await waiting.hello();
+    assert.deepEqual(waiting.refused, { code: 'NOT_READY', problem: 'this node is starting: waiting for n2' });
     const accepted: string[] = [];
     listener.open(({ remote }) => accepted.push(remote.peerId));
     const later = await dial('later');

@@ -29,6 +29,8 @@ export interface FindPlaceOptions extends AskAroundPorts {
   readonly join: (places: readonly string[]) => Promise<JoinReply>;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Receives what this node is waiting for, after each poll. */
+  readonly onWaiting?: (waiting: string) => void;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -58,8 +60,9 @@ export async function findPlace(options: FindPlaceOptions): Promise<Agreement | 
     }
     const joined = step.kind === 'join' ? await tryToJoin(step, found, join) : undefined;
     if (joined !== undefined && 'nodeId' in joined) return joined;
-    const isNews =
-      joined === undefined ? note.tell(whatIsMissing(self, others, found, expect)) : note.tell(joined.problem, 0);
+    const waiting = joined?.problem ?? whatIsMissing(self, others, found, expect);
+    options.onWaiting?.(waiting);
+    const isNews = joined === undefined ? note.tell(waiting) : note.tell(waiting, 0);
     // Where all start on a busy machine, questions must not take the time that the others need to start.
     pauseMs = Math.min(pauseMsMax, Math.max(isNews ? pauseMsMin : 2 * pauseMs, 2 * tookMs));
     await unlessAborted(sleep(clock, pauseMs), signal);

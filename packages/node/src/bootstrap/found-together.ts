@@ -29,7 +29,7 @@ type Place = Pick<
  */
 export async function foundTogether(
   { clock, placesOf, randomBytes, instruments }: Platform,
-  config: NodeConfig & { readonly expect: number },
+  config: NodeConfig & { readonly expect: number; readonly onWaiting: (waiting: string) => void },
   host: Host,
   own: Pick<Candidate, 'name' | 'nonce' | 'address'>,
   directory: DataDirectory,
@@ -63,6 +63,7 @@ export async function foundTogether(
     propose: () => ({ clusterId: Buffer.from(randomBytes(8)).toString('hex'), shards }),
     join: (places) => join(places, JOIN_ATTEMPT_MS),
     log,
+    onWaiting: config.onWaiting,
     signal,
   });
   const record = await keep('founders' in found ? placeIn(found, self) : placeOf(found));

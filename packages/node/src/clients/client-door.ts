@@ -2,18 +2,24 @@ import { encodeErrorFrame, type Failure } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
 
 const clientProtocol = '/holdfast/client/1';
-const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
+const starting = 'this node is starting';
 
 /**
  * Takes in clients from the moment on in which the node can be reached: to read its log takes a while, and who is told
  * meanwhile that it is starting asks again, or goes to another node.
  */
 export class ClientDoor {
-  #serve: (channel: Channel) => void = (channel) => turnAway(channel, starting);
+  #problem = starting;
+  #serve = (channel: Channel): void => turnAway(channel, { code: 'NOT_READY', problem: this.#problem });
 
   constructor(host: Host) {
     // What clients prove, they prove by the token: they need no peer id.
     host.handle(clientProtocol, (channel) => this.#serve(channel), { anyone: true });
+  }
+
+  /** Tells clients what the start is waiting for, if anything. */
+  explain(waiting: string | undefined): void {
+    this.#problem = waiting === undefined ? starting : `${starting}: ${waiting}`;
   }
 
   /** From now on `serve` gets them. */

@@ -25,6 +25,7 @@ export async function identify(
   address: string,
   directory: DataDirectory,
   copyGuard: CopyGuard,
+  onWaiting: (waiting: string) => void,
 ): Promise<NodeRecord> {
   const { clock, placesOf, randomBytes } = platform;
   const randomHex = (count: number) => Buffer.from(randomBytes(count)).toString('hex');
@@ -72,7 +73,7 @@ export async function identify(
     const { expect } = config;
     return foundTogether(
       platform,
-      { ...config, expect },
+      { ...config, expect, onWaiting },
       host,
       { name, nonce, address },
       directory,
