@@ -262,6 +262,16 @@ export const commandTable: readonly CommandEntry[] = [
   },
 ];
 
+const commonCommands = new Set([
+  ...['start', 'dev', 'status', 'doctor', 'top', 'drain', 'token', 'backup', 'restore', 'import'],
+  ...['store', 'get', 'delete', 'list', 'help'],
+]);
+
+/** The heading under which `--help` lists a command. */
+export function helpGroupOf(name: string): string {
+  return commonCommands.has(name) ? 'Commands:' : 'Advanced commands:';
+}
+
 /** The command that does what `word` does in other programs. */
 export function commandLike(word: string): string | undefined {
   return commandTable.find(({ elsewhere }) => elsewhere?.includes(word.toLowerCase()))?.name;

@@ -2,7 +2,7 @@
 import { Command, CommanderError } from 'commander';
 import { refuseOtherEncodings } from './argument-bytes.ts';
 import { baseCommand } from './command.ts';
-import { commandTable } from './command-table.ts';
+import { commandTable, helpGroupOf } from './command-table.ts';
 import { ExitWith, exitCodes, exitCodesText, isExitWith } from './exit-codes.ts';
 import type { Io } from './io.ts';
 import { version } from './version.ts';
@@ -46,11 +46,12 @@ async function programFor(argv: readonly string[], io: Io): Promise<Command> {
     .description('A fault-tolerant session store, replicated with Raft.')
     .version(version, '-V, --version', 'print the version')
     .usage('COMMAND [options]')
+    .commandsGroup(helpGroupOf('help'))
     .helpCommand('help [command]', 'show help for a command')
     .addHelpText('after', `\n${exitCodesText}\n\nRun holdfast COMMAND --help for the options of a command.`);
   for (const entry of commandTable) {
     const command = entry.name === wanted ? await entry.load(io) : new Command(entry.name);
-    program.addCommand(command.summary(entry.summary));
+    program.addCommand(command.summary(entry.summary).helpGroup(helpGroupOf(entry.name)));
   }
   // Without a command: the help, and a usage error.
   if (wanted === undefined && argv.length === 0) {

@@ -13,6 +13,11 @@ describe('command line', () => {
     assert.equal(JSON.parse((await new FakeIo().run('version --json')).stdout).version, version);
   });
 
+  it('lists the common commands and options first, and the others as advanced', async () => {
+    assert.match((await new FakeIo().run('--help')).stdout, /\n {2}status .*\nAdvanced commands:.*\n {2}take /s);
+    assert.match((await new FakeIo().run('start --help')).stdout, /--redis <.*\nAdvanced options:.*--shards </s);
+  });
+
   it('lists every command and the exit codes in its help', async () => {
     const { exitCode, stdout, stderr } = await new FakeIo().run('--help');
     assert.equal(exitCode, 0);

@@ -60,7 +60,20 @@ export interface StartOptions {
   readonly json?: true;
 }
 
+/** What most clusters need. `--help` lists the other options as advanced. */
+const commonFlags = new Set([
+  ...['--data', '--name', '--listen', '--advertise', '--join', '--expect', '--token-file', '--auth'],
+  ...['--http', '--redis', '--max-memory', '--backup-dir', '--backup-every', '--backup-keep', '--log-level'],
+]);
+
 export function withStartOptions(command: Command): Command {
+  for (const option of addOptions(command).options) {
+    if (!option.hidden && !commonFlags.has(option.long ?? '')) option.helpGroup('Advanced options:');
+  }
+  return command;
+}
+
+function addOptions(command: Command): Command {
   return (
     command
       // Not a required option: commander would report it missing before it reports a misspelled flag.
