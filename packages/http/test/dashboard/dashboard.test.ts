@@ -138,6 +138,18 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await open();
     await page.getByRole('slider', { name: 'Sessions, last 2 min' }).waitFor();
     await page.getByRole('slider', { name: 'Reads per second, last 10 min' }).waitFor();
+    await page.getByRole('button', { name: '5 min' }).click();
+    await page.getByRole('slider', { name: 'Reads per second, last 5 min' }).waitFor();
+  });
+
+  it('folds the checks that passed into one line', async () => {
+    const passed = ['quorum', 'fsync'].map((name) => ({ name, level: 'good' as const, summary: 'fine', findings: [] }));
+    port.overview = overviewOf({ checks: [...passed, ...(overviewOf().checks ?? [])] });
+    await open();
+    await page.getByText('No node takes scheduled backups.').waitFor();
+    assert.equal(await page.getByText('fsync', { exact: true }).last().isVisible(), false);
+    await page.getByText('2 checks passed').click();
+    await page.getByText('fsync', { exact: true }).last().waitFor();
   });
 
   it('shows latency history with axes, Redis traffic and health notices', async () => {

@@ -1,7 +1,7 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
 import { bytes, count, many, millis, rate } from '../markup/figures.ts';
 import { type Child, piece } from '../markup/piece.ts';
-import { chart } from '../parts/chart.ts';
+import { chart, rangeChoice } from '../parts/chart.ts';
 import { checks } from '../parts/checks.ts';
 import { unknown } from '../parts/exact.ts';
 import { happened } from '../parts/happened.ts';
@@ -16,6 +16,7 @@ export const overviewPage: Page = {
   draw: ({ overview, nowMs }) => {
     if (overview === undefined) return [];
     return [
+      rangeChoice(),
       piece('div', { class: 'numbers' }, ...charts(overview)),
       panel('Nodes', nodes(overview, nowMs)),
       piece(

@@ -8,6 +8,28 @@ const HEIGHT = 40;
 /** The sample that is looked at in each chart, by the chart's name. */
 const looked = new Map<string, number>();
 
+/** The time ranges on offer. A node keeps ten minutes of history. */
+const rangesMinutes = [1, 5, 10];
+let rangeMinutes = 10;
+
+/** Buttons that choose the time range of all charts. */
+export function rangeChoice(): Child {
+  const button = (minutes: number) => {
+    const onclick = () => {
+      rangeMinutes = minutes;
+      looked.clear();
+      redraw();
+    };
+    return piece(
+      'button',
+      { type: 'button', 'aria-pressed': `${minutes === rangeMinutes}`, onclick },
+      `${minutes} min`,
+    );
+  };
+  const attributes = { class: 'buttons range', role: 'group', 'aria-label': 'Time range' };
+  return piece('div', attributes, 'Time range', ...rangesMinutes.map(button));
+}
+
 interface Samples {
   readonly values: readonly (number | null)[];
   readonly everyMs: number;
@@ -20,7 +42,7 @@ interface Samples {
 
 /** A line from 0 up, with a gap where nothing was measured. The pointer and the arrow keys read single samples. */
 export function chart(name: string, { values: all, everyMs, endMs, write, note }: Samples): Child {
-  const values = sinceFirst(all, everyMs);
+  const values = sinceFirst(all.slice(-1 - (rangeMinutes * 60_000) / everyMs), everyMs);
   const peak = Math.max(0, ...values.filter((value) => value !== null));
   const top = axisMaximum(peak);
   const last = values.length - 1;
