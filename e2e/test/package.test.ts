@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
@@ -45,6 +45,7 @@ describe('the package of a clone', function () {
   this.timeout(300_000);
   let manifest: Manifest;
   let modules: string[];
+  let packed: string[];
   before(async () => {
     await execute(process.execPath, [join(root, 'scripts', 'packing', 'prepare.mjs')], { env });
     manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
@@ -52,26 +53,41 @@ describe('the package of a clone', function () {
       .filter(([, target]) => typeof target === 'object')
       .map(([path]) => path.replace('.', 'holdfast'));
     await mkdir(project, { recursive: true });
+    const { stdout } = await execute('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], { cwd: root, env });
+    packed = JSON.parse(stdout)[0].files.map(({ path }: { path: string }) => `./${path}`);
   });
   after(() => rm(project, { recursive: true, force: true }));
 
-  it('holds the command, every module and its types, and no sources', async () => {
-    const words = ['pack', '--dry-run', '--json', '--ignore-scripts'];
-    const { stdout } = await execute('npm', words, { cwd: root, env });
-    const packed = new Set(JSON.parse(stdout)[0].files.map(({ path }: { path: string }) => `./${path}`));
+  it('holds the command, every module and its types, the manual and the deployment files, and no sources', () => {
     const targets = Object.values(manifest.exports).flatMap((target) =>
       typeof target === 'string' ? [target] : [target.import, target.default].flatMap((one) => Object.values(one)),
     );
-    const wanted = ['./README.md', './LICENSE', ...Object.values(manifest.bin), ...targets];
+    const wanted = ['./README.md', './LICENSE', './deploy/haproxy.cfg', ...Object.values(manifest.bin), ...targets];
     assert.deepEqual(
-      wanted.filter((path) => !packed.has(path)),
+      wanted.filter((path) => !packed.includes(path)),
       [],
     );
-    const known = /^\.\/(dist\/(command|cjs|esm|prebuilds|THIRD-PARTY-LICENSES\.txt)|README\.md|LICENSE|package\.json)/;
+    const built = /^\.\/(dist\/(command|cjs|esm|prebuilds|THIRD-PARTY-LICENSES\.txt)|LICENSE|package\.json)/;
+    const manual = /^\.\/(docs|deploy|examples\/[\w-]+\/src)\/|\.(md|png)$/;
     assert.deepEqual(
-      [...packed].filter((path) => !known.test(String(path))),
+      packed.filter((path) => !built.test(path) && !manual.test(path)),
       [],
     );
+  });
+
+  it('holds every file that its pages link to', async () => {
+    const pages = packed.filter((path) => path.endsWith('.md'));
+    assert.ok(pages.includes('./docs/start.md'));
+    for (const page of pages) {
+      const text = (await readFile(join(root, page), 'utf8')).replaceAll(/^```.*?^```/gms, '');
+      for (const [, link = ''] of text.matchAll(/\]\((?![a-z]+:)([^)\s#]+)/g)) {
+        const target = `./${posix.join(posix.dirname(page), link)}`;
+        assert.ok(
+          packed.some((path) => path === target || path.startsWith(`${target}/`)),
+          `${page} links to ${link}`,
+        );
+      }
+    }
   });
 
   it('gives import and require the same modules', async () => {
