@@ -80,8 +80,12 @@ describe('the three-host walkthrough in docs/start.md', function () {
     await project.run(example(page, 'sh', 'openssl rand'));
     const start = example(page, 'sh', 'holdfast start').replace('npx', 'exec npx');
     const [firstNode] = await Promise.all(
-      addresses.map((address, index) => {
-        const script = start.replaceAll(/(0\.0\.0\.0|\$HOST):7400/g, address).replace('./data', `./data${index}`);
+      addresses.map(async (address, index) => {
+        const script = start
+          .replace('NAME=n1', `NAME=n${index + 1}`)
+          .replaceAll(/(0\.0\.0\.0|\$HOST):7400/g, address)
+          .replace('$HOST:6379', `127.0.0.1:${await freePort()}`)
+          .replace('./data', `./data${index}`);
         return project.start(script, /^ready /m);
       }),
     );
