@@ -1,12 +1,12 @@
-/** The simulator's Redis workload and its check, on real processes. */
+/** Records the Redis workload on real processes. */
 import { connect, type Socket } from 'node:net';
 import { Client } from '@holdfast/client';
 import type { ObservedTransaction } from '../../../packages/linearizability/src/index.ts';
-import { RedisWorkload } from '../../../packages/simulation/src/redis/redis-workload.ts';
 import { RespClient } from '../../../packages/simulation/src/redis/resp-client.ts';
 import { Random } from '../../../packages/simulation/src/world/random.ts';
 import { sleep, until } from '../waiting.ts';
 import { token } from './door.ts';
+import { RedisWorkload } from './redis-workload.ts';
 
 const pauseMsMax = 10;
 

@@ -1,9 +1,11 @@
+import { Threshold } from '@holdfast/base';
 import { failoverAfterMs, isQuick, type Operation, transferMs } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
 import type { Link } from './link.ts';
 import { watchWaitMs } from './watch.ts';
 
-/** Replaces `failoverAfterMs` for a node that has no alternative. */
+const silenceMs = new Threshold('client.silenceMs', failoverAfterMs, [20, 500]);
+/** Replaces `silenceMs` for a node that has no alternative. */
 const deadMs = 5_000;
 
 /**
@@ -24,11 +26,11 @@ export function leaveSilentNodes(link: Link, leader: Connection | undefined, now
 }
 
 function isSilent(connection: Connection, nowMs: number): boolean {
-  if (nowMs - connection.heardAtMs < failoverAfterMs) return false;
+  if (!silenceMs.isReachedBy(nowMs - connection.heardAtMs)) return false;
   // The node also owes an answer to a request whose caller has stopped waiting.
-  if (nowMs - connection.silentSinceMs >= failoverAfterMs + transferMs(connection.underWayBytes)) return true;
+  if (nowMs - connection.silentSinceMs >= silenceMs.value + transferMs(connection.underWayBytes)) return true;
   for (const { operation, sentAtMs, body } of connection.requests) {
-    if (nowMs - sentAtMs < failoverAfterMs) return false;
+    if (nowMs - sentAtMs < silenceMs.value) return false;
     if (nowMs - sentAtMs >= answerWithinMs(operation) + transferMs(body.length)) return true;
   }
   return false;
@@ -44,6 +46,6 @@ function isDead(connection: Connection, nowMs: number): boolean {
 
 /** A node that says nothing for so long after it was asked is given up; Infinity where the work may take any time. */
 function answerWithinMs(operation: Operation): number {
-  if (operation === 'watch') return failoverAfterMs + watchWaitMs;
-  return isQuick(operation) ? failoverAfterMs : Number.POSITIVE_INFINITY;
+  if (operation === 'watch') return silenceMs.value + watchWaitMs;
+  return isQuick(operation) ? silenceMs.value : Number.POSITIVE_INFINITY;
 }

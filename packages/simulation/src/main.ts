@@ -42,6 +42,7 @@ async function replay({ seed, profile: options, isTraced, historyPath }: Replay)
 }
 
 async function search({ seeds, profile, processes }: Search): Promise<number> {
+  console.log(`seeds ${seeds.from}..${seeds.to}`);
   const startedAtMs = performance.now();
   let done = 0;
   let violations = 0;
@@ -68,6 +69,8 @@ async function search({ seeds, profile, processes }: Search): Promise<number> {
   const perCore = Math.round(done / (cpuMs / 60_000));
   console.log(`${done} seeds, ${violations} violations`);
   console.log(`${perMinute} seeds/min in ${processes} processes, ${perCore} seeds/min per core (by CPU time)`);
+  const rate = (count: number): string => ((1_000 * count) / cpuMs).toFixed(1);
+  console.log(`per CPU second: ${rate(counts.acknowledged)} checked writes, ${rate(counts.faults)} faults`);
   console.log(`slowest recovery ${Math.round(recoveryMsMax)} virtual ms`);
   operations.sort((a, b) => a - b);
   console.log(

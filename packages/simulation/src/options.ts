@@ -1,4 +1,5 @@
 /** Options of `npm run simulate`. */
+import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { UsageError, wholeNumber } from './command-line.ts';
@@ -15,11 +16,12 @@ import { thresholdNames } from './faults/thresholds.ts';
 import type { SeedRange } from './parallel.ts';
 import { SEED_MAX } from './world/random.ts';
 
-export const USAGE = `npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
-npm run simulate -- --seeds A..B [--processes P]          run a range in P processes (default: one per core)
+const FRESH_SEEDS = 1_000;
+
+export const USAGE = `npm run simulate -- [--seeds A..B] [--processes P]        run seeds (default: ${FRESH_SEEDS} from a random start, one process per core)
+npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
   --nodes N      initial number of voters, at most ${NODES_MAX} (default: derived from the seed)
   --seconds S    duration of the fault phase (default: derived from the seed)
-  --redis        use only workloads with Redis clients
   --lease-reads  turn lease reads on (default: derived from the seed)
   --workload W   use only one workload: ${workloadKinds.join(' ')}
   --faults LIST  comma-separated faults to inject, or "none": ${faultKinds.join(' ')}
@@ -33,7 +35,7 @@ export interface Replay {
   readonly profile: ProfileOptions;
   readonly seed: number;
   readonly isTraced: boolean;
-  /** Where to write what clients saw. */
+  /** Where to write what the recorded callers saw. */
   readonly historyPath: string | undefined;
 }
 
@@ -56,7 +58,6 @@ export function readOptions(args: readonly string[]): Replay | Search {
       processes: { type: 'string' },
       nodes: { type: 'string' },
       seconds: { type: 'string' },
-      redis: { type: 'boolean' },
       'lease-reads': { type: 'boolean' },
       workload: { type: 'string' },
       faults: { type: 'string' },
@@ -75,7 +76,6 @@ export function readOptions(args: readonly string[]): Replay | Search {
     faultEveryMs: faultEvery === undefined ? undefined : wholeNumber(faultEvery, 'fault-every', 100),
     thresholds: thresholdsOf(values.thresholds),
     inputBytes: inputBytes === undefined ? undefined : wholeNumber(inputBytes, 'input-bytes', 16, INPUT_BYTES_MAX),
-    ...(values.redis === true && { redis: true }),
     ...(values['lease-reads'] === true && { leaseReads: true }),
   };
   const { seed, seeds, processes, trace, history } = values;
@@ -83,13 +83,17 @@ export function readOptions(args: readonly string[]): Replay | Search {
     if (processes !== undefined) throw new UsageError('--processes requires --seeds');
     return { profile, seed: wholeNumber(seed, 'seed', 1, SEED_MAX), isTraced: trace, historyPath: history };
   }
-  if (seed !== undefined || seeds === undefined) throw new UsageError('specify either --seed or --seeds');
+  if (seed !== undefined) throw new UsageError('specify either --seed or --seeds');
   if (trace || history !== undefined) throw new UsageError('--trace and --history require --seed');
   const perCore = String(availableParallelism());
   return { profile, seeds: rangeOf(seeds), processes: wholeNumber(processes ?? perCore, 'processes', 1) };
 }
 
-function rangeOf(text: string): SeedRange {
+function rangeOf(text: string | undefined): SeedRange {
+  if (text === undefined) {
+    const from = randomInt(1, SEED_MAX - FRESH_SEEDS);
+    return { from, to: from + FRESH_SEEDS - 1 };
+  }
   const [first = '', last, ...more] = text.split('..');
   if (last === undefined || more.length > 0)
     throw new UsageError(`--seeds must be a range such as 1..1000, not "${text}"`);

@@ -7,7 +7,7 @@ import type { SeedReport, Task } from './task.ts';
  * One thread collects garbage while the other cores run seeds of their own; and as a run makes much that dies young, it
  * gets room to die in.
  */
-const WORKER_FLAGS = ['--single-threaded-gc', '--max-semi-space-size=32'];
+const WORKER_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
 /** Seeds that a process is given at a time. */
 const SEEDS_PER_TASK = 8;
 

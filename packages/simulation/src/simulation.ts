@@ -1,4 +1,4 @@
-import { checkHistory, type FinalState, findAnomaly, type History } from '@holdfast/linearizability';
+import { checkHistory, type FinalState, type History } from '@holdfast/linearizability';
 import { machineVersionMax } from '@holdfast/protocol';
 import { Cluster } from './cluster/cluster.ts';
 import type { Machine } from './cluster/machine.ts';
@@ -11,7 +11,7 @@ import { countHits, type ThresholdNumbers } from './faults/thresholds.ts';
 import { followsClocks } from './invariants/cluster-time.ts';
 import { checkDurableEnd } from './invariants/durable-end.ts';
 import { checkSnapshots, readSnapshot, type Snapshot } from './invariants/final-state.ts';
-import { Violation } from './invariants/violation.ts';
+import { asViolation, Violation } from './invariants/violation.ts';
 import { Workload } from './workload/workload.ts';
 import type { Counts } from './world/counts.ts';
 import type { TraceLine } from './world/trace.ts';
@@ -23,13 +23,6 @@ const GROWTH_MS_PER_NODE = 5_000;
 const LIVENESS_MS = 60_000;
 const READ_AGAIN_MS = 10;
 const WRITE_AGAIN_MS = 100;
-/** How long a session may be served after its time, when nodes were paused or frames held back. */
-const LATE_MS = 5_000;
-const SKEW_MS = 100;
-/** How long a sleep was is known to about a second. */
-const COARSE_MS = 2_000;
-/** Log time runs at most this much faster or slower than real time (`replica/cluster-clock`). */
-const SLEW_MAX = 0.1;
 
 export interface RunResult {
   readonly seed: number;
@@ -59,9 +52,9 @@ export class Simulation {
   readonly #operator: Operator;
   #nemesis: Nemesis;
   #workload: Workload;
+  #finals: readonly FinalState[] = [];
   #healedAtMs: number | undefined;
   #recoveredAtMs: number | undefined;
-  #finals: readonly FinalState[] = [];
 
   /** @param sink gets a line for everything that happens; without one a run is several times faster */
   constructor(seed: number, profile: Profile, sink?: (line: TraceLine) => void) {
@@ -90,6 +83,21 @@ export class Simulation {
       recoveryMs,
       violation,
     };
+  }
+
+  /** What the recorded callers saw. Their sessions never expire. */
+  get history(): History {
+    const { operations } = this.#workload;
+    return { seed: this.world.seed, skewMs: 0, lateMs: 0, operations, nemesis: [], finals: this.#finals };
+  }
+
+  #checkHistory(): void {
+    const result = checkHistory(this.history);
+    if (result.ok) return;
+    // Nothing is known to be wrong, but nothing may be claimed either.
+    const problem =
+      result.verdict === 'undecided' ? `too hard to decide: ${result.keys.join(' ')}` : result.explanation;
+    throw new Violation('linearizability', problem);
   }
 
   async #runPhases(): Promise<FoundViolation | undefined> {
@@ -168,11 +176,14 @@ export class Simulation {
       this.#workload.stop();
       await this.world.until(() => this.#workload.isIdle, LIVENESS_MS, 'clients give up');
       this.#checkHistory();
-      this.#workload = new Workload(world, cluster.machines);
-      this.#workload.start();
     }
     // With a low threshold, each of several replays writes a checkpoint after every entry.
     await this.world.complete(recoverCluster(world, disaster), 10 * LIVENESS_MS, 'the survivor is recovered');
+    if (!disaster.isLossless) {
+      world.model = world.newModel();
+      this.#workload = new Workload(world, cluster.machines);
+      this.#workload.start();
+    }
     this.#nemesis = new Nemesis(target);
     await this.#suffer(world.profile.faultMs / 3);
   }
@@ -216,8 +227,8 @@ export class Simulation {
   async #compare(): Promise<void> {
     const { running } = this.cluster;
     const states = await this.world.complete(this.#readStates(), LIVENESS_MS, 'states of one index are read');
-    await checkSnapshots(states);
     this.#finals = states.map(({ node, applied, hash }) => ({ node, applied, hash }));
+    await checkSnapshots(states);
     const [reader] = running;
     if (reader !== undefined) {
       await this.world.complete(this.#workload.readAll(reader.machine), LIVENESS_MS, 'every session is read');
@@ -235,42 +246,4 @@ export class Simulation {
       await this.world.scheduler.sleep(READ_AGAIN_MS);
     }
   }
-
-  /** What clients saw. */
-  get history(): History {
-    const { profile, isTimeInDoubt } = this.world;
-    const { faults, ttlMsMax } = profile;
-    const doClocksRunRight = !faults.has('clock-drift') && !isTimeInDoubt;
-    // Log time is pulled toward wall clocks, which may be set, or seem slow when frames are late: by no more than its slew.
-    const isSlewed = (['delay', 'clog', 'pause', 'sleep', 'clock-jump'] as const).some((fault) => faults.has(fault));
-    const slewedMs = (isSlewed ? SLEW_MAX * ttlMsMax : 0) + (faults.has('sleep') ? COARSE_MS : 0);
-    return {
-      seed: this.world.seed,
-      // Where clocks lie, a session may expire at any time from its write on.
-      skewMs: doClocksRunRight ? SKEW_MS + slewedMs : ttlMsMax,
-      lateMs: doClocksRunRight ? LATE_MS : 100 * LATE_MS,
-      operations: this.#workload.operations,
-      nemesis: [],
-      finals: this.#finals,
-    };
-  }
-
-  #checkHistory(): void {
-    const transactions = this.#workload.transactions;
-    this.world.counts.operations += transactions.length;
-    this.world.counts.redisAcknowledged += transactions.filter(({ status }) => status === 'ok').length;
-    const anomaly = findAnomaly(transactions);
-    if (anomaly !== undefined) throw new Violation('strict serializability', anomaly);
-    const result = checkHistory(this.history);
-    if (result.ok) return;
-    // Nothing is known to be wrong, but nothing may be claimed either.
-    const problem =
-      result.verdict === 'undecided' ? `too hard to decide: ${result.keys.join(' ')}` : result.explanation;
-    throw new Violation('linearizability', problem);
-  }
-}
-
-function asViolation(error: unknown): Violation {
-  if (error instanceof Violation) return error;
-  return new Violation('nothing is thrown', error instanceof Error ? (error.stack ?? error.message) : String(error));
 }

@@ -18,7 +18,6 @@ describe('the options of a command of the simulation', () => {
   });
 
   for (const [options, problem] of [
-    ['', 'specify either --seed or --seeds'],
     ['--seed 1 --seeds 1..2', 'specify either --seed or --seeds'],
     ['--seeds 5', '--seeds must be a range such as 1..1000, not "5"'],
     ['--seeds 1..2..3', '--seeds must be a range such as 1..1000, not "1..2..3"'],
@@ -32,10 +31,16 @@ describe('the options of a command of the simulation', () => {
     ['--seed 1 --workload idle', '--workload: unknown workload "idle"'],
   ] as const) {
     it(`are refused: simulate ${options}`, () => {
-      const args = options === '' ? [] : options.split(' ');
-      assert.throws(() => readOptions(args), new UsageError(problem));
+      assert.throws(() => readOptions(options.split(' ')), new UsageError(problem));
     });
   }
+
+  it('select fresh default seeds when there are none', () => {
+    const [one, other] = [readOptions([]), readOptions([])];
+    assert.ok('seeds' in one && 'seeds' in other);
+    assert.equal(one.seeds.to - one.seeds.from, 999);
+    assert.notEqual(one.seeds.from, other.seeds.from);
+  });
 
   it('of an exploration keep it within what it can count', () => {
     assert.throws(() => checkScope({ ...DEFAULT_SCOPE, crashes: 16 }), UsageError);

@@ -13,8 +13,9 @@ export async function checkSeed(seed: number, options: ProfileOptions = {}): Pro
   return result;
 }
 
-/** Checks seeds until the counters, added to `total`, reach the given values. */
-export async function checkUntil(options: ProfileOptions, wanted: Partial<Counts>, total = newCounts()): Promise<void> {
+/** Checks seeds until the counters reach the given values. */
+export async function checkUntil(options: ProfileOptions, wanted: Partial<Counts>): Promise<void> {
+  const total = newCounts();
   for (let seed = 1; seed <= SEEDS_MAX; seed += 1) {
     if (Object.entries(wanted).every(([name, count]) => total[name as keyof Counts] >= count)) return;
     addCounts(total, (await checkSeed(seed, options)).counts);

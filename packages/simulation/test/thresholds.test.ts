@@ -5,27 +5,40 @@ import { checkSeed } from './run-seeds.ts';
 
 /** Several times what is needed. A search ends as soon as its thresholds were reached. */
 const SEEDS_MAX = 100;
-const SMALL = { nodes: 3, seconds: 5, faults: [] } as const;
+const SMALL = { nodes: 3, seconds: 2, faults: [] } as const;
 const PACED_READS: ProfileOptions = {
   workload: 'crowd',
   seconds: 1,
   thresholds: ['replica.readSliceBytes', 'replica.loadSliceMs', 'replica.slowReadTurnMs', 'replica.listPagesMax'],
 };
+/** Backups and restores that their clients abandon. */
+const ABANDONED: ProfileOptions = {
+  workload: 'restores',
+  nodes: 1,
+  seconds: 10,
+  thresholds: ['replica.backupIdleMs', 'replica.openBackupsMax', 'sessions.backupHoldMs', 'sessions.restoreIdleMs'],
+};
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
-  'redis.scriptMs': { workload: 'counters', nodes: 1, seconds: 3 },
-  'redis.slowRunMs': { workload: 'counters' },
-  'redis.slowRunBudgetMs': { workload: 'counters', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
+  'replica.readRetryMs': { workload: 'reads', faults: ['delay'] },
+  'redis.scriptMs': { workload: 'strings', nodes: 1 },
+  'redis.slowRunMs': { workload: 'strings' },
+  'redis.slowRunBudgetMs': { workload: 'strings', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
   'frontend.defaultTimeoutMs': { workload: 'overload' },
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },
   'redis.trackedKeys': { workload: 'caching' },
   'redis.entryInvalidations': { workload: 'caching' },
-  'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'], seconds: 20 },
+  'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'] },
   'replica.loadSliceMs': PACED_READS,
   'replica.slowReadTurnMs': PACED_READS,
   'replica.listPagesMax': PACED_READS,
-  'sessions.keptTouches': { workload: 'sessions', nodes: 1, seconds: 20 },
-  'sessions.restoreFlushBytes': { workload: 'restores', seconds: 10 },
+  'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
+  'sessions.restoreFlushBytes': { workload: 'restores', nodes: 1, seconds: 10 },
+  'replica.backupIdleMs': ABANDONED,
+  'replica.openBackupsMax': ABANDONED,
+  'sessions.backupHoldMs': ABANDONED,
+  'sessions.restoreIdleMs': ABANDONED,
+  'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
 };
 
 describe('thresholds in a simulated cluster', () => {

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from '@holdfast/base';
+import { type Clock, type Logger, Threshold, type Timer } from '@holdfast/base';
 import {
   definitionOf,
   type Failure,
@@ -15,6 +15,7 @@ import {
 } from '@holdfast/protocol';
 import { isUnavailable } from './forwarding-connection.ts';
 
+const localAttemptMs = new Threshold('node.localAttemptMs', failoverAfterMs, [5, 300]);
 const PROBE_TIMEOUT_MS = 1_000;
 const PROBE_INTERVAL_MS = 200;
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
@@ -92,7 +93,7 @@ export class Failover implements RequestSink {
 
   /** The timeout of a local attempt, which leaves time for a peer to answer. */
   attemptMs(timeoutMs: number): number {
-    return Math.min(timeoutMs, failoverAfterMs);
+    return localAttemptMs.isExceededBy(timeoutMs) ? localAttemptMs.value : timeoutMs;
   }
 
   /** Wraps the target of a local attempt. */

@@ -68,6 +68,7 @@ export class Machine extends Hardware {
     this.#world = world;
     this.#machines = machines;
     world.clocks.push(this.clock);
+    this.trouble.onSync = () => world.triggers.fire('sync', name);
   }
 
   get who(): string {
@@ -281,7 +282,7 @@ export class Machine extends Hardware {
     const { counts, trace } = this.#world;
     const { identity, replica, stored } = internals;
     const previous = this.member;
-    const node = new RunningNode(this.#world, internals, life, this.#mayHaveLostData);
+    const node = new RunningNode(this.#world, internals, life, this.name, this.#mayHaveLostData);
     if (previous === undefined) counts[replica.machine.appliedIndex === 0 ? 'joins' : 'bootstraps'] += 1;
     else if (previous.nodeId !== identity.nodeId) {
       this.#world.identities.replaced(previous, identity);
@@ -314,6 +315,7 @@ export class Machine extends Hardware {
     const { trace, counts } = this.#world;
     trace.line(this.who, () => `${message} ${JSON.stringify(fields ?? {})}`);
     const counter = countLogged(counts, message);
+    if (counter === 'failovers') this.#world.triggers.fire('failover', this.name);
     // A node that heals itself would hide the bug that lost its data.
     if ((counter === 'lostStates' || counter === 'lostLogs') && !this.#mayHaveLostData) {
       const problem = `${this.who}: ${message} ${JSON.stringify(fields ?? {})}`;

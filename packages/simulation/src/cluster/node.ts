@@ -7,6 +7,8 @@ import { checkLease } from '../invariants/leases.ts';
 import { watchAnswers } from '../invariants/one-answer.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
+import { watchExecutions } from '../model/ledger.ts';
+import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
 import type { Life } from './life.ts';
 
@@ -23,15 +25,19 @@ export class RunningNode {
   readonly isLinkUp: MemberInternals['isLinkUp'];
   readonly isServing: MemberInternals['isServing'];
   readonly #world: World;
+  readonly #life: Life;
+  readonly #fire: (kind: TriggerKind) => void;
   readonly #seen: Seen;
   #lead = NONE;
   #hasFollowed = false;
 
   /** @param mayHaveLostState its start may have replaced a damaged state, and the log with it, by that of a peer */
-  constructor(world: World, internals: MemberInternals, life: Life, mayHaveLostState: boolean) {
+  constructor(world: World, internals: MemberInternals, life: Life, machineName: string, mayHaveLostState: boolean) {
     ({ identity: this.member, replica: this.replica, stored: this.stored, requests: this.requests } = internals);
     ({ authenticator: this.authenticator, isLinkUp: this.isLinkUp, isServing: this.isServing } = internals);
     this.#world = world;
+    this.#life = life;
+    this.#fire = (kind) => life.isAlive && world.triggers.fire(kind, machineName);
     const { nodeId } = this.member;
     world.identities.started(this.member);
     world.checker.opened(nodeId, this.stored.log, mayHaveLostState);
@@ -39,7 +45,8 @@ export class RunningNode {
     const isReachable = (id: number): boolean => id === nodeId || this.isLinkUp(id);
     const fail = (violation: Violation): void => void (life.isAlive && world.fail(violation));
     watchRemovals(this.replica, isReachable, fail);
-    watchAnswers(this.replica, fail);
+    watchAnswers(this.replica, this.#fire, fail);
+    watchExecutions(this.replica, (identity, input) => world.model.noteInput(identity, input));
     const countRefusal = (): void => {
       world.counts.copiesRefusedByPeers += 1;
     };
@@ -51,7 +58,10 @@ export class RunningNode {
     const { checker, trace, counts } = this.#world;
     const seen = this.#seen;
     const { applied } = seen;
-    if (this.replica.machine !== seen.machine) counts.statesSent += 1;
+    if (this.replica.machine !== seen.machine) {
+      counts.statesSent += 1;
+      this.#fire('snapshot');
+    }
     checker.look(seen);
     checkLease(this.replica.raft, checker.committed);
     trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
@@ -74,7 +84,9 @@ export class RunningNode {
     const { lead, term } = this.replica.raft;
     this.#lead = lead;
     world.trace.line(`n${nodeId}`, () => `follows n${lead} in term ${term}`);
-    if (lead === nodeId && term > (world.leader?.term ?? 0)) world.leader = { replica: this.replica, term };
+    if (lead === nodeId && term > (world.leader?.term ?? 0))
+      world.leader = { replica: this.replica, term, life: this.#life };
+    if (lead === nodeId) this.#fire('election');
     // Who leads without ever having followed goes by the wall clocks (`replica/cluster-clock`).
     if (lead === nodeId && !this.#hasFollowed && !world.time.canTellDowntime(world.clocks, this.replica))
       world.isTimeInDoubt = true;

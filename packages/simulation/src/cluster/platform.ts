@@ -5,6 +5,7 @@ import type { Instruments, Platform } from '@holdfast/node/simulated';
 import { machineVersionMax, operationCodes, versionNeededBy } from '@holdfast/protocol';
 import { RedisPort } from '@holdfast/redis';
 import type { StorageBootPorts } from '@holdfast/replica';
+import type { ApplyObserver } from '@holdfast/sessions';
 import { Ballast, checksum, DataDirectory, noCompression } from '@holdfast/storage';
 import { RESERVE_BYTES } from '../disk/disk-trouble.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
@@ -29,6 +30,7 @@ const KEY_BYTES = 8;
 export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> {
   /** For the storage layer's reports. */
   readonly report: Logger;
+  readonly isCopy?: boolean;
   readonly onListening?: (peerId: string) => void;
   readonly onRedisPort?: (port: RedisPort) => void;
 }
@@ -110,7 +112,8 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
     },
     instruments: {
       ...hooks,
-      storage: storageOverrides,
+      // A copy of the only voter leads a cluster of its own.
+      storage: hooks.isCopy ? storageOverrides : observed(world, storageOverrides),
       // Smaller than a user may configure, so that a short run reaches them.
       settings: {
         diskSpace: { disk, directory: DATA_DIRECTORY, reserveBytes: RESERVE_BYTES, ballast },
@@ -124,6 +127,16 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
   };
 }
 
+/** The state machine reports what it applies to the model. */
+export function observed<Ports extends Pick<StorageBootPorts, 'machineOptions'>>(world: World, ports: Ports): Ports {
+  const observer: ApplyObserver = (...entry) => {
+    const observe = world.model.observer(...entry);
+    if (observe !== undefined) world.counts.entries += 1;
+    return observe;
+  };
+  return { ...ports, machineOptions: { ...ports.machineOptions, observer } };
+}
+
 /** For a node, and for offline commands. */
 export function storagePorts(world: World, hardware: Hardware, life: Life, report: Logger): StorageBootPorts {
   const path = DATA_DIRECTORY;
@@ -131,6 +144,7 @@ export function storagePorts(world: World, hardware: Hardware, life: Life, repor
   const { blockBytes } = profile;
   const disk = hardware.disk.mount();
   const delay = (): Promise<void> => {
+    if (life.isAlive) world.triggers.fire('checkpoint', hardware.name);
     if (life.isAlive) hardware.trouble.onEngineWrite?.();
     return life.sleep(random.disk.between(0, profile.engineWriteMsMax));
   };

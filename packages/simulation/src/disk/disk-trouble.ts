@@ -26,6 +26,8 @@ export class DiskTrouble {
   hasRefused = false;
   /** Called before each write of the engine. */
   onEngineWrite: (() => void) | undefined;
+  /** Called when an fsync begins. */
+  onSync = (): void => {};
   #isHung = false;
   #waiting: (() => void)[] = [];
 
@@ -81,6 +83,7 @@ export class DiskTrouble {
     const { life } = this;
     if (life === undefined) return undefined;
     if (!life.isAlive) return new Promise(() => {});
+    if (operation === 'sync') this.onSync();
     if (this.#isHung) {
       return new Promise((resolve) => this.#waiting.push(() => life.enter(() => life.effect() && resolve())));
     }

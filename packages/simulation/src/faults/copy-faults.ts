@@ -68,7 +68,7 @@ class Copy {
       outcome = 'ran';
       world.copyLives.add(copy.replica.trust.claim.life);
     };
-    const platform = platformOf(world, hardware, life, { onMember, report: () => {} });
+    const platform = platformOf(world, hardware, life, { onMember, isCopy: true, report: () => {} });
     const config = { ...configOf(world, hardware), name: this.#original.name, join: [], log: () => {} };
     startNodeOn(platform, config).catch((error: unknown) => {
       if (error instanceof CopiedDirectoryError && life.isAlive && outcome !== 'ran') outcome = 'was refused';

@@ -33,7 +33,7 @@ export const diskFaults = {
 
   'slow-disk': (target) => {
     const { nemesis } = target.world.random;
-    const { trouble } = nemesis.pick(target.cluster.machines);
+    const { trouble } = target.aim ?? nemesis.pick(target.cluster.machines);
     trouble.slowMs = nemesis.pick([10, 60, 300]);
     return () => {
       trouble.slowMs = 0;
@@ -121,7 +121,7 @@ function rollBack({ world, operator }: Target, machine: Machine): void {
   if (member === undefined) return;
   const copy = machine.disk.copy();
   machine.isMarked = true;
-  scheduler.after(random.nemesis.between(100, 6_000), () => {
+  scheduler.after(random.nemesis.between(100, world.profile.faultMs / 3), () => {
     if (machine.member?.nonce !== member.nonce || world.hasHealed) return;
     machine.crash();
     const downAtMs = scheduler.nowMs;

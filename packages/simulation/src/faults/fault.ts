@@ -8,13 +8,16 @@ export interface Target {
   readonly world: World;
   readonly cluster: Cluster;
   readonly operator: Operator;
+  /** The machine whose step has triggered the fault. */
+  readonly aim?: Machine | undefined;
 }
 
 /** Makes the fault happen. What it returns ends it; undefined: it ends by itself, or did not happen. */
 export type Fault = (target: Target) => (() => void) | undefined;
 
 /** A machine that runs a node; the leader's half of the time, since it has most to lose. */
-export function victim({ world, cluster }: Target): Machine | undefined {
+export function victim({ world, cluster, aim }: Target): Machine | undefined {
+  if (aim?.life !== undefined) return aim;
   const { nemesis } = world.random;
   const { leader, machines } = cluster;
   if (leader !== undefined && nemesis.chance(0.4)) return leader.machine;

@@ -3,13 +3,13 @@ import { openSurvivor, planRecovery, recover, type StorageBootPorts } from '@hol
 import { type NodeRecord, readNodeRecord, settleRecovery } from '@holdfast/storage';
 import { Life } from '../cluster/life.ts';
 import type { Machine } from '../cluster/machine.ts';
-import { storagePorts } from '../cluster/platform.ts';
+import { observed, storagePorts } from '../cluster/platform.ts';
 import { Checker } from '../invariants/checker.ts';
 import { ClusterTime } from '../invariants/cluster-time.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { Target } from './fault.ts';
-import { checkSalvage } from './salvage.ts';
+import { checkSalvage, readIntact } from './salvage.ts';
 
 const CRASHES_MAX = 4;
 /** About as many disk effects as a recovery has. */
@@ -80,20 +80,30 @@ export async function recoverCluster(world: World, disaster: Disaster): Promise<
   machine.start();
 }
 
-/** Afterwards the disk is as it was before. */
 async function trySalvage(world: World, { machine }: Disaster): Promise<void> {
+  const intact = await onCopy(world, machine, readIntact);
+  await onCopy(world, machine, (ports, record) => checkSalvage(world, ports, record, intact));
+}
+
+/** Afterwards the disk is as it was before. */
+async function onCopy<T>(
+  world: World,
+  machine: Machine,
+  run: (ports: StorageBootPorts, record: NodeRecord) => Promise<T>,
+): Promise<T> {
   const copy = machine.disk.copy();
   const life = new Life(world.scheduler);
   machine.trouble.life = life;
   const ports = offlinePorts(world, machine, life);
-  await checkSalvage(world, ports, await recordIn(ports));
+  const result = await run(ports, await recordIn(ports));
   life.end();
   machine.disk.kill();
   machine.disk.restore(copy);
+  return result;
 }
 
 async function attempt(world: World, { machine, isLossless }: Disaster, life: Life): Promise<void> {
-  const ports = offlinePorts(world, machine, life);
+  const ports = observed(world, offlinePorts(world, machine, life));
   const { disk, directory } = ports;
   await settleRecovery(disk, directory.path);
   const record = await recordIn(ports);

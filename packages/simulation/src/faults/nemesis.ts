@@ -1,3 +1,4 @@
+import type { Machine } from '../cluster/machine.ts';
 import type { Random } from '../world/random.ts';
 import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
@@ -22,6 +23,9 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...operationFaults,
 };
 
+/** Between a trigger and its fault: within the step, within its fsync, or within its round trips. */
+const DELAYS_MS = [0, 0.2, 2, 6];
+
 /** Makes the faults of a profile happen, each kind by itself, and ends them. */
 export class Nemesis {
   readonly #target: Target;
@@ -44,18 +48,26 @@ export class Nemesis {
   }
 
   #plan(kind: RecurringKind, everyMs: number): void {
-    const { scheduler, random } = this.#target.world;
-    scheduler.after(random.nemesis.between(0, 2 * everyMs), () => {
+    const { scheduler, random, triggers, profile } = this.#target.world;
+    const { nemesis } = random;
+    scheduler.after(nemesis.between(0, 2 * everyMs), () => {
       if (this.#isOver) return;
-      this.#begin(kind);
       this.#plan(kind, everyMs);
+      if (!nemesis.chance(profile.triggeredShare)) return this.#begin(kind, undefined);
+      triggers.wait(nemesis.pick(profile.triggers), everyMs, (name) => {
+        const aim = nemesis.chance(0.7)
+          ? this.#target.cluster.machines.find((machine) => machine.name === name)
+          : undefined;
+        scheduler.after(nemesis.between(0, nemesis.pick(DELAYS_MS)), () => this.#isOver || this.#begin(kind, aim));
+      });
     });
   }
 
-  #begin(kind: RecurringKind): void {
-    const { scheduler, random, trace } = this.#target.world;
-    trace.line('nemesis', () => kind);
-    const undo = faults[kind](this.#target);
+  #begin(kind: RecurringKind, aim: Machine | undefined): void {
+    const { scheduler, random, trace, counts, profile } = this.#target.world;
+    trace.line('nemesis', () => (aim === undefined ? kind : `${kind}, triggered by ${aim.who}`));
+    counts.faults += 1;
+    const undo = faults[kind]({ ...this.#target, aim });
     if (undo === undefined) return;
     const end = () => {
       if (!this.#open.delete(end)) return;
@@ -63,12 +75,12 @@ export class Nemesis {
       undo();
     };
     this.#open.add(end);
-    scheduler.after(lengthMs(kind, random.nemesis), end);
+    scheduler.after(lengthMs(kind, random.nemesis, profile.faultMs), end);
   }
 }
 
-/** Most faults are short, some outlast several election timeouts. Sleeps are long, beside the sessions here. */
-function lengthMs(kind: FaultKind, random: Random): number {
-  if (kind === 'sleep') return random.between(3_000, 15_000);
-  return random.chance(0.7) ? random.between(5, 1_500) : random.between(1_000, 8_000);
+/** Most faults are short, so that clients get answers between them. Some outlast several election timeouts. */
+function lengthMs(kind: FaultKind, random: Random, runMs: number): number {
+  if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
+  return random.between(5, random.pick([50, 50, 300, 300, 1_500, 0.6 * runMs]));
 }

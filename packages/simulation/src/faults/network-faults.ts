@@ -70,6 +70,7 @@ function setLinks(target: Target, state: LinkState, isChosen: (from: Machine, to
 }
 
 function someone(target: Target): Machine {
+  if (target.aim !== undefined) return target.aim;
   const { leader, machines } = target.cluster;
   const { nemesis } = target.world.random;
   if (leader !== undefined && nemesis.chance(0.5)) return leader.machine;

@@ -6,6 +6,7 @@ import { type Fault, type Target, victim } from './fault.ts';
 const EFFECTS_MAX = 60;
 /** About as many as a join and the start after it have. */
 const START_EFFECTS_MAX = 150;
+const SYNC_WAIT_MS = 500;
 const HOUR_MS = 3_600_000;
 /** Longer than a leader needs to record a step of the clocks. */
 const STEP_RECORDED_MS = 4_000;
@@ -39,6 +40,23 @@ export const processFaults = {
   /** A crash between any two effects: writes, fsyncs, frames, answers. */
   'crash-at-effect': (target) =>
     down(target, (machine) => machine.life?.crashAtEffect(1 + target.world.random.nemesis.below(EFFECTS_MAX))),
+
+  /** Power cuts during a few of the next fsyncs, the only time when a write can be torn. */
+  'crash-in-sync': ({ world, cluster }) => {
+    const { scheduler, triggers, random, counts } = world;
+    const cut = (name?: string): void => {
+      const machine = cluster.machines.find((other) => other.name === name);
+      scheduler.after(0, () => {
+        if (machine?.node === undefined || world.hasHealed) return;
+        machine.crash();
+        machine.start();
+        counts.crashes += 1;
+        if (random.nemesis.chance(0.6)) triggers.wait('sync', SYNC_WAIT_MS, cut);
+      });
+    };
+    triggers.wait('sync', SYNC_WAIT_MS, cut);
+    return undefined;
+  },
 
   /** The next start of some machines ends in a power cut, be it a bootstrap, a join, a replacement or a restart. */
   'crash-in-start': ({ world, cluster }) => {

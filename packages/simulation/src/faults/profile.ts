@@ -1,5 +1,6 @@
 import { limits, machineVersionMax } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
+import { type TriggerKind, triggerKinds } from '../world/triggers.ts';
 import { drawThresholds, type ThresholdNumbers } from './thresholds.ts';
 
 /** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
@@ -17,6 +18,7 @@ export const faultKinds = [
   'kill',
   'crash-at-effect',
   'crash-in-checkpoint',
+  'crash-in-sync',
   'crash-many',
   'pause',
   'sleep',
@@ -51,26 +53,36 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
-/** What the clients do. */
-export const workloadKinds = [
+/** Parts of the mix: see `mix/presets.ts`. */
+const presets = [
+  'mix',
   'sessions',
   'crowd',
+  'reads',
   'population',
-  'restores',
-  'callers',
   'boundaries',
   'counters',
-  'quotas',
-  'overload',
   'strings',
   'collections',
+  'callers',
+] as const;
+type Preset = (typeof presets)[number];
+/** What the clients do. The others run beside a small mix, and check what the model does not. */
+export const workloadKinds = [
+  ...presets,
+  'restores',
+  'quotas',
+  'overload',
   'queues',
   'tokens',
-  'reads',
   'caching',
   'late-writes',
 ] as const;
 export type WorkloadKind = (typeof workloadKinds)[number];
+
+export function isPreset(workload: WorkloadKind): workload is Preset {
+  return presets.some((preset) => preset === workload);
+}
 
 /** What one seed is like. */
 export interface Profile {
@@ -85,6 +97,9 @@ export interface Profile {
   readonly faults: ReadonlySet<FaultKind>;
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs: number;
+  /** This share of the faults waits for one of these steps of a node. */
+  readonly triggeredShare: number;
+  readonly triggers: readonly TriggerKind[];
   readonly logKeepBytes: number;
   readonly logSegmentBytes: number;
   /** Older entries are read from the log's files. */
@@ -102,16 +117,6 @@ export interface Profile {
   readonly thresholds: ThresholdNumbers;
   /** The largest boundary input. */
   readonly inputBytesMax: number;
-  readonly clients: number;
-  /** Sessions that are worked on at a time. */
-  readonly keys: number;
-  /** Longest pause of a client between two operations. */
-  readonly pauseMsMax: number;
-  /** Load comes in waves of this length: in the second half of each no client begins anything. */
-  readonly waveMs: number;
-  readonly valueBytesMax: number;
-  /** 0: no session expires. */
-  readonly ttlMsMax: number;
   readonly leaseReads: boolean;
   /** With lease reads: the names of the machines that run without the option. */
   readonly leaselessMachines: readonly string[];
@@ -140,8 +145,6 @@ export interface ProfileOptions {
   readonly nodes?: number | undefined;
   readonly seconds?: number | undefined;
   readonly workload?: WorkloadKind | undefined;
-  /** Draws one of the Redis workloads. */
-  readonly redis?: boolean | undefined;
   /** Turns lease reads on, whatever the seed says. */
   readonly leaseReads?: boolean | undefined;
   /** Exactly these thresholds are lowered, as far as possible. */
@@ -155,48 +158,39 @@ export interface ProfileOptions {
 
 /** Most runs are short, which tries more fault combinations per minute. Some scenarios need a long one. */
 const SECONDS: Partial<Record<WorkloadKind, readonly number[]>> = {
-  overload: [2, 3, 5],
-  sessions: [10, 10, 10, 10, 10, 10, 10, 20, 20, 60],
-  tokens: [5, 20],
+  overload: [1, 2, 3],
+  tokens: [4, 4, 20],
+  restores: [3, 6],
 };
-/** The other clients cost several times as much per virtual second. */
-const BUSY_SECONDS = [5, 5, 5, 10];
+const PRESET_SECONDS = [2, 2, 3, 3, 3, 5, 5, 15];
+/** The load of the other workloads grows with their length. */
+const BUSY_SECONDS = [2, 3, 4];
 /** More voters than this no cluster has: each costs every commit another answer. */
 export const NODES_MAX = 7;
-/** A restore would replace the sessions of other clients. */
-const SESSION_CLIENTS: Readonly<Record<WorkloadKind, readonly number[]>> = {
-  sessions: [2, 4, 4, 6],
-  crowd: [24, 32, 48],
-  callers: [1],
-  boundaries: [1],
-  counters: [0],
-  quotas: [0, 1],
-  overload: [0, 1],
-  population: [1, 2],
-  restores: [0],
-  strings: [1, 2],
-  collections: [1],
-  queues: [0, 1],
-  tokens: [0, 1],
-  reads: [0, 1],
-  caching: [0, 1],
-  'late-writes': [0],
-};
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
-const REDIS_WORKLOADS: readonly WorkloadKind[] = [
-  'caching',
-  'strings',
-  'strings',
-  'collections',
-  'collections',
-  'boundaries',
-  'counters',
-  'queues',
-];
+/** Consecutive seeds take turns, so that a short search has them all. */
 const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
-  ...(['sessions', 'sessions', 'sessions', 'reads', 'crowd', 'population', 'restores'] as const),
-  ...(['callers', 'boundaries', 'boundaries', 'counters', 'tokens', 'quotas'] as const),
+  'mix',
+  'mix',
+  'reads',
+  'collections',
+  'tokens',
+  'population',
+  'mix',
+  'restores',
+  'counters',
+  'quotas',
+  'boundaries',
+  'caching',
+  'mix',
+  'queues',
+  'callers',
+  'sessions',
+  'overload',
+  'strings',
+  'crowd',
+  'late-writes',
 ];
 
 /** At their minimum in the `overload` workload, unless the seed varies them. They make the capacity small, and the queues quick to react. */
@@ -214,12 +208,10 @@ const OVERLOAD_THRESHOLDS: readonly string[] = [
 /** Draws the profile of a seed; `options` fix what they name. */
 export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const random = new Random(seed, 'profile');
-  const drawn = random.pick([3, 3, 3, 3, 5, 5, 5, 5, 1, 4, 7]);
+  const drawn = random.pick([...Array(14).fill(3), 1, 1, 1, 2, 4, 5, 5, 7]);
   const nodes = options.nodes ?? drawn;
-  const workloads = options.redis === true ? REDIS_WORKLOADS : DEFAULT_WORKLOADS;
-  const usual = random.stream('workload').pick(workloads);
-  const workload = options.workload ?? (new Random(seed, 'overload').chance(0.05) ? 'overload' : usual);
-  const share = random.pick([0.2, 0.5, 0.8]);
+  const workload = options.workload ?? (DEFAULT_WORKLOADS[seed % DEFAULT_WORKLOADS.length] as WorkloadKind);
+  const share = random.pick([0.1, 0.2, 0.2, 0.5]);
   // Rare, because a recovery also repairs whatever the other faults have left stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1);
   const isDrawn = (kind: FaultKind) => {
@@ -235,32 +227,33 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const edges = random.stream('edges');
   const leases = new Random(seed, 'leases');
   const majority = Math.floor(nodes / 2) + 1;
-  const profile: Profile = {
+  const seconds =
+    options.seconds ??
+    random.stream('seconds').pick(SECONDS[workload] ?? (isPreset(workload) ? PRESET_SECONDS : BUSY_SECONDS));
+  const faultsPerRun = random.pick([10, 30, 30, 60]);
+  return {
     nodes,
     expect: random.stream('bootstrap').pick([0, 0, nodes, nodes, majority]) || undefined,
     machines: Math.min(8, nodes + 2),
-    faultMs: (options.seconds ?? random.stream('seconds').pick(SECONDS[workload] ?? BUSY_SECONDS)) * 1_000,
+    faultMs: seconds * 1_000,
     faults,
     workload,
-    redis:
-      ['callers', 'quotas', 'tokens', 'overload', 'late-writes'].includes(workload) ||
-      REDIS_WORKLOADS.includes(workload),
-    faultEveryMs: random.pick([3_000, 8_000, 20_000]),
+    redis: true,
+    faultEveryMs: Math.min(
+      (seconds * 1_000 * Math.max(faults.size, 4)) / faultsPerRun,
+      options.faultEveryMs ?? Number.POSITIVE_INFINITY,
+    ),
+    triggeredShare: random.pick([0.3, 0.9]),
+    triggers: Array.from({ length: 3 }, () => random.pick(triggerKinds)),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,
     cleanupIntervalMs: random.pick([0, 500, 3_000, 10_000]),
-    tickMs: random.pick([50, 100, 200, 200]),
+    tickMs: random.pick([50, 50, 50, 100, 200]),
     turnMsMax: random.pick([0, 0, 0, 0, 0.5, 3]),
-    clients: random.pick(SESSION_CLIENTS[workload]),
-    keys: random.pick([2, 4, 8]),
-    pauseMsMax: random.pick([400, 1_000, 2_500]),
-    waveMs: random.pick([2_000, 5_000, 15_000]),
-    valueBytesMax: random.pick([16, 200, 1_000, 3_000]),
-    ttlMsMax: random.pick([0, 1_000, 5_000, 20_000]),
     leaseReads: random.chance(0.3) || options.leaseReads === true,
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
-    firstVersion: faults.has('upgrade') ? machineVersionMax - 1 - random.stream('version').below(2) : machineVersionMax,
+    firstVersion: faults.has('upgrade') ? machineVersionMax - 1 - random.below(2) : machineVersionMax,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),
@@ -278,17 +271,5 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     },
     inputBytesMax:
       options.inputBytes ?? (edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000])),
-  };
-  const faultEveryMs = Math.min(profile.faultEveryMs, options.faultEveryMs ?? Number.POSITIVE_INFINITY);
-  if (workload !== 'crowd') return { ...profile, faultEveryMs };
-  // More keys than clients keep the history of each key easy to check.
-  return {
-    ...profile,
-    faultMs: (options.seconds ?? 5) * 1_000,
-    keys: profile.clients,
-    pauseMsMax: 2 * profile.clients,
-    waveMs: Number.POSITIVE_INFINITY,
-    faultEveryMs: options.faultEveryMs ?? 20_000,
-    valueBytesMax: 200,
   };
 }

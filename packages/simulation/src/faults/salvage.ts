@@ -10,18 +10,25 @@ import type { World } from '../world/world.ts';
 
 type Backup = Awaited<ReturnType<typeof backUpCheckpoint>>;
 
+/** What an intact survivor holds. Its merge may write to the disk. */
+export async function readIntact(ports: StorageBootPorts, record: NodeRecord) {
+  const backup = await backUpCheckpoint(ports, record);
+  const intact = await openSurvivor(ports, record);
+  const expected = await sessionDigests(intact.machine);
+  // The node's engine must not get the merge.
+  intact.machine.flushOnlyIf(() => false);
+  const expectedAfterMerge = await merge(intact.machine, backup);
+  await intact.close();
+  return { backup, expected, expectedAfterMerge };
+}
+
 /** Leaves the damage on the disk. */
 export async function checkSalvage(
   { random, counts }: World,
   ports: StorageBootPorts,
   record: NodeRecord,
+  { backup, expected, expectedAfterMerge }: Awaited<ReturnType<typeof readIntact>>,
 ): Promise<void> {
-  const backup = await backUpCheckpoint(ports, record);
-  const intact = await openSurvivor(ports, record);
-  const expected = await sessionDigests(intact.machine);
-  const expectedAfterMerge = await merge(intact.machine, backup);
-  await intact.close();
-
   const { disk, directory } = ports;
   const engine = await SimulatedEngine.open({
     disk,

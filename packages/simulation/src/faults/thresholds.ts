@@ -5,27 +5,37 @@ import { Random } from '../world/random.ts';
 /** By threshold name. */
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
-/** No workload reaches these, so they keep their defaults. */
-const FIXED =
-  /^(node\.(openRequests|queuedQueryReplyBytes|replyFrameBytes)|replica\.readRetryMs|storage\.syncsPerFloor)$/;
-
-function variedThresholds(): Threshold[] {
-  return allThresholds().filter(({ name }) => !FIXED.test(name));
-}
+/** Each of these throttles the whole load, and so hides what lies behind it. Seeds lower them less often. */
+const THROTTLES: readonly string[] = [
+  'frontend.admissionWindow',
+  'frontend.waitingBytes',
+  'node.openRequests',
+  'redis.openCommands',
+  'redis.runUnits',
+  'redis.runBytes',
+  'replica.batchBytes',
+  'replica.pendingCommands',
+  'replica.pendingBytes',
+  'replica.pendingReadsMax',
+  'replica.roundBytes',
+  'sessions.entryWorkBytes',
+];
+const THROTTLE_SHARE = 0.25;
 
 export function thresholdNames(): string[] {
-  return variedThresholds().map(({ name }) => name);
+  return allThresholds().map(({ name }) => name);
 }
 
 /** @param lowest exactly these are lowered, as far as possible; undefined: the seed decides */
 export function drawThresholds(seed: number, lowest: readonly string[] | undefined): ThresholdNumbers {
   const share = new Random(seed, 'thresholds').pick([0, 0.2, 0.5, 0.5, 0.9]);
   const values: Record<string, number> = {};
-  for (const threshold of variedThresholds()) {
+  for (const threshold of allThresholds()) {
     // A stream for each, so that a new threshold does not change the others.
     const random = new Random(seed, threshold.name);
+    const chance = THROTTLES.includes(threshold.name) ? THROTTLE_SHARE * share : share;
     if (lowest?.includes(threshold.name)) values[threshold.name] = threshold.simulatedRange[0];
-    else if (lowest === undefined && random.chance(share)) values[threshold.name] = drawValue(random, threshold);
+    else if (lowest === undefined && random.chance(chance)) values[threshold.name] = drawValue(random, threshold);
   }
   return values;
 }

@@ -43,7 +43,7 @@ const fairWeather: Weather = {
 export type Interceptor = (messages: readonly Message[], deliver: () => void, from: NodeId, to: NodeId) => void;
 
 /** Rare and short, so that a fault of limited duration would seldom meet them. */
-export const trappedProtocols = ['join', 'found', 'snapshot'] as const;
+export const trappedProtocols = ['join', 'found', 'snapshot', 'forward'] as const;
 type TrappedProtocol = (typeof trappedProtocols)[number];
 
 interface Surroundings {

@@ -1,20 +1,28 @@
 import type { ReplyTarget } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
+import type { TriggerKind } from '../world/triggers.ts';
 import { Violation } from './violation.ts';
 
 /** A replica answers each request once. Connections ignore a second answer, so no client would notice. */
-export function watchAnswers({ requests }: Replica, fail: (violation: Violation) => void): void {
+export function watchAnswers(
+  { requests }: Replica,
+  fire: (kind: TriggerKind) => void,
+  fail: (violation: Violation) => void,
+): void {
   const [submitWrite, submitQuery] = [requests.submitWrite.bind(requests), requests.submitQuery.bind(requests)];
-  const once = (target: ReplyTarget): ReplyTarget => {
+  const once = (kind: TriggerKind, target: ReplyTarget): ReplyTarget => {
+    fire(kind);
     let answers = 0;
     const count = (): ReplyTarget => {
       if (++answers > 1) fail(new Violation('one answer', 'a replica answers a request twice'));
+      fire('answer');
       return target;
     };
     const { sinceMs } = target;
     return { sinceMs, reply: (...reply) => count().reply(...reply), fail: (...failure) => count().fail(...failure) };
   };
   requests.submitWrite = (identity, code, body, timeoutMs, target, number) =>
-    submitWrite(identity, code, body, timeoutMs, once(target), number);
-  requests.submitQuery = (query, timeoutMs, target, number) => submitQuery(query, timeoutMs, once(target), number);
+    submitWrite(identity, code, body, timeoutMs, once('write', target), number);
+  requests.submitQuery = (query, timeoutMs, target, number) =>
+    submitQuery(query, timeoutMs, once('read', target), number);
 }

@@ -9,3 +9,8 @@ export class Violation extends Error {
     this.invariant = invariant;
   }
 }
+
+export function asViolation(error: unknown): Violation {
+  if (error instanceof Violation) return error;
+  return new Violation('nothing is thrown', error instanceof Error ? (error.stack ?? error.message) : String(error));
+}

@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt } from './settings.ts';
+import { aimedAt, wrongReplies } from './settings.ts';
 
 const waiters = 'packages/redis/src/blocking/waiters.ts';
 
@@ -13,7 +13,7 @@ export const blockingPopBugs: readonly PlantedBug[] = [
       { file: 'packages/redis/src/blocking/waiter.ts', find: ' || this.isPopping) return;', replace: ') return;' },
     ],
     options: { workload: 'queues', faults: [] },
-    foundBy: ['no element is lost'],
+    foundBy: wrongReplies,
   },
   {
     name: 'blocking pop hides an unknown outcome',
@@ -21,7 +21,7 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     breaks: 'a pop without a response in time fails with LOADING, although it may have taken an element',
     patches: [{ file: waiters, find: ': waiters, error, false);', replace: ': waiters, error, true);' }],
     options: { ...aimedAt(['isolation', 'partition'], 3), workload: 'queues' },
-    foundBy: ['no element is lost'],
+    foundBy: wrongReplies,
   },
   {
     name: 'blocked client sleeps through a snapshot',

@@ -1,13 +1,14 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { wrongReplies } from './settings.ts';
 
 /** Which check first notices a lost, stale or misplaced record depends on the seed. */
 export const signsOfLoss = [
+  ...wrongReplies,
   'sessions match the model',
   'checkpoints are intact',
   'equal states',
   'equal replies',
   'equal snapshots',
-  'linearizability',
   'a node stops only for its disk',
 ];
 export const quiet = { workload: 'population', nodes: 1, seconds: 20, faults: [] } as const;

@@ -1,9 +1,9 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { wrongReplies } from './settings.ts';
 
 const options = { workload: 'collections', nodes: 1, seconds: 10, faults: [] } as const;
 /** The product audits pages whenever it reads a snapshot, and may notice first. */
 const audit = ['a node stops only for its disk', 'checkpoints are intact'];
-const wrongMembers = ['collections match the model'];
 const orphans = ['no orphan pages', ...audit];
 
 /** Bugs in paged hashes, sets, lists and sorted sets. */
@@ -20,7 +20,7 @@ export const collectionBugs: readonly PlantedBug[] = [
       },
     ],
     options,
-    foundBy: wrongMembers,
+    foundBy: wrongReplies,
   },
   {
     name: 'page merge leaks a page',
@@ -76,7 +76,7 @@ export const collectionBugs: readonly PlantedBug[] = [
       },
     ],
     options,
-    foundBy: [...wrongMembers, ...audit],
+    foundBy: [...wrongReplies, ...audit],
   },
   {
     name: 'sorted set trusts a stale index entry',
@@ -90,6 +90,6 @@ export const collectionBugs: readonly PlantedBug[] = [
       },
     ],
     options,
-    foundBy: wrongMembers,
+    foundBy: wrongReplies,
   },
 ];

@@ -1,5 +1,6 @@
 import type { SourcePatch } from '../patching/source-patch.ts';
 import type { PlantedBug } from './planted-bug.ts';
+import { wrongReplies } from './settings.ts';
 
 const source = 'Holdfast 0.2.0';
 const clientTable = 'packages/sessions/src/clients/client-table.ts';
@@ -36,7 +37,7 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: 'return new LegacyUnpacker(bytes);',
       },
     ],
-    foundBy: ['keys match the model', 'valid writes succeed', 'linearizability'],
+    foundBy: [...wrongReplies, 'valid writes succeed'],
     options: { workload: 'boundaries', nodes: 1, faults: [] },
   },
   {
@@ -85,17 +86,8 @@ export const edgeBugs: readonly PlantedBug[] = [
         find: 'restoreChunkBytesMax: 9 * 1_048_576,',
         replace: 'restoreChunkBytesMax: 300_000,',
       },
-      {
-        file: 'packages/simulation/src/boundaries/key-writes.ts',
-        find: 'random.pick(LARGE_PARTS)',
-        replace: "['names']",
-      },
-      { file: 'packages/simulation/src/boundaries/key-writes.ts', find: 'random.pick(KINDS)', replace: "['hash']" },
-      {
-        file: 'packages/simulation/src/boundaries/key-writes.ts',
-        find: 'FREE_BYTES = 500_000',
-        replace: 'FREE_BYTES = 5e6',
-      },
+      { file: 'packages/simulation/src/mix/inputs.ts', find: 'LARGE_INPUTS = 4', replace: 'LARGE_INPUTS = 40' },
+      { file: 'packages/simulation/src/mix/inputs.ts', find: 'random.pick([2, 5, 16, 130])', replace: '130' },
     ],
     options: { workload: 'boundaries', inputBytes: 260_000, nodes: 1, faults: [], thresholds: [] },
     foundBy: ['the state can be restored'],
@@ -118,7 +110,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       { file: 'packages/replica/src/driver/heartbeat-pauses.ts', find: 'INTERVAL_MS = 50', replace: 'INTERVAL_MS = 1' },
     ],
     options: { workload: 'counters', nodes: 1, seconds: 5, faults: [], thresholds: ['replica.heartbeatPauseBytes'] },
-    foundBy: ['exact counters'],
+    foundBy: wrongReplies,
   },
   {
     name: 'unbounded work per entry',
@@ -174,7 +166,7 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: '',
       },
     ],
-    foundBy: ['commands once', 'exact counters', 'transactions once'],
+    foundBy: wrongReplies,
     options: { workload: 'callers', nodes: 1, seconds: 3, faults: [], thresholds: ['sessions.clientTableBytes'] },
   },
   {

@@ -8,8 +8,6 @@ import type { PlantedBug } from './planted-bug.ts';
 
 /** A seed takes a second or two; one that takes this long will not end by itself. */
 const SEED_TIMEOUT_MS = 180_000;
-/** For a bug that names its faults: the shortest interval that a seed draws by itself. */
-const FAULT_EVERY_MS = 3_000;
 /** A search lasts seconds, which is too short to repay eager optimization. */
 const NODE_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--no-turbo-inlining'];
 
@@ -20,7 +18,8 @@ export interface Hunt {
   readonly found: Finding | undefined;
   /** Violations that prove nothing: of another invariant than the bug breaks, or seen without the bug as well. */
   readonly unproven: readonly Finding[];
-  readonly seconds: number;
+  /** Of the processes with the bug. */
+  readonly cpuSeconds: number;
 }
 
 /** A violation. */
@@ -30,50 +29,64 @@ interface Finding {
   readonly problem: string;
 }
 
+interface Search {
+  readonly finding: Finding | undefined;
+  readonly cpuSeconds: number;
+}
+
+/** Seeds in this process share its thresholds, so they run one after the other. */
+let lastCheck = Promise.resolve(true);
+const checks = new Map<string, Promise<boolean>>();
+
 /**
  * Runs up to `seedsMax` seeds in a process with the bug in it, until one violates an invariant that the bug is known to
  * break, and keeps it without the bug.
+ * @param unaimedSeconds runs default seeds for this much CPU time instead, without the bug's options and setting. Any
+ * invariant counts.
  */
-export async function findBug(bug: PlantedBug, seedsMax: number): Promise<Hunt> {
-  const startedAtMs = performance.now();
-  const { name, patches, setting = [], foundBy } = bug;
-  const isAimed = bug.options?.faults !== undefined && bug.options.workload !== 'crowd';
-  const options: ProfileOptions = {
-    workload: 'sessions',
-    ...(isAimed && { faultEveryMs: FAULT_EVERY_MS }),
-    ...bug.options,
-  };
+export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?: number): Promise<Hunt> {
+  const { name, patches, foundBy } = bug;
+  const { setting = [], options = {} } = unaimedSeconds === undefined ? bug : {};
+  const budget = unaimedSeconds ?? Number.MAX_SAFE_INTEGER;
   const unproven: Finding[] = [];
-  let found: Finding | undefined;
-  for (let from = 1; found === undefined && from <= seedsMax; ) {
-    const finding = await hunt(name, [...setting, ...patches], { from, to: seedsMax, options });
-    if (finding === undefined) break;
-    const { seed, invariant } = finding;
-    const isExpected = foundBy.includes(invariant);
-    const isProof = isExpected && (await holds(name, setting, seed, options));
-    if (isProof) found = finding;
-    else unproven.push(finding);
-    from = seed + 1;
+  let cpuSeconds = 0;
+  for (let from = 1; from <= seedsMax && cpuSeconds < budget; ) {
+    const task = { from, to: seedsMax, options, cpuSecondsMax: budget - cpuSeconds };
+    const { finding, cpuSeconds: used } = await hunt(name, [...setting, ...patches], task);
+    cpuSeconds += used;
+    if (finding === undefined || cpuSeconds > budget) break;
+    const isExpected = unaimedSeconds !== undefined || foundBy.includes(finding.invariant);
+    if (isExpected && (await holds(name, setting, finding.seed, options)))
+      return { bug, found: finding, unproven, cpuSeconds };
+    unproven.push(finding);
+    from = finding.seed + 1;
   }
-  return { bug, found, unproven, seconds: (performance.now() - startedAtMs) / 1_000 };
+  return { bug, found: undefined, unproven, cpuSeconds };
 }
 
 /** Whether a seed breaks no promise without the bug. Without a setting, too, these are the sources that run here. */
 async function holds(name: string, setting: readonly SourcePatch[], seed: number, options: ProfileOptions) {
-  if (setting.length > 0) return (await hunt(name, setting, { from: seed, to: seed, options })) === undefined;
-  const { runSeed } = await loadSimulator();
-  return (await runSeed(seed, options)).violation === undefined;
+  if (setting.length > 0)
+    return (await hunt(name, setting, { from: seed, to: seed, options, cpuSecondsMax: 0 })).finding === undefined;
+  const key = JSON.stringify([seed, options]);
+  if (!checks.has(key)) {
+    lastCheck = lastCheck
+      .then(loadSimulator)
+      .then(async ({ runSeed }) => (await runSeed(seed, options)).violation === undefined);
+    checks.set(key, lastCheck);
+  }
+  return checks.get(key);
 }
 
 /**
  * The first violation in a process whose sources are patched so.
  * @throws {Error} when the process cannot run: a patch does not fit
  */
-function hunt(name: string, patches: readonly SourcePatch[], task: HuntTask): Promise<Finding | undefined> {
+function hunt(name: string, patches: readonly SourcePatch[], task: HuntTask): Promise<Search> {
   return withBundle('planted-bugs/hunter.ts', patches, (program) => runHunter(name, program, task));
 }
 
-function runHunter(name: string, program: string, task: HuntTask): Promise<Finding | undefined> {
+function runHunter(name: string, program: string, task: HuntTask): Promise<Search> {
   const child = fork(program, {
     execArgv: NODE_FLAGS,
     stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
@@ -81,6 +94,7 @@ function runHunter(name: string, program: string, task: HuntTask): Promise<Findi
   return new Promise((resolve, reject) => {
     let next = task.from;
     let found: Finding | undefined;
+    let cpuSeconds = 0;
     let errors = '';
     const isStuck = () => {
       found = { seed: next, invariant: 'a run ends', problem: `not within ${SEED_TIMEOUT_MS / 1_000} s` };
@@ -90,7 +104,8 @@ function runHunter(name: string, program: string, task: HuntTask): Promise<Findi
     child.stderr?.on('data', (text) => {
       errors += text;
     });
-    child.on('message', ({ seed, violation }: HuntReport) => {
+    child.on('message', ({ seed, violation, cpuSeconds: used }: HuntReport) => {
+      cpuSeconds = used;
       clearTimeout(timer);
       if (violation === undefined) timer = setTimeout(isStuck, SEED_TIMEOUT_MS);
       else found = { seed, ...violation };
@@ -99,7 +114,7 @@ function runHunter(name: string, program: string, task: HuntTask): Promise<Findi
     child.on('error', reject);
     child.on('close', (code) => {
       clearTimeout(timer);
-      if (code === 0 || found !== undefined) resolve(found);
+      if (code === 0 || found !== undefined) resolve({ finding: found, cpuSeconds });
       else reject(new Error(`a process with "${name}" ended with code ${code}: ${errors}`));
     });
     child.send(task);

@@ -7,6 +7,8 @@ export interface HuntTask {
   readonly from: number;
   readonly to: number;
   readonly options: ProfileOptions;
+  /** No seed begins after this much CPU time. */
+  readonly cpuSecondsMax: number;
 }
 
 /** What one seed came to. */
@@ -14,13 +16,17 @@ export interface HuntReport {
   readonly seed: number;
   /** Undefined: every invariant held. */
   readonly violation: { readonly invariant: string; readonly problem: string } | undefined;
+  /** Since the process began, in all its threads. */
+  readonly cpuSeconds: number;
 }
 
-process.on('message', async ({ from, to, options }: HuntTask) => {
+process.on('message', async ({ from, to, options, cpuSecondsMax }: HuntTask) => {
   for (let seed = from; seed <= to; seed += 1) {
     const { violation } = await runSeed(seed, options);
-    await report({ seed, violation });
-    if (violation !== undefined) break;
+    const { user, system } = process.cpuUsage();
+    const cpuSeconds = (user + system) / 1e6;
+    await report({ seed, violation, cpuSeconds });
+    if (violation !== undefined || cpuSeconds >= cpuSecondsMax) break;
   }
   process.disconnect();
 });

@@ -15,6 +15,6 @@ export interface PlantedBug {
   readonly setting?: readonly SourcePatch[];
   /** Invariants that it breaks. Only these count: a violation of others may have other reasons. */
   readonly foundBy: readonly string[];
-  /** For what random profiles seldom have. Default: the `sessions` workload, otherwise as the seed says. */
+  /** Only for a bug that default seeds seldom find. */
   readonly options?: ProfileOptions;
 }

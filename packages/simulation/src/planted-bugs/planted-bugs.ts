@@ -20,6 +20,7 @@ import { restoreBugs } from './restores.ts';
 import { sessionBugs } from './sessions.ts';
 import { storageBugs } from './storage.ts';
 import { timeBugs } from './time.ts';
+import { unaimedBugs } from './unaimed.ts';
 
 /** All bugs that the simulation must find. */
 export const plantedBugs: readonly PlantedBug[] = [
@@ -44,4 +45,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...quotaBugs,
   ...edgeBugs,
   ...timeBugs,
+  ...unaimedBugs,
 ];

@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, busyCluster } from './settings.ts';
+import { aimedAt, wrongReplies } from './settings.ts';
 
 /** Linearizable reads. */
 export const readBugs: readonly PlantedBug[] = [
@@ -15,7 +15,7 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     options: aimedAt(['isolation']),
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
   },
   {
     name: 'ReadIndex confirmed by whoever asks',
@@ -37,7 +37,7 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     options: { ...aimedAt(['partition'], 5), faultEveryMs: 2_000 },
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
   },
   {
     name: 'ReadIndex before the first commit of the term',
@@ -50,7 +50,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: "  if (!core.hasCommittedInTerm && core.config.readPolicy === 'lease') {\n    // Before",
       },
     ],
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
     options: aimedAt(['deposal']),
   },
   {
@@ -65,7 +65,7 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     options: aimedAt(['isolation']),
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
   },
   {
     name: 'a lease that outlives a restart',
@@ -75,7 +75,7 @@ export const readBugs: readonly PlantedBug[] = [
       { file: 'packages/raft/src/core.ts', find: '    this.promise.onStart(hardState.term > 0);\n', replace: '' },
     ],
     options: { ...aimedAt(['early-election']), leaseReads: true },
-    foundBy: ['exclusive lease', 'linearizability'],
+    foundBy: [...wrongReplies, 'exclusive lease'],
   },
   {
     name: 'a lease that outlives a transfer',
@@ -83,7 +83,7 @@ export const readBugs: readonly PlantedBug[] = [
     breaks: 'a leader resumes its lease after an aborted transfer, whose target is then elected by a late request',
     patches: [{ file: 'packages/raft/src/leader.ts', find: '  core.lease.revoke();\n', replace: '' }],
     options: { ...aimedAt(['late-transfer']), leaseReads: true },
-    foundBy: ['exclusive lease', 'linearizability'],
+    foundBy: [...wrongReplies, 'exclusive lease'],
   },
   {
     name: 'a lease that followers do not promise',
@@ -91,7 +91,7 @@ export const readBugs: readonly PlantedBug[] = [
     breaks: 'followers that lose their connection to the leader elect another while its lease lasts',
     patches: [{ file: 'packages/raft/src/follower.ts', find: '  core.promise.onHeartbeat(index);\n', replace: '' }],
     options: { ...aimedAt(['early-election']), leaseReads: true },
-    foundBy: ['exclusive lease', 'linearizability'],
+    foundBy: [...wrongReplies, 'exclusive lease'],
   },
   {
     name: 'read joins a round that was already sent',
@@ -108,7 +108,7 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     options: aimedAt(['clog', 'reordering']),
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
   },
   {
     name: 'read served before its index is applied',
@@ -121,7 +121,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'if (confirmed === undefined || appliedIndex < 0) continue;',
       },
     ],
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
     options: aimedAt(['slow-disk']),
   },
   {
@@ -135,16 +135,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: '    if (this.#rounds.size > 0) this.#context += 1;',
       },
     ],
-    // A second attempt otherwise comes later than a node that hears nothing from its leader forgets it.
-    setting: [
-      ...busyCluster,
-      {
-        file: 'packages/replica/src/reads/read-rounds.ts',
-        find: "'replica.readRetryMs', 1_000",
-        replace: "'replica.readRetryMs', 100",
-      },
-    ],
-    options: aimedAt(['delay', 'reordering', 'duplication']),
-    foundBy: ['linearizability'],
+    options: { ...aimedAt(['delay', 'reordering', 'duplication']), thresholds: ['replica.readRetryMs'] },
+    foundBy: wrongReplies,
   },
 ];

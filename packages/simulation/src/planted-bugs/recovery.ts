@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { manySalvages } from './settings.ts';
+import { manySalvages, wrongReplies } from './settings.ts';
 
 /** Mistakes in what nodes and clients do after something was lost: a connection, a disk, or part of the log. */
 export const recoveryBugs: readonly PlantedBug[] = [
@@ -14,7 +14,7 @@ export const recoveryBugs: readonly PlantedBug[] = [
         replace: '',
       },
     ],
-    foundBy: ['exact counters', 'linearizability'],
+    foundBy: wrongReplies,
     options: { workload: 'counters', nodes: 1, seconds: 20, faults: ['crash-at-effect', 'delay'], thresholds: [] },
   },
   {
@@ -93,7 +93,7 @@ export const recoveryBugs: readonly PlantedBug[] = [
     ],
     setting: manySalvages,
     foundBy: ['a salvage keeps nothing outdated'],
-    options: { nodes: 1, seconds: 3, faults: ['lost-quorum'] },
+    options: { workload: 'population', nodes: 1, seconds: 3, faults: ['lost-quorum'] },
   },
   {
     name: 'salvage leaves no tombstones',
@@ -108,6 +108,6 @@ export const recoveryBugs: readonly PlantedBug[] = [
     ],
     setting: manySalvages,
     foundBy: ['a merge after a salvage undoes nothing'],
-    options: { nodes: 1, seconds: 3, faults: ['lost-quorum'] },
+    options: { workload: 'population', nodes: 1, seconds: 3, faults: ['lost-quorum'] },
   },
 ];

@@ -1,8 +1,8 @@
 import { noPositionChecks } from './edges.ts';
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, wideReadsOfExpiringKeys } from './settings.ts';
+import { aimedAt, shortTtls, wrongReplies } from './settings.ts';
 
-const foundBy = ['strict serializability'];
+const foundBy = wrongReplies;
 const sequencer = 'packages/replica/src/writes/sequencer.ts';
 const pendingWrites = 'packages/replica/src/writes/pending-writes.ts';
 const effectsCommand = 'packages/sessions/src/commands/effects-command.ts';
@@ -54,7 +54,7 @@ export const redisBugs: readonly PlantedBug[] = [
       },
     ],
     options: { ...aimedAt(['slow-disk'], 1), workload: 'strings' },
-    setting: wideReadsOfExpiringKeys,
+    setting: shortTtls,
     foundBy,
   },
   {
@@ -125,7 +125,7 @@ export const redisBugs: readonly PlantedBug[] = [
       { file: effectsCommand, find: 'const isCurrent = reads', replace: 'const isCurrent = []' },
     ],
     options: { workload: 'counters', faults: [] },
-    foundBy: ['exact counters'],
+    foundBy: wrongReplies,
   },
   {
     name: 'a missing barrier',

@@ -1,11 +1,11 @@
 import type { PlantedBug } from './planted-bug.ts';
+import { wrongReplies } from './settings.ts';
 
 const dispatcher = 'packages/client/src/dispatcher.ts';
 const retriedRequest = 'packages/frontend/src/requests/retried-request.ts';
 const failover = 'packages/node/src/requests/failover.ts';
 const authenticator = 'packages/frontend/src/authenticator.ts';
 const hedgesAtOnce = ['frontend.hedgeAfterMs'];
-const wrongHistory = ['linearizability', 'transactions once', 'exact counters', 'strict serializability'];
 const endedToken = ['ended tokens are refused'];
 
 /** Bugs in client retries, forwarding, hedging and token revocation. */
@@ -22,7 +22,7 @@ export const requestBugs: readonly PlantedBug[] = [
       },
     ],
     options: { workload: 'counters', nodes: 1, seconds: 10, faults: ['pause'], thresholds: [] },
-    foundBy: wrongHistory,
+    foundBy: wrongReplies,
   },
   {
     name: 'resent write gets a new number',
@@ -42,7 +42,7 @@ export const requestBugs: readonly PlantedBug[] = [
       },
     ],
     options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['stream-reset'], thresholds: [] },
-    foundBy: wrongHistory,
+    foundBy: wrongReplies,
   },
   {
     name: 'hedge is a new write',
@@ -56,7 +56,7 @@ export const requestBugs: readonly PlantedBug[] = [
       },
     ],
     options: { workload: 'counters', nodes: 3, faults: ['delay'], thresholds: hedgesAtOnce },
-    foundBy: wrongHistory,
+    foundBy: wrongReplies,
   },
   {
     name: 'forwarded write changes its client ID',
@@ -70,7 +70,7 @@ export const requestBugs: readonly PlantedBug[] = [
       },
     ],
     options: { workload: 'counters', nodes: 3, faults: ['hung-disk', 'one-way'], thresholds: [] },
-    foundBy: wrongHistory,
+    foundBy: wrongReplies,
   },
   {
     name: 'forwarded requests share a number',
@@ -84,7 +84,7 @@ export const requestBugs: readonly PlantedBug[] = [
       },
     ],
     options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['delay', 'one-way'], thresholds: hedgesAtOnce },
-    foundBy: wrongHistory,
+    foundBy: wrongReplies,
   },
   {
     name: 'Redis connection outlives its token',

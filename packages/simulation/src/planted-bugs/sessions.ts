@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, lastMomentWrites, manySessions, readsBesideTouches } from './settings.ts';
+import { aimedAt, shortTtls, wrongReplies } from './settings.ts';
 
 /** Writes stay uncommitted while their session's time runs out. */
 const slowCommits = { nodes: 1, seconds: 10, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] } as const;
@@ -59,7 +59,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'if (kept !== undefined) return execute();',
       },
     ],
-    foundBy: ['linearizability', 'transactions once'],
+    foundBy: wrongReplies,
     options: { workload: 'crowd', nodes: 1, seconds: 3, faults: ['stream-reset'], faultEveryMs: 500 },
   },
   {
@@ -95,9 +95,9 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
       },
     ],
-    setting: readsBesideTouches,
+    setting: shortTtls,
     options: slowCommits,
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
   },
   {
     name: 'time stamp going back',
@@ -116,7 +116,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     // The client table asserts that time does not go back.
-    foundBy: ['log time grows', 'linearizability', 'a node stops only for its disk'],
+    foundBy: ['sessions expire on time', ...wrongReplies, 'log time grows', 'a node stops only for its disk'],
     options: aimedAt(['clock-jump'], 1),
   },
   {
@@ -130,7 +130,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'ttlMs === null ? Number.MAX_SAFE_INTEGER : timeMs + ttlMs + 30_000;',
       },
     ],
-    foundBy: ['linearizability'],
+    foundBy: ['sessions expire on time', ...wrongReplies],
     options: { nodes: 1, seconds: 60, faults: [], thresholds: [] },
   },
   {
@@ -145,8 +145,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     options: { nodes: 1, seconds: 20, faults: ['sleep'], faultEveryMs: 20_000, thresholds: [] },
-    setting: manySessions,
-    foundBy: ['linearizability'],
+    foundBy: ['sessions expire on time', ...wrongReplies],
   },
   {
     name: 'expiry removes a session that was touched meanwhile',
@@ -160,9 +159,9 @@ export const sessionBugs: readonly PlantedBug[] = [
           'if (record === undefined || (isLive(record, times.timeMs) && record.expiresAt === null)) return 0;\n    changes.remove(record);',
       },
     ],
-    setting: lastMomentWrites,
+    setting: shortTtls,
     options: slowCommits,
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
   },
   {
     name: 'old id lives on after a regeneration',
@@ -175,7 +174,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'const moved',
       },
     ],
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
     options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
@@ -189,7 +188,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: "return { ok: true, operation: 'take', answer };",
       },
     ],
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
     options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
@@ -203,7 +202,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'context.state.version >= atomicSince }, ids.slice(1))',
       },
     ],
-    foundBy: ['linearizability'],
+    foundBy: wrongReplies,
     options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
@@ -217,7 +216,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'live.length - limit.sessions',
       },
     ],
-    foundBy: ['user limit'],
+    foundBy: wrongReplies,
     options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
@@ -231,7 +230,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'live.sort(byAge).slice(-surplus)',
       },
     ],
-    foundBy: ['user limit'],
+    foundBy: wrongReplies,
     options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
 ];

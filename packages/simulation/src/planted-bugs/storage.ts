@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, longReplays } from './settings.ts';
+import { aimedAt, longReplays, wrongReplies } from './settings.ts';
 
 /** The log, snapshot files and the engine. */
 export const storageBugs: readonly PlantedBug[] = [
@@ -118,7 +118,7 @@ export const storageBugs: readonly PlantedBug[] = [
         replace: '    state.version,\n    Math.max(1, state.appliedIndex - 1),',
       },
     ],
-    foundBy: ['equal states', 'equal replies', 'linearizability'],
+    foundBy: [...wrongReplies, 'equal states', 'equal replies'],
     options: { nodes: 3, seconds: 10, faults: ['kill', 'crash', 'crash-in-checkpoint'] },
   },
 ];

@@ -5,7 +5,7 @@ import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { CachingClient, cachedDatabase, cachedPrefix } from './caching-client.ts';
 import { Connection } from './connection.ts';
-import type { RedisTarget } from './redis-workload.ts';
+import type { RedisTarget } from './simulated-target.ts';
 import { simulatedTarget, withRequester } from './simulated-target.ts';
 
 const readers = 4;

@@ -1,7 +1,6 @@
 import type { World } from '../world/world.ts';
-import { isRefusal, isUnknownOutcome } from './recorder.ts';
-import type { RedisTarget } from './redis-workload.ts';
-import type { Resp, RespClient } from './resp-client.ts';
+import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
+import type { RedisTarget } from './simulated-target.ts';
 
 /** `fail`: nothing was written. `info`: the outcome is unknown. Other errors are replies. */
 export type RedisOutcome = { readonly reply: Resp } | 'fail' | 'info';

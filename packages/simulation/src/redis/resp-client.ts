@@ -1,6 +1,15 @@
 /** Undefined: the connection ended first. */
 export type Resp = string | number | null | Error | undefined | readonly Resp[];
 
+/** Whether an error promises that nothing was written. */
+export function isRefusal({ message }: Error): boolean {
+  return /^(LOADING|OOM|NOSCRIPT|ERR not executed:) |nothing was written|wrote nothing/.test(message);
+}
+
+export function isUnknownOutcome({ message }: Error): boolean {
+  return message.startsWith('ERR outcome unknown');
+}
+
 /** A minimal RESP client over any transport. Unlike client libraries, it never sends a command again. */
 export class RespClient {
   isClosed = false;
@@ -19,6 +28,13 @@ export class RespClient {
   constructor(write: (text: string) => void, end = (): void => {}) {
     this.#write = write;
     this.#end = end;
+  }
+
+  /** @param text one whole reply */
+  static parse(text: string): Resp {
+    const client = new RespClient(() => {});
+    client.#received = text;
+    return client.#parse();
   }
 
   /** Closes the sending half. Replies still arrive. */

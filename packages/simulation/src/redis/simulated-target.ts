@@ -4,12 +4,21 @@ import type { Machine } from '../cluster/machine.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import type { RedisTarget } from './redis-workload.ts';
+import type { RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 
 /** All clients send at the start of a period, so that few commands make many races. */
 const periodMs = 400;
 const spreadMs = 8;
+
+export interface RedisTarget {
+  nowMs(): number;
+  sleep(durationMs: number): Promise<void>;
+  /** Waits between two bursts of a client. */
+  pause(): Promise<void>;
+  /** To any node. */
+  connect(): RespClient;
+}
 
 export function simulatedTarget({ scheduler }: World, machines: readonly Machine[], random: Random): RedisTarget {
   return {
@@ -23,7 +32,6 @@ export function simulatedTarget({ scheduler }: World, machines: readonly Machine
       if (random.chance(0.3)) void client.send('AUTH', ROOT_SECRET.toString());
       return client;
     },
-    withNative: (use) => withRequester(random.pick(machines), use),
   };
 }
 

@@ -3,9 +3,9 @@ import { type Answers, encodeValue, isShed, mayBeApplied, storeCommand } from '@
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import { Connection } from '../redis/connection.ts';
-import { isRefusal } from '../redis/recorder.ts';
-import type { RedisTarget } from '../redis/redis-workload.ts';
 import type { Resp } from '../redis/resp-client.ts';
+import { isRefusal } from '../redis/resp-client.ts';
+import type { RedisTarget } from '../redis/simulated-target.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';

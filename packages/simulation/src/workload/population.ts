@@ -19,7 +19,7 @@ import type { Client } from './client.ts';
 const PREFIX = 'population/';
 const SESSIONS = 48;
 const USERS = ['ann', 'bob', 'eve'];
-const RETRY_MS = 200;
+const RETRY_MS = 50;
 
 export type Sessions = Map<string, { readonly user: string | null; readonly value: unknown }>;
 

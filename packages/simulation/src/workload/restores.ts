@@ -6,11 +6,12 @@ import { Violation } from '../invariants/violation.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
-import type { Population, Sessions } from './population.ts';
+import { Population, type Sessions } from './population.ts';
+import type { Scenario } from './scenario.ts';
 
 const CHUNK_BYTES = 1_024;
-const PAUSE_MS_MAX = 600;
-const CHUNK_PAUSE_MS_MAX = 100;
+const PAUSE_MS_MAX = 100;
+const CHUNK_PAUSE_MS_MAX = 30;
 const BACKUP_CHAINS = 3;
 /** Log time runs at most this much faster than virtual time, on a leader whose clock drifts. */
 const LOG_TIME_RATE_MAX = 2.5;
@@ -28,7 +29,7 @@ interface Backup {
 }
 
 /** Backs up the population, and restores it while it keeps changing. */
-export class Restores {
+export class Restores implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
   readonly #population: Population;
@@ -36,14 +37,26 @@ export class Restores {
   #count = 0;
   #hasAbandoned = false;
 
-  constructor(world: World, machines: readonly Machine[], population: Population) {
+  constructor(world: World, machines: readonly Machine[]) {
     this.#world = world;
     this.#machines = machines;
-    this.#population = population;
+    this.#population = new Population(world, new Client(world, machines, 3_000));
     this.#random = world.random.clients.stream('restores');
   }
 
-  async step(): Promise<void> {
+  run(): Promise<void> {
+    return this.#population.run(() => this.#step());
+  }
+
+  stop(): void {
+    this.#population.stop();
+  }
+
+  readAll(): Promise<void> {
+    return this.#population.audit();
+  }
+
+  async #step(): Promise<void> {
     const population = this.#population;
     await population.step(PAUSE_MS_MAX);
     const running = this.#machines.filter(({ node }) => node !== undefined);

@@ -1,3 +1,4 @@
+import { passwordCredential } from '@holdfast/frontend';
 import {
   type Failure,
   formatToken,
@@ -12,11 +13,11 @@ import type { RunningNode } from '../cluster/node.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { RespClient } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
+import { withRequester } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { Client } from './client.ts';
-import { type Response, ScopedUser, tokenOverHttp } from './http-tokens.ts';
-import { ClientProcess, chooseMachine } from './native-client.ts';
+import { ClientProcess, chooseMachine, outcomeOf } from './native-client.ts';
 import { rotateRootSecret } from './root-rotation.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -40,6 +41,8 @@ interface Token {
   revokedAtMs: number;
 }
 
+/** `served`: the node accepted the token, whatever it answered. */
+type Response = 'served' | 'refused' | 'unavailable';
 type Use = (id: string, isWrite: boolean) => Promise<Response>;
 
 /**
@@ -52,7 +55,6 @@ export class TokenWorkload implements Scenario {
   readonly #random: Random;
   readonly #holders: Promise<void>[] = [];
   readonly #revoked: Token[] = [];
-  readonly #user: ScopedUser;
   #names = 0;
   #isCutOff = false;
   /** A node lags, but reaches a peer. It would stop trusting its table if that peer had a token that it lacks. */
@@ -63,7 +65,6 @@ export class TokenWorkload implements Scenario {
     this.#world = world;
     this.#machines = machines;
     this.#random = random;
-    this.#user = new ScopedUser(new Client(world, machines, 299), random);
   }
 
   async run(): Promise<void> {
@@ -79,7 +80,7 @@ export class TokenWorkload implements Scenario {
       while (!this.#isOver)
         await rotateRootSecret(this.#world, chooseMachine(this.#machines, this.#random), this.#random);
     };
-    await Promise.all([...Array.from({ length: ADMINISTRATORS }, administer), rotate(), this.#user.logIn()]);
+    await Promise.all([...Array.from({ length: ADMINISTRATORS }, administer), rotate()]);
     await Promise.all(this.#holders);
   }
 
@@ -89,7 +90,6 @@ export class TokenWorkload implements Scenario {
 
   /** Every node has applied the revocations, so none accepts a new connection. */
   async readAll(): Promise<void> {
-    await this.#user.check();
     for (const token of this.#revoked.slice(-2)) {
       for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
         if ((await this.#overRedis(token, machine)(`${token.info.prefix}key`, false)) !== 'served') continue;
@@ -116,7 +116,7 @@ export class TokenWorkload implements Scenario {
     const holders = [
       this.#hold(token, machine, this.#overNative(native)).finally(() => native.close()),
       this.#hold(token, machine, this.#overRedis(token, machine)),
-      this.#hold(token, machine, () => tokenOverHttp(machine, text, (requester) => this.#user.act(requester))),
+      this.#hold(token, machine, () => overHttp(machine, text)),
     ];
     this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
     await scheduler.sleep(random.between(0, USE_MS_MAX));
@@ -231,6 +231,20 @@ export class TokenWorkload implements Scenario {
         : 'unavailable';
     };
   }
+}
+
+/** Authenticates one request, as the HTTP listener does. */
+async function overHttp(machine: Machine, token: string): Promise<Response> {
+  const { node } = machine;
+  if (node === undefined) return 'unavailable';
+  const credentials = [passwordCredential(Buffer.from(token))];
+  const outcome = await outcomeOf(
+    withRequester(machine, async () =>
+      node.authenticator.authenticate({ address: 'http', isLocal: false }, credentials),
+    ),
+  );
+  if (outcome.ok) return 'served';
+  return outcome.failure.code === 'NOT_AUTHORISED' ? 'refused' : 'unavailable';
 }
 
 function servedWithinScope(id: string): Response {

@@ -18,8 +18,8 @@ export function newCounts() {
     tokenRefusals: 0,
     /** Uses of a token, long after its revocation, that a node could neither refuse nor serve. */
     tokensUnverified: 0,
-    boundaryWrites: 0,
-    refusedBeforeUpgrade: 0,
+    faults: 0,
+    entries: 0,
     /** Computations that took virtual time. */
     stalls: 0,
     crashes: 0,
@@ -56,7 +56,9 @@ export function newCounts() {
     lostFrames: 0,
     duplicatedFrames: 0,
     reorderedFrames: 0,
+    /** Writes and reads whose replies were checked, and writes that were refused. */
     acknowledged: 0,
+    refusedWrites: 0,
     redisAcknowledged: 0,
     /** Of client-side caches. */
     invalidations: 0,
@@ -87,13 +89,6 @@ export function newCounts() {
     replacingRestores: 0,
     mergingRestores: 0,
     emptyRestores: 0,
-    hashWrites: 0,
-    setWrites: 0,
-    listWrites: 0,
-    zsetWrites: 0,
-    nativeCollectionWrites: 0,
-    inlineToPaged: 0,
-    pagedToInline: 0,
     pagesFreed: 0,
   };
 }

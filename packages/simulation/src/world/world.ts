@@ -8,11 +8,13 @@ import { Network } from '../host/network.ts';
 import { Checker } from '../invariants/checker.ts';
 import { ClusterTime } from '../invariants/cluster-time.ts';
 import { Identities } from '../invariants/identities.ts';
-import { Violation } from '../invariants/violation.ts';
+import { asViolation, Violation } from '../invariants/violation.ts';
+import { Model } from '../model/model.ts';
 import { type Counts, newCounts } from './counts.ts';
 import { Random } from './random.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trace, type TraceLine } from './trace.ts';
+import { Triggers } from './triggers.ts';
 
 /** What all parts of one simulation share. Everything in it comes from one seed. */
 export class World {
@@ -25,8 +27,11 @@ export class World {
   /** Replaced by a recovery. */
   checker = new Checker();
   time = new ClusterTime();
+  /** Replaced by a recovery that loses data. */
+  model: Model;
+  readonly triggers: Triggers;
   /** The node that won the latest election. */
-  leader: { readonly replica: Replica; readonly term: number } | undefined;
+  leader: { readonly replica: Replica; readonly term: number; readonly life: Life } | undefined;
   readonly identities = new Identities();
   /** The incarnation numbers of nodes that run on a copied disk. */
   readonly copyLives = new Set<number>();
@@ -50,6 +55,8 @@ export class World {
     this.seed = seed;
     this.profile = profile;
     this.scheduler = new Scheduler(() => this.#endTurn());
+    this.model = this.newModel();
+    this.triggers = new Triggers(this.scheduler);
     this.trace = new Trace(() => this.scheduler.nowMs, sink);
     const stream = (name: string) => new Random(seed, name);
     this.random = {
@@ -65,6 +72,10 @@ export class World {
     };
     this.network = new Network({ ...this, random: this.random.network });
     this.network.windowBytes = profile.windowBytes;
+  }
+
+  newModel(): Model {
+    return new Model(!('sessions.fieldRevisions' in this.profile.thresholds), (error) => this.fail(asViolation(error)));
   }
 
   unusedIp(): string {

@@ -1,5 +1,5 @@
-import type { KeyAccess, ObservedTransaction } from '@holdfast/linearizability';
-import type { Resp } from './resp-client.ts';
+import type { KeyAccess, ObservedTransaction } from '../../../packages/linearizability/src/index.ts';
+import { isRefusal, isUnknownOutcome, type Resp } from '../../../packages/simulation/src/redis/resp-client.ts';
 
 export interface Step {
   readonly type: KeyAccess['type'];
@@ -10,16 +10,7 @@ export interface Step {
 const idDigits = 7;
 const idPattern = new RegExp(`.{1,${idDigits}}`, 'g');
 
-/** Whether an error promises that nothing was written. */
-export function isRefusal({ message }: Error): boolean {
-  return /^(LOADING|OOM) |nothing was written|wrote nothing/.test(message);
-}
-
-export function isUnknownOutcome({ message }: Error): boolean {
-  return message.startsWith('ERR outcome unknown');
-}
-
-export function idsIn(value: string): number[] {
+function idsIn(value: string): number[] {
   return value.match(idPattern)?.map(Number) ?? [];
 }
 

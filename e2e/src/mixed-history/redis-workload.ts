@@ -1,12 +1,11 @@
-import type { Requester } from '@holdfast/frontend';
-import type { Random } from '../world/random.ts';
-import { Recorder, type Step } from './recorder.ts';
-import type { Resp, RespClient } from './resp-client.ts';
+import type { Client } from '@holdfast/client';
+import type { Resp, RespClient } from '../../../packages/simulation/src/redis/resp-client.ts';
+import type { Random } from '../../../packages/simulation/src/world/random.ts';
+import { Recorder, type Step } from './redis-recorder.ts';
 
-type NativeClient = Pick<Requester, 'get' | 'store'>;
+type NativeClient = Pick<Client, 'get' | 'store'>;
 
-/** A simulated cluster, or one of real processes. */
-export interface RedisTarget {
+interface RedisTarget {
   nowMs(): number;
   sleep(durationMs: number): Promise<void>;
   /** Waits between two bursts of a client. */
@@ -34,7 +33,7 @@ for i = 2, #ARGV, 2 do
 end
 return out`;
 
-/** Pipelines, transactions, WATCH, scripts and expiry on a few contended keys, mixed with native writes. */
+/** Pipelines, transactions, WATCH, scripts, expiry and native writes on a few contended keys. */
 export class RedisWorkload {
   readonly recorder: Recorder;
   readonly #target: RedisTarget;

@@ -1,0 +1,35 @@
+import type { Principal } from '@holdfast/frontend';
+import type { Machine } from '../cluster/machine.ts';
+import type { Window } from '../model/replies.ts';
+import type { World } from '../world/world.ts';
+import type { Inputs } from './inputs.ts';
+
+/** What a caller of the mix works with. */
+export interface CallerPorts {
+  readonly world: World;
+  /** With only one, it stays with that node whatever happens to it. */
+  readonly machines: readonly Machine[];
+  readonly inputs: Inputs;
+  readonly principal: Principal;
+  /** The root secret, or the text of the principal's token. */
+  readonly token: string;
+  readonly name: string;
+}
+
+export interface Caller {
+  /** Sends up to this many requests at once, and checks their replies. False if the cluster was unavailable. */
+  burst(size: number): Promise<boolean>;
+  /** The next burst uses a new process or connection. */
+  leave(): void;
+}
+
+/** Call it when a request is sent, and the function that it returns when the reply arrives. */
+export function beginWindow(world: World): () => Window {
+  const { leader } = world;
+  const { history } = world.model;
+  const from = history.position;
+  const isLeading = leader?.life.isAlive && !leader.life.isPaused && leader.replica.raft.isLeader;
+  const clusterTimeMs = isLeading ? leader.replica.clusterClock.nowMs() : 0;
+  // The clock of a later leader may be behind.
+  return () => ({ from, to: history.position, earliestMs: world.leader === leader ? clusterTimeMs : 0 });
+}

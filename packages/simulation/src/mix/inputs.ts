@@ -1,0 +1,134 @@
+import { limits, type Scope } from '@holdfast/protocol';
+import { BoundaryInputs } from '../inputs/boundary-inputs.ts';
+import { isWithin, type Session, type State } from '../model/history.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+
+/** A run has this many times its largest input. After that, its inputs are small. */
+const LARGE_INPUTS = 4;
+const NAME_BYTES_MAX = 70_000;
+
+/** The keys, names and values of one seed. There are few of each, so that commands meet. */
+export class Inputs {
+  readonly random: Random;
+  readonly keys: readonly string[];
+  /** Of the caller who is drawing. It mostly names keys in its scope. */
+  scope: Scope | undefined;
+  readonly #world: World;
+  /** Undefined unless the seed uses boundary inputs. */
+  readonly #boundary: BoundaryInputs | undefined;
+  readonly #names: readonly string[];
+  readonly #ttlMsMax: number;
+  readonly #valueBytesMax: number;
+  readonly #optionShare: number;
+  #budgetBytes: number;
+  #count = 0;
+
+  constructor(world: World, random: Random, keys: number, hasBoundaries: boolean) {
+    this.#world = world;
+    this.random = random;
+    const boundary = hasBoundaries ? new BoundaryInputs(random) : undefined;
+    this.#boundary = boundary;
+    const odd = boundary?.names(keys, random.pick([16, 400, Math.min(world.profile.inputBytesMax, 30_000)])) ?? [];
+    this.keys = Array.from(
+      { length: keys },
+      (_, i) => `${['a/', 'a/', odd.length > 0 ? '' : 'b/'][i % 3]}${odd[i] ?? i}`,
+    );
+    const names = random.pick([2, 3, 6, 24]);
+    this.#names = boundary?.names(names, limits.fieldBytesMax) ?? Array.from({ length: names }, (_, i) => String(i));
+    this.#ttlMsMax = random.pick([20, 200, 200, 1_000, 5_000]);
+    this.#valueBytesMax = random.pick([0, 0, 40, 300, 2_000]);
+    this.#optionShare = random.pick([0.15, 0.3, 0.5]);
+    this.#budgetBytes = LARGE_INPUTS * world.profile.inputBytesMax;
+  }
+
+  /** What the cluster holds now, so that conditions often hold, or only just fail. */
+  get state(): State {
+    return this.#world.model.history.at();
+  }
+
+  /** Whether to use an option. */
+  option(): boolean {
+    return this.random.chance(this.#optionShare);
+  }
+
+  some<T>(least: number, most: number, draw: () => T): T[] {
+    return Array.from({ length: least + this.random.below(most - least + 1) }, draw);
+  }
+
+  /** Prefers keys that suit the command. */
+  key(suits = (_key: string): boolean => true): string {
+    const scope = this.scope && { ...this.scope, db: 0 };
+    for (let tries = this.random.pick([0, 4, 4, 4, 4, 4, 4]); ; tries -= 1) {
+      const key = this.random.pick(this.keys);
+      if (tries === 0 || (isWithin(scope, key) && suits(key))) return key;
+    }
+  }
+
+  session(id: string): Session | undefined {
+    return this.state.get(id);
+  }
+
+  revision(id: string): number {
+    return Math.max(1, (this.session(id)?.revision ?? 1) - this.random.pick([0, 0, 0, 1, 5, 50]));
+  }
+
+  /** Of a field or member. */
+  name(): string {
+    return this.random.pick(this.#names);
+  }
+
+  /** Whole sessions and hashes may have more and longer names than a patch. */
+  wideNames(): string[] {
+    const count = this.random.pick([2, 5, 16, 130]);
+    const bytesMax = Math.min(NAME_BYTES_MAX, Math.floor(this.#largest() / count));
+    const names = this.#boundary?.series(count, Math.max(16, bytesMax)) ?? this.some(3, 12, () => `n${this.#count++}`);
+    this.#budgetBytes -= names.join('').length;
+    return names;
+  }
+
+  /** Never the same twice. */
+  serial(): string {
+    return String(++this.#count);
+  }
+
+  /** Never the same twice, and often a number. */
+  value(): string {
+    const number = this.serial();
+    if (this.random.chance(0.4)) return number;
+    // A change often leaves the size as it was.
+    const length = this.random.pick([this.#valueBytesMax, this.random.below(this.#valueBytesMax)]);
+    const value = this.#boundary?.text(this.#largest(), number) ?? number.padEnd(length, 'v');
+    this.#budgetBytes -= value.length;
+    return value;
+  }
+
+  /** For Redis: one character for each byte, and not always UTF-8. */
+  bytes(): string {
+    const binary = this.random.chance(0.2) ? this.#boundary?.bytes(300) : undefined;
+    return Buffer.from(binary ?? '').toString('latin1') + bytesOf(this.value());
+  }
+
+  ttlMs(): number {
+    return this.random.chance(0.2) ? this.random.pick([60_000, 90_000]) : 1 + this.random.below(this.#ttlMsMax);
+  }
+
+  /** A log time near the present. */
+  timeMs(): number {
+    return this.state.timeMs + Math.round(this.random.between(-0.5, 1) * this.#ttlMsMax);
+  }
+
+  user(): string {
+    return this.random.pick(['ann', 'ann', 'bob']);
+  }
+
+  #largest(): number {
+    const { inputBytesMax } = this.#world.profile;
+    const isLarge = this.#budgetBytes > 0 && this.random.chance(0.3);
+    return isLarge ? Math.min(inputBytesMax, limits.valueBytesMax - 65_536) : Math.min(inputBytesMax, 300);
+  }
+}
+
+export function bytesOf(text: string): string {
+  return Buffer.from(text).toString('latin1');
+}

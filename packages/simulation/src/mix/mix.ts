@@ -1,0 +1,217 @@
+import { type Principal, rootPrincipal } from '@holdfast/frontend';
+import type { Operation } from '@holdfast/linearizability';
+import { formatToken, incrementCommand, limits, type Scope, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import type { Machine } from '../cluster/machine.ts';
+import { ROOT_SECRET } from '../cluster/platform.ts';
+import { Violation } from '../invariants/violation.ts';
+import { Client } from '../workload/client.ts';
+import type { Scenario } from '../workload/scenario.ts';
+import type { Random } from '../world/random.ts';
+import type { World } from '../world/world.ts';
+import type { Caller, CallerPorts } from './caller.ts';
+import { Inputs } from './inputs.ts';
+import { drawShape, type Shape } from './presets.ts';
+import { RecordedCaller } from './recorded-caller.ts';
+import { RedisCaller } from './redis-caller.ts';
+import { SessionCaller } from './session-caller.ts';
+
+type Identity = Pick<CallerPorts, 'principal' | 'token'>;
+
+const root: Identity = { principal: rootPrincipal('http'), token: ROOT_SECRET.toString() };
+const rights: readonly { readonly role: 'app' | 'read'; readonly scope: Scope | undefined }[] = [
+  { role: 'app', scope: { prefix: 'a/', db: 0 } },
+  { role: 'app', scope: { prefix: 'a/', db: 1 } },
+  { role: 'app', scope: { prefix: 'b/', db: 0 } },
+  { role: 'app', scope: { prefix: '', db: 0 } },
+  { role: 'read', scope: undefined },
+];
+/** How many waves a caller waits for a burst, before it goes on beside it. */
+const PATIENCE_WAVES = 6;
+const OPEN_BURSTS_MAX = 3;
+const WAVES_MAX = 60;
+/** The share of a run's requests that callers may send ahead of time. */
+const LEAD = 0.15;
+const WRITES_MIN = 600;
+const KEPT_REPLIES = 60;
+const REFUSALS_MAX = 30;
+
+/** Native, HTTP and Redis callers that send any request on the same few keys. The model checks every reply. */
+export class Mix implements Scenario {
+  /** Of the recorded callers. */
+  readonly history: Operation[] = [];
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  readonly #random: Random;
+  readonly #shape: Shape;
+  readonly #inputs: Inputs;
+  readonly #startMs: number;
+  readonly #firstEntry: number;
+  #wave: Promise<void> | undefined;
+  #requests = 0;
+  #isOver = false;
+
+  constructor(world: World, machines: readonly Machine[]) {
+    this.#world = world;
+    this.#machines = machines;
+    this.#startMs = world.scheduler.nowMs;
+    this.#firstEntry = world.counts.entries;
+    this.#random = world.random.clients.stream('mix');
+    this.#shape = drawShape(this.#random, world.profile);
+    this.#inputs = new Inputs(world, this.#random, this.#shape.keys, this.#shape.hasBoundaries);
+  }
+
+  async run(): Promise<void> {
+    const { hasQuota, commands } = this.#shape;
+    // A history cannot express a flush.
+    const recorded = commands.some(({ name }) => name.startsWith('flush')) ? [] : (['recorded', 'recorded'] as const);
+    const callers = [...this.#shape.callers, ...recorded];
+    await Promise.all([...callers.map((kind, i) => this.#live(kind, i)), hasQuota && this.#setQuota()]);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  /** Uses the recovered cluster, and lists all sessions through every node. */
+  async readAll(): Promise<void> {
+    await this.#catchUp();
+    const list = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor: null, withData: true } as const;
+    for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
+      const caller = new SessionCaller(this.#portsOf([machine], root, 'auditor'), [], 'http');
+      while (!(await caller.run([list]))) await this.#world.scheduler.sleep(100);
+    }
+    if (this.#world.profile.workload === 'callers') await this.#keepReplies();
+  }
+
+  /** Makes up for the writes that the faults have prevented. Bursts grow for as long as their requests share log entries. */
+  async #catchUp(): Promise<void> {
+    const { counts } = this.#world;
+    const { operations, commands, forms } = this.#shape;
+    const ports = this.#portsOf(this.#machines, root, 'latecomer');
+    const callers = [new SessionCaller(ports, operations, 'http'), new RedisCaller(ports, commands, forms)];
+    for (let size = 12; callers.length > 0 && counts.acknowledged < WRITES_MIN; size = Math.min(3 * size, 200)) {
+      for (const caller of [...callers]) {
+        const { entries, acknowledged } = counts;
+        await caller.burst(size);
+        if (counts.acknowledged - acknowledged > counts.entries - entries) continue;
+        callers.splice(callers.indexOf(caller), 1);
+        caller.leave();
+      }
+    }
+    for (const caller of callers) caller.leave();
+  }
+
+  /** A caller that chooses its request IDs never acknowledges a reply. It must be able to write all the same. */
+  async #keepReplies(): Promise<void> {
+    const caller = new SessionCaller(this.#portsOf(this.#machines, root, 'auditor'), [], 'http with IDs');
+    const thenDo = Array(10).fill(incrementCommand('kept', 'count', { create: true }));
+    for (let [left, refusals] = [KEPT_REPLIES, 0]; left > 0; ) {
+      if (await caller.run([{ type: 'txn', guards: [], thenDo, elseDo: [] }])) [left, refusals] = [left - 1, 0];
+      else if (++refusals === REFUSALS_MAX)
+        throw new Violation(
+          'a new client can write',
+          `the idle cluster refuses transaction ${KEPT_REPLIES - left + 1}`,
+        );
+    }
+  }
+
+  async #live(kind: Shape['callers'][number] | 'recorded', number: number): Promise<void> {
+    const random = this.#random;
+    const { operations, commands, forms, scopedShare, pinnedShare, burstMax, rounds, leaveChance } = this.#shape;
+    const isScoped = kind !== 'recorded' && random.chance(scopedShare);
+    const identity = isScoped ? await this.#createToken(`${kind}-${number}`) : root;
+    const machines = random.chance(pinnedShare)
+      ? [this.#machines[number % this.#world.profile.nodes] as Machine]
+      : this.#machines;
+    const ports = this.#portsOf(machines, identity, `${kind} ${number}`);
+    const newCaller = (): Caller => {
+      if (kind === 'recorded') return new RecordedCaller(ports, this.history, number);
+      if (kind === 'redis') return new RedisCaller(ports, commands, forms);
+      return new SessionCaller(ports, operations, kind === 'http' && random.chance(0.3) ? 'http with IDs' : kind);
+    };
+    // The native client sends the writes on one session one after the other.
+    const sizeMax = kind === 'native' ? Math.min(burstMax, this.#shape.keys) : burstMax;
+    let caller = newCaller();
+    // Long bursts would only add to the refusals of an unavailable node.
+    let isServed = true;
+    const open = new Map<Caller, Promise<void>>();
+    const work = async (own: Caller): Promise<void> => {
+      await this.#world.scheduler.sleep(random.between(0, this.#shape.spreadMs));
+      for (let left = 1 + random.below(rounds); left > 0 && own === caller && !this.#isOver; left -= 1)
+        isServed = await own.burst(this.#burstSize(isServed ? sizeMax : 3));
+      open.delete(own);
+      if (own !== caller || random.chance(leaveChance)) own.leave();
+    };
+    for (let waited = 0; !this.#isOver; await this.#nextWave()) {
+      if (open.has(caller)) {
+        if (++waited < PATIENCE_WAVES || open.size >= OPEN_BURSTS_MAX) continue;
+        caller.leave();
+        caller = newCaller();
+        isServed = false;
+      }
+      waited = 0;
+      open.set(caller, work(caller));
+    }
+    await Promise.all(open.values());
+    caller.leave();
+  }
+
+  /** The share of the run that has passed. */
+  get #progress(): number {
+    return (this.#world.scheduler.nowMs - this.#startMs) / this.#world.profile.faultMs;
+  }
+
+  /** Spreads the run's requests over its length. */
+  #burstSize(sizeMax: number): number {
+    const due = this.#shape.requests * Math.min(1, this.#progress + LEAD) - this.#requests;
+    const size = 1 + this.#random.below(Math.min(sizeMax, Math.max(3, due)));
+    this.#requests += size;
+    return size;
+  }
+
+  /** All callers work at once and then rest, so that few requests make many races. */
+  #nextWave(): Promise<void> {
+    this.#wave ??= this.#rest().finally(() => {
+      this.#wave = undefined;
+    });
+    return this.#wave;
+  }
+
+  /** Spreads the run's log entries, which decide its cost, over its length. A new leader gets requests at once. */
+  async #rest(): Promise<void> {
+    const { triggers, profile, counts } = this.#world;
+    const isAhead = (): boolean => counts.entries - this.#firstEntry > this.#shape.entries * this.#progress;
+    do {
+      const restMs = this.#random.between(0, (2 * profile.faultMs) / WAVES_MAX);
+      if (await new Promise((resolve) => triggers.wait('election', restMs, resolve))) return;
+    } while (isAhead() && !this.#isOver);
+  }
+
+  /** The root identity if that fails. */
+  async #createToken(label: string): Promise<Identity> {
+    const name = `${label}-${Math.round(this.#world.scheduler.nowMs)}`;
+    const { role, scope } = this.#random.pick(rights);
+    const token = formatToken(name, this.#random.bytes(tokenSecretBytes));
+    const granted = { name, role, prefix: scope?.prefix || null, db: scope?.db ?? null, validMs: null };
+    const created = await this.#administer({ type: 'create-token', ...granted, ...verifierOf(Buffer.from(token)) });
+    const principal: Principal = { name, role, scope, address: 'http' };
+    return created ? { principal, token } : root;
+  }
+
+  #setQuota(): Promise<boolean> {
+    const sessionsMax = 1 + this.#random.below(this.#shape.keys);
+    const [sizeBytesMax, evictAfterMs] = [this.#random.pick([null, 3_000]), this.#random.pick([null, 20])];
+    return this.#administer({ type: 'set-quota', prefix: 'a/', db: 0, sessionsMax, sizeBytesMax, evictAfterMs });
+  }
+
+  async #administer(command: Parameters<Client['submit']>[0]): Promise<boolean> {
+    const admin = new Client(this.#world, this.#machines, 1);
+    const submitted = await admin.submit(command);
+    admin.close();
+    return typeof submitted !== 'string';
+  }
+
+  #portsOf(machines: readonly Machine[], identity: Identity, name: string): CallerPorts {
+    return { world: this.#world, machines, inputs: this.#inputs, ...identity, name };
+  }
+}

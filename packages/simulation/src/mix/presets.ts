@@ -1,0 +1,122 @@
+/** Which part of the mix a seed uses. What one kind of request hides, a seed without it shows (swarm testing). */
+import { isPreset, type Profile, type WorkloadKind } from '../faults/profile.ts';
+import type { Random } from '../world/random.ts';
+import type { Form } from './redis-caller.ts';
+import { type RedisCommand, redisCommands } from './redis-commands.ts';
+import { type SessionOperation, sessionRequests } from './session-requests.ts';
+
+export interface Shape {
+  readonly callers: readonly ('native' | 'http' | 'redis')[];
+  /** Requests are drawn from these, which may have repeats. */
+  readonly operations: readonly SessionOperation[];
+  readonly commands: readonly RedisCommand[];
+  readonly forms: readonly Form[];
+  readonly keys: number;
+  readonly hasBoundaries: boolean;
+  readonly hasQuota: boolean;
+  /** Of the callers: those with a token of their own, and those that stay with one node. */
+  readonly scopedShare: number;
+  readonly pinnedShare: number;
+  /** About how many log entries and requests the run has at most. */
+  readonly entries: number;
+  readonly requests: number;
+  /** In each wave, a caller waits up to `spreadMs`, and then sends up to `rounds` bursts of up to `burstMax` requests. */
+  readonly spreadMs: number;
+  readonly rounds: number;
+  readonly burstMax: number;
+  /** That a caller starts a wave with a new process or connection. */
+  readonly leaveChance: number;
+}
+
+/** If one is lowered, a long burst would use up the run's log entries. */
+const BATCH_LIMITS = ['redis.openCommands', 'redis.runUnits', 'redis.runBytes'];
+
+const named = (pattern: RegExp): RedisCommand[] =>
+  redisCommands.filter(({ name, group }) => pattern.test(`${name} ${group}`));
+const times = <T>(count: number, item: T): T[] => Array(count).fill(item);
+const mixed: Shape['callers'] = ['native', 'http', 'redis', 'redis', 'native', 'redis'];
+
+const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
+  sessions: { callers: ['native', 'native', 'native', 'native', 'http', 'http'] },
+  crowd: { callers: times(4, mixed).flat(), keys: 24 },
+  reads: {
+    callers: [...mixed, ...mixed],
+    operations: ['store', 'get', 'get'],
+    commands: named(/^(get|mget|set) /),
+    pinnedShare: 1,
+    burstMax: 1,
+    rounds: 4,
+  },
+  population: { keys: 96 },
+  boundaries: { hasBoundaries: true },
+  counters: {
+    callers: mixed,
+    operations: ['increment', 'get'],
+    commands: named(/^(incr|hincrby|append|hset|get) /),
+    keys: 3,
+  },
+  strings: { callers: ['native', ...times(5, 'redis' as const)], commands: named(/ (Strings|Keys|Expiry)$/) },
+  collections: {
+    callers: ['native', ...times(5, 'redis' as const)],
+    commands: named(/ (Hashes|Lists|Sets|Sorted sets)$|^(del|rename|copy|pexpire) /),
+  },
+  callers: {
+    callers: ['native', 'native', 'native', 'http', 'http', 'http'],
+    operations: ['store', 'store', 'take', 'txn', 'increment'],
+    hasBoundaries: true,
+    leaveChance: 0.7,
+  },
+  queues: {
+    callers: times(5, 'redis'),
+    commands: named(/^(b[lrz]\w+|rpush|lpush|zadd) /),
+    forms: ['command'],
+    burstMax: 2,
+    rounds: 3,
+  },
+  tokens: { scopedShare: 0.7 },
+};
+
+export function drawShape(random: Random, { workload, nodes, thresholds }: Profile): Shape {
+  const subset = <T>(all: readonly T[], share = random.pick([0.2, 0.5, 1])): T[] =>
+    all.filter(() => random.chance(share));
+  const isAlone = isPreset(workload);
+  const groups = ['Keys', 'Expiry', ...subset(['Strings', 'Hashes', 'Lists', 'Sets', 'Sorted sets', 'Databases'], 0.4)];
+  // The keys of another workload must stay.
+  const usable = redisCommands.filter(
+    ({ name, group }) => groups.includes(group) && (isAlone || !name.startsWith('flush')),
+  );
+  const creators = usable.filter(({ name }) => /^(append|incr|hset|rpush|sadd|zadd)$/.test(name));
+  return {
+    callers: [
+      random.pick(['http', 'redis']),
+      ...Array.from({ length: isAlone ? random.pick([3, 5, 8]) : 1 }, () => random.pick(mixed)),
+    ],
+    operations: ['store', 'store', 'store', 'get', ...subset(Object.keys(sessionRequests) as SessionOperation[])],
+    commands: [
+      ...times(6, [...creators, ...named(/^set /)]).flat(),
+      ...times(3, named(/^(get|del) /)).flat(),
+      ...subset(usable),
+    ],
+    forms: [
+      ...times(4, [
+        'command',
+        'command',
+        'command',
+        ...subset(['transaction', 'watch', 'script'], 0.6),
+      ] as Form[]).flat(),
+      'abandoned',
+    ],
+    keys: random.pick([2, 3, 6, 6, 12]),
+    hasBoundaries: false,
+    hasQuota: isAlone && random.chance(0.15),
+    scopedShare: random.pick([0, 0.3, 0.6]),
+    pinnedShare: random.pick([0, 0.5, 1]),
+    entries: (isAlone ? 450 : 150) / Math.max(2, nodes),
+    requests: isAlone ? 1_500 : 1_000,
+    spreadMs: random.pick([0, 0, 3]),
+    rounds: random.pick([1, 1, 3]),
+    burstMax: random.pick(BATCH_LIMITS.some((name) => name in thresholds) ? [3, 12, 40] : [12, 200, 400, 400, 400]),
+    leaveChance: random.pick([0, 0.05, 0.3]),
+    ...presets[workload],
+  };
+}

@@ -1,0 +1,200 @@
+import { createHash } from 'node:crypto';
+import { exactTextSince } from '@holdfast/protocol';
+import { commandGroups } from '@holdfast/redis/simulated';
+import { idOf } from '@holdfast/redis/values';
+import { show } from '../model/compare.ts';
+import type { Position } from '../model/history.ts';
+import { nameOfUnit } from '../model/ledger.ts';
+import { script, type Unit, type Words } from '../model/redis-units.ts';
+import { checkReply } from '../model/replies.ts';
+import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
+import { connectRedis } from '../redis/simulated-socket.ts';
+import { chooseMachine } from '../workload/native-client.ts';
+import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
+import { bytesOf } from './inputs.ts';
+import { drawCommand, type RedisCommand } from './redis-commands.ts';
+
+export type Form = 'command' | 'transaction' | 'watch' | 'script' | 'abandoned';
+
+const writeNames = new Set(
+  Object.values(commandGroups)
+    .flat()
+    .filter(({ access }) => access === 'write')
+    .map(({ name }) => name),
+);
+/** That a connection closes its sending half while it waits for replies. */
+const CLOSE_CHANCE = 0.05;
+const sha = createHash('sha1').update(script).digest('hex');
+
+interface Session {
+  readonly client: RespClient;
+  database: number;
+  /** Of its last answered unit. No later one may precede it. */
+  position: Position;
+}
+
+/** A Redis connection that pipelines commands, transactions and scripts. */
+export class RedisCaller implements Caller {
+  readonly #ports: CallerPorts;
+  readonly #commands: readonly RedisCommand[];
+  readonly #forms: readonly Form[];
+  #session: Promise<Session | undefined> | undefined;
+
+  constructor(ports: CallerPorts, commands: readonly RedisCommand[], forms: readonly Form[]) {
+    this.#ports = ports;
+    this.#commands = commands;
+    this.#forms = forms;
+  }
+
+  leave(): void {
+    void this.#session?.then((session) => session?.client.end());
+    this.#session = undefined;
+  }
+
+  async burst(size: number): Promise<boolean> {
+    const { world, inputs } = this.#ports;
+    this.#session ??= this.#connect();
+    const session = await this.#session;
+    const sent: Promise<boolean>[] = [];
+    for (let left = size; left > 0 && session !== undefined && !session.client.isClosed; left -= 1) {
+      const drawn = inputs.random.pick(this.#forms);
+      // WATCH waits for all earlier replies, so long bursts have it seldom.
+      const form = drawn === 'watch' && !inputs.random.chance(6 / size) ? 'command' : drawn;
+      if (inputs.random.chance(0.3 / size)) this.#select(session);
+      const watched = form === 'watch' ? await this.#watch(session) : new Map();
+      if (session.client.hasEnded) break;
+      // A violation fails the run as an unhandled rejection, even while this burst waits.
+      sent.push(this.#send(session, form, watched));
+      if (inputs.random.chance(1 / size)) await world.scheduler.sleep(inputs.random.between(0, 3));
+    }
+    if (session !== undefined && inputs.random.chance(CLOSE_CHANCE))
+      await world.scheduler.sleep(inputs.random.between(0, 20)).then(session.client.end);
+    const answered = (await Promise.all(sent)).filter(Boolean).length;
+    if (session === undefined || session.client.isClosed || session.client.hasEnded) this.leave();
+    return 2 * answered > sent.length;
+  }
+
+  async #connect(): Promise<Session | undefined> {
+    const { machines, inputs, principal, token } = this.#ports;
+    const client = connectRedis(chooseMachine(machines, inputs.random));
+    const database = principal.scope?.db ?? Number(inputs.random.chance(0.1));
+    const replies = await Promise.all([client.send('AUTH', token), client.send('SELECT', String(database))]);
+    if (replies.every((reply) => reply === 'OK')) return { client, database, position: 0 };
+    client.end();
+    return undefined;
+  }
+
+  /** In the middle of a pipeline. */
+  #select(session: Session): void {
+    const { inputs, principal } = this.#ports;
+    if (principal.scope !== undefined || session.client.hasEnded) return;
+    session.database = Number(inputs.random.chance(0.3));
+    void session.client.send('SELECT', String(session.database));
+  }
+
+  /** Leaves time for others to change the keys. */
+  async #watch({ client, database }: Session): Promise<Map<string, Position>> {
+    const { world, inputs, principal } = this.#ports;
+    inputs.scope = principal.scope;
+    const keys = inputs.some(1, 2, () => inputs.key());
+    const reply = await client.send('WATCH', ...keys.map(bytesOf));
+    const { position } = world.model.history;
+    world.trace.line(this.#ports.name, () => `gets ${show(reply)} for WATCH ${show(keys)}`);
+    await world.scheduler.sleep(inputs.random.between(0, inputs.random.pick([0, 5, 30, 200])));
+    // Watching a key again must not forget a change.
+    if (inputs.option() && !client.hasEnded) void client.send('WATCH', bytesOf(inputs.random.pick(keys)));
+    const isForbidden = reply instanceof Error && reply.message.startsWith('NOPERM');
+    return new Map(isForbidden ? [] : keys.map((key) => [idOf(database, Buffer.from(key)), position]));
+  }
+
+  #draw(form: Form, database: number): Words[] {
+    const { inputs, principal } = this.#ports;
+    inputs.scope = principal.scope;
+    const draw = (): Words => {
+      const command = inputs.random.pick(this.#commands);
+      return form === 'command' && command.group === 'Databases'
+        ? ['get', bytesOf(inputs.key())]
+        : drawCommand(inputs, command, database);
+    };
+    if (form === 'command') return [draw()];
+    const commands = inputs.some(1, 4, draw);
+    if (form !== 'script') return commands;
+    // It declares one key at most, whichever it uses.
+    const keys = inputs.some(0, 1, () => bytesOf(inputs.key()));
+    const args = commands.flatMap((words) => [String(words.length), ...words]);
+    return [[inputs.random.chance(0.2) ? 'eval_ro' : 'eval', script, String(keys.length), ...keys, ...args]];
+  }
+
+  /** Resolves to whether it was answered. */
+  async #send(session: Session, form: Form, watched: ReadonlyMap<string, Position>): Promise<boolean> {
+    const { world, principal, name } = this.#ports;
+    const { client, database } = session;
+    const commands = this.#draw(form, database);
+    const unit: Unit = { principal, database, commands, isTransaction: form !== 'command' && form !== 'script' };
+    const account = world.model.open(nameOfUnit(unit), () => show(commands));
+    if (account === undefined) {
+      if (form === 'watch') void client.send('UNWATCH');
+      return true;
+    }
+    world.counts.operations += 1;
+    world.trace.line(name, () => `sends ${form} ${show(commands)} in database ${database}`);
+    const endWindow = beginWindow(world);
+    // Only the last promise, so that the replies of a connection are checked in their order.
+    const reply = await this.#linesOf(form, commands)
+      .map((words) => client.send(...words))
+      .at(-1);
+    const window = endWindow();
+    world.trace.line(name, () => `gets ${show(reply)} for ${show(commands[0]?.[0])}`);
+    const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, client);
+    if (status === 'answered') {
+      session.position = checkReply(
+        world.model,
+        unit,
+        reply,
+        { ...window, from: Math.max(window.from, session.position) },
+        account,
+        watched,
+      );
+      const isWrite = !(reply instanceof Error) && commands.some(([command = '']) => writeNames.has(command));
+      world.counts[isWrite ? 'acknowledged' : 'reads'] += 1;
+      world.counts.redisAcknowledged += 1;
+    } else {
+      world.counts[status] += 1;
+      account.end(status === 'unknown', () => show(reply));
+    }
+    return status === 'answered';
+  }
+
+  #linesOf(form: Form, commands: readonly Words[]): readonly Words[] {
+    const { random } = this.#ports.inputs;
+    if (form === 'command') return commands;
+    if (form === 'script') {
+      const bySha = ([command = '', , ...rest]: Words): Words => [command.replace('eval', 'evalsha'), sha, ...rest];
+      return random.chance(0.5) ? commands.map(bySha) : commands;
+    }
+    // A GET without a key aborts the transaction.
+    const end = form !== 'abandoned' ? [['EXEC']] : random.pick([[['DISCARD']], [['GET'], ['EXEC']]]);
+    return [['MULTI'], ...commands, ...end];
+  }
+
+  #statusOf(
+    { commands, isTransaction, principal }: Unit,
+    reply: Resp,
+    client: RespClient,
+  ): 'answered' | 'refusedWrites' | 'unknown' {
+    // A transaction that fails as a whole may have that error for each command.
+    const error = isTransaction && Array.isArray(reply) ? reply[0] : reply;
+    const isBlockingPop = !isTransaction && /^b[lrz]/.test(commands[0]?.[0] ?? '');
+    // A node that closes a connection in order has sent every element that it popped.
+    if (reply === undefined && isBlockingPop && !client.isBroken) return 'refusedWrites';
+    if (reply === undefined || (error instanceof Error && isUnknownOutcome(error))) return 'unknown';
+    // A DEL in steps has failed partway.
+    if (error instanceof Error && error.message.startsWith('ERR only ')) return 'unknown';
+    // A watched key has changed, or a blocking pop has timed out.
+    if (reply === null && (isTransaction || isBlockingPop)) return 'refusedWrites';
+    if (!(error instanceof Error)) return 'answered';
+    const isForbidden = principal.role !== 'root' && reply === error && /^(NOPERM|EXECABORT)/.test(error.message);
+    const mayBeOutdated = this.#ports.world.profile.firstVersion < exactTextSince && /version/.test(error.message);
+    return isRefusal(error) || isForbidden || mayBeOutdated ? 'refusedWrites' : 'answered';
+  }
+}

@@ -1,0 +1,156 @@
+/** Draws every Redis command on keys, with all its options. */
+import { commandGroups } from '@holdfast/redis/simulated';
+import { idOf, typeOf } from '@holdfast/redis/values';
+import type { Words } from '../model/redis-units.ts';
+import { bytesOf, type Inputs } from './inputs.ts';
+
+const expiry = 'EX s|PX ms|EXAT at|PXAT atms';
+const zcombine = '2 k k [WEIGHTS n n] [AGGREGATE SUM|AGGREGATE MIN|AGGREGATE MAX]';
+
+/**
+ * The arguments of commands, by their names. Words in small letters are drawn: see `draws`. One of the alternatives in
+ * parentheses is used, and at most one of those in brackets.
+ */
+const syntax: Readonly<Record<string, string>> = {
+  'get getdel strlen incr decr hlen hgetall hkeys hvals llen scard smembers zcard type': 'k',
+  'persist ttl pttl expiretime pexpiretime': 'k',
+  'mget del unlink exists touch sunion sinter sdiff': 'k [k] [k]',
+  'rename renamenx rpoplpush': 'k k',
+  set: `any v [NX|XX] [GET] [${expiry}|KEEPTTL]`,
+  getex: `k [${expiry}|PERSIST]`,
+  'setnx getset append': 'k v',
+  setex: 'any s v',
+  psetex: 'any ms v',
+  'mset msetnx': 'any v [any v]',
+  'getrange substr lrange ltrim zremrangebyrank': 'k i i',
+  setrange: 'k n v',
+  'incrby decrby': 'k by',
+  incrbyfloat: 'k score',
+  'hset hmset': 'k m v [m v|pairs]',
+  hsetnx: 'k m v',
+  'hdel hmget srem smismember zrem zmscore': 'k m [m]',
+  hincrby: 'k m by',
+  hincrbyfloat: 'k m score',
+  'hget hexists hstrlen sismember zscore': 'k m',
+  hrandfield: 'k [i|i WITHVALUES]',
+  'hscan sscan zscan': 'k 0 [MATCH pattern] COUNT 1000',
+  'lpush rpush lpushx rpushx': 'k (v|m) [v v v]',
+  'lpop rpop spop zpopmin zpopmax': 'k [n]',
+  lmpop: '2 k k (LEFT|RIGHT) [COUNT n]',
+  lmove: 'k k (LEFT|RIGHT) (LEFT|RIGHT)',
+  lset: 'k i v',
+  lindex: 'k i',
+  lpos: 'k m [RANK i] [COUNT n] [MAXLEN n]',
+  linsert: 'k (BEFORE|AFTER) m v',
+  lrem: 'k i m',
+  'blpop brpop bzpopmin bzpopmax': 'k [k] wait',
+  blmpop: 'wait 2 k k (LEFT|RIGHT) [COUNT n]',
+  blmove: 'k k (LEFT|RIGHT) (LEFT|RIGHT) wait',
+  brpoplpush: 'k k wait',
+  sadd: 'k m [m|names]',
+  smove: 'k k m',
+  srandmember: 'k [i]',
+  'sunionstore sinterstore sdiffstore': 'any k [k]',
+  'sintercard zintercard': '2 k k [LIMIT n]',
+  zadd: 'k [NX|XX] [GT|LT] [CH] (INCR score m|score m|score m score m|scored)',
+  zincrby: 'k score m',
+  zmpop: '2 k k (MIN|MAX) [COUNT n]',
+  bzmpop: 'wait 2 k k (MIN|MAX) [COUNT n]',
+  'zrank zrevrank': 'k m [WITHSCORE]',
+  zrandmember: 'k [i|i WITHSCORES]',
+  zrange: 'k (i i|bound bound BYSCORE|bound bound BYSCORE LIMIT n n|- + BYLEX) [REV] [WITHSCORES]',
+  zrangestore: 'any k (i i|bound bound BYSCORE) [REV]',
+  zrevrange: 'k i i [WITHSCORES]',
+  'zrangebyscore zrevrangebyscore': 'k bound bound [WITHSCORES] [LIMIT n n]',
+  'zcount zremrangebyscore': 'k bound bound',
+  // Other bounds are defined only if all scores are equal.
+  'zrangebylex zlexcount zremrangebylex': 'k - +',
+  zrevrangebylex: 'k + - [LIMIT n n]',
+  'zunion zinter': `${zcombine} [WITHSCORES]`,
+  'zunionstore zinterstore': `any ${zcombine}`,
+  zdiff: '2 k k [WITHSCORES]',
+  zdiffstore: 'any 2 k k',
+  sort: 'k [BY lookup|ALPHA] [LIMIT n n] [GET lookup] [ASC|DESC] [STORE any]',
+  sort_ro: 'k [BY lookup|ALPHA] [GET lookup]',
+  copy: 'k k [DB db] [REPLACE]',
+  move: 'k db',
+  memory: 'USAGE k',
+  object: '(ENCODING|REFCOUNT) k',
+  expire: 'k s [NX|XX|GT|LT]',
+  pexpire: 'k ms [NX|XX|GT|LT]',
+  expireat: 'k at [NX|XX|GT|LT]',
+  pexpireat: 'k atms [NX|XX|GT|LT]',
+  // These are atomic only in a transaction or script.
+  keys: 'pattern',
+  scan: '0 [MATCH pattern] COUNT 1000 [TYPE HASH]',
+  'dbsize randomkey flushdb flushall': '',
+};
+
+const types: Readonly<Record<string, string>> = {
+  Strings: 'string',
+  Hashes: 'hash',
+  Lists: 'list',
+  Sets: 'set',
+  'Sorted sets': 'zset',
+};
+
+export interface RedisCommand {
+  readonly name: string;
+  /** Its heading in the manual. */
+  readonly group: string;
+  /** Each part has alternatives, and each of those has words. */
+  readonly parts: readonly { readonly isOptional: boolean; readonly alternatives: readonly Words[] }[];
+}
+
+export const redisCommands: readonly RedisCommand[] = Object.entries(syntax).flatMap(([names, text]) => {
+  const parts = (text.match(/\[.*?\]|\(.*?\)|\S+/g) ?? []).map((part) => ({
+    isOptional: part.startsWith('['),
+    alternatives: part
+      .replace(/[[\]()]/g, '')
+      .split('|')
+      .map((words) => words.split(' ')),
+  }));
+  return names.split(' ').map((name) => {
+    const [group = ''] = Object.entries(commandGroups).find(([, all]) => all.some((each) => each.name === name)) ?? [];
+    return { name, group, parts };
+  });
+});
+
+const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words>> = {
+  any: (inputs) => bytesOf(inputs.key()),
+  v: (inputs) => inputs.bytes(),
+  m: (inputs) => bytesOf(inputs.name()),
+  names: (inputs) => inputs.wideNames().slice(0, 16).map(bytesOf),
+  pairs: (inputs) => inputs.wideNames().flatMap((name) => [bytesOf(name), '1']),
+  scored: (inputs) =>
+    inputs
+      .wideNames()
+      .slice(0, 16)
+      .flatMap((name, i) => [String(i % 4), bytesOf(name)]),
+  n: ({ random }) => 1 + random.below(3),
+  i: ({ random }) => random.below(8) - 4,
+  by: ({ random }) => random.below(1_000),
+  score: ({ random }) => random.below(8) / 2,
+  bound: ({ random }) => random.pick(['-inf', '0', '(1', '2', '+inf']),
+  s: (inputs) => Math.ceil(inputs.ttlMs() / 1_000),
+  ms: (inputs) => inputs.ttlMs(),
+  at: (inputs) => Math.ceil((inputs.timeMs() + inputs.state.wallOffsetMs) / 1_000),
+  atms: (inputs) => inputs.timeMs() + inputs.state.wallOffsetMs,
+  wait: ({ random }) => random.pick([0.005, 0.03, 0.2]),
+  db: ({ random }) => random.below(2),
+  pattern: ({ random }) => random.pick(['*', 'a/*', '*1']),
+  lookup: ({ random }) => random.pick(['a/*', 'b/*', 'a/*->1']),
+};
+
+export function drawCommand(inputs: Inputs, { name, group, parts }: RedisCommand, database: number): Words {
+  const suits = (key: string): boolean => {
+    const session = inputs.session(idOf(database, Buffer.from(key)));
+    if (types[group] === undefined) return session !== undefined;
+    return session === undefined || (session.tree?.kind ?? typeOf(session.data)) === types[group];
+  };
+  const words = parts.flatMap(({ isOptional, alternatives }) =>
+    isOptional && !inputs.option() ? [] : inputs.random.pick(alternatives),
+  );
+  const drawn = words.flatMap((word) => (word === 'k' ? bytesOf(inputs.key(suits)) : (draws[word]?.(inputs) ?? word)));
+  return [name, ...drawn.map(String)];
+}

@@ -1,0 +1,244 @@
+import { Requester } from '@holdfast/frontend';
+import {
+  type Answers,
+  bornTooLateMs,
+  checkCommand,
+  checkQuery,
+  type EventPlace,
+  exactTextSince,
+  type Failure,
+  idsOf,
+  isRequestError,
+  isRetryable,
+  isWrite,
+  type ListItem,
+  mayBeApplied,
+  type Request,
+  type RequestOf,
+} from '@holdfast/protocol';
+import { Violation } from '../invariants/violation.ts';
+import { matches, show } from '../model/compare.ts';
+import { isWithin, type Position } from '../model/history.ts';
+import { type Account, nameOfCommand } from '../model/ledger.ts';
+import { checkAnswer, checkEvents, checkListing, type Window } from '../model/replies.ts';
+import { withRequester } from '../redis/simulated-target.ts';
+import { ClientProcess, chooseMachine, type Outcome, outcomeOf } from '../workload/native-client.ts';
+import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
+import { type SessionOperation, sessionRequests } from './session-requests.ts';
+
+const TIMEOUTS_MS = [10, 30, 100, 300, 1_000, 3_000];
+/** Failures that state what the session was like. */
+const verdicts = ['NOT_FOUND', 'CONFLICT', 'USER_LIMIT'];
+
+interface Call {
+  readonly request: Request;
+  readonly account: Account | undefined;
+  readonly outcome: Outcome;
+  readonly window: Window;
+  /** An earlier attempt ended with an unknown outcome. */
+  readonly isRepeat: boolean;
+  /** Of a native client. */
+  readonly process: ClientProcess | undefined;
+}
+
+/** An application that uses the native client, or calls a node's request service as the HTTP listener does. */
+export class SessionCaller implements Caller {
+  readonly #ports: CallerPorts;
+  readonly #operations: readonly SessionOperation[];
+  readonly #isHttp: boolean;
+  readonly #choosesIds: boolean;
+  readonly #timeoutsMs: readonly number[];
+  /** Stores whose outcome is unknown. */
+  readonly #abandoned: Call[] = [];
+  /** The writes with IDs of its own that have succeeded. */
+  readonly #answered: { readonly request: Request; readonly requestId: string; readonly outcome: Outcome }[] = [];
+  /** A request ID without its sequence number. */
+  #idPrefix: string | undefined;
+  #sequence = 0;
+  #process: ClientProcess | undefined;
+  #cursor: EventPlace | null = null;
+
+  constructor(ports: CallerPorts, operations: readonly SessionOperation[], kind: 'native' | 'http' | 'http with IDs') {
+    this.#ports = ports;
+    this.#operations = operations;
+    this.#isHttp = kind !== 'native';
+    this.#choosesIds = kind === 'http with IDs';
+    this.#timeoutsMs = TIMEOUTS_MS.slice(ports.inputs.random.below(TIMEOUTS_MS.length));
+  }
+
+  leave(): void {
+    this.#idPrefix = undefined;
+    if (this.#process?.isIdle !== true) return;
+    this.#process.close();
+    this.#process = undefined;
+  }
+
+  burst(size: number): Promise<boolean> {
+    const { inputs, principal } = this.#ports;
+    if (this.#answered.length > 0) void this.#repeatOldWrite();
+    inputs.scope = principal.scope;
+    return this.run(Array.from({ length: size }, () => sessionRequests[inputs.random.pick(this.#operations)](inputs)));
+  }
+
+  /** Resolves to whether the cluster has answered most of them. */
+  async run(requests: readonly Request[]): Promise<boolean> {
+    const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request)));
+    // The native client keeps the requests on one session in order, after each write.
+    const written = new Map<string, Position>();
+    for (const call of calls) {
+      if (call === undefined) continue;
+      const ids = this.#isHttp || call.isRepeat || call.request.type === 'read-members' ? [] : idsIn(call.request);
+      const from = Math.max(call.window.from, ...ids.map((id) => written.get(id) ?? 0));
+      const position = this.#check({ ...call, window: { ...call.window, from } });
+      if (call.account !== undefined && position !== undefined) for (const id of ids) written.set(id, position);
+      if (call.process !== undefined && !call.isRepeat) this.#fence(call);
+    }
+    return (
+      2 * calls.filter((call) => call?.outcome.ok === false && isRetryable(call.outcome.failure)).length <
+      requests.length
+    );
+  }
+
+  /** Once a native client has deleted a session, no store that it had abandoned may bring it back. */
+  #fence(call: Call): void {
+    const { request, outcome, process, window } = call;
+    if (request.type === 'store' && !outcome.ok && outcome.failure.code === 'OUTCOME_UNKNOWN')
+      this.#abandoned.push(call);
+    if (!outcome.ok || (request.type !== 'delete' && request.type !== 'take')) return;
+    for (const store of this.#abandoned) {
+      if (store.process === process && idsIn(store.request).some((id) => idsIn(request).includes(id)))
+        store.account?.fence(window.to);
+    }
+  }
+
+  /** Its reply may have been dropped. The model notices if it is applied again. */
+  async #repeatOldWrite(): Promise<void> {
+    const { request, requestId, outcome } = this.#ports.inputs.random.pick(this.#answered);
+    this.#ports.world.counts.repeatedRequests += 1;
+    const again = await this.#send(request, requestId);
+    if (again.ok && !matches(outcome, again))
+      throw new Violation('commands once', `${requestId} returned ${show(outcome)}, and then ${show(again)}`);
+  }
+
+  #newRequestId(): string {
+    const { random, state } = this.#ports.inputs;
+    this.#idPrefix ??= `${Buffer.from(random.bytes(16)).toString('hex')}:${state.timeMs}`;
+    return `${this.#idPrefix}:${++this.#sequence}`;
+  }
+
+  /** Undefined if an equal write is pending. */
+  async #call(given: Request): Promise<Call | undefined> {
+    const { world, inputs, principal, name } = this.#ports;
+    const request = given.type === 'watch' ? { ...given, from: this.#cursor } : given;
+    const account = isWrite(request)
+      ? world.model.open(nameOfCommand(request, principal.scope), () => show(request))
+      : undefined;
+    if (isWrite(request) && account === undefined) return undefined;
+    world.counts.operations += 1;
+    world.trace.line(name, () => `sends ${show(request)}`);
+    const endWindow = beginWindow(world);
+    const requestId = this.#choosesIds && account !== undefined ? this.#newRequestId() : undefined;
+    const sent = request.type === 'list' ? this.#listAll(request) : this.#send(request, requestId);
+    const process = this.#process;
+    let outcome = await sent;
+    let isRepeat = false;
+    while (
+      !outcome.ok &&
+      outcome.failure.code === 'OUTCOME_UNKNOWN' &&
+      outcome.failure.requestId &&
+      inputs.random.chance(0.6)
+    ) {
+      isRepeat = true;
+      world.counts.repeatedRequests += 1;
+      if (inputs.random.chance(0.3)) this.leave();
+      outcome = await this.#send(request, outcome.failure.requestId);
+    }
+    world.trace.line(name, () => `gets ${show(outcome)} for ${request.type}`);
+    if (requestId !== undefined && outcome.ok) this.#answered.push({ request, requestId, outcome });
+    return { request, account, outcome, window: endWindow(), isRepeat, process };
+  }
+
+  #send(request: Request, requestId?: string): Promise<Outcome> {
+    const { world, machines, inputs, principal, token } = this.#ports;
+    const timeoutMs = inputs.random.pick(this.#timeoutsMs);
+    if (!this.#isHttp) {
+      this.#process ??= new ClientProcess(world, machines, token);
+      return this.#process.call(request, timeoutMs, requestId);
+    }
+    const options = { timeoutMs, ...(requestId && { requestId }) };
+    const machine = chooseMachine(machines, inputs.random);
+    return outcomeOf(
+      withRequester(machine, ({ service }) => new Requester(service, principal).execute(request, options)),
+    );
+  }
+
+  async #listAll(query: RequestOf<'list'>): Promise<Outcome> {
+    const items: ListItem[] = [];
+    for (let cursor: string | null = null; ; ) {
+      const outcome: Outcome = await this.#send({ ...query, cursor });
+      if (!outcome.ok) return outcome;
+      const page = outcome.answer as Answers['list'];
+      items.push(...page.items);
+      if (page.cursor === null) return { ok: true, answer: { items } };
+      ({ cursor } = page);
+    }
+  }
+
+  /** Returns the position of an answered request. */
+  #check({ request, account, outcome, window, isRepeat }: Call): Position | undefined {
+    const { world, principal } = this.#ports;
+    const { model, counts } = world;
+    const { scope } = principal;
+    if (!outcome.ok && !this.#isVerdict(request, outcome.failure)) {
+      const { failure } = outcome;
+      if (failure.code === 'COMPACTED') this.#cursor = null;
+      if (failure.code === 'NO_SPACE') counts.noSpace += 1;
+      if (account !== undefined) counts[mayBeApplied(failure) ? 'unknown' : 'refusedWrites'] += 1;
+      account?.end(isRepeat || mayBeApplied(failure), () => show(failure));
+      return undefined;
+    }
+    if (idsIn(request).some((id) => !isWithin(scope, id)) || (principal.role === 'read' && account !== undefined))
+      throw new Violation('scopes hold', `${principal.name} gets ${show(outcome)} for ${show(request)}`);
+    counts[account === undefined ? 'reads' : 'acknowledged'] += 1;
+    const answer = outcome.ok ? outcome.answer : undefined;
+    if (request.type === 'list') checkListing(model, request.filter, (answer as Answers['list']).items, window, scope);
+    else if (request.type === 'count')
+      checkListing(model, request.filter, (answer as Answers['count']).count, window, scope);
+    else if (request.type === 'watch') {
+      checkEvents(model, request, answer as Answers['watch'], scope);
+      this.#cursor = (answer as Answers['watch']).next;
+    } else if (request.type === 'stats')
+      checkListing(model, {}, (answer as Answers['stats']).totalSessions, window, scope);
+    else if ('stale' in request && request.stale) {
+      if (outcome.ok) checkAnswer(model, request, outcome, { ...window, from: 0, earliestMs: 0 });
+    } else if (request.type !== 'cleanup') return checkAnswer(model, request, outcome, window, scope, account);
+    return undefined;
+  }
+
+  /** Whether the model must explain a failure. All others are refusals, or unknown outcomes. */
+  #isVerdict(request: Request, failure: Failure): boolean {
+    const { principal, world } = this.#ports;
+    if (failure.code === 'FORBIDDEN' && principal.role === 'root')
+      throw new Violation('valid writes succeed', show(failure));
+    if (failure.code !== 'VALIDATION') return verdicts.includes(failure.code);
+    // Older versions refuse some inputs.
+    const mayBeOutdated = world.profile.firstVersion < exactTextSince;
+    return isWrite(request) && bornTooLateMs(failure) === undefined && !mayBeOutdated;
+  }
+}
+
+function idsIn(request: Request): readonly string[] {
+  return isWrite(request) ? idsOf(request) : 'id' in request ? [request.id] : [];
+}
+
+/** Some combinations of drawn inputs exceed a limit. */
+function isValid(request: Request): boolean {
+  try {
+    if (isWrite(request)) checkCommand(request);
+    else checkQuery(request);
+    return true;
+  } catch (error) {
+    if (!isRequestError(error)) throw error;
+    return false;
+  }
+}

@@ -1,0 +1,40 @@
+import { inspect, isDeepStrictEqual } from 'node:util';
+import { decodeStored } from '@holdfast/protocol';
+
+/** Whether `actual` has all that `expected` has. Session data is compared as values, because encodings may differ. */
+export function matches(expected: unknown, actual: unknown): boolean {
+  if (typeof expected !== 'object' || expected === null || typeof actual !== 'object' || actual === null)
+    return expected === actual;
+  if (expected instanceof Uint8Array) {
+    if (!(actual instanceof Uint8Array)) return false;
+    return Buffer.compare(expected, actual) === 0 || isDeepStrictEqual(decode(expected), decode(actual));
+  }
+  if (Array.isArray(expected) && expected.length !== (actual as unknown[]).length) return false;
+  const [wanted, found] = [expected, actual] as Record<string, unknown>[];
+  for (const name in wanted) if (!matches(wanted[name], found?.[name])) return false;
+  return true;
+}
+
+/** Bytes in the value get the class of the data. */
+function decode(data: Uint8Array): unknown {
+  return decodeStored(new Uint8Array(data));
+}
+
+/** For messages. */
+export function show(value: unknown): string {
+  return inspect(readable(value), {
+    depth: 8,
+    maxStringLength: 200,
+    maxArrayLength: 40,
+    breakLength: 1 / 0,
+    compact: true,
+  });
+}
+
+function readable(value: unknown): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
+  if (value instanceof Error) return `-${value.message}`;
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(readable);
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, readable(field)]));
+}

@@ -1,0 +1,86 @@
+import type { CollectionKind, CollectionMember, Scope } from '@holdfast/protocol';
+import { keyOf } from '@holdfast/redis/values';
+
+/** A session in the model. Never changed: a write makes a new one. */
+export interface Session {
+  /** As native clients read it. */
+  readonly data: Uint8Array;
+  /** Set for a collection that is stored as a tree. */
+  readonly tree?: { readonly kind: CollectionKind; readonly members: readonly CollectionMember[] } | undefined;
+  readonly createdAt: number;
+  readonly expiresAt: number | null;
+  readonly ttlMs: number | null;
+  readonly lifetimeMs: number | null;
+  readonly user: string | null;
+  readonly tags: readonly string[];
+  readonly revision: number;
+  readonly createdRevision: number;
+  /** When the data was last replaced, and when each field was changed since. */
+  readonly storedRevision: number;
+  readonly fieldRevisions: ReadonlyMap<string, number>;
+}
+
+interface Time {
+  readonly timeMs: number;
+  /** Wall clock time minus log time. */
+  readonly wallOffsetMs: number;
+}
+
+/** The live sessions at one moment. */
+export interface State extends Time {
+  get(id: string): Session | undefined;
+  /** May include absent ones. */
+  ids(): Iterable<string>;
+}
+
+/** Counts the states of a history. Each log entry and each command in it begins a new one. */
+export type Position = number;
+
+/** Every state that the cluster has had. */
+export class History {
+  readonly #times: Time[] = [{ timeMs: 0, wallOffsetMs: 0 }];
+  readonly #versions = new Map<string, { readonly position: Position; readonly session: Session | undefined }[]>();
+
+  get position(): Position {
+    return this.#times.length - 1;
+  }
+
+  add({ timeMs, wallOffsetMs }: Time, changes: Iterable<readonly [string, Session | undefined]> = []): void {
+    this.#times.push({ timeMs, wallOffsetMs });
+    for (const [id, session] of changes) {
+      const versions = this.#versions.get(id) ?? [];
+      versions.push({ position: this.position, session });
+      this.#versions.set(id, versions);
+    }
+  }
+
+  /** @param earliestMs the state is read no earlier than this, in log time */
+  at(position: Position = this.position, earliestMs = 0): State {
+    const time = this.#times[position] as Time;
+    const timeMs = Math.max(time.timeMs, earliestMs);
+    return {
+      timeMs,
+      wallOffsetMs: time.wallOffsetMs,
+      get: (id) => {
+        const session = this.#versions.get(id)?.findLast((version) => version.position <= position)?.session;
+        return isLive(session, timeMs) ? session : undefined;
+      },
+      ids: () => this.#versions.keys(),
+    };
+  }
+
+  /** Whether a session was written, or has expired, after one position and up to another. */
+  hasChanged(id: string, after: Position, upTo: Position): boolean {
+    const last = this.#versions.get(id)?.findLast(({ position }) => position <= upTo);
+    return after < upTo && ((last?.position ?? 0) > after || this.at(after).get(id) !== this.at(upTo).get(id));
+  }
+}
+
+export function isLive(session: Session | undefined, timeMs: number): session is Session {
+  return session !== undefined && (session.expiresAt === null || session.expiresAt > timeMs);
+}
+
+/** Shares no code with the product's test, which is under test. */
+export function isWithin(scope: Scope | undefined, id: string): boolean {
+  return scope === undefined || keyOf(scope.db, id)?.toString('latin1').startsWith(scope.prefix) === true;
+}

@@ -1,0 +1,145 @@
+/** Matches the calls of clients with what the log has applied for them. It relies on no request ID. */
+import {
+  affectedUsers,
+  type Command,
+  decodeCommandBody,
+  type ExecuteCommand,
+  encodeCommandBody,
+  operationCodes,
+  type RequestIdentity,
+  type Scope,
+  storeCommand,
+} from '@holdfast/protocol';
+import { encodeText, ReplyError } from '@holdfast/redis/values';
+import type { Replica } from '@holdfast/replica';
+import { Violation } from '../invariants/violation.ts';
+import type { Resp } from '../redis/resp-client.ts';
+import type { Position } from './history.ts';
+import { callOf, type Unit } from './redis-units.ts';
+import type { Expected } from './session-writes.ts';
+
+/** One execution of a request in the log. */
+export interface Application {
+  /** Of the state after it. Redis units that share a command have fractions below that position. */
+  readonly order: number;
+  readonly hasWritten: boolean;
+  /** For a native command. */
+  readonly expected?: Expected;
+  /** A deletion has stopped early. */
+  readonly isPartial?: boolean;
+  /** For a Redis unit: its reply, and the keys that earlier units of its command have written. */
+  readonly reply?: Resp;
+  readonly writtenBefore?: readonly string[];
+}
+
+/** All calls with the same request. At most one of them is pending, so that each application has one claimant. */
+export class Account {
+  isPending = false;
+  /** Since the latest call began. */
+  applications: Application[] = [];
+  readonly #describe: () => string;
+  /** Calls that may have written, and applications that have. */
+  #calls = 0;
+  #writes = 0;
+  #lastWrite = 0;
+  #fence = Number.POSITIVE_INFINITY;
+
+  constructor(describe: () => string) {
+    this.#describe = describe;
+  }
+
+  begin(): void {
+    this.applications = [];
+    this.isPending = true;
+    this.#calls += 1;
+    this.#fence = Number.POSITIVE_INFINITY;
+  }
+
+  /** @param mayHaveWritten false if its reply says that it has not @throws {Violation} */
+  end(mayHaveWritten: boolean, outcome: () => string): void {
+    this.isPending = false;
+    if (!mayHaveWritten) this.withdraw(outcome);
+  }
+
+  /** One call has not written, and never will. @throws {Violation} */
+  withdraw(outcome: () => string): void {
+    this.#calls -= 1;
+    if (this.#writes <= this.#calls) return;
+    throw new Violation('errors are true', `${this.#describe()} has written, but ended with ${outcome()}`);
+  }
+
+  /** @throws {Violation} */
+  apply(application: Application): void {
+    if (this.isPending) this.applications.push(application);
+    if (!application.hasWritten) return;
+    this.#lastWrite = application.order;
+    this.fence(this.#fence);
+    if (++this.#writes <= this.#calls) return;
+    const problem = `${this.#describe()} has written ${this.#writes} times, for ${this.#calls} calls that may write`;
+    throw new Violation(this.#calls === 0 ? 'errors are true' : 'commands once', problem);
+  }
+
+  /** If it has had only one call, that must not write after this position. @throws {Violation} */
+  fence(position: Position): void {
+    if (this.#calls !== 1) return;
+    this.#fence = Math.min(this.#fence, position);
+    if (this.#lastWrite > this.#fence)
+      throw new Violation('no late write', `${this.#describe()} has written after its client deleted the session`);
+  }
+
+  /** A node sends a request of its own, which equals this one. */
+  allowOneMore(): void {
+    this.#calls += 1;
+  }
+
+  /** The first that fits, preferably one that has written. */
+  find(after: Position, fits: (application: Application) => boolean): Application | undefined {
+    const fitting = this.applications.filter((application) => application.order > after && fits(application));
+    return fitting.find(({ hasWritten }) => hasWritten) ?? fitting[0];
+  }
+}
+
+/** Reports the input of each `execute` request that reaches a replica. */
+export function watchExecutions(
+  { requests }: Replica,
+  note: (identity: RequestIdentity, input: Uint8Array) => void,
+): void {
+  const submitWrite = requests.submitWrite.bind(requests);
+  requests.submitWrite = (identity, code, body, ...rest) => {
+    if (code === operationCodes.execute && identity)
+      note(identity, (decodeCommandBody(code, new Uint8Array(body)) as ExecuteCommand).input);
+    return submitWrite(identity, code, body, ...rest);
+  };
+}
+
+/** Equal for equal requests. The scope matters only where it limits the sessions of a user. */
+export function nameOfCommand(command: Command, scope?: Scope): string {
+  const body = encodeCommandBody(command);
+  const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;
+  const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
+  return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
+}
+
+/** A plain SET, EXPIRE or DEL may reach the log as a native command, and so has the name of that. */
+export function nameOfUnit(unit: Unit): string {
+  const { principal, database, commands, isTransaction } = unit;
+  const [words = []] = commands;
+  const plain = isTransaction || !/^(set|setex|p?expire|del|unlink)$/.test(words[0] ?? '') ? undefined : plainOf(unit);
+  if (plain !== undefined) return nameOfCommand(plain);
+  return `${principal.name} ${principal.role} ${principal.scope?.prefix} ${database} ${isTransaction} ${commands.join('\n')}`;
+}
+
+function plainOf(unit: Unit): Command | undefined {
+  try {
+    const call = callOf(unit, unit.commands[0] ?? []);
+    const { plainSet, key: id, command } = call;
+    if (plainSet !== undefined)
+      return { ...storeCommand(id, encodeText(plainSet.value), {}), ttlMs: plainSet.ttlMs ?? null };
+    const ttlMs = command.plainTtlMs?.(call);
+    if (ttlMs !== undefined) return { type: 'refresh', id, ttlMs };
+    return command.inParts === undefined ? undefined : { type: 'delete', ids: call.keys };
+  } catch (error) {
+    if (error instanceof ReplyError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,265 @@
+import {
+  type ClientCommand,
+  type Command,
+  decodeCommandBody,
+  type EffectsAnswer,
+  type EffectsCommand,
+  isRetryable,
+  type RefreshCommand,
+  type RequestIdentity,
+  type Scope,
+} from '@holdfast/protocol';
+import { decodeInput, decodeOutput, executableOf } from '@holdfast/redis/simulated';
+import type { ApplyObserver, Reply } from '@holdfast/sessions';
+import { Violation } from '../invariants/violation.ts';
+import { isRefusal, type Resp } from '../redis/resp-client.ts';
+import { matches, show } from './compare.ts';
+import { History, isWithin, type Position } from './history.ts';
+import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
+import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
+import { isSameReply, respOf, script, service, type Unit, UnitRun } from './redis-units.ts';
+import { type Expected, Write } from './session-writes.ts';
+
+/** The state machine's own limits, which the model does not know. A command that meets one must change nothing. */
+const limitCodes = ['OVERLOADED', 'TOO_LARGE', 'QUOTA_EXCEEDED', 'CLIENT_EXPIRED', 'NOT_SUPPORTED', 'RESULT_DROPPED'];
+
+/** A command that the state machine has just applied. */
+interface Step {
+  readonly identity: RequestIdentity | undefined;
+  readonly reply: Reply;
+  /** That its changes have got, if it made any. */
+  readonly revision: number;
+  readonly isStored: (id: string) => boolean;
+}
+
+/**
+ * Follows the log, as the first node applies it. The log gives only the order: the model computes every reply and every
+ * change itself, and keeps all states, so that each reply to a client can be checked against those during its call.
+ */
+export class Model {
+  readonly history = new History();
+  /** As a watch reports them, without touches and expiries. */
+  readonly events: { readonly type: string; readonly id: string; readonly revision: number }[] = [];
+  readonly #accounts = new Map<string, Account>();
+  /** The inputs of `execute` requests, by request ID. The log has only their effects. */
+  readonly #inputs = new Map<string, Uint8Array>();
+  readonly #applied = new Set<string>();
+  readonly #hasExactConflicts: boolean;
+  readonly #fail: (error: unknown) => void;
+  #index = 0;
+  /** The model does not read backups. */
+  #isRestored = false;
+
+  /** @param hasExactConflicts false if the state machine forgets the revisions of fields, and so finds more conflicts */
+  constructor(hasExactConflicts: boolean, fail: (error: unknown) => void) {
+    this.#hasExactConflicts = hasExactConflicts;
+    this.#fail = fail;
+  }
+
+  /** Begins a call. Undefined while an equal one is pending. */
+  open(name: string, describe: () => string): Account | undefined {
+    const account = this.#accounts.get(name) ?? new Account(describe);
+    if (account.isPending) return undefined;
+    this.#accounts.set(name, account);
+    account.begin();
+    return account;
+  }
+
+  /** The final checks send requests of their own, which may equal those of clients. */
+  closeAccounts(): void {
+    this.#accounts.clear();
+  }
+
+  noteInput(identity: RequestIdentity, input: Uint8Array): void {
+    this.#inputs.set(idOf(identity), input);
+  }
+
+  readonly observer: ApplyObserver = (index, state, isStored) => {
+    if (index <= this.#index || this.#isRestored) return undefined;
+    this.#index = index;
+    this.history.add({ timeMs: state.logTimeMs, wallOffsetMs: state.wallOffsetMs });
+    let { revision } = state;
+    return (command, identity, reply) => {
+      try {
+        const step = { identity, reply, revision: revision + 1, isStored };
+        if ('type' in command && !this.#isRestored) this.#follow(command, step, state.revision > revision);
+      } catch (error) {
+        this.#fail(error);
+      }
+      ({ revision } = state);
+    };
+  };
+
+  /** The keys that Redis commands have written must be as they are at that position, and no other may have changed. */
+  checkKeys(keyspace: PlainKeyspace, position: Position, changed: Iterable<string>, describe: () => string): void {
+    const [before, after] = [this.history.at(position - 1), this.history.at(position)];
+    for (const id of new Set([...keyspace.written, ...changed])) {
+      keyspace.has(id);
+      const session = after.get(id);
+      const [expected, actual] = [keyspace.keys.get(id), keyOfSession(session)].map((key) =>
+        describeKey(key, after.timeMs),
+      );
+      const isRevived =
+        keyspace.ended.has(id) && session && session.createdRevision === before.get(id)?.createdRevision;
+      if (expected === actual && !isRevived) continue;
+      const problem = isRevived ? 'the session that was deleted' : `${show(actual)}; expected ${show(expected)}`;
+      throw new Violation('effects match the model', `after ${describe()}, ${show(id)} holds ${problem}`);
+    }
+  }
+
+  #follow(command: Command, step: Step, hasChanged: boolean): void {
+    const { identity, reply } = step;
+    const id = identity && idOf(identity);
+    const isRepeat = id !== undefined && this.#applied.has(id);
+    if (hasChanged && (isRepeat || !reply.ok)) {
+      throw new Violation(isRepeat ? 'commands once' : 'errors are true', `${show(command)} writes: ${show(reply)}`);
+    }
+    if (isRepeat || (!reply.ok && limitCodes.includes(reply.failure.code))) return;
+    if (id !== undefined && (reply.ok || !isRetryable(reply.failure))) this.#applied.add(id);
+    if (command.type === 'restore-commit') this.#isRestored = true;
+    else if (command.type === 'set-wall-offset')
+      this.history.add({ ...this.history.at(), wallOffsetMs: command.wallOffsetMs });
+    else if (command.type === 'effects') this.#followEffects(command, step);
+    else if (command.type === 'evict') this.#followRemovals(command.ids, step);
+    else if (command.type === 'scoped-write' || command.type === 'scoped-delete')
+      this.#followWrite(decodeCommandBody(command.operationCode, command.body) as ClientCommand, step, command);
+    else this.#followWrite(command as ClientCommand, step);
+  }
+
+  #followWrite(command: ClientCommand | RefreshCommand, step: Step, scope?: Scope): void {
+    const { reply } = step;
+    const { left = 0 } = reply.ok ? (reply.answer as { left?: number }) : {};
+    let write = new Write(this.history.at(), step.revision, scope);
+    let expected = write.run(left === 0 ? command : this.#withoutLast(command, left));
+    if (expected === undefined) return;
+    if (left > 0 && command.type === 'delete-by-user') {
+      // Before version 4, it stops at a number of bytes.
+      const removed = [...write.changes.keys()].filter((id) => !step.isStored(id));
+      write = new Write(this.history.at(), step.revision);
+      expected = { ok: true, answer: { deleted: write.remove(removed) } };
+    }
+    if (command.type === 'save' && !this.#hasExactConflicts && hasMoreConflicts(expected, reply)) {
+      expected = reply.ok
+        ? {
+            ok: true,
+            answer: {
+              ...(expected.ok && expected.answer),
+              conflicts: (reply.answer as { conflicts: number }).conflicts,
+            },
+          }
+        : reply;
+      if (!reply.ok) write = new Write(this.history.at(), step.revision);
+    }
+    if (!matches(expected, reply)) {
+      // A refusal before the command runs, such as that of a client ID from the future.
+      if (!reply.ok && reply.failure.code === 'VALIDATION' && /client|version/.test(show(reply.failure))) return;
+      throw new Violation(
+        'replies match the model',
+        `${show(command)} returns ${show(reply)}; expected ${show(expected)}`,
+      );
+    }
+    const order = this.#commit(write, step);
+    this.#accounts
+      .get(nameOfCommand(command, scope))
+      ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
+  }
+
+  /** A deletion may stop early. The Redis listener then deletes the rest with another command. */
+  #withoutLast(command: ClientCommand | RefreshCommand, left: number): ClientCommand | RefreshCommand {
+    if (command.type === 'delete-unchanged') return { ...command, sessions: command.sessions.slice(0, -left) };
+    if (command.type !== 'delete') return command;
+    this.#accounts.get(nameOfCommand({ type: 'delete', ids: command.ids.slice(-left) }))?.allowOneMore();
+    return { ...command, ids: command.ids.slice(0, -left) };
+  }
+
+  /** The `quotas` workload checks which sessions are evicted. */
+  #followRemovals(ids: readonly string[], step: Step): void {
+    const write = new Write(this.history.at(), step.revision);
+    write.remove(ids.filter((id) => !step.isStored(id)));
+    this.#commit(write, step);
+  }
+
+  #followEffects({ operations, output, revision }: EffectsCommand, step: Step): void {
+    if (!step.reply.ok || (step.reply.answer as EffectsAnswer).outcome !== 'applied') return;
+    // Plain SETs, which the leader has not executed.
+    if (revision === null && operations.every(({ type }) => type === 'store')) {
+      const reply = { ok: true, operation: 'store', answer: {} } as const;
+      for (const store of operations as ClientCommand[]) {
+        const write = new Write(this.history.at(), step.revision);
+        write.run(store);
+        const order = this.#commit(write, step);
+        this.#accounts.get(nameOfCommand(store))?.apply({ order, hasWritten: true, expected: reply });
+      }
+      return;
+    }
+    const keyspace = new PlainKeyspace(this.history.at());
+    const write = new Write(this.history.at(), step.revision);
+    write.applyEffects(operations);
+    const position = this.#commit(write, step);
+    const units = this.#unitsOf(step.identity);
+    if (units === undefined) return;
+    const replies = decodeOutput(output).map(({ reply }) => respOf(reply));
+    for (const [i, reply] of replies.entries())
+      this.#followUnit(keyspace, units[i] as Unit, reply, position - 1 + (i + 1) / replies.length);
+    this.checkKeys(keyspace, position, write.changes.keys(), () => show(units.map(({ commands }) => commands)));
+  }
+
+  #followUnit(keyspace: PlainKeyspace, unit: Unit, reply: Resp, order: number): void {
+    if ((reply instanceof Error && isRefusal(reply)) || (unit.isTransaction && !Array.isArray(reply))) return;
+    const writtenBefore = [...keyspace.written];
+    const expected = new UnitRun(keyspace, unit, true).expect(reply);
+    if (!isSameReply(expected, reply)) {
+      throw new Violation(
+        'replies match the model',
+        `${show(unit.commands)} returns ${show(reply)}; expected ${show(expected)}`,
+      );
+    }
+    checkRights(keyspace, unit);
+    const hasWritten = keyspace.written.length > writtenBefore.length;
+    this.#accounts.get(nameOfUnit(unit))?.apply({ order, hasWritten, reply, writtenBefore });
+  }
+
+  /** Undefined if the model cannot run them all. */
+  #unitsOf(identity: RequestIdentity | undefined): Unit[] | undefined {
+    const input = identity && this.#inputs.get(idOf(identity));
+    if (input === undefined) return undefined;
+    const units: Unit[] = [];
+    for (const { calls, watched, version } of decodeInput(input, service, executableOf)) {
+      const commands = calls.map(({ command, args }) => [
+        command.name,
+        ...args.slice(1).map((arg) => arg.toString('latin1')),
+      ]);
+      const [first] = calls;
+      const isForeign = commands.some(
+        ([name = '', text]) => (/^eval(_ro)?$/.test(name) && text !== script) || name === 'publish',
+      );
+      if (first === undefined || version !== 2 || isForeign) return undefined;
+      const { requester, database } = first;
+      units.push({ principal: requester.principal, database, commands, isTransaction: watched !== undefined });
+    }
+    return units;
+  }
+
+  #commit({ changes, events }: Write, { revision }: Step): Position {
+    this.history.add(this.history.at(), changes);
+    for (const { type, id } of events) this.events.push({ type, id, revision });
+    return this.history.position;
+  }
+}
+
+/** Does not depend on the product's checks, which the commands in the model share. @throws {Violation} */
+export function checkRights({ keys, written }: PlainKeyspace, { principal, commands }: Unit): void {
+  const foreign = principal.scope && [...keys.keys()].find((id) => !isWithin(principal.scope, id));
+  const id = foreign ?? (principal.role === 'read' ? written[0] : undefined);
+  if (id !== undefined) throw new Violation('scopes hold', `${principal.name} uses ${show(id)} in ${show(commands)}`);
+}
+
+function hasMoreConflicts(expected: Expected, reply: Reply): boolean {
+  if (!reply.ok) return reply.failure.code === 'CONFLICT';
+  const conflictsIn = (answer: object): number => (answer as { conflicts: number }).conflicts;
+  return expected.ok && conflictsIn(reply.answer) > conflictsIn(expected.answer);
+}
+
+function idOf({ clientId, sequence }: RequestIdentity): string {
+  return `${Buffer.from(clientId).toString('latin1')}${sequence}`;
+}

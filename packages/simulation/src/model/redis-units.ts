@@ -1,0 +1,134 @@
+/** Runs the product's Redis commands one at a time on a plain keyspace, and compares their replies with the node's. */
+import type { Principal, Requester, RequestService } from '@holdfast/frontend';
+import { Call, executableOf, idsOfKeys, type Keyspace, type Reply, ReplyWriter } from '@holdfast/redis/simulated';
+import { ReplyError } from '@holdfast/redis/values';
+import { type Resp, RespClient } from '../redis/resp-client.ts';
+import type { PlainKeyspace } from './plain-keyspace.ts';
+
+/** One character for each byte. The name is in small letters. */
+export type Words = readonly string[];
+
+/** What takes effect atomically: a command, a script or a transaction. */
+export interface Unit {
+  readonly principal: Principal;
+  readonly database: number;
+  readonly commands: readonly Words[];
+  readonly isTransaction: boolean;
+}
+
+/** Runs the commands in its arguments, each of which follows its length. After a GET it runs on until its time limit is checked. */
+export const script = `local replies, at = {}, 1
+while at <= #ARGV do
+  local length = tonumber(ARGV[at])
+  replies[#replies + 1] = redis.pcall(unpack(ARGV, at + 1, at + length))
+  at = at + length + 1
+end
+for i = 1, ARGV[2] == 'get' and 20000 or 0 do end
+return replies`;
+
+/** As much of a node as commands on keys use. */
+export const service = {
+  clock: { monotonicMs: () => 0 },
+  meter: { countLookup: () => {} },
+  audit: { action: () => {} },
+  refuse: () => ({ message: '' }),
+} as unknown as RequestService;
+
+const unordered = /^(smembers|sunion|sinter|sdiff|hgetall|hkeys|hvals|keys|[hsz]?scan)$/;
+/** For each command that picks at random, one that returns all candidates. */
+const candidates: Readonly<Record<string, (key: string) => Words>> = {
+  spop: (key) => ['smembers', key],
+  srandmember: (key) => ['smembers', key],
+  hrandfield: (key) => ['hgetall', key],
+  zrandmember: (key) => ['zrange', key, '0', '-1', 'WITHSCORES'],
+  randomkey: () => ['keys', '*'],
+};
+const writer = new ReplyWriter();
+
+export function respOf(reply: Reply): Resp {
+  writer.write(reply, 2);
+  return RespClient.parse(writer.take().toString('latin1'));
+}
+
+/** @throws {ReplyError} NOPERM */
+export function callOf({ principal, database }: Unit, words: Words): Call {
+  const args = words.map((word) => Buffer.from(word, 'latin1'));
+  const command = executableOf(args[0] as Buffer);
+  return new Call({ principal, service } as Requester, command, args, idsOfKeys(command, args, database), database);
+}
+
+/** One unit on a keyspace. Wherever Redis allows several replies, it expects the actual one if that is among them. */
+export class UnitRun {
+  readonly #keyspace: PlainKeyspace;
+  readonly #unit: Unit;
+  readonly #isTimeExact: boolean;
+  #isReadOnly = false;
+
+  /** @param isTimeExact false if the node's clock may have been ahead of the keyspace's */
+  constructor(keyspace: PlainKeyspace, unit: Unit, isTimeExact: boolean) {
+    this.#keyspace = keyspace;
+    this.#unit = unit;
+    this.#isTimeExact = isTimeExact;
+  }
+
+  expect(actual: Resp): Resp {
+    const { commands, isTransaction } = this.#unit;
+    return isTransaction ? this.#expectAll(commands, actual) : this.#expect(commands[0] ?? [], actual);
+  }
+
+  #expectAll(commands: readonly Words[], actual: Resp): Resp[] {
+    return commands.map((words, i) => this.#expect(words, Array.isArray(actual) ? actual[i] : undefined));
+  }
+
+  #expect(words: Words, actual: Resp): Resp {
+    const [name = '', key = ''] = words;
+    if (name === 'eval' || name === 'eval_ro') return this.#expectScript(words, actual);
+    const expected = this.#run(words, name === 'spop');
+    if (expected instanceof Error || actual instanceof Error) return expected;
+    const all = candidates[name]?.(key);
+    if (all !== undefined) {
+      const [picked, offered] = [leaves(actual), leaves(this.#run(all))];
+      if (picked.length !== leaves(expected).length || picked.some((item) => !offered.includes(item))) return expected;
+      if (name !== 'spop' || picked.length === 0) return actual;
+      return this.#run(['srem', key, ...picked.map(String)]) === picked.length ? actual : expected;
+    }
+    if (unordered.test(name)) return isSameReply(leaves(actual).sort(), leaves(expected).sort()) ? actual : expected;
+    if (name === 'memory' || name === 'object') return typeof actual === typeof expected ? actual : expected;
+    const isLater = !this.#isTimeExact && /^p?ttl$/.test(name) && Number(actual) >= 0;
+    return isLater && Number(actual) <= Number(expected) ? actual : expected;
+  }
+
+  #expectScript([name, , keyCount, ...rest]: Words, actual: Resp): Resp {
+    const commands: Words[] = [];
+    for (let at = Number(keyCount); at < rest.length; at += Number(rest[at]) + 1)
+      commands.push(rest.slice(at + 1, at + 1 + Number(rest[at])));
+    this.#isReadOnly = name === 'eval_ro';
+    const expected = this.#expectAll(commands, actual);
+    this.#isReadOnly = false;
+    return expected;
+  }
+
+  /** @param onlySamples runs SPOP as SRANDMEMBER */
+  #run(words: Words, onlySamples = false): Resp {
+    try {
+      if (this.#isReadOnly && executableOf(Buffer.from(words[0] ?? '')).access !== 'read') return new Error('ERR');
+      const call = callOf(this.#unit, words);
+      const run = onlySamples ? callOf(this.#unit, words.with(0, 'srandmember')) : call;
+      return respOf(run.run(this.#keyspace as unknown as Keyspace));
+    } catch (error) {
+      if (error instanceof ReplyError) return error;
+      throw error;
+    }
+  }
+}
+
+/** Errors are compared by their first word. */
+export function isSameReply(one: Resp, other: Resp): boolean {
+  if (one instanceof Error && other instanceof Error) return one.message.split(' ')[0] === other.message.split(' ')[0];
+  if (!Array.isArray(one) || !Array.isArray(other)) return one === other;
+  return one.length === other.length && one.every((item, i) => isSameReply(item, other[i]));
+}
+
+function leaves(reply: Resp): Resp[] {
+  return Array.isArray(reply) ? reply.flatMap(leaves) : reply === null ? [] : [reply];
+}

@@ -1,0 +1,218 @@
+/** Checks what clients were told against the states that the cluster had during their calls. */
+import {
+  type Answers,
+  type ClientCommand,
+  isWrite,
+  type ListFilter,
+  type ListItem,
+  type Request,
+  type RequestOf,
+  type Scope,
+} from '@holdfast/protocol';
+import { Violation } from '../invariants/violation.ts';
+import type { Resp } from '../redis/resp-client.ts';
+import { matches, show } from './compare.ts';
+import { isWithin, type Position, type Session, type State } from './history.ts';
+import type { Account, Application } from './ledger.ts';
+import { checkRights, type Model } from './model.ts';
+import { PlainKeyspace } from './plain-keyspace.ts';
+import { isSameReply, type Unit, UnitRun } from './redis-units.ts';
+import { type Expected, metadataOf, Write } from './session-writes.ts';
+
+/** When a call may have taken effect. It must see whatever any node had applied before it began. */
+export interface Window {
+  readonly from: Position;
+  readonly to: Position;
+  /** The cluster's time when it began, if that is known. Log time stands still between two entries. */
+  readonly earliestMs: number;
+}
+
+/** The keys that a connection watches, each with the last position at which it may have begun to. */
+export type Watched = ReadonlyMap<string, Position>;
+
+/** The first position whose state gives the reply, also at the earliest time of the call. */
+function firstFit({ history }: Model, { from, to, earliestMs }: Window, fits: (state: State, at: Position) => boolean) {
+  for (let position = Math.ceil(from); position <= to; position += 1) {
+    const state = history.at(position);
+    if (fits(state, position) && (state.timeMs >= earliestMs || fits(history.at(position, earliestMs), position)))
+      return position;
+  }
+  return undefined;
+}
+
+function unexplained(request: unknown, actual: unknown, expected: unknown, { from, to }: Window): Violation {
+  const states = `${to - Math.ceil(from) + 1} states during the call`;
+  return new Violation(
+    'linearizability',
+    `${show(request)} returns ${show(actual)}, which fits none of the ${states}; the last gives ${show(expected)}`,
+  );
+}
+
+/** For a write, or a read of one session. Ends the call, and returns its position. @throws {Violation} */
+export function checkAnswer(
+  model: Model,
+  request: Request,
+  actual: Expected,
+  window: Window,
+  scope?: Scope,
+  account?: Account,
+): Position {
+  const application = account?.find(window.from, ({ expected }) => expected !== undefined && matches(expected, actual));
+  let expected: Expected | undefined;
+  const position =
+    application?.order ??
+    firstFit(model, window, (state) => {
+      const write = new Write(state, Number.NaN, scope);
+      expected = isWrite(request) ? write.run(request as ClientCommand) : expectedRead(request, state);
+      return write.changes.size === 0 && matches(expected, actual);
+    });
+  if (position === undefined) throw unexplained(request, actual, expected, window);
+  account?.end(application?.hasWritten === true, () => show(actual));
+  return position;
+}
+
+function expectedRead(request: Request, state: State): Expected {
+  const { id } = request as RequestOf<'get'>;
+  const session = state.get(id);
+  if (session === undefined) return { ok: false, failure: { code: 'NOT_FOUND', id } };
+  const { data, tree, revision, ttlMs } = session;
+  const metadata = metadataOf(session);
+  if (request.type === 'meta') return { ok: true, answer: metadata };
+  if (request.type === 'touch-due')
+    return { ok: true, answer: { metadata, ...((request.ttlMs ?? ttlMs) !== ttlMs && { isDue: true }) } };
+  if (request.type !== 'read-members') return { ok: true, answer: { id, data, metadata } };
+  const page = tree?.kind === 'list' ? tree.members.slice(request.offset, request.offset + request.limit) : [];
+  // A page of large members ends early.
+  const items = page.length > 0 && data.length < 100_000 && { items: page.map(({ value }) => ({ value })) };
+  return { ok: true, answer: { revision, ...(tree && { kind: tree.kind, size: tree.members.length }), ...items } };
+}
+
+/** Ends the call, and returns its position. @throws {Violation} */
+export function checkReply(
+  model: Model,
+  unit: Unit,
+  actual: Resp,
+  window: Window,
+  account: Account,
+  watched: Watched,
+): Position {
+  const { history } = model;
+  // A DEL in steps is not atomic.
+  if (account.applications.some(({ isPartial }) => isPartial)) {
+    account.end(true, () => show(actual));
+    return window.from;
+  }
+  let expected: Resp;
+  const run = (state: State, isTimeExact: boolean): PlainKeyspace | undefined => {
+    const keyspace = new PlainKeyspace(state);
+    expected = new UnitRun(keyspace, unit, isTimeExact).expect(actual);
+    if (!isSameReply(expected, actual)) return undefined;
+    checkRights(keyspace, unit);
+    return keyspace;
+  };
+  const changedKey = (upTo: Position, written: readonly string[] = []): string | undefined =>
+    [...watched].find(([id, since]) => history.hasChanged(id, since, upTo) || written.includes(id))?.[0];
+  const fits = ({ order, expected: native, reply }: Application): boolean => {
+    if (native === undefined) return isSameReply(reply, actual);
+    const keyspace = run(history.at(order - 1), true);
+    if (keyspace !== undefined) model.checkKeys(keyspace, order, [], () => show(unit.commands));
+    return keyspace !== undefined;
+  };
+  const application = account.find(window.from, fits);
+  const id = application && changedKey(Math.ceil(application.order) - 1, application.writtenBefore);
+  if (id !== undefined)
+    throw new Violation('watched keys are unchanged', `${show(unit.commands)} runs after a change of ${show(id)}`);
+  const read = application?.hasWritten
+    ? undefined
+    : firstFit(model, window, (state, at) => run(state, false)?.written.length === 0 && changedKey(at) === undefined);
+  const position = Math.min(application?.order ?? 1 / 0, read ?? 1 / 0);
+  if (position === 1 / 0) throw unexplained(unit.commands, actual, expected, window);
+  account.end(application?.hasWritten === true, () => show(actual));
+  return position;
+}
+
+/** Undefined if that depends on what the model does not know. */
+function passes(filter: ListFilter, id: string, session: Session): boolean | undefined {
+  const {
+    prefix = '',
+    user,
+    tag,
+    createdBefore = 1 / 0,
+    createdAfter = 0,
+    expiresBefore,
+    expiresAfter,
+    ...rest
+  } = filter;
+  const { createdAt, expiresAt, tags } = session;
+  const isLabelled = (user === undefined || user === session.user) && (tag === undefined || tags.includes(tag));
+  if (!id.startsWith(prefix) || !isLabelled || createdAt >= createdBefore || createdAt <= createdAfter) return false;
+  if (expiresBefore !== undefined && (expiresAt === null || expiresAt >= expiresBefore)) return false;
+  if (expiresAfter !== undefined && expiresAt !== null && expiresAt <= expiresAfter) return false;
+  return Object.keys(rest).length === 0 && (expiresAfter === undefined || expiresAt !== null) ? true : undefined;
+}
+
+/** Each session may be seen at another moment. @param found the items of all pages, or their number */
+export function checkListing(
+  model: Model,
+  filter: ListFilter,
+  found: readonly ListItem[] | number,
+  window: Window,
+  scope?: Scope,
+): void {
+  const items = new Map(typeof found === 'number' ? [] : found.map((item) => [item.id, item]));
+  let [least, most] = [0, 0];
+  for (const id of new Set([...model.history.at().ids(), ...items.keys()])) {
+    const verdict = (state: State): boolean | undefined => {
+      const session = state.get(id);
+      return session !== undefined && isWithin(scope, id) && passes(filter, id, session);
+    };
+    const item = items.get(id);
+    const mayLack = item === undefined && firstFit(model, window, (state) => verdict(state) !== true) !== undefined;
+    if (typeof found === 'number') {
+      least += Number(!mayLack);
+      most += Number(firstFit(model, window, (state) => verdict(state) !== false) !== undefined);
+      continue;
+    }
+    const isItem = (state: State): boolean => {
+      const session = state.get(id) as Session;
+      return (
+        verdict(state) !== false &&
+        matches({ metadata: metadataOf(session), ...(item?.data && { data: session.data }) }, item)
+      );
+    };
+    if (mayLack || (item !== undefined && firstFit(model, window, isItem) !== undefined)) continue;
+    throw unexplained({ list: filter, scope, id }, item, model.history.at().get(id), window);
+  }
+  if (typeof found === 'number' ? found >= least && found <= most : found.length === items.size) return;
+  throw unexplained({ count: filter, scope }, found, typeof found === 'number' ? { least, most } : 'each once', window);
+}
+
+/** Between two cursors, a watch reports the changes of the model, each once. @throws {Violation} */
+export function checkEvents(
+  model: Model,
+  { from, filter }: RequestOf<'watch'>,
+  { events, next }: Answers['watch'],
+  scope?: Scope,
+): void {
+  if (from === null) return;
+  const { id: only, prefix = '', user } = filter;
+  const isWanted = (id: string): boolean => (only ?? id) === id && id.startsWith(prefix) && isWithin(scope, id);
+  const lineOf = ({ revision, type, id }: Model['events'][number]): string => `${revision} ${type} ${id}`;
+  const owed = model.events.filter(
+    ({ revision, id }) => revision >= from.revision && revision <= next.revision && isWanted(id),
+  );
+  let problem: string | undefined;
+  for (const event of events) {
+    const isModelled = event.type !== 'touch' && event.type !== 'expire';
+    const at = owed.findIndex((other) => lineOf(other) === lineOf(event));
+    if (at >= 0) owed.splice(at, 1);
+    const isEarly = event.type === 'expire' && (event.metadata.expiresAt ?? 1 / 0) > event.timeMs;
+    if ((isModelled && at < 0) || isEarly || !isWanted(event.id)) problem = `reports ${lineOf(event)}`;
+  }
+  // A cursor may lie within a revision.
+  const missing = owed.find(
+    ({ revision }) => revision < next.revision && (revision > from.revision || from.order === 0),
+  );
+  if (missing !== undefined && user === undefined) problem = `omits ${lineOf(missing)}`;
+  if (problem !== undefined) throw new Violation('events match changes', `a watch of ${show(filter)} ${show(problem)}`);
+}

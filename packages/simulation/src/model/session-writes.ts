@@ -1,0 +1,332 @@
+/** What each write does to sessions. It shares no code with the state machine. */
+import {
+  type ClientCommand,
+  type CollectionKind,
+  dataOfFields,
+  decodeMemberChanges,
+  decodeNumber,
+  type Effect,
+  encodeNumber,
+  type FieldValue,
+  type Guard,
+  isSameValue,
+  loadedTag,
+  type MemberChange,
+  type RefreshCommand,
+  type RequestOf,
+  readFields,
+  type Scope,
+  storeCommand,
+  type UserLimit,
+} from '@holdfast/protocol';
+import { isLive, isWithin, type Session, type State } from './history.ts';
+import { changeTree } from './trees.ts';
+
+/** An answer or failure. Fields that it omits are not compared. */
+export type Expected =
+  | { readonly ok: true; readonly answer: object }
+  | { readonly ok: false; readonly failure: object };
+
+type Fields = Map<string, Uint8Array | undefined>;
+
+/** Thrown instead of an error, which would be slow. */
+class Refusal {
+  readonly failure: object;
+
+  constructor(failure: object) {
+    this.failure = failure;
+  }
+}
+
+/** One command on top of a state. */
+export class Write {
+  readonly changes = new Map<string, Session | undefined>();
+  /** As a watch reports them, without touches and expiries. */
+  readonly events: { readonly type: string; readonly id: string }[] = [];
+  readonly #state: State;
+  readonly #revision: number;
+  readonly #scope: Scope | undefined;
+
+  /** @param revision that its changes get */
+  constructor(state: State, revision: number, scope?: Scope) {
+    this.#state = state;
+    this.#revision = revision;
+    this.#scope = scope;
+  }
+
+  /** Undefined for a command that is not about sessions. */
+  run(command: ClientCommand | RefreshCommand): Expected | undefined {
+    try {
+      const answer = this.#run(command);
+      return answer && { ok: true, answer };
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      this.changes.clear();
+      this.events.length = 0;
+      return { ok: false, failure: error.failure };
+    }
+  }
+
+  /** What the leader has logged for Redis commands. */
+  applyEffects(effects: readonly Effect[]): void {
+    for (const effect of effects) {
+      if (effect.type === 'touch') this.#touch(effect, true);
+      else if (effect.type !== 'collection') this.#run(effect);
+      else this.#storeTree(effect.store, effect.kind, effect.source, decodeMemberChanges(effect.store.data));
+    }
+  }
+
+  remove(ids: Iterable<string>): number {
+    let deleted = 0;
+    for (const id of ids) {
+      if (this.#get(id) === undefined) continue;
+      this.changes.set(id, undefined);
+      this.events.push({ type: 'delete', id });
+      deleted += 1;
+    }
+    return deleted;
+  }
+
+  #run(command: ClientCommand | RefreshCommand): object | undefined {
+    switch (command.type) {
+      case 'store':
+        return this.#store(command, { data: Uint8Array.from(command.data) });
+      case 'touch':
+        return this.#touch(command, false);
+      case 'refresh':
+        return { isFound: this.#get(command.id) !== undefined && this.#touch(command, true) !== undefined };
+      case 'persist':
+        return this.#put(command.id, this.#restarted({ ...this.#require(command.id), ttlMs: null }));
+      case 'patch': {
+        const { id, ifRevision, set, unset } = command;
+        if (ifRevision !== null) this.#requireRevision(id, ifRevision);
+        return this.#revise(id, this.#withFields(this.#require(id), wantedBy(set, unset)).after);
+      }
+      case 'save':
+        return this.#save(command);
+      case 'increment':
+        return this.#increment(command);
+      case 'regenerate': {
+        const session = this.#require(command.id);
+        this.#requireRevision(command.newId, null);
+        this.remove([command.id]);
+        const fields = { storedRevision: this.#revision, fieldRevisions: new Map() };
+        return this.#put(command.newId, { ...session, ...fields, createdRevision: this.#revision });
+      }
+      case 'take': {
+        const session = this.#require(command.id);
+        this.remove([command.id]);
+        return { id: command.id, data: session.data, metadata: metadataOf(session) };
+      }
+      case 'delete':
+        return { deleted: this.remove(command.ids) };
+      case 'delete-unchanged': {
+        let [deleted, changed] = [0, 0];
+        for (const { id, revision } of command.sessions) {
+          if (this.#get(id)?.revision === revision) deleted += this.remove([id]);
+          else if (this.#get(id) !== undefined) changed += 1;
+        }
+        return { deleted, changed };
+      }
+      case 'delete-by-user':
+      case 'revoke-sessions': {
+        const prefix = 'prefix' in command ? command.prefix : '';
+        return { deleted: this.remove(this.#idsOf(command.user).filter((id) => id.startsWith(prefix))), left: 0 };
+      }
+      case 'txn': {
+        const succeeded = command.guards.every((guard) => this.#holds(guard));
+        const branch = succeeded ? command.thenDo : command.elseDo;
+        return { succeeded, results: branch.map((part) => ({ operation: part.type, answer: this.#run(part) })) };
+      }
+      case 'load-members':
+        return this.#loadMembers(command);
+      default:
+        return undefined;
+    }
+  }
+
+  #store(command: RequestOf<'store'>, content: Pick<Session, 'data' | 'tree'>): object {
+    const { id, ifAbsent, ifRevision } = command;
+    if (ifAbsent || ifRevision !== null) this.#requireRevision(id, ifRevision);
+    const before = this.#get(id);
+    const kept = command.keepTtl ? before : undefined;
+    const { user, tags, ttlMs, lifetimeMs } = kept ?? command;
+    this.#admit(id, user, command.userLimit);
+    const { createdAt = this.#state.timeMs, createdRevision = this.#revision } = before ?? {};
+    const { data, tree } = content;
+    const revision = this.#revision;
+    const session: Session = {
+      ...{ data, tree, user, tags, ttlMs, lifetimeMs, createdAt, expiresAt: kept?.expiresAt ?? null },
+      ...{ revision, createdRevision, storedRevision: revision, fieldRevisions: new Map() },
+    };
+    return this.#put(id, kept === undefined ? this.#restarted(session) : session);
+  }
+
+  /** The source is read as it was before the command, which may have renamed it. */
+  #storeTree(store: RequestOf<'store'>, kind: CollectionKind, source: string | null, changes: Iterable<MemberChange>) {
+    const members = source === null ? [] : (this.#state.get(source)?.tree?.members ?? []);
+    return this.#store(store, changeTree(kind, members, changes));
+  }
+
+  #touch({ id, ttlMs }: { readonly id: string; readonly ttlMs: number | null }, isChange: boolean): object {
+    const before = this.#require(id);
+    const after = this.#restarted({ ...before, ttlMs: ttlMs ?? before.ttlMs });
+    return isChange || after.ttlMs !== before.ttlMs ? this.#put(id, after) : this.#revise(id, after);
+  }
+
+  #save({ id, baseRevision, ownChanges, set, unset, policy, labels, ...life }: RequestOf<'save'>): object {
+    const before = this.#get(id);
+    if (before === undefined || before.createdRevision > baseRevision) return { metadata: null, conflicts: 0 };
+    const wanted = wantedBy(set, unset);
+    if (policy === 'last-write') for (const name of fieldsOf(before).keys()) wanted.set(name, wanted.get(name));
+    const { after, changed } = this.#withFields(before, wanted);
+    const conflicts = changed.filter((name) => {
+      const seen = Math.max(baseRevision, ownChanges.findLast(({ field }) => field === name)?.revision ?? 0);
+      return (before.fieldRevisions.get(name) ?? before.storedRevision) > seen;
+    }).length;
+    if (policy === 'reject' && conflicts > 0) this.#requireRevision(id, null);
+    const { user, tags } = labels ?? before;
+    this.#admit(id, user, labels?.userLimit ?? null);
+    const [ttlMs, lifetimeMs] = [life.ttlMs ?? before.ttlMs, life.lifetimeMs ?? before.lifetimeMs];
+    const isSame = ttlMs === before.ttlMs && lifetimeMs === before.lifetimeMs && user === before.user;
+    const revision = isSame && tags.join() === before.tags.join() ? after.revision : this.#revision;
+    const saved = this.#restarted({ ...after, user, tags, ttlMs, lifetimeMs, revision });
+    return { metadata: this.#revise(id, saved), conflicts };
+  }
+
+  #increment({ id, field, by, create, ttlMs }: RequestOf<'increment'>): object {
+    if (create && this.#get(id) === undefined) {
+      const data = dataOfFields(new Map([[field, encodeNumber(by)]]));
+      return { value: by, metadata: this.#store({ ...storeCommand(id, data, {}), ttlMs }, { data }) };
+    }
+    const before = this.#require(id);
+    const current = decodeNumber(fieldsOf(before).get(field) ?? encodeNumber(0));
+    if (current === undefined) throw new Refusal({ code: 'VALIDATION' });
+    const { after } = this.#withFields(before, new Map([[field, encodeNumber(current + by)]]));
+    return { value: current + by, metadata: this.#revise(id, after) };
+  }
+
+  #loadMembers({ id, ifRevision, kind, base, ttlMs, tags, members }: RequestOf<'load-members'>): object {
+    const source = base === null ? undefined : this.#get(base.id);
+    if (base !== null && (source?.revision !== base.revision || source.tree === undefined))
+      throw new Refusal({ code: 'NOT_FOUND', id: base.id });
+    this.#requireRevision(id, ifRevision);
+    if (source !== undefined && source.tree?.kind !== kind) throw new Refusal({ code: 'VALIDATION' });
+    if (base !== null && base.id !== id) this.remove([base.id]);
+    const size = source?.tree?.members.length ?? 0;
+    const changes = members.map(
+      (member, i): MemberChange =>
+        kind === 'list' ? { type: 'insert', rank: size + i, value: member.value } : { type: 'put', ...member },
+    );
+    const tag = loadedTag({ revision: this.#revision, expiresAt: ttlMs && this.#state.timeMs + ttlMs });
+    const store = { ...storeCommand(id, new Uint8Array(0), { tags: [...tags, tag] }), ttlMs };
+    return this.#storeTree(store, kind, base?.id ?? null, changes);
+  }
+
+  /** Enforces the limit of a user who gets a session. */
+  #admit(id: string, user: string | null, limit: UserLimit | null): void {
+    if (user === null || limit === null || this.#get(id)?.user === user) return;
+    const others = this.#idsOf(user);
+    if (others.length < limit.sessions) return;
+    if (limit.whenFull === 'reject') throw new Refusal({ code: 'USER_LIMIT', user });
+    const age = (other: string): number => this.#get(other)?.createdRevision ?? 0;
+    others.sort((a, b) => age(a) - age(b) || (a < b ? -1 : 1));
+    this.remove(others.slice(0, others.length + 1 - limit.sessions));
+  }
+
+  #idsOf(user: string): string[] {
+    const ids = new Set([...this.#state.ids(), ...this.changes.keys()]);
+    return [...ids].filter((id) => this.#get(id)?.user === user && isWithin(this.#scope, id));
+  }
+
+  #holds(guard: Guard): boolean {
+    const session = this.#get(guard.id);
+    if (guard.type === 'revision') return session?.revision === guard.revision;
+    if (guard.type !== 'field') return (session !== undefined) === (guard.type === 'exists');
+    const value = session !== undefined && isMap(session) ? fieldsOf(session).get(guard.field) : undefined;
+    return value !== undefined && isSameValue(value, guard.value);
+  }
+
+  #withFields(before: Session, wanted: Fields): { readonly after: Session; readonly changed: string[] } {
+    const fields = fieldsOf(before);
+    const changed = [...wanted].flatMap(([name, value]) => {
+      const old = fields.get(name);
+      return (old === undefined || value === undefined ? old === value : isSameValue(old, value)) ? [] : [name];
+    });
+    if (changed.length === 0) return { after: before, changed };
+    const fieldRevisions = new Map(before.fieldRevisions);
+    for (const name of changed) {
+      fields.set(name, wanted.get(name));
+      fieldRevisions.set(name, this.#revision);
+    }
+    const after = { ...before, data: dataOfFields(fields), tree: undefined, fieldRevisions, revision: this.#revision };
+    return { after, changed };
+  }
+
+  /** With its TTL counted from now. */
+  #restarted(session: Session): Session {
+    const { ttlMs, lifetimeMs, createdAt } = session;
+    const never = Number.POSITIVE_INFINITY;
+    const endMs = Math.min(this.#state.timeMs + (ttlMs ?? never), createdAt + (lifetimeMs ?? never));
+    return { ...session, expiresAt: endMs === never ? null : endMs };
+  }
+
+  /** Unless `after` has this command's revision, it is a touch. */
+  #revise(id: string, after: Session): object {
+    if (after.revision === this.#revision && after !== this.#get(id) && this.#differs(id, after))
+      return this.#put(id, after);
+    if (after.expiresAt !== this.#get(id)?.expiresAt) this.changes.set(id, after);
+    return metadataOf(after);
+  }
+
+  /** An earlier operation of a transaction may have given it the revision. */
+  #differs(id: string, after: Session): boolean {
+    const before = this.#get(id);
+    return before?.revision !== after.revision || before.data !== after.data;
+  }
+
+  #put(id: string, session: Session): object {
+    const after = { ...session, revision: this.#revision };
+    this.events.push({ type: this.#get(id) === undefined ? 'create' : 'update', id });
+    this.changes.set(id, after);
+    return metadataOf(after);
+  }
+
+  #get(id: string): Session | undefined {
+    const session = this.changes.has(id) ? this.changes.get(id) : this.#state.get(id);
+    return isLive(session, this.#state.timeMs) ? session : undefined;
+  }
+
+  #require(id: string): Session {
+    const session = this.#get(id);
+    if (session === undefined) throw new Refusal({ code: 'NOT_FOUND', id });
+    return session;
+  }
+
+  /** @param revision null: the session must be absent */
+  #requireRevision(id: string, revision: number | null): void {
+    const currentRevision = this.#get(id)?.revision ?? null;
+    if (currentRevision !== revision) throw new Refusal({ code: 'CONFLICT', id, currentRevision });
+  }
+}
+
+/** The model knows no sizes and no reads. */
+export function metadataOf({ createdAt, expiresAt, ttlMs, lifetimeMs, revision, user, tags }: Session): object {
+  return { createdAt, expiresAt, ttlMs, lifetimeMs, revision, user, tags };
+}
+
+function isMap({ data: [token = 0] }: Session): boolean {
+  return token >> 4 === 0x8 || token === 0xde || token === 0xdf;
+}
+
+function fieldsOf(session: Session): Fields {
+  if (!isMap(session)) throw new Refusal({ code: 'VALIDATION' });
+  const { data } = session;
+  return new Map([...readFields(data)].map(([name, { valueStart, end }]) => [name, data.subarray(valueStart, end)]));
+}
+
+function wantedBy(set: readonly FieldValue[], unset: readonly string[]): Fields {
+  const wanted: Fields = new Map(set.map(({ field, value }) => [field, value]));
+  for (const field of unset) wanted.set(field, undefined);
+  return wanted;
+}

@@ -1,0 +1,43 @@
+/** Collections that the product stores as trees of pages, as plain arrays. */
+import type { CollectionKind, CollectionMember, MemberChange } from '@holdfast/protocol';
+import { encodeText } from '@holdfast/redis/values';
+import type { Session } from './history.ts';
+
+const none = new Uint8Array(0);
+
+/** Copies the bytes of the changes. */
+export function changeTree(
+  kind: CollectionKind,
+  before: readonly CollectionMember[],
+  changes: Iterable<MemberChange>,
+): Pick<Session, 'data' | 'tree'> {
+  const members = [...before];
+  for (const change of changes) {
+    if (change.type === 'remove') members.splice(change.from, change.to - change.from);
+    else if (change.type === 'insert')
+      members.splice(change.rank, 0, { name: none, value: Uint8Array.from(change.value), score: 0 });
+    else {
+      const at = members.findIndex(({ name }) => Buffer.compare(name, change.name) === 0);
+      const added =
+        change.type === 'put'
+          ? [{ name: Uint8Array.from(change.name), value: Uint8Array.from(change.value), score: change.score }]
+          : [];
+      members.splice(at < 0 ? members.length : at, 1, ...added);
+      if (kind === 'zset') members.sort((a, b) => a.score - b.score || Buffer.compare(a.name, b.name));
+    }
+  }
+  return { tree: { kind, members }, data: nativeData(kind, members) };
+}
+
+/** As MessagePack: a map, an array, or an array of pairs of member and score. */
+function nativeData(kind: CollectionKind, members: readonly CollectionMember[]): Uint8Array {
+  const header = Buffer.alloc(5, kind === 'hash' ? 0xdf : 0xdd);
+  header.writeUInt32BE(members.length, 1);
+  const parts = members.flatMap(({ name, value, score }) => {
+    if (kind !== 'zset') return [name, value];
+    const double = Buffer.alloc(9, 0xcb);
+    double.writeDoubleBE(score, 1);
+    return [Uint8Array.of(0x92), encodeText(name), double];
+  });
+  return Buffer.concat([header, ...parts]);
+}

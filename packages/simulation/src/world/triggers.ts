@@ -1,0 +1,39 @@
+import type { Scheduler } from './scheduler.ts';
+
+/** What a node can be in the middle of. Such steps last only milliseconds, so faults on timers would seldom meet them. */
+export const triggerKinds = [
+  'write',
+  'read',
+  'answer',
+  'sync',
+  'checkpoint',
+  'election',
+  'failover',
+  'snapshot',
+] as const;
+export type TriggerKind = (typeof triggerKinds)[number];
+
+/** Lets faults and clients wait for a step of some node. */
+export class Triggers {
+  readonly #scheduler: Scheduler;
+  readonly #waiting = new Map(triggerKinds.map((kind) => [kind, new Set<(machineName?: string) => void>()]));
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+  }
+
+  /** Calls `run` within the next such step, or without a machine once the time is up. */
+  wait(kind: TriggerKind, withinMs: number, run: (machineName?: string) => void): void {
+    const waiting = this.#waiting.get(kind);
+    const once = (machineName?: string): void => {
+      if (waiting?.delete(once)) run(machineName);
+    };
+    waiting?.add(once);
+    this.#scheduler.after(withinMs, once);
+  }
+
+  fire(kind: TriggerKind, machineName: string): void {
+    const waiting = this.#waiting.get(kind);
+    if (waiting?.size) for (const run of [...waiting]) run(machineName);
+  }
+}

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { definitionOf, operationCodes } from '@holdfast/protocol';
+import { commandGroups } from '@holdfast/redis/simulated';
+import { profileOf } from '../src/faults/profile.ts';
+import { Inputs } from '../src/mix/inputs.ts';
+import { drawCommand, redisCommands } from '../src/mix/redis-commands.ts';
+import { sessionRequests } from '../src/mix/session-requests.ts';
+import { show } from '../src/model/compare.ts';
+import { World } from '../src/world/world.ts';
+
+const DRAWS = 300;
+const world = new World(1, profileOf(1), undefined);
+const inputs = new Inputs(world, world.random.clients, 6, false);
+
+describe('the requests that the mix draws', () => {
+  it('include every operation on sessions, with several values for each option', () => {
+    const sources = readdirSync(new URL('../../protocol/src/operations/sessions/', import.meta.url));
+    const onKeys = Object.keys(operationCodes).filter((type) => {
+      const definition = definitionOf(type);
+      return definition.kind !== 'system write' && ['named', 'user'].includes(definition.keys);
+    });
+    for (const type of [...onKeys, ...sources.map((file) => file.replace('.ts', ''))])
+      assert.ok(type in sessionRequests, `${type} is never drawn`);
+    for (const [type, draw] of Object.entries(sessionRequests)) {
+      const requests: Record<string, unknown>[] = Array.from({ length: DRAWS }, () => ({ ...draw(inputs) }));
+      // The caller fills in the cursors, and a revision follows the state, which is empty here.
+      for (const option of Object.keys(requests[0] ?? {}).filter(
+        (name) => !/^(type|cursor|from|baseRevision)$/.test(name),
+      )) {
+        if (type === 'load-members' && option === 'ifRevision') continue;
+        assert.ok(
+          new Set(requests.map((request) => show(request[option]))).size > 1,
+          `${option} of ${type} never varies`,
+        );
+      }
+    }
+    const guards = Array.from({ length: DRAWS }, () => sessionRequests.txn(inputs).guards).flat();
+    assert.equal(new Set(guards.map(({ type }) => type)).size, 4);
+  });
+
+  it('include every Redis command on keys, and every option that one of them parses', () => {
+    const drawn = new Set(
+      redisCommands
+        .flatMap((command) => Array.from({ length: DRAWS / 3 }, () => drawCommand(inputs, command, 0)))
+        .flat(),
+    );
+    for (const { kind, name } of Object.values(commandGroups).flat())
+      assert.ok(kind !== 'keys' || name.startsWith('eval') || drawn.has(name), `${name} is never drawn`);
+    const directory = new URL('../../redis/src/commands/', import.meta.url);
+    const files = readdirSync(new URL('collections/', directory)).map((file) => `collections/${file}`);
+    for (const file of [...files, 'strings.ts', 'expiry.ts', 'keys.ts']) {
+      // BYRANK is the default order of ZRANGE, and no option.
+      for (const [, option = ''] of readFileSync(new URL(file, directory), 'utf8').matchAll(/'([A-Z]{2,})'/g))
+        assert.ok(option === 'BYRANK' || drawn.has(option), `${option} of ${file} is never drawn`);
+    }
+  });
+});
