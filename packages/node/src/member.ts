@@ -143,6 +143,10 @@ export class Member {
   }
 
   /** The cluster's time now. */
+  get isCutOff(): boolean {
+    return this.#cluster.majority.isCutOff;
+  }
+
   get timeMs(): number {
     return this.#replica.clusterClock.nowMs();
   }

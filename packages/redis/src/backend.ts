@@ -20,6 +20,8 @@ export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 export interface RedisBackend extends Backend {
   readonly shared: SharedState;
   readonly health: () => Health;
+  /** It has had no leader for longer than a request waits, and is connected to too few voters to elect one. */
+  readonly isCutOff: () => boolean;
   /** Of the other nodes that serve now. It never fails. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
   /** Hands a message to the subscribers of the other nodes, at most once. */

@@ -14,7 +14,7 @@ export function portFacts(
   sessions: PortFacts['sessions'] = new Map(),
   tcpPort = (): number => 0,
 ): PortFacts {
-  const { shared, requests, report, publishElsewhere, health } = backend;
+  const { shared, requests, report, publishElsewhere, health, isCutOff } = backend;
   const { channels } = shared;
   const changes = new ChangeFeed(requests);
   const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
@@ -26,6 +26,7 @@ export function portFacts(
     tracking: new Tracking(changes, requests, report),
     publishElsewhere,
     health,
+    isCutOff,
     sessions,
     runId: randomBytes(20).toString('hex'),
     startedMs: performance.now(),

@@ -158,11 +158,11 @@ describe('blocking pops in virtual time', function () {
     assert.deepEqual(await cluster.complete(reply, 6_000), ['q', 'a']);
   });
 
-  it('fail with LOADING on a node without a quorum', async () => {
+  it('fail with LOADING on a node without a quorum, which disconnects later ones', async () => {
     const { reply } = await block(connectRedis(follower), 'BLPOP', 'q', '0');
     cut(follower, [leader, third]);
     assert.match(String(await cluster.complete(reply, 10_000)), /LOADING/);
-    assert.match(String(await ask(follower, 'BLPOP', 'q', '0.1')), /LOADING/);
+    assert.equal(await ask(follower, 'BLPOP', 'q', '0.1'), undefined);
   });
 
   it('end without a reply when their node stops, and pop nothing', async () => {

@@ -54,6 +54,7 @@ export function redisBackend(
     ...backend,
     shared,
     health,
+    isCutOff: () => current.member?.isCutOff === true,
     soon,
     random,
     otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],

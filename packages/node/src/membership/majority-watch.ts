@@ -44,8 +44,16 @@ export class MajorityWatch {
 
   /** False as soon as too many connections are down, or after three seconds without a leader. An election is shorter. */
   get hasQuorum(): boolean {
+    return !this.#isLossTold && this.#isConnected;
+  }
+
+  /** Both at once: neither an election nor a peer can end this outage soon. */
+  get isCutOff(): boolean {
+    return this.#isLossTold && !this.#isConnected;
+  }
+
+  get #isConnected(): boolean {
     const { selfNodeId, raft, voters, isLinkUp } = this.#ports;
-    if (this.#isLossTold) return false;
     if (raft.lead !== selfNodeId && isLinkUp(raft.lead)) return true;
     return voters().filter((id) => id === selfNodeId || isLinkUp(id)).length > voters().length / 2;
   }

@@ -3,7 +3,7 @@
 import type { Requester } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
 import { defaultUser } from '../connection/login.ts';
-import { isOnlyListening } from '../connection/refusal.ts';
+import { isOnlyListening, noQuorum } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { helloVersion } from '../protocol/version.ts';
 import { readableKeys } from '../tracking/tracker.ts';
@@ -20,7 +20,7 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
   // Subscribers use PING as a keepalive, and messages need no quorum.
   const health = session.subscriptions > 0 ? 'ready' : session.port.health();
-  if (health === 'no_quorum') throw new ReplyError('LOADING this node cannot reach a quorum');
+  if (health === 'no_quorum') throw new ReplyError(noQuorum);
   if (health === 'not_ready') throw new ReplyError('LOADING this node is not ready');
   return args[1] ?? pong;
 }

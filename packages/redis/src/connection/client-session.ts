@@ -64,7 +64,9 @@ export interface ClientSession extends TrackedClient {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts extends Pick<RedisBackend, 'health' | 'publishElsewhere' | 'shared'>, Statistics {
+export interface PortFacts
+  extends Pick<RedisBackend, 'health' | 'isCutOff' | 'publishElsewhere' | 'shared'>,
+    Statistics {
   readonly channels: Channels;
   readonly changes: ChangeFeed;
   readonly keyEvents: KeyEvents;

@@ -18,7 +18,7 @@ import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter } from './command-meter.ts';
 import { halfCloseMs } from './redis-sender.ts';
-import { authorize, whyNot } from './refusal.ts';
+import { authorize, needsQuorum, noQuorum, whyNot } from './refusal.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
 
@@ -51,6 +51,8 @@ export class CommandRouter {
   /** The next command waits until all before have their replies. */
   #next: (() => void) | undefined;
   #isBinding = false;
+  /** Its last INFO came while the node was cut off. */
+  #knowsOutage = false;
 
   constructor(session: ClientSession, reader: RequestReader, replies: ReplyQueue, ports: CommandRouterPorts) {
     this.#session = session;
@@ -124,6 +126,11 @@ export class CommandRouter {
       return;
     }
     this.#session.lastCommand = command.name;
+    if (command.name === 'info') this.#knowsOutage = this.#session.port.isCutOff();
+    if (needsQuorum(command) && this.#session.port.isCutOff()) {
+      this.#failAtOnce();
+      return;
+    }
     this.#meter.accepted();
     if (this.#session.transaction === undefined && mayBeShed(command) && this.#pipeline.sheds()) {
       this.#shed(command.access === 'read');
@@ -148,6 +155,16 @@ export class CommandRouter {
   #shed(isRead: boolean): void {
     this.#ports.requests.countShed(this.#session.requester.principal, isRead);
     this.#answer(shed);
+  }
+
+  /**
+   * A closed connection is the only sign that all libraries take for an outage. Those that send their commands again after
+   * each reconnection, as ioredis does, would never give up. They check a new connection with INFO, and then get an error.
+   */
+  #failAtOnce(): void {
+    this.#meter.rejected();
+    if (this.#knowsOutage) this.#refuse(new ReplyError(noQuorum), this.#session.transaction);
+    else this.#session.close();
   }
 
   #refuse(error: unknown, transaction: Transaction | undefined): void {

@@ -111,7 +111,11 @@ export class Connection implements ClientSession, BufferHolder {
     this.address = this.#socket.address;
     this.localAddress = this.#socket.localAddress;
     this.isNear = isLoopback(socket.remoteAddress ?? '');
-    this.login = new Login(ports.authenticator, { address: this.address, isLocal: this.isNear }, () => this.destroy());
+    const caller = { address: this.address, isLocal: this.isNear };
+    const failIfCutOff = (): void => {
+      if (ports.facts.isCutOff()) this.destroy();
+    };
+    this.login = new Login(ports.authenticator, caller, () => this.destroy(), failIfCutOff);
     ports.requests.resources.memory.addClient(this);
     if (this.principal !== undefined) return;
     const timer = ports.requests.clock.after(strangerMs, () => {

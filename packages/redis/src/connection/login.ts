@@ -20,17 +20,22 @@ export class Login {
   readonly #authenticator: Authenticator;
   readonly #caller: Caller;
   readonly #onRevoked: () => void;
+  readonly #onWait: (() => void) | undefined;
   #grant: Grant | undefined;
   #unwatch: (() => void) | undefined;
   /** A caller that has presented a token never falls back to the rights of a local caller. */
   #hasPresentedToken = false;
   #isClosed = false;
 
-  /** @param onRevoked must close the connection, as Redis does when a user is deleted */
-  constructor(authenticator: Authenticator, caller: Caller, onRevoked: () => void) {
+  /**
+   * @param onRevoked must close the connection, as Redis does when a user is deleted
+   * @param onWait a token must be confirmed with the leader
+   */
+  constructor(authenticator: Authenticator, caller: Caller, onRevoked: () => void, onWait?: () => void) {
     this.#authenticator = authenticator;
     this.#caller = caller;
     this.#onRevoked = onRevoked;
+    this.#onWait = onWait;
     this.reset();
   }
 
@@ -72,7 +77,9 @@ export class Login {
   async #verify(credential: Credential, waitMs: number): Promise<Grant> {
     for (let leftMs = waitMs; ; leftMs -= retryMs) {
       try {
-        return await this.#authenticator.authenticate(this.#caller, [credential]);
+        const grant = this.#authenticator.authenticate(this.#caller, [credential]);
+        if (grant instanceof Promise) this.#onWait?.();
+        return await grant;
       } catch (error) {
         const code = isRequestError(error) ? error.code : undefined;
         if (code === 'NOT_AUTHORISED') throw wrongPassword();

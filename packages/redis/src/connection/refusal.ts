@@ -6,6 +6,7 @@ import { withUnsupportedHint } from '../commands/unsupported.ts';
 import type { ClientSession } from './client-session.ts';
 
 export const noAuth = 'NOAUTH Authentication required.';
+export const noQuorum = 'LOADING this node cannot reach a quorum';
 
 /** Undefined: it may. */
 export function whyNot(
@@ -43,6 +44,10 @@ export function authorize(command: Command, args: readonly Buffer[], session: Cl
       access ?? command.access,
     );
   }
+}
+
+export function needsQuorum({ kind, name }: Command): boolean {
+  return kind !== 'connection' || name === 'watch';
 }
 
 /** In RESP2 a subscriber could not tell replies from messages. */

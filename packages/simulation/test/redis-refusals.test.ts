@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import type { Machine } from '../src/cluster/machine.ts';
+import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { connectRedis } from '../src/redis/simulated-socket.ts';
+
+describe('Redis clients of a node that cannot serve them', function () {
+  this.timeout(60_000);
+  let cluster: VirtualCluster;
+  let leader: Machine;
+  let follower: Machine;
+  let third: Machine;
+
+  beforeEach(async () => {
+    cluster = await VirtualCluster.start({ cleanupIntervalMs: 0 });
+    leader = cluster.leader?.machine ?? assert.fail();
+    const followers = cluster.running.map(({ machine }) => machine).filter((machine) => machine !== leader);
+    [follower = assert.fail(), third = assert.fail()] = followers;
+  });
+
+  /** Sends one pipeline on a new connection. A reply is `undefined` if the connection was closed first. */
+  async function ask(lines: readonly string[], withinMs = 100): Promise<string[]> {
+    const client = connectRedis(follower);
+    const replies = Promise.all(lines.map((line) => client.send(...line.split(' '))));
+    return (await cluster.complete(replies, withinMs)).map(String);
+  }
+
+  for (const fault of ['killed', 'frozen']) {
+    it(`are disconnected at once when its peers have been ${fault} for long, and PING and INFO say why`, async () => {
+      const token = formatToken('web', new Uint8Array(tokenSecretBytes));
+      const rights = { role: 'app', prefix: null, db: null, validMs: null, ...verifierOf(Buffer.from(token)) } as const;
+      await cluster.complete(cluster.requester(leader).execute({ type: 'create-token', name: 'web', ...rights }));
+      for (const machine of [leader, third]) fault === 'killed' ? machine.kill() : machine.life?.pause();
+      await cluster.run(12_000);
+      for (const line of ['GET k', 'INCR k', 'WATCH k', 'DBSIZE', 'BLPOP k 0', `AUTH ${token}`])
+        assert.deepEqual(await ask([line]), ['undefined'], line);
+      const noQuorum = 'Error: LOADING this node cannot reach a quorum';
+      assert.deepEqual(await ask(['PING']), [noQuorum]);
+      const [info = '', afterInfo] = await ask(['INFO health', 'INCR k']);
+      assert.deepEqual([/holdfast_health:(\w+)/.exec(info)?.[1], afterInfo], ['no_quorum', noQuorum]);
+      fault === 'killed' ? third.start() : third.life?.resume();
+      await cluster.until(() => third.serving !== undefined);
+      await cluster.run(3_000);
+      assert.deepEqual(await ask(['INCR k']), ['1']);
+    });
+
+    it(`get no error when the leader is ${fault}`, async () => {
+      fault === 'killed' ? leader.kill() : leader.life?.pause();
+      for (let count = 1; count <= 60; count += 1) {
+        assert.deepEqual(await ask(['INCR k'], 3_000), [`${count}`]);
+        await cluster.run(100);
+      }
+    });
+  }
+
+  it('get no error when the quorum is lost only briefly', async () => {
+    for (const machine of [leader, third]) machine.kill();
+    await cluster.run(100);
+    third.start();
+    assert.deepEqual(await ask(['INCR k'], 3_000), ['1']);
+  });
+});
