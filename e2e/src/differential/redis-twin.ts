@@ -13,7 +13,7 @@ export type Unit = readonly Command[];
 
 const RECONNECT_ATTEMPTS = 600;
 /** Only limits on time may refuse these commands: the inputs are within all others. */
-const refusal = /^-(LOADING |.*(ran longer|time limit))/;
+const refusal = /^-(LOADING |.*(ran longer|time limit|nothing was written by this command))/;
 
 export function isRefused(reply: Resp): boolean {
   return typeof reply === 'string' ? refusal.test(reply) : reply.some(isRefused);

@@ -97,6 +97,8 @@ async function restoredDump(backup: string, keys: readonly string[], flags: read
 function dumpOf(port: number): Promise<Record<string, Resp>> {
   return until('a node serves reads', async () => {
     using connection = new RespClient(port);
-    return await dumpKeys(connection).catch((error: Error) => void assert.match(error.message, /-LOADING/));
+    return await dumpKeys(connection).catch(
+      (error: Error) => void assert.match(error.message, /-LOADING|nothing was written by this command/),
+    );
   });
 }

@@ -32,7 +32,7 @@ export class RedisDoor implements Door {
       return await this.#send(question);
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'ReplyError') throw new Unanswered('info');
-      if (error.message.startsWith('LOADING ')) throw new Unanswered('fail');
+      if (/^LOADING |nothing was written/.test(error.message)) throw new Unanswered('fail');
       if (error.message.startsWith('ERR outcome unknown')) throw new Unanswered('info');
       throw error;
     }

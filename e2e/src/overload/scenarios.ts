@@ -4,13 +4,14 @@ import { seconds as inSeconds, print } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
 import {
+  counterTarget,
   encodeCommand,
   hashCommand,
+  logoutTarget,
   nativeTarget,
   pinnedClients,
   RedisConnection,
   redisTarget,
-  setCommand,
   type Target,
 } from './targets.ts';
 
@@ -72,6 +73,22 @@ async function overload(given: Target, { seconds, doctor }: Setup): Promise<bool
     after.percentileMs(0.5) <= 2 * before.percentileMs(0.5) + 10 &&
     after.percentileMs(0.99) <= 2 * before.percentileMs(0.99) + 200;
   return goodput >= goodputMin && isNormal && [during, recovery].every(({ unknown, open }) => unknown + open === 0);
+}
+
+/** Redis clients get backpressure, so the backlog takes about twice as long again. */
+async function redisOverload({ redisPorts, seconds }: Setup): Promise<boolean> {
+  await using target = await counterTarget(redisPorts, redisConnections, runLength);
+  const capacity = await capacityOf(target, seconds);
+  const startMs = performance.now();
+  const load = openLoop(target, overloadFactor * capacity, seconds).then((tally) => tally.settled(10_000 * seconds));
+  const logouts = await (await openLoop(logoutTarget(redisPorts), 4, 2 * seconds)).settled(10_000);
+  const during = await load;
+  const share = (1_000 * during.ok) / (performance.now() - startMs) / capacity;
+  print(`  capacity ${capacity} writes/s; the backlog was served at ${Math.round(100 * share)}% of it`);
+  print(`  during: ${during}; ${target.wrongCounts} wrong counts`);
+  print(`  logouts on new connections: ${logouts}; the slowest took ${logouts.percentileMs(1)} ms`);
+  const isExact = during.ok === during.sent && target.wrongCounts === 0;
+  return isExact && share >= goodputMin && logouts.ok === logouts.sent && logouts.percentileMs(1) <= fairMs;
 }
 
 /** Sends a few requests to each probe while `load` lasts. */
@@ -170,37 +187,25 @@ async function nativeBulk({ addresses }: Setup): Promise<boolean> {
   return (tally.ok === 66_560 || lastMs - startMs >= 4_500) && tally.unknown === 0 && stored === tally.ok;
 }
 
-/** Every command increments its connection's counter, so each reply shows that all before it ran, once and in order. */
 async function redisBulk(port: number, connections: number): Promise<boolean> {
+  const commands = 1_000_000;
+  await using target = await counterTarget([port], connections, commands / connections);
   const tally = new Tally();
   const startMs = performance.now();
-  let misordered = 0;
-  const opened = await Promise.all(Array.from({ length: connections }, () => RedisConnection.open(port)));
-  for (const [at, connection] of opened.entries()) {
-    const command = encodeCommand('INCR', `bulk-counter:${connections}:${at}`);
-    for (let i = 1; i <= 1_000_000 / connections; i += 1) {
-      const done = tally.expect(startMs);
-      connection.send(command, (result) => {
-        if (connection.line !== `:${i}`) misordered += 1;
-        done(result);
-      });
-    }
-    await sleep(0);
+  while (tally.sent < commands) {
+    target.send(tally.expect(startMs));
+    if (tally.sent % (commands / connections) === 0) await sleep(0);
   }
   await tally.settled(180_000);
-  for (const connection of opened) connection.close();
-  print(`  ${tally}; ${misordered} out of order; ${inSeconds(performance.now() - startMs)}`);
-  return tally.ok === tally.sent && misordered === 0;
+  print(`  ${tally}; ${target.wrongCounts} out of order; ${inSeconds(performance.now() - startMs)}`);
+  return tally.ok === tally.sent && target.wrongCounts === 0;
 }
 
 export const scenarios: Readonly<Record<string, (setup: Setup) => Promise<boolean>>> = {
   native: (setup) => overload(nativeTarget([new Client({ nodes: setup.addresses })]), setup),
   'native-followers': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 12), runLength), setup),
   'native-crowd': (setup) => overload(nativeTarget(pinnedClients(setup.addresses, 48), runLength), setup),
-  'redis-set': async (setup) =>
-    overload(await redisTarget(setup.redisPorts, redisConnections, setCommand, runLength), setup),
-  'redis-hset': async (setup) =>
-    overload(await redisTarget(setup.redisPorts, redisConnections, hashCommand, runLength), setup),
+  redis: redisOverload,
   scripts: (setup) => slowScripts(setup, setup.redisPorts.slice(0, 1)),
   'scripts-everywhere': (setup) => slowScripts(setup, setup.redisPorts),
   greedy: greedyClients,

@@ -1,4 +1,6 @@
 /** The clients of the overload test. They are cheap, so that the cluster is what is measured. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { Client } from '../../../packages/client/src/index.ts';
@@ -47,10 +49,6 @@ export function pinnedClients(addresses: readonly string[], count: number): Clie
 
 export function encodeCommand(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
-}
-
-export function setCommand(number: number): string {
-  return encodeCommand('SET', `string:${number % keys}`, value);
 }
 
 /** The leader has to execute it. */
@@ -116,20 +114,71 @@ export class RedisConnection {
   }
 }
 
-/** @param runLength so many consecutive commands go to one connection, which saves system calls */
+async function openAll(ports: readonly number[], count: number): Promise<RedisConnection[]> {
+  const connections: RedisConnection[] = [];
+  for (let at = 0; at < count; at += 1) connections.push(await RedisConnection.open(ports[at % ports.length] ?? 0));
+  return connections;
+}
+
 export async function redisTarget(
   ports: readonly number[],
   count: number,
   commandOf: (number: number) => string,
-  runLength = 1,
 ): Promise<Target> {
-  const connections: RedisConnection[] = [];
-  for (let at = 0; at < count; at += 1) connections.push(await RedisConnection.open(ports[at % ports.length] ?? 0));
+  const connections = await openAll(ports, count);
   let sent = 0;
   return {
-    send: (done) => connections[Math.floor(sent / runLength) % count]?.send(commandOf(sent++), done),
+    send: (done) => connections[sent % count]?.send(commandOf(sent++), done),
     async [Symbol.asyncDispose]() {
       for (const connection of connections) connection.close();
     },
+  };
+}
+
+/**
+ * Every command increments its connection's counter, so each reply shows that all before it ran, once and in order.
+ * @param runLength so many consecutive commands go to one connection, which saves system calls
+ */
+export async function counterTarget(
+  ports: readonly number[],
+  count: number,
+  runLength: number,
+): Promise<Target & { readonly wrongCounts: number }> {
+  const connections = await openAll(ports, count);
+  const counters = connections.map((connection) => ({
+    connection,
+    command: encodeCommand('INCR', `counter:${randomUUID()}`),
+    sent: 0,
+  }));
+  let sent = 0;
+  const target = {
+    wrongCounts: 0,
+    send(done: Done): void {
+      const counter = counters[Math.floor(sent++ / runLength) % count] ?? assert.fail();
+      const expected = ++counter.sent;
+      counter.connection.send(counter.command, (result) => {
+        if (counter.connection.line !== `:${expected}`) target.wrongCounts += 1;
+        done(result);
+      });
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      for (const connection of connections) connection.close();
+    },
+  };
+  return target;
+}
+
+/** Each deletion opens a connection of its own. */
+export function logoutTarget(ports: readonly number[]): Target {
+  let sent = 0;
+  return {
+    async send(done) {
+      const connection = await RedisConnection.open(ports[sent++ % ports.length] ?? 0);
+      connection.send(encodeCommand('DEL', 'session'), (result) => {
+        connection.close();
+        done(result);
+      });
+    },
+    async [Symbol.asyncDispose]() {},
   };
 }

@@ -44,7 +44,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
   overload: {
     does: 'Sends three times the capacity, natively and over Redis; then slow scripts, greedy clients and bulk loads. Options: --seconds, --only.',
     passesIf:
-      '70% of the capacity completes within 1 s, no outcome is unknown, latency is normal 2 s later, other clients wait at most 1 s, and bulk loads succeed',
+      'natively, 70% of the capacity completes within 1 s and latency is normal 2 s later; over Redis, every counter is exact; no outcome is unknown, other clients wait at most 1 s, and bulk loads succeed',
     minutes: 10,
     program: 'e2e/src/overload/main.ts',
   },

@@ -1,4 +1,4 @@
-/** When a queue of requests sheds load. The native client, and each native and Redis connection of a node, has one. */
+/** When a queue of requests sheds load. The native client, and each native connection of a node, has one. */
 import { Threshold } from '@holdfast/base';
 
 /** Throughput is measured over this long. It is also about how long a queue takes to drain while it sheds load. */

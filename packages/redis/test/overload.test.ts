@@ -54,32 +54,25 @@ function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
 }
 
 /** Each 100 ms, every connection receives 6 requests, and has 2 executed. Returns the reply lines of one connection. */
-function overload(connections: number, requestOf: (key: number) => string, firstBytes = 0): Promise<string[]> {
+function overload(connections: number, requestOf: (key: number) => string): Promise<string[]> {
   return withThresholds({ 'redis.runUnits': 2 }, async () => {
     const clock = new ManualClock();
     const requests = testService(undefined, { clock });
     const runs: Parameters<Dispatcher['submit']>[0][] = [];
-    const dispatcher = { openUnits: 0, overloaded: new Set(), submit: runs.push.bind(runs) } as unknown as Dispatcher;
+    const dispatcher = { openUnits: 0, submit: runs.push.bind(runs) } as unknown as Dispatcher;
     const clients = Array.from({ length: connections }, () => connect({ requests, dispatcher }));
     for (let step = 0, sent = 0; step < STEPS; step += 1) {
       for (const { units, done } of runs.splice(0)) done(units.map(({ calls }) => ({ reply: Number(calls[0]?.key) })));
       let text = '';
-      for (let i = 0; i < SENT_PER_STEP || (step === 0 && text.length < firstBytes); i += 1) text += requestOf(sent++);
+      for (let i = 0; i < SENT_PER_STEP; i += 1) text += requestOf(sent++);
       await Promise.all(clients.map((client) => client.send(text)));
       await clock.pass(100);
     }
-    const replies = clients.map((client) => client.lines());
-    assert.equal(requests.meter.shedRequests, replies.flat().filter(isRefusal).length);
-    for (const lines of replies) assert.ok(lines.every((line, at) => isRefusal(line) || line === `:${at}`));
-    return replies.at(-1) as string[];
+    return clients.at(-1)?.lines() ?? [];
   });
 }
 
-function isRefusal(line: string): boolean {
-  return line.startsWith('-LOADING not executed');
-}
-
-describe('Redis connections under overload', () => {
+describe('Redis connections that keep sending more than is served', () => {
   const increment = (key: number): string => `INCR ${key}\r\n`;
   const transaction = (key: number): string => `MULTI\r\nINCR ${key}\r\nEXEC\r\n`;
 
@@ -87,24 +80,11 @@ describe('Redis connections under overload', () => {
   const kinds = { commands: increment, transactions: transaction, 'commands between those that run alone': withEchoes };
 
   for (const [name, requestOf] of Object.entries(kinds)) {
-    it(`have their oldest ${name} refused, if many keep sending more than is served`, async () => {
-      const lines = await overload(17, requestOf);
-      assert.ok(lines.length >= (STEPS - 3) * SENT_PER_STEP, `only ${lines.length} replies`);
-      assert.ok(lines.filter((line) => !isRefusal(line)).length >= 1.5 * STEPS);
+    it(`have their ${name} executed in order, and none refused`, async () => {
+      const expected = Array.from({ length: 2 * (STEPS - 1) }, (_, at) => `:${at}`);
+      assert.deepEqual(await overload(17, requestOf), expected);
     });
   }
-
-  it('get only backpressure if they are few, or have filled their buffer, or delete keys', async () => {
-    const padded = (key: number): string =>
-      `*3\r\n$3\r\nSET\r\n$${`${key}`.length}\r\n${key}\r\n$10000\r\n${'v'.repeat(10_000)}\r\n`;
-    for (const lines of [
-      await overload(16, increment),
-      await overload(17, padded, 1_200_000),
-      await overload(17, (key) => `DEL ${key}\r\n`),
-    ]) {
-      assert.deepEqual([lines.length, lines.some(isRefusal)], [2 * (STEPS - 1), false]);
-    }
-  });
 });
 
 describe('slow Redis runs', () => {
@@ -113,14 +93,13 @@ describe('slow Redis runs', () => {
     const runs = new SlowRuns();
     const events: string[] = [];
     const add = (name: string, costMs: number | undefined, tookMs = costMs ?? 1): void =>
-      runs.add(clock, {
+      runs.add({
         costMs: () => costMs,
         bypass: () => void events.push(`${name} bypassed`),
         start() {
           events.push(`${name} at ${clock.monotonicMs()}`);
           return new Promise<void>((resolve) => clock.after(tookMs, resolve));
         },
-        refuse: () => void events.push(`${name} refused`),
       });
     return { clock, runs, events, add };
   }
@@ -142,19 +121,19 @@ describe('slow Redis runs', () => {
     assert.deepEqual(events, ['a at 0', 'b at 60', 'c at 120']);
   });
 
-  it('are refused after waiting five seconds', async () => {
+  it('wait for as long as it takes', async () => {
     const { clock, events, add } = newQueue();
     for (const name of ['a', 'b', 'c']) add(name, 60, 2_600);
     await clock.pass(10_000);
-    assert.deepEqual(events, ['a at 0', 'b at 2600', 'c refused']);
+    assert.deepEqual(events, ['a at 0', 'b at 2600', 'c at 5200']);
   });
 
   it('stop taking turns once their new script proves fast', async () => {
     const { clock, runs } = newQueue();
-    const counts = { started: 0, bypassed: 0, refused: 0 };
+    const counts = { started: 0, bypassed: 0 };
     for (let connection = 0; connection < 500; connection += 1) {
       const history = { lastRunMs: undefined };
-      runs.add(clock, {
+      runs.add({
         costMs: () => runs.costMs(history, 'limiter'),
         async start() {
           counts.started += 1;
@@ -162,11 +141,10 @@ describe('slow Redis runs', () => {
           runs.record(history, 'limiter', 0);
         },
         bypass: () => void counts.bypassed++,
-        refuse: () => void counts.refused++,
       });
     }
     await clock.pass(6_000);
-    assert.deepEqual(counts, { started: 1, bypassed: 499, refused: 0 });
+    assert.deepEqual(counts, { started: 1, bypassed: 499 });
   });
 
   it('are recognized by their connection or their script', () => {

@@ -13,9 +13,9 @@ describe('the pipeline of a client that has gone', () => {
     const submit: Dispatcher['submit'] = ({ units }) => {
       submitted.push(...units.map(({ calls }) => String(calls[0]?.args[0])));
     };
-    const dispatcher = { openUnits: 0, overloaded: new Set(), submit };
+    const dispatcher = { openUnits: 0, submit };
     const requester = new Requester(testService(), rootPrincipal('test'));
-    const pipeline = new Pipeline(dispatcher as unknown as Dispatcher, requester.service, { waitingBytes: 0 });
+    const pipeline = new Pipeline(dispatcher as unknown as Dispatcher, requester.service);
     const settled: string[] = [];
     for (const line of ['GET a', 'SET a 1', 'MGET a b', 'PUBLISH a 1', 'EVAL_RO return 1 a', 'GETDEL a']) {
       const args = line.split(' ').map((word) => Buffer.from(word));

@@ -57,10 +57,7 @@ describe('subscriber counts of peers', () => {
       [3, 1],
     );
     assert.deepEqual(receiver.counts.names('named', tenant(3)), []);
-    assert.equal(
-      receiver.counts.receivers({ channel: channel, message: Buffer.alloc(0), database: 1, isSharded: false }),
-      2,
-    );
+    assert.equal(receiver.counts.receivers({ channel, message: Buffer.alloc(0), database: 1, isSharded: false }), 2);
   });
 
   it('recover from a lost update, a partition and restarts', async () => {

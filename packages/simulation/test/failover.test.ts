@@ -111,7 +111,7 @@ describe('simulated clients', function () {
   });
 
   it('are refused under overload, and their refused writes have no effect', async () => {
-    await checkUntil({ workload: 'overload', nodes: 3, seconds: 2, faults: [] }, { shedNative: 1, shedRedis: 1 });
+    await checkUntil({ workload: 'overload', nodes: 3, seconds: 2, faults: [] }, { shedNative: 1 });
   });
 
   it('reconnect, repeat writes, and lose the use of a revoked token, also on a node that is cut off from its peers', async () => {

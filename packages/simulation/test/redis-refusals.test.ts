@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
 import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
@@ -58,5 +59,30 @@ describe('Redis clients of a node that cannot serve them', function () {
     await cluster.run(100);
     third.start();
     assert.deepEqual(await ask(['INCR k'], 3_000), ['1']);
+  });
+
+  it('wait for as long as a queue is full', async () => {
+    const client = connectRedis(follower);
+    const { replies } = await withThresholds({ 'replica.pendingReadsMax': 0 }, async () => {
+      const sent = Promise.all([client.send('GET', 'k'), client.send('ECHO', 'a'), client.send('INCR', 'k')]);
+      await cluster.run(10_000);
+      return { replies: sent };
+    });
+    assert.deepEqual(await cluster.complete(replies), [null, 'a', 1]);
+  });
+
+  it('get LOADING only if no write of their pipeline is executed', async () => {
+    const codes = async (...lines: string[]) => (await ask(lines, 10_000)).map((reply) => reply.split(' ')[1] ?? reply);
+    await withThresholds({ 'replica.pendingReadsMax': 0 }, async () => {
+      assert.deepEqual(await codes('INCR k', 'BLPOP q 0'), ['1', 'ERR']);
+      assert.deepEqual(await codes('BLPOP q 0', 'INCR k'), ['ERR', '2']);
+      assert.deepEqual(await codes('SPUBLISH c m', 'WATCH k'), ['0', 'ERR']);
+      const client = connectRedis(follower);
+      assert.equal(await cluster.complete(client.send('INCR', 'k')), 3);
+      assert.match(String(await cluster.complete(client.send('BLPOP', 'q', '0'))), /LOADING/);
+    });
+    for (const machine of [leader, third]) machine.kill();
+    const [read, write] = await ask(['GET k', 'INCR k'], 10_000);
+    assert.match(`${read} ${write}`, /^Error: ERR .* Error: ERR outcome unknown|^Error: LOADING .* Error: LOADING /);
   });
 });

@@ -282,13 +282,6 @@ export class RequestService {
     }
   }
 
-  /** Counts a command that a listener has shed from its own queue. */
-  countShed({ name }: Principal, isRead: boolean): void {
-    this.meter.shedRequests += 1;
-    this.meter.failed(isRead ? operationCodes.get : operationCodes.txn, 'OVERLOADED', 0);
-    this.meter.countForToken(name, 'OVERLOADED');
-  }
-
   /** Records a refusal by a listener's own table: of a Redis command, or of an HTTP route. */
   refuse({ name, address }: Principal, failure: Failure): RequestError {
     this.meter.countForToken(name, failure.code);

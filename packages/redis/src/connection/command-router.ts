@@ -4,7 +4,6 @@ import type { Waiters } from '../blocking/waiters.ts';
 import { type BlockingPop, Call } from '../commands/call.ts';
 import type { Command, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
-import { deleteMany } from '../commands/many-keys.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import type { Dispatcher } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
@@ -12,20 +11,16 @@ import { Pipeline } from '../execution/pipeline.ts';
 import { LateWrite, OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import type { Publication } from '../messages/channels.ts';
-import { EncodedReply, queued, type Reply, ReplyError } from '../protocol/reply.ts';
+import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter } from './command-meter.ts';
 import { halfCloseMs } from './redis-sender.ts';
 import { authorize, needsQuorum, noQuorum, whyNot } from './refusal.ts';
+import { RepeatGuard } from './repeat-guard.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
-
-/** Encoded once, since an overloaded node sends it more often than any other reply. */
-const shed = new EncodedReply(
-  Buffer.from('-LOADING not executed: the node receives more commands than the cluster can complete\r\n'),
-);
 
 export interface CommandRouterPorts {
   readonly requests: RequestService;
@@ -48,6 +43,7 @@ export class CommandRouter {
   readonly #ports: CommandRouterPorts;
   readonly #pipeline: Pipeline;
   readonly #meter: CommandMeter;
+  readonly #repeats = new RepeatGuard();
   /** The next command waits until all before have their replies. */
   #next: (() => void) | undefined;
   #isBinding = false;
@@ -59,7 +55,7 @@ export class CommandRouter {
     this.#reader = reader;
     this.#replies = replies;
     this.#ports = ports;
-    this.#pipeline = new Pipeline(ports.dispatcher, ports.requests, reader);
+    this.#pipeline = new Pipeline(ports.dispatcher, ports.requests);
     this.#meter = new CommandMeter(session, ports.requests);
   }
 
@@ -82,9 +78,15 @@ export class CommandRouter {
     this.#pipeline.advance();
   }
 
+  /** The form in which an error is sent now. */
+  errorToSend(error: Reply): Reply {
+    return this.#repeats.filter(error, this.#reader.waitingBytes > 0 && this.#session.principal !== undefined);
+  }
+
   /** Starts the command that waited for the earlier replies, if they have been sent. */
   onFlushed(): void {
     this.#meter.endBatch();
+    if (this.isIdle && this.#reader.waitingBytes === 0) this.#repeats.endPipeline();
     const next = this.#next;
     if (next !== undefined && this.#replies.length === 0) {
       this.#next = undefined;
@@ -132,10 +134,7 @@ export class CommandRouter {
       return;
     }
     this.#meter.accepted();
-    if (this.#session.transaction === undefined && mayBeShed(command) && this.#pipeline.sheds()) {
-      this.#shed(command.access === 'read');
-      return;
-    }
+    this.#repeats.taken(command);
     const isQueued = command.kind !== 'connection' || command.inTransaction !== 'unqueued';
     const transaction = isQueued ? this.#session.transaction : undefined;
     try {
@@ -150,11 +149,6 @@ export class CommandRouter {
     } catch (error) {
       this.#refuse(error, transaction);
     }
-  }
-
-  #shed(isRead: boolean): void {
-    this.#ports.requests.countShed(this.#session.requester.principal, isRead);
-    this.#answer(shed);
   }
 
   /**
@@ -270,10 +264,6 @@ export class CommandRouter {
   #execute(transaction: Transaction): void {
     const { calls, watched, sizeBytes, refusal } = transaction;
     if (!transaction.hasDeferred && refusal === undefined) {
-      if (this.#pipeline.sheds()) {
-        this.#shed(calls.every((call) => call.isRead));
-        return;
-      }
       const settle = this.#open(sizeBytes, calls);
       this.#enter(calls, watched, sizeBytes, (result) => settle(transaction.replyOf(result)));
       return;
@@ -359,7 +349,9 @@ export class CommandRouter {
   ): (reply: Reply) => void {
     const slot = this.#replies.open(this.#session.version, sizeBytes);
     const { current } = this.#meter;
+    const writes = this.#repeats.opened();
     return (reply) => {
+      this.#repeats.settled(writes, reply);
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;
       this.#replies.settle(slot, reply, this.#meter.completed(current, arrival, calls, sizeBytes, reply));
@@ -372,9 +364,4 @@ export class CommandRouter {
   #answer(reply: Reply): void {
     this.#replies.add(reply, this.#session.version, this.#meter.replied(this.#meter.current, reply));
   }
-}
-
-/** Deletions end sessions, and blocking commands do not wait in the pipeline. */
-function mayBeShed(command: Command): boolean {
-  return command.kind === 'keys' && command.inParts !== deleteMany && command.blocking === undefined;
 }

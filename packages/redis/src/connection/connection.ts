@@ -236,8 +236,9 @@ export class Connection implements ClientSession, BufferHolder {
 
   #drain(writer: ReplyWriter): void {
     this.#replies.drain((reply, version) => {
-      if (isError(reply)) this.port.meter.errorReplies += 1;
-      writer.write(reply, version);
+      const hasFailed = isError(reply);
+      if (hasFailed) this.port.meter.errorReplies += 1;
+      writer.write(hasFailed ? this.#router.errorToSend(reply) : reply, version);
       if (writer.length > unsentBytesMax) this.#write(writer);
     });
   }

@@ -2,8 +2,7 @@ import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import { describe, type EffectsAnswer, isRequestError, limits, RequestError } from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
-import { ok, ReplyError } from '../protocol/reply.ts';
-import type { Backlog } from './backlog.ts';
+import { ok } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
@@ -32,13 +31,11 @@ interface Run {
 }
 
 const succeeded: Outcome = { reply: ok };
-const starved: Outcome = { reply: new ReplyError('LOADING not executed: the leader is overloaded with slow commands') };
 
 /** Decides where a run is executed, for all connections of a node. */
 export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
-  readonly overloaded = new Set<Backlog>();
   readonly #slowRuns = new SlowRuns();
   readonly #environment: ExecutionEnvironment;
   readonly #soon: (run: () => void) => void;
@@ -119,7 +116,7 @@ export class Dispatcher {
   }
 
   #sendToLeader(given: Run): void {
-    const { requester, units, history = { lastRunMs: undefined } } = given;
+    const { units, history = { lastRunMs: undefined } } = given;
     const script = scriptOf(units);
     const done: OnOutcomes = (outcomes) => {
       const tookMs = Math.round(outcomes.length * (outcomes[0]?.tookMs ?? 0));
@@ -130,15 +127,10 @@ export class Dispatcher {
       given.done(outcomes);
     };
     const run = { ...given, done };
-    const { service, principal } = requester;
-    this.#slowRuns.add(service.clock, {
+    this.#slowRuns.add({
       costMs: () => this.#slowRuns.costMs(history, script),
       start: () => executeRuns([run]),
       bypass: () => this.#join(run),
-      refuse() {
-        for (const unit of units) service.countShed(principal, isRead(unit));
-        given.done(units.map(() => starved));
-      },
     });
   }
 

@@ -1,17 +1,16 @@
 import { type Requester, type RequestService, type Share, writeCost } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
-import { Backlog } from './backlog.ts';
 import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
+import { Overloaded } from './problems.ts';
 import type { RunHistory } from './slow-runs.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 const discarded: Outcome = {
-  reply: new ReplyError('LOADING not executed: the outcome of an earlier command is unknown'),
+  reply: new ReplyError('ERR not executed: the outcome of an earlier command is unknown, and nothing was written'),
 };
 
-/** Before one run, so that a connection makes progress even if commands arrive faster than they can be refused. */
-const REFUSALS_MAX = 1_024;
+const retryAfterMs = 50;
 
 const skipped: Outcome = { reply: null };
 
@@ -25,6 +24,10 @@ interface QueuedUnit extends Unit {
   readonly sizeBytes: number;
   readonly receivedAtMs: number;
   readonly settle: (outcome: Outcome) => void;
+}
+
+function isOverloaded({ reply }: Outcome): boolean {
+  return reply instanceof Overloaded;
 }
 
 function costOf(unit: QueuedUnit): number {
@@ -41,41 +44,28 @@ export class Pipeline implements Share, RunHistory {
   lastRunMs: number | undefined;
   readonly #dispatcher: Dispatcher;
   readonly #service: RequestService;
-  readonly #input: { readonly waitingBytes: number };
-  readonly #backlog: Backlog;
   #queue: QueuedUnit[] = [];
   /** The length of the run in flight. */
   #running = 0;
   /** Of the units behind that run. */
   #waitingBytes = 0;
   #waitingCost = 0;
-  /** Between two runs of an overloaded connection, only this many of the newest unparsed bytes are executed. */
-  #keptBytes = Number.POSITIVE_INFINITY;
-  #refusals = 0;
+  #isAbandoned = false;
 
-  /** @param input has the connection's commands that are not parsed yet */
-  constructor(dispatcher: Dispatcher, service: RequestService, input: { readonly waitingBytes: number }) {
+  constructor(dispatcher: Dispatcher, service: RequestService) {
     this.#dispatcher = dispatcher;
     this.#service = service;
-    this.#input = input;
-    this.#backlog = new Backlog(dispatcher.overloaded);
   }
 
   get isIdle(): boolean {
     return this.#queue.length === 0;
   }
 
-  /** It needs no more units until its run ends. Further commands stay unparsed, which makes them cheap to keep and to refuse. */
+  /** It needs no more units until its run ends. Further commands stay unparsed, which makes them cheap to keep. */
   get isFull(): boolean {
-    if (this.#running > 0 && this.#backlog.isRefusing) return true;
     if (runUnits.isReachedBy(this.#queue.length - this.#running) || runBytes.isExceededBy(this.#waitingBytes))
       return true;
     return this.#waitingCost > 0 && this.#waitingCost >= this.#service.admission.roomOf(this);
-  }
-
-  /** Decides whether the command that was parsed last is refused, because so many newer ones wait. */
-  sheds(): boolean {
-    return this.#input.waitingBytes > this.#keptBytes && this.#refusals++ < REFUSALS_MAX;
   }
 
   add(unit: QueuedUnit): void {
@@ -87,18 +77,8 @@ export class Pipeline implements Share, RunHistory {
   /** Starts the next run, unless one is in flight. */
   advance(isAlone = false): void {
     const first = this.#queue[0];
-    if (first === undefined) {
-      // With input left, it only pauses for a command that runs alone.
-      if (this.#input.waitingBytes > 0) this.#service.admission.setWaiting(this, false);
-      else {
-        this.#observe();
-        this.#rest();
-      }
-      return;
-    }
-    if (this.#running === 0) this.#start(first, isAlone);
-    // A run that takes all that shedding has left does not end the overload.
-    if (!this.#backlog.isShedding && !this.isIdle) this.#observe();
+    if (first === undefined) this.#service.admission.setWaiting(this, false);
+    else if (this.#running === 0) this.#start(first, isAlone);
   }
 
   #start(first: QueuedUnit, isAlone: boolean): void {
@@ -118,28 +98,18 @@ export class Pipeline implements Share, RunHistory {
     }
     if (requester.sender !== undefined) requester.sender.receivedAtMs = first.receivedAtMs;
     this.#running = units.length;
-    this.#keptBytes = Number.POSITIVE_INFINITY;
-    this.#refusals = 0;
     this.#waitingBytes -= sizeBytes;
     this.#waitingCost -= cost;
     admission.setWaiting(this, cost >= room);
     admission.start(this, cost);
-    this.#dispatcher.submit({ requester, units, sizeBytes, done: this.#done, history: this });
-  }
-
-  /** It no longer competes with other connections. */
-  #rest(): void {
-    this.#service.admission.setWaiting(this, false);
-    this.#backlog.leave();
-    this.#keptBytes = Number.POSITIVE_INFINITY;
-  }
-
-  /** Returns how many bytes may wait. */
-  #observe(): number {
-    const unparsedBytes = this.#input.waitingBytes;
-    const waitingBytes = this.#waitingBytes + unparsedBytes;
-    if (waitingBytes === 0 && this.#backlog.isIdle) return Number.POSITIVE_INFINITY;
-    return this.#backlog.observe(this.#service.clock.monotonicMs(), waitingBytes, unparsedBytes);
+    const done = (outcomes: readonly Outcome[]): void => {
+      // Redis under overload is slow and refuses nothing, and applications are written for that.
+      const mustWait = outcomes.every(isOverloaded) && !this.#isAbandoned && !this.#service.closing.aborted;
+      if (mustWait) this.#service.clock.after(retryAfterMs, submit);
+      else this.#done(outcomes);
+    };
+    const submit = (): void => this.#dispatcher.submit({ requester, units, sizeBytes, done, history: this });
+    submit();
   }
 
   #countWaiting(unit: QueuedUnit, sign: 1 | -1): void {
@@ -156,6 +126,7 @@ export class Pipeline implements Share, RunHistory {
 
   /** For a client that has gone: its writes still take effect, but nobody would see the results of its reads. */
   skipReads(): void {
+    this.#isAbandoned = true;
     const waiting = this.#queue.splice(this.#running);
     for (const unit of waiting) if (!onlyReadsKeys(unit)) this.#queue.push(unit);
     this.#drop(waiting.filter(onlyReadsKeys), skipped);
@@ -163,11 +134,12 @@ export class Pipeline implements Share, RunHistory {
 
   /** Refuses the units that are not in flight. */
   discard(): void {
-    this.#rest();
+    this.#isAbandoned = true;
+    this.#service.admission.setWaiting(this, false);
     this.#drop(this.#queue.splice(this.#running), discarded);
   }
 
-  readonly #done = (outcomes: readonly Outcome[]): void => {
+  #done(outcomes: readonly Outcome[]): void {
     const last = this.#queue[outcomes.length - 1];
     // A read that went to the leader with writes may have exceeded the limits of the log. Alone, it runs locally.
     const repeatsLast =
@@ -179,11 +151,10 @@ export class Pipeline implements Share, RunHistory {
     else units = units.splice(0, count);
     this.#dispatcher.openUnits -= units.length;
     this.#running = 0;
-    if (this.#backlog.isShedding) this.#keptBytes = this.#observe();
     let at = 0;
     for (const outcome of outcomes) units[at++]?.settle(outcome);
     if (repeatsLast) this.advance(true);
-  };
+  }
 
   /** The run in flight has ended after its first `count` units. The others wait again. */
   #account(count: number, hasFailed: boolean): void {
@@ -191,10 +162,7 @@ export class Pipeline implements Share, RunHistory {
     for (let at = 0; at < this.#running; at += 1) {
       const unit = this.#queue[at] as QueuedUnit;
       if (at >= count) this.#countWaiting(unit, 1);
-      else if (!hasFailed) {
-        this.#backlog.served(unit.sizeBytes);
-        servedCost += costOf(unit);
-      }
+      else if (!hasFailed) servedCost += costOf(unit);
     }
     this.#service.admission.finish(this, this.inFlight, servedCost);
   }

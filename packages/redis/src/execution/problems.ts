@@ -19,6 +19,19 @@ export class LateWrite extends ReplyError {
   }
 }
 
+/** A queue was full, and nothing was written. */
+export class Overloaded extends ReplyError {}
+
+/** Libraries answer it by sending the whole pipeline again. */
+export function isLoading(reply: Reply): reply is ReplyError {
+  return reply instanceof ReplyError && reply.message.startsWith('LOADING ');
+}
+
+/** The same refusal as an error that libraries pass to the application. */
+export function withoutRetry({ message }: ReplyError): ReplyError {
+  return new ReplyError(`${message.replace('LOADING', 'ERR')}; nothing was written by this command`);
+}
+
 export function pastKeyLimit(): Abort {
   return new Abort(`ERR an atomic write is limited to ${writtenKeys.value} keys, and nothing was written: split it`);
 }
@@ -44,6 +57,7 @@ export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
   if (error instanceof ReplyError) return error;
   if (!isRequestError(error)) return new ReplyError(`ERR internal error: ${problemOf(error)}`);
   if (isLateWrite(error)) return new LateWrite();
+  if (error.code === 'OVERLOADED') return new Overloaded(messageOf(error.failure));
   const isUnknown = !isRead && (error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error));
   return isUnknown ? new OutcomeUnknown() : new ReplyError(messageOf(error.failure));
 }

@@ -1,5 +1,5 @@
 /** Keeps the connections whose commands are slow on the leader from delaying all others. */
-import { type Clock, Threshold } from '@holdfast/base';
+import { Threshold } from '@holdfast/base';
 import { BoundedCache } from '../bounded-cache.ts';
 import { shaOf } from '../lua/engine.ts';
 import { isScript } from './slow-units.ts';
@@ -9,8 +9,6 @@ import type { Unit } from './unit.ts';
 export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 /** The slow runs that one node has in flight are expected to take this long together, unless there is only one. */
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
-/** How long a command waits for other connections. Redis clients wait no longer by default. */
-export const waitMsMax = new Threshold('redis.waitMs', 5_000, [20, 300]);
 const scriptsMax = 4_096;
 
 /** What is remembered of a connection. */
@@ -25,13 +23,11 @@ interface LeaderRun {
   readonly start: () => Promise<unknown>;
   /** Sends it without a turn, because it is not slow. */
   readonly bypass: () => void;
-  readonly refuse: () => void;
 }
 
 interface WaitingRun {
   /** Its finish time in fair queueing: the lowest starts first. */
   readonly tag: number;
-  readonly sinceMs: number;
   readonly run: LeaderRun;
 }
 
@@ -59,7 +55,7 @@ export class SlowRuns {
   }
 
   /** A run of unknown cost is next, but runs alone. */
-  add(clock: Clock, run: LeaderRun): void {
+  add(run: LeaderRun): void {
     const costMs = run.costMs();
     if (costMs === 0) {
       run.bypass();
@@ -68,11 +64,11 @@ export class SlowRuns {
     // One measurement that a pause has lengthened must not cost a connection several turns.
     const tag = this.#virtualMs + Math.min(costMs ?? 0, budgetMs.value);
     const at = this.#waiting.findLastIndex((other) => other.tag <= tag) + 1;
-    this.#waiting.splice(at, 0, { run, tag, sinceMs: clock.monotonicMs() });
-    this.#advance(clock);
+    this.#waiting.splice(at, 0, { run, tag });
+    this.#advance();
   }
 
-  #advance(clock: Clock): void {
+  #advance(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       const { tag, run } = next;
       const costMs = run.costMs() ?? budgetMs.value;
@@ -80,22 +76,19 @@ export class SlowRuns {
       this.#waiting.shift();
       this.#virtualMs = tag;
       this.#inFlightMs += costMs;
-      void run.start().then(() => this.#finish(clock, costMs));
+      void run.start().then(() => this.#finish(costMs));
     }
   }
 
-  #finish(clock: Clock, costMs: number): void {
+  #finish(costMs: number): void {
     this.#inFlightMs -= costMs;
-    const nowMs = clock.monotonicMs();
-    const leaving: (() => void)[] = [];
+    const fast: LeaderRun[] = [];
     for (const waiting of this.#waiting.splice(0)) {
-      const { run, sinceMs } = waiting;
-      if (waitMsMax.isReachedBy(nowMs - sinceMs)) leaving.push(run.refuse);
-      else if (run.costMs() === 0) leaving.push(run.bypass);
+      if (waiting.run.costMs() === 0) fast.push(waiting.run);
       else this.#waiting.push(waiting);
     }
-    this.#advance(clock);
-    for (const leave of leaving) leave();
+    this.#advance();
+    for (const run of fast) run.bypass();
   }
 }
 

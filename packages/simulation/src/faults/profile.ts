@@ -198,9 +198,7 @@ const OVERLOAD_THRESHOLDS: readonly string[] = [
   'frontend.admissionWindow',
   'frontend.defaultTimeoutMs',
   'overload.sampleMs',
-  'redis.bulkConnections',
   'redis.runUnits',
-  'redis.waitMs',
   'replica.batchBytes',
   'replica.batchesInFlight',
 ];

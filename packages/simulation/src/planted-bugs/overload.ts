@@ -27,22 +27,4 @@ export const overloadBugs: readonly PlantedBug[] = [
     options: { workload: 'overload', nodes: 3, faults: ['stream-reset'], faultEveryMs: 300 },
     foundBy,
   },
-  {
-    name: 'Redis run in flight is shed',
-    source: 'a request can be refused only until it has been proposed',
-    breaks: 'a connection refuses its oldest command, although the leader is executing it',
-    patches: [
-      {
-        file: 'packages/redis/src/execution/pipeline.ts',
-        find: '    if (this.#running === 0) this.#start(first, isAlone);',
-        replace: `    if (this.#running === 0) this.#start(first, isAlone);
-    else if (this.#backlog.isShedding) {
-      first.settle({ reply: new ReplyError('LOADING not executed: the node is overloaded') });
-      first.settle = () => {};
-    }`,
-      },
-    ],
-    options: { workload: 'overload', nodes: 3, faults: [] },
-    foundBy,
-  },
 ];

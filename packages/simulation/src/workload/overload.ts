@@ -142,9 +142,8 @@ export class Overload implements Scenario {
   }
 
   #check(counter: Counter, reply: Resp): void {
-    if (reply instanceof Error && isRefusal(reply)) {
-      if (/^LOADING not executed: the (node|leader)/.test(reply.message)) this.#world.counts.shedRedis += 1;
-    } else if (typeof reply !== 'number') counter.unknown += 1;
+    if (reply instanceof Error && isRefusal(reply)) return;
+    if (typeof reply !== 'number') counter.unknown += 1;
     else if (reply !== ++counter.acknowledged) {
       throw new Violation(invariant, `increment ${counter.acknowledged} of ${counter.key} returned ${reply}`);
     }

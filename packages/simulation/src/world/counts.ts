@@ -10,7 +10,6 @@ export function newCounts() {
     repeatedRequests: 0,
     /** Requests that were refused as not executed, because of overload. */
     shedNative: 0,
-    shedRedis: 0,
     /** How often a node began to use a peer for HTTP and Redis requests, and the requests and replies between them. */
     failovers: 0,
     forwardedFrames: 0,
