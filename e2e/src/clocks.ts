@@ -1,38 +1,26 @@
 // npm run prove -- clocks DIR: real nodes whose clocks NTP corrects. DIR is a built clone of the previous release.
 import assert from 'node:assert/strict';
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { freePort } from '../../bench/src/free-port.ts';
 import { commandJson } from './backup-commands.ts';
 import { ClusterProcess, command, holdfast, type NodeProcess } from './cluster-process.ts';
+import { NodeClocks } from './node-clocks.ts';
 import { Program, runProgram } from './program.ts';
 import { released, releasedClient, runReleased } from './upgrade/release.ts';
 import { sleep, until } from './waiting.ts';
 
 const HOUR_MS = 3_600_000;
 const directory = await mkdtemp(join(tmpdir(), 'holdfast-clocks-'));
-const [errorFile, preload] = [join(directory, 'error'), join(directory, 'clock.cjs')];
-await writeFile(
-  preload,
-  `const read = () => Number(require('node:fs').readFileSync(${JSON.stringify(errorFile)}, 'utf8'));
-  const { now } = Date;
-  let errorMs = read();
-  setInterval(() => (errorMs = read()), 200).unref();
-  Date.now = () => now() + errorMs;`,
-);
+const clocks = await NodeClocks.create(directory);
 const redisPorts = new Map<NodeProcess, number>();
-
-async function setClocks(errorMs: number): Promise<void> {
-  await writeFile(`${errorFile}.new`, `${errorMs}`);
-  await rename(`${errorFile}.new`, errorFile);
-}
 
 async function addNode(cluster: ClusterProcess, executable = command): Promise<NodeProcess> {
   const port = await freePort();
   const flags = ['--redis', `127.0.0.1:${port}`, '--http', `127.0.0.1:${await freePort()}`];
-  const node = await cluster.add(flags, ['env', `NODE_OPTIONS=--require ${preload}`], executable);
+  const node = await cluster.add(flags, ['env', clocks.variable], executable);
   redisPorts.set(node, port);
   return node;
 }
@@ -100,19 +88,19 @@ async function oldClients({ addresses }: ClusterProcess): Promise<() => Promise<
 
 async function run(errorMs: number, executable: string): Promise<void> {
   console.log(`clocks ${errorMs / HOUR_MS} h ahead${executable === released ? ', under the previous release' : ''}`);
-  await setClocks(errorMs);
+  await clocks.set(errorMs);
   await using cluster = await ClusterProcess.start(0);
   for (let count = 0; count < 3; count += 1) await addNode(cluster, executable);
   const [first = assert.fail()] = cluster.nodes;
   const doctor = () => holdfast(['doctor', '--node', first.address]);
   const stopClients = await oldClients(cluster);
   await using client = new Client({ nodes: cluster.addresses });
-  if (executable === released) await setClocks(0);
+  if (executable === released) await clocks.set(0);
   else assert.match((await doctor()).stdout, /compared with this machine/);
   for (const node of executable === released ? cluster.nodes : []) await node.stop().then(() => node.start());
   const { expiresAt } = await client.store('old', 1, { ttlMs: HOUR_MS });
   const endsAtMs = Date.now() + Number(expiresAt) - Number(client.clusterNowMs());
-  await setClocks(0);
+  await clocks.set(0);
   const correctedAtMs = Date.now();
   await until('the time is right', async () => Math.abs(await timeErrorOf(first)) < 1_000, 60_000, 500);
   console.log(`  the cluster followed after ${Date.now() - correctedAtMs} ms`);

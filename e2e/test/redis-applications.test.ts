@@ -1,14 +1,18 @@
-/** An application that knows only Redis. `npm run prove -- redis-applications` takes more of them, and processes. */
+/** An application that knows only Redis. `npm run prove -- applications` takes more of them, and processes. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { RedisStore } from 'connect-redis';
 import { MemoryStore } from 'express-session';
+import { createClient } from 'redis';
 import { startRedisNode } from '../../packages/redis/test/redis-node.ts';
 import { useServers } from '../../packages/session-store/test/servers.ts';
-import { Balancer } from '../src/redis-applications/balancer.ts';
-import { expressStores, serveExpress } from '../src/redis-applications/express.ts';
-import { Visitor } from '../src/redis-applications/visitor.ts';
-import { until } from '../src/waiting.ts';
+import { serveExpress } from '../src/applications/express.ts';
+import { recipe } from '../src/applications/recipes.ts';
+import { plainSite } from '../src/applications/site.ts';
+import { type Stack, stacks } from '../src/applications/stacks.ts';
+import { Findings, Visitor } from '../src/applications/visitor.ts';
+import { Balancer } from '../src/balancer.ts';
+import { sleep, until } from '../src/waiting.ts';
 
 const LIFETIME_MS = 1_000;
 
@@ -22,29 +26,25 @@ describe('Express with connect-redis', function () {
     await using second = await startRedisNode({ name: 'n2', join });
     await using third = await startRedisNode({ name: 'n3', join });
     using balancer = await Balancer.start([second.port, third.port, first.port]);
-    const store = await expressStores['connect-redis 11, redis 6']?.(`redis://127.0.0.1:${balancer.port}`);
-    assert.ok(store instanceof RedisStore);
-    const origin = await listen(createServer(serveExpress(store, LIFETIME_MS)));
+    const client = createClient({ url: `redis://127.0.0.1:${balancer.port}` }).on('error', () => {});
+    const store = new RedisStore({ client: await client.connect() });
+    const site = plainSite(await listen(createServer(serveExpress(store, LIFETIME_MS))));
 
-    const visitors = ['ada', 'bob'].map((name) => new Visitor(origin, name, LIFETIME_MS));
+    const findings = new Findings();
+    const visitor = new Visitor(site, findings, LIFETIME_MS);
+    await visitor.logIn();
     const end = new AbortController();
-    const visits = Promise.all(visitors.map((visitor) => visitor.visit(end.signal)));
-    await until('everybody has a session', async () => visitors.every(({ changes }) => changes > 0));
+    const visit = visitor.visit(end.signal, 20);
     // The balancer gave the client's only connection to this one.
     await third.node.stop();
-    const goingOn = visitors.map((visitor) => {
-      const { logouts } = visitor;
-      return until('a logout without that node', async () => visitor.logouts > logouts);
-    });
-    await Promise.all(goingOn);
+    const { logouts } = findings;
+    await until('a logout without that node', async () => findings.logouts > logouts);
     end.abort();
-    await visits;
-    await Promise.all(visitors.map((visitor) => visitor.leave()));
-    store.client.destroy();
-    assert.deepEqual(
-      visitors.flatMap(({ faults }) => faults),
-      [],
-    );
+    await visit;
+    await sleep(LIFETIME_MS + 2_000);
+    await visitor.checkExpiry();
+    client.destroy();
+    assert.deepEqual(findings.faults, []);
   });
 
   it('is told apart from an application whose users stay logged in', async () => {
@@ -53,13 +53,23 @@ describe('Express with connect-redis', function () {
         done?.();
       }
     }
-    const origin = await listen(createServer(serveExpress(new Forgetful(), LIFETIME_MS)));
-    const visitor = new Visitor(origin, 'ada', LIFETIME_MS);
-    const end = new AbortController();
-    const visit = visitor.visit(end.signal);
-    await until('a fault is found', async () => visitor.faults.length > 0);
-    end.abort();
-    await visit;
-    assert.equal(visitor.faults[0], 'ada is logged in after a logout');
+    const findings = new Findings();
+    const visitor = new Visitor(
+      plainSite(await listen(createServer(serveExpress(new Forgetful(), 60_000)))),
+      findings,
+      60_000,
+    );
+    await visitor.logIn();
+    await visitor.logOut();
+    assert.deepEqual(findings.faults, ['logout undone']);
+  });
+});
+
+describe('the recipes', () => {
+  it('configure every application of the stress test, on each of its routes', () => {
+    for (const { blocks, route } of Object.values<Stack>(stacks)) {
+      assert.match(recipe(blocks, route ?? 'haproxy'), /TOKEN/);
+      if (route !== 'haproxy') assert.match(recipe(blocks, 'sentinel'), /26379/);
+    }
   });
 });

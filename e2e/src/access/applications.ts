@@ -3,27 +3,24 @@ import { createServer } from 'node:http';
 import { Client } from '@holdfast/client';
 import { freePort } from '../../../bench/src/free-port.ts';
 import { HoldfastStore } from '../../../packages/express-session/src/index.ts';
-import { applications } from '../redis-applications/applications.ts';
-import { serveExpress } from '../redis-applications/express.ts';
-import { RunningApplication } from '../redis-applications/running.ts';
+import { Application } from '../applications/application.ts';
+import { serveExpress } from '../applications/express.ts';
+import { install } from '../applications/install.ts';
+import { stacks } from '../applications/stacks.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
 export async function checkApplications(cluster: SecuredCluster): Promise<string> {
   const { process, redisPort } = cluster.last;
-  const unchanged = [
-    { name: 'Express', db: 0, scope: ['--prefix', 'sess:'] },
-    { name: 'Django', db: 2, scope: ['--db', '2'] },
-  ];
-  for (const { name, db, scope } of unchanged) {
-    const application = applications.find((one) => one.name.startsWith(name)) ?? assert.fail(name);
-    const url = `redis://${name}:${await cluster.createToken(name, ...scope)}@127.0.0.1:${redisPort}/${db}`;
-    const command: typeof application.command = (...args) => [
-      'env',
-      `REDIS_URL=${url}`,
-      ...application.command(...args),
-    ];
-    const running = await RunningApplication.start({ ...application, command }, redisPort, 600);
-    await visit(running.origin).finally(() => running.stop());
+  const address = `127.0.0.1:${redisPort}`;
+  const express = await cluster.createToken('Express', '--prefix', 'sess:');
+  const django = await cluster.createToken('Django', '--db', '2');
+  await install();
+  for (const [stack, replacements] of [
+    [stacks['Express on node-redis 6'], { "password: 'TOKEN'": `url: 'redis://Express:${express}@${address}'` }],
+    [stacks.Django, { TOKEN: django, '127.0.0.1:6379': `Django@${address}/2` }],
+  ] as const) {
+    await using application = await Application.start(stack, 'haproxy', { directory: cluster.directory, replacements });
+    await visit(application.origin);
   }
   const client = new Client({ nodes: process.address, token: await cluster.createToken('shop', '--prefix', 'shop:') });
   const port = await freePort();

@@ -1,4 +1,4 @@
-// Authentication on real processes. Needs nginx with its stream module, Django and django-redis.
+// Authentication on real processes. Needs nginx with its stream module.
 // npm run prove -- access [CLONE_OF_THE_PREVIOUS_RELEASE]
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

@@ -35,7 +35,7 @@ export function rateLimit(clients: Three<(name: string) => Promise<boolean>>): S
   };
 }
 
-export interface Lock {
+interface Lock {
   tryAcquire(): Promise<boolean>;
   release(): Promise<unknown>;
 }

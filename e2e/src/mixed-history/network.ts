@@ -13,7 +13,7 @@ export interface Place {
 }
 
 /** Packets that take this way are lost. */
-type Way = readonly [from: Place, to: Place];
+type Way = readonly [from: Pick<Place, 'address'>, to: Pick<Place, 'namespace'>];
 
 export interface Partition {
   readonly name: string;
@@ -50,7 +50,7 @@ export const partitions: readonly Partition[] = [
 
 /** Packets are dropped where they arrive, so that the sender is told nothing, until the result is disposed of. */
 export async function cut(ways: readonly Way[]): Promise<AsyncDisposable> {
-  const nft = ({ namespace }: Place, rules: string) => run('ip', ['netns', 'exec', namespace, 'nft', rules]);
+  const nft = ({ namespace }: Way[1], rules: string) => run('ip', ['netns', 'exec', namespace, 'nft', rules]);
   const chain = 'add table ip cut; add chain ip cut arriving { type filter hook input priority 0; }';
   await Promise.all(
     ways.map(([from, to]) => nft(to, `${chain}; add rule ip cut arriving ip saddr ${from.address} drop`)),

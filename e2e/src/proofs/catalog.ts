@@ -62,18 +62,18 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 1_000_000,
     load: async () => (await import('./short-lived-clients.ts')).proveShortLivedClients,
   },
-  sentinel: {
-    does: 'Kills, drains and freezes each node under Sentinel clients, SIZE times. Lists the Debian packages it needs.',
-    passesIf: 'every client fails over without a restart; no acknowledged write is lost',
-    minutes: 3,
-    size: 1,
-    load: async () => (await import('./sentinel.ts')).proveSentinel,
+  applications: {
+    does: 'Runs the recipes of six languages through HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store.',
+    passesIf:
+      'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request',
+    minutes: 10,
+    program: 'e2e/src/applications/main.ts',
   },
-  logins: {
-    does: 'Kills, drains and freezes each node under oauth2-proxy and MediaWiki, through HAProxy and Sentinel. Lists the programs it needs. Options: --faults, --roles.',
-    passesIf: 'nobody is logged out and no page fails, except through Sentinel during a freeze',
-    minutes: 6,
-    program: 'e2e/src/logins/main.ts',
+  'library-overload': {
+    does: 'Sends three times the capacity from redis-py, go-redis and Lettuce, and then to Valkey. Needs root, and installs its programs.',
+    passesIf: 'counters are exact with long timeouts; HAProxy marks no node down, and logouts take at most 1 s',
+    minutes: 7,
+    program: 'e2e/src/applications/overload-main.ts',
   },
   'all-killed': {
     does: 'Kills all three nodes at once under 8 writers, SIZE times.',
@@ -314,20 +314,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 3,
     load: async () => (await import('./redis-libraries.ts')).proveRedisLibraries,
   },
-  'redis-lock': {
-    does: 'Runs python-redis-lock under contention through both followers, while the leader is killed or frozen SIZE times.',
-    passesIf: 'the lock never has two holders, no thread gets an error, and none stays blocked',
-    minutes: 1,
-    size: 4,
-    load: async () => (await import('./redis-lock.ts')).proveRedisLock,
-  },
-  'spring-session': {
-    does: "Replays Spring Session's indexed repository with SIZE users at 500 requests a second.",
-    passesIf: 'the median round trip takes at most 5 times that of SET at the same command rate',
-    minutes: 2,
-    size: 50_000,
-    load: async () => (await import('../../../bench/src/costs/spring-session.ts')).proveSpringSession,
-  },
   'large-collections': {
     does: 'Adds, reads and removes one member among SIZE and among 100, for each type. Prints memory beside Redis.',
     passesIf: 'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms',
@@ -347,12 +333,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'no reply is wrong, and every round ends with three identical voters',
     minutes: 15,
     program: 'e2e/src/faults/main.ts',
-  },
-  'redis-applications': {
-    does: 'Runs Express, Django, Flask, PHP and Rack over the Redis port while nodes are killed.',
-    passesIf: 'no session or acknowledged change is lost, and logouts and expiry take effect',
-    minutes: 3,
-    program: 'e2e/src/redis-applications/main.ts',
   },
   'redis-suites': {
     does: 'Runs the test suites of Valkey, redis-py, ioredis and connect-redis from checkouts in DIR.',

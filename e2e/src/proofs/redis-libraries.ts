@@ -1,13 +1,13 @@
 import { AssertionError } from 'node:assert';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { Balancer } from '../balancer.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { installLibraries, libraries } from '../collections/libraries.ts';
 import { replays } from '../collections/replays.ts';
 import type { Scenario, ScenarioContext } from '../collections/scenario.ts';
 import { addNode } from '../large-data/samples.ts';
 import { underLeaderKills } from '../leader-kills.ts';
-import { Balancer } from '../redis-applications/balancer.ts';
 import { sleep } from '../waiting.ts';
 import { print } from './telling.ts';
 

@@ -1,0 +1,40 @@
+import { mkdtemp, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { Program } from '../program.ts';
+import { cache, PATH } from './install.ts';
+import { type Replacements, type Route, recipe, replaced } from './recipes.ts';
+import { CookieJar, plainSite, type Site } from './site.ts';
+import { lifetimeS, type Stack } from './stacks.ts';
+
+interface Setting {
+  readonly directory: string;
+  readonly replacements: Replacements;
+}
+
+/** A stack in a process of its own, configured by its recipe. */
+export class Application extends Program {
+  readonly origin: string;
+  readonly site: Site;
+
+  static async start(stack: Stack, route: Route, setting: Setting, port?: number, heldUrl = ''): Promise<Application> {
+    const directory = await mkdtemp(join(setting.directory, 'application-'));
+    const code = replaced(recipe(stack.blocks, route), { ...stack.replacements, ...setting.replacements });
+    await writeFile(join(directory, stack.file), stack.file.endsWith('.php') ? `<?php\n${code}` : code);
+    await symlink(join(cache, 'node_modules'), join(directory, 'node_modules'));
+    await stack.prepare?.(directory);
+    const application = new Application(stack, directory, port ?? (await freePort()), heldUrl);
+    await application.until(() => application.site.read(new CookieJar()).catch(() => undefined), 300_000, 500);
+    return application;
+  }
+
+  private constructor(stack: Stack, cwd: string, port: number, heldUrl: string) {
+    // In production, applications do not take the store's CPU time.
+    super(['nice', ...stack.command(port)], {
+      cwd,
+      env: { PATH, PORT: `${port}`, LIFETIME_S: `${lifetimeS}`, HELD_URL: heldUrl },
+    });
+    this.origin = `http://127.0.0.1:${port}`;
+    this.site = (stack.site ?? plainSite)(this.origin);
+  }
+}

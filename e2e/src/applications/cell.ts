@@ -1,0 +1,86 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { freePort } from '../../../bench/src/free-port.ts';
+import { sleep } from '../waiting.ts';
+import { Application } from './application.ts';
+import type { Deployment } from './deployment.ts';
+import type { Route } from './recipes.ts';
+import { CookieJar } from './site.ts';
+import { lifetimeS, type Stack } from './stacks.ts';
+import { Findings, Visitor } from './visitor.ts';
+
+const visitorsEach = 2;
+const contendersEach = 3;
+const heldMs = 100;
+
+/** One application on one route, with its users. */
+export class Cell {
+  readonly name: string;
+  readonly stack: Stack;
+  readonly route: Route;
+  /** Of the current event. */
+  findings = new Findings();
+  application!: Application;
+  #holders = 0;
+  /** It stays when the application is replaced. */
+  #port: number | undefined;
+
+  constructor(name: string, stack: Stack, route: Route) {
+    this.name = name;
+    this.stack = stack;
+    this.route = route;
+  }
+
+  /** The most requests that its users have in progress. */
+  get concurrency(): number {
+    return visitorsEach + (this.stack.hasLock ? contendersEach : 0);
+  }
+
+  /** Starts the application, or replaces one that has stopped serving. */
+  async start(deployment: Deployment): Promise<void> {
+    await this.application?.kill();
+    this.#port ??= await freePort();
+    const port = await freePort();
+    const held = createServer((_, response) => void this.#hold().then(() => response.end()));
+    await once(held.listen(port, '127.0.0.1').unref(), 'listening');
+    this.application = await Application.start(
+      this.stack,
+      this.route,
+      deployment,
+      this.#port,
+      `http://127.0.0.1:${port}`,
+    );
+  }
+
+  async logIn(): Promise<Visitor> {
+    const visitor = new Visitor(this.application.site, this.findings, lifetimeS * 1_000);
+    await visitor.logIn();
+    return visitor;
+  }
+
+  /** Logs users in. The function that it returns has them browse until the signal. */
+  async prepare(): Promise<(signal: AbortSignal, pauseMs: number) => Promise<void>> {
+    this.findings = new Findings();
+    const visitors = await Promise.all(Array.from({ length: visitorsEach }, () => this.logIn()));
+    // PHP locks a session, so the contenders share one.
+    const jar = new CookieJar();
+    if (this.stack.hasLock) await this.application.site.logIn(jar, 'contender');
+    return async (signal, pauseMs) => {
+      const contenders = Array.from({ length: this.stack.hasLock ? contendersEach : 0 }, async () => {
+        const lock = () => this.findings.attempt(() => jar.fetch(`${this.application.origin}/lock`));
+        for (; !signal.aborted; await sleep(pauseMs * Math.random())) await lock();
+        // A holder that lost its connection keeps the lock until it expires.
+        if (!(await lock()) && !(await lock())) throw new Error('lock stays taken');
+      });
+      const work = [...contenders, ...visitors.map((visitor) => visitor.visit(signal, pauseMs))];
+      await Promise.all(work.map((one) => one.catch((error: Error) => this.findings.faults.push(error.message))));
+    };
+  }
+
+  async #hold(): Promise<void> {
+    this.#holders += 1;
+    if (this.#holders > 1) this.findings.faults.push('lock held twice');
+    await sleep(heldMs);
+    this.#holders -= 1;
+  }
+}

@@ -1,0 +1,75 @@
+/** What happens to the store while all applications are in use. */
+import assert from 'node:assert/strict';
+import { cut } from '../mixed-history/network.ts';
+import { sleep } from '../waiting.ts';
+import type { Deployment } from './deployment.ts';
+import { HoldfastDeployment, hourMs } from './holdfast-deployment.ts';
+import type { Host } from './hosts.ts';
+
+export type EventName = 'kill' | 'freeze' | 'partition' | 'drain' | 'clocks' | 'quorum';
+
+/** @param served resolves once every application has served more requests, and reports those that do not */
+type Event = (deployment: Deployment, served: () => Promise<void>) => Promise<void>;
+
+/** Longer than most libraries retry by default, so that they cannot wait for the node's return. */
+const silentMs = 15_000;
+const calmMs = 3_000;
+
+/** In Holdfast, the victims are the master as a follower, and then each node as the leader. In Valkey, the primary. */
+function inTurn(fault: (victim: Host, deployment: Deployment, served: () => Promise<void>) => Promise<void>): Event {
+  return async (deployment, served) => {
+    for (const host of [undefined, ...deployment.hosts]) {
+      let victim = await deployment.master();
+      if (deployment instanceof HoldfastDeployment) {
+        await deployment.makeLeader(host ?? deployment.hosts.find((other) => other !== victim) ?? victim);
+        victim = host ?? victim;
+      }
+      await fault(victim, deployment, served);
+      await deployment.settle();
+      await sleep(calmMs);
+    }
+  };
+}
+
+export const events: Readonly<Record<EventName, Event>> = {
+  async drain(deployment) {
+    for (const [at, host] of deployment.hosts.entries()) {
+      await deployment.drain(host);
+      // It stops at once, while it still serves its connections, and after it has closed them.
+      await sleep(at * 4_000);
+      await deployment.stop(host, 'SIGTERM');
+      deployment.start(host);
+      await deployment.settle();
+    }
+  },
+  // Clocks that are ahead expire what an application saves with an absolute time, so that case precedes the load.
+  async clocks(deployment, served) {
+    assert.ok(deployment instanceof HoldfastDeployment, "the runner cannot set Valkey's clocks: choose other --events");
+    for (const errorMs of [-2 * hourMs, 0]) await deployment.setClocks(errorMs).then(served);
+  },
+  kill: inTurn(async (victim, deployment, served) => {
+    await deployment.stop(victim, 'SIGKILL');
+    await served();
+    deployment.start(victim);
+  }),
+  async quorum(deployment) {
+    const master = await deployment.master();
+    const survivor = deployment.hosts.find((host) => host !== master);
+    const victims = deployment.hosts.filter((host) => host !== survivor);
+    await Promise.all(victims.map((host) => deployment.stop(host, 'SIGKILL')));
+    await sleep(silentMs);
+    for (const host of victims) deployment.start(host);
+    await deployment.settle();
+  },
+  freeze: inTurn(async (victim, deployment, served) => {
+    for (const { child } of deployment.serversOn(victim)) child.kill('SIGSTOP');
+    await Promise.all([sleep(silentMs), served()]);
+    for (const { child } of deployment.serversOn(victim)) child.kill('SIGCONT');
+  }),
+  // Clients still reach the victim.
+  partition: inTurn(async (victim, { hosts }, served) => {
+    const others = hosts.filter((host) => host !== victim);
+    await using _ = await cut(others.flatMap((other) => [[victim, other] as const, [other, victim] as const]));
+    await Promise.all([sleep(silentMs), served()]);
+  }),
+};

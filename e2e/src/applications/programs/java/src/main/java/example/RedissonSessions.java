@@ -1,0 +1,77 @@
+package example;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.File;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import org.redisson.Redisson;
+import org.redisson.api.RClientSideCaching;
+import org.redisson.api.RedissonClient;
+import org.redisson.api.options.ClientSideCachingOptions;
+import org.redisson.config.Config;
+
+/** Keeps each session as a JSON page in a bucket, and with Sentinel reads it through the client-side cache. */
+public class RedissonSessions {
+  private static final Duration LIFETIME = Duration.ofSeconds(Long.parseLong(System.getenv("LIFETIME_S")));
+  private static RedissonClient redisson;
+  private static RClientSideCaching cache;
+
+  public static void main(String[] args) throws Exception {
+    var config = Config.fromYAML(new File("redisson.yaml"));
+    redisson = Redisson.create(config);
+    if (config.isSentinelConfig()) cache = redisson.getClientSideCaching(ClientSideCachingOptions.defaults());
+    var server = HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(System.getenv("PORT"))), 0);
+    server.createContext("/", exchange -> {
+      try (exchange) {
+        var body = serve(exchange).getBytes();
+        exchange.sendResponseHeaders(200, body.length);
+        exchange.getResponseBody().write(body);
+      } catch (Exception error) {
+        error.printStackTrace();
+      }
+    });
+    server.setExecutor(Executors.newCachedThreadPool());
+    server.start();
+  }
+
+  private static String serve(HttpExchange exchange) throws Exception {
+    var path = exchange.getRequestURI().getPath().split("/", -1);
+    var key = "redisson:" + exchange.getRequestHeaders().getFirst("Cookie");
+    var session = redisson.<String>getBucket(key);
+    switch (path[1]) {
+      case "login" -> {
+        var cookie = "id=" + UUID.randomUUID();
+        redisson.getBucket("redisson:" + cookie).set("{\"user\":\"" + path[2] + "\",\"values\":[null]}", LIFETIME);
+        exchange.getResponseHeaders().add("Set-Cookie", cookie);
+      }
+      case "keep" -> session.set(session.get().replaceAll("\\[.*]", "[\"" + path[2] + "\"]"), LIFETIME);
+      case "logout" -> session.delete();
+      case "lock" -> {
+        var lock = redisson.getLock("redisson:lock");
+        lock.lock();
+        try {
+          URI.create(System.getenv("HELD_URL")).toURL().openStream().close();
+        } finally {
+          lock.unlock();
+        }
+      }
+      default -> {
+        return Objects.requireNonNullElse(cached(key, session.get()), "{}");
+      }
+    }
+    return "{}";
+  }
+
+  /** Invalidations are asynchronous, so the cache gets ten seconds to agree with the store. */
+  private static String cached(String key, String stored) throws InterruptedException {
+    if (cache == null) return stored;
+    var bucket = cache.<String>getBucket(key);
+    for (int tries = 0; tries < 100 && !Objects.equals(bucket.get(), stored); tries++) Thread.sleep(100);
+    return bucket.get();
+  }
+}

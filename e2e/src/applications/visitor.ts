@@ -1,0 +1,123 @@
+import { sleep } from '../waiting.ts';
+import { CookieJar, type Site } from './site.ts';
+
+const changesPerSession = 10;
+const servedWithinMs = 60_000;
+
+/** What the users of one application have seen. */
+export class Findings {
+  /** Broken promises, such as `logged out`. */
+  readonly faults: string[] = [];
+  /** Requests without an answer, or with an error. */
+  readonly failures: string[] = [];
+  served = 0;
+  logouts = 0;
+  slowestMs = 0;
+
+  /** Resolves to undefined if the request fails. */
+  async attempt<T>(request: () => Promise<T>): Promise<{ readonly result: T } | undefined> {
+    const startMs = performance.now();
+    try {
+      const result = await request();
+      this.served += 1;
+      return { result };
+    } catch (error) {
+      this.failures.push(String(error));
+      return undefined;
+    } finally {
+      this.slowestMs = Math.max(this.slowestMs, performance.now() - startMs);
+    }
+  }
+}
+
+/** Logs in, changes the session and logs out, and knows all the time what the application has to know. */
+export class Visitor {
+  readonly #site: Site;
+  readonly #findings: Findings;
+  readonly #lifetimeMs: number;
+  readonly #user = crypto.randomUUID();
+  /** Copies of the cookies from before each logout. */
+  readonly #left: CookieJar[] = [];
+  #jar = new CookieJar();
+  #written = 0;
+  /** What the session may hold: the last acknowledged value, or one since then whose outcome is unknown. */
+  #possible = new Set<string | null>();
+  /** The session must last until then. */
+  #expiresAtMs = 0;
+
+  constructor(site: Site, findings: Findings, lifetimeMs: number) {
+    this.#site = site;
+    this.#findings = findings;
+    this.#lifetimeMs = lifetimeMs;
+  }
+
+  /** Begins and ends logged in. It pauses after a change, so that a loss shows before the next change hides it. */
+  async visit(signal: AbortSignal, pauseMs: number): Promise<void> {
+    while (!signal.aborted) {
+      await this.change();
+      await sleep(pauseMs * (0.5 + Math.random()));
+      const isLoggedIn = await this.look();
+      if (isLoggedIn && Math.random() * changesPerSession >= 1) continue;
+      if (isLoggedIn) await this.logOut();
+      await this.logIn();
+    }
+    await this.look();
+    await this.checkLogouts();
+  }
+
+  async logIn(): Promise<void> {
+    await this.#served(() => {
+      this.#jar = new CookieJar();
+      this.#expiresAtMs = performance.now() + this.#lifetimeMs;
+      return this.#site.logIn(this.#jar, this.#user);
+    });
+    this.#possible = new Set([null]);
+  }
+
+  async change(): Promise<void> {
+    const { change } = this.#site;
+    if (change === undefined) return;
+    this.#written += 1;
+    const value = `${this.#written}`;
+    if (await this.#findings.attempt(() => change(this.#jar, value))) this.#possible.clear();
+    this.#possible.add(value);
+  }
+
+  /** Checks the session, and returns whether it still exists. */
+  async look(): Promise<boolean> {
+    const { user, values = [] } = await this.#served(() => this.#site.read(this.#jar));
+    if (!user && performance.now() < this.#expiresAtMs) this.#findings.faults.push('logged out');
+    if (user && !values.every((value) => this.#possible.has(value))) this.#findings.faults.push('change lost');
+    return Boolean(user);
+  }
+
+  async logOut(): Promise<void> {
+    await this.#served(() => this.#site.logOut(new CookieJar(this.#jar)));
+    this.#findings.logouts += 1;
+    this.#left.push(this.#jar);
+    await this.#mustBeOut(this.#jar, 'logout undone');
+  }
+
+  async checkLogouts(): Promise<void> {
+    for (const jar of this.#left) await this.#mustBeOut(jar, 'logout undone');
+  }
+
+  /** For a session that has been idle for its lifetime. */
+  checkExpiry(): Promise<void> {
+    return this.#mustBeOut(this.#jar, 'never expires');
+  }
+
+  async #mustBeOut(jar: CookieJar, fault: string): Promise<void> {
+    const { user } = await this.#served(() => this.#site.read(new CookieJar(jar)));
+    if (user) this.#findings.faults.push(fault);
+  }
+
+  /** Repeats a request until it succeeds. */
+  async #served<T>(request: () => Promise<T>): Promise<T> {
+    for (const untilMs = performance.now() + servedWithinMs; performance.now() < untilMs; await sleep(500)) {
+      const answer = await this.#findings.attempt(request);
+      if (answer !== undefined) return answer.result;
+    }
+    throw new Error('never recovers');
+  }
+}
