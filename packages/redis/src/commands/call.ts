@@ -147,6 +147,7 @@ export class Call {
     if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
     const reply = this.command.run(keyspace, this);
     if (isLookup) for (const id of this.keys) this.#countLookup(keyspace.has(id), keyspace);
+    if (!this.isRead && keyspace.view.leader?.recordsMisses) for (const id of this.keys) keyspace.noteIfMissing(id);
     return reply;
   }
 

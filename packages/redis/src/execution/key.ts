@@ -17,6 +17,8 @@ export interface Key {
   areTimesChanged: boolean;
   /** It was deleted at some point. Whatever it holds afterwards is a new session. */
   isEnded: boolean;
+  /** A write found it missing, and that must be logged. */
+  isMissed: boolean;
   /** It is no longer the session that was read, and has none of its labels. */
   isReplaced: boolean;
   labels: Pick<SessionMetadata, 'user' | 'tags' | 'lifetimeMs'> | undefined;
@@ -34,6 +36,7 @@ export function newKey(): Key {
     expiresAt: null,
     areTimesChanged: false,
     isEnded: false,
+    isMissed: false,
     isReplaced: false,
     labels: undefined,
   };

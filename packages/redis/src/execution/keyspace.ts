@@ -215,6 +215,11 @@ export class Keyspace {
     return true;
   }
 
+  /** For a key that a write names: see `LeaderView.recordsMisses`. */
+  noteIfMissing(id: string): void {
+    if (!this.has(id)) this.#key(id).isMissed = true;
+  }
+
   /** Of a key that is there. What lies in the past ends it. */
   expire(id: string, expiresAt: number | null): void {
     const key = this.#key(id);

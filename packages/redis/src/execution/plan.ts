@@ -100,7 +100,7 @@ export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Pl
 
 function operationsOn(id: string, key: Key, view: StateView, writer: ValueWriter): readonly Effect[] {
   const { loaded, value, expiresAt } = key;
-  if (key.isPresent === false) {
+  if (key.isPresent === false || (key.isPresent === undefined && key.isMissed)) {
     const remove: Effect = { type: 'delete', ids: [id] };
     // WATCH must notice a key that came and went.
     const isTransient = key.isValueChanged && view.read(id, false) === null;

@@ -120,6 +120,7 @@ async function salvage(
     [...history.changedIds, ...lostIds, ...doubtfulIds].filter(isMissing),
     isEvidenceLost ? 'all' : history.firstKnownIndex,
   );
+  if (losses.sessions.length + losses.unidentifiedSessions > 0) salvaged.restores.noteDroppedSessions();
   return { machine: salvaged, losses };
 }
 

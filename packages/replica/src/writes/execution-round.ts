@@ -97,6 +97,7 @@ export class ExecutionRound {
     this.#view = new MachineView(this.#machine, ports.accesses(), this.timeMs, this.#overlay);
     const leader: LeaderView = {
       isFull: ports.isFull(),
+      recordsMisses: this.#machine.restores.recordsMisses,
       refuseId: (id) => refuseAmbiguousId(this.#machine.version, id),
       refuseQuota: (operations) => this.#overlay.quotaRefusal(operations),
       listIds: (prefix) => this.#listIds(prefix),

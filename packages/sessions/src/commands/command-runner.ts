@@ -12,6 +12,7 @@ import {
 import type { LogIndex } from '@holdfast/raft';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
 import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
+import { recordingMisses } from '../restore/missed-writes.ts';
 import { runRestoreBegin, runRestoreChunk, runRestoreCommit, runRestoreDrop } from '../restore/restore-commands.ts';
 import type { Reply } from '../types.ts';
 import { decodeLoggedCommand, upgradeRequired } from '../versions.ts';
@@ -141,9 +142,12 @@ export class CommandRunner {
    */
   run(command: Command | Failure, index: LogIndex): Reply {
     if ('code' in command) return refused(command);
-    const reply = this.#runOrRefuse(command, index);
+    const { state, tombstones, times } = this.#context;
+    const reply = tombstones.recordsMisses(times.timeMs, state.version)
+      ? recordingMisses(this.#context, command, () => this.#runOrRefuse(command, index))
+      : this.#runOrRefuse(command, index);
     // One revision for all that a command changed, however many sessions that is.
-    if (this.#changes.endCommand()) this.#context.state.revision += 1;
+    if (this.#changes.endCommand()) state.revision += 1;
     return reply;
   }
 

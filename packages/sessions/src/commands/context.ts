@@ -27,7 +27,7 @@ export interface Context {
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
   readonly recent: RecentChanges;
-  /** Only for restores. */
+  /** Only for restores and salvages. */
   readonly staging: RestoreStaging;
   readonly tombstones: Tombstones;
   readonly contents: Contents;

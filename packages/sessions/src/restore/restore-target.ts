@@ -89,6 +89,12 @@ export class RestoreTarget {
     return tombstone.deletedAt > (session.createdAt ?? this.records.get(session.id, session.idHash)?.createdAt ?? 0);
   }
 
+  #isOfDeletedUser({ user }: SessionRecord): boolean {
+    const { restore, tombstones, timeMs, version } = this.#ports;
+    if (user === null || restore.deletedAfter === null) return false;
+    return tombstones.revisionOfUser(user, timeMs, version) > restore.deletedAfter;
+  }
+
   /** The backup has no revision of this cluster. An earlier deletion concerns another session with the same ID. */
   #comparesTimes(): boolean {
     return this.#ports.version >= deletionTimeSince && this.#ports.restore.deletedAfter === 0;
@@ -98,6 +104,7 @@ export class RestoreTarget {
     const { restore, tombstones, version, timeMs } = this.#ports;
     if (!isLive(record, timeMs)) return 'skipped';
     if (this.staysDeleted(record)) return 'deleted';
+    if ((before === undefined || !isLive(before, timeMs)) && this.#isOfDeletedUser(record)) return 'deleted';
     if (before === undefined) return 'restored';
     if (restore.mode === 'merge' && isLive(before, timeMs)) return 'skipped';
     // It expired early and has not been swept yet.

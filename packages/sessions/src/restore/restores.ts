@@ -5,17 +5,11 @@ import {
   type RestoreOutcome,
   recoveryRevisionGap,
 } from '@holdfast/protocol';
-import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import type { RestoreMover } from './restore-mover.ts';
 import { isMoving } from './restore-state.ts';
-
-/**
- * A backup is in doubt if its revision or index is below the `revision` of these tombstones. Snapshots take no hidden IDs
- * for tombstones. A client that deletes such a key only raises the bound.
- */
-const doubtIds = { revision: '\0holdfast:doubt:revision', index: '\0holdfast:doubt:index' };
+import { markIds } from './tombstones.ts';
 
 /** Restores as those around the machine see them. */
 export class Restores {
@@ -64,17 +58,32 @@ export class Restores {
     const { revision, logTimeMs, version } = this.#state;
     const keep = (id: string, at: number) => this.#mover.ports.tombstones.keep(id, at, logTimeMs, version);
     for (const id of ids) keep(id, revision + recoveryRevisionGap);
-    if (doubtful === 'all') keep(doubtIds.revision, revision + recoveryRevisionGap);
-    else if (doubtful > this.#doubtBound(doubtIds.index)) keep(doubtIds.index, doubtful);
+    if (doubtful === 'all') keep(markIds.doubtedRevision, revision + recoveryRevisionGap);
+    else if (doubtful > this.#revisionOfMark(markIds.doubtedIndex)) keep(markIds.doubtedIndex, doubtful);
+  }
+
+  /** For a salvage, before its recovery: starts the recording of writes that find no session. */
+  noteDroppedSessions(): void {
+    this.withhold([markIds.salvage], 0);
+  }
+
+  /** Whether a write that finds no session must reach the log all the same. */
+  get recordsMisses(): boolean {
+    return this.#mover.ports.tombstones.recordsMisses(this.#state.logTimeMs, this.#state.version);
   }
 
   /** Whether a salvage has lost the evidence of what was changed or deleted after a backup of this cluster. */
   isInDoubt({ revision, index }: BackupPosition): boolean {
-    return revision < this.#doubtBound(doubtIds.revision) || index < this.#doubtBound(doubtIds.index);
+    const { logTimeMs, version } = this.#state;
+    return (
+      revision < this.#mover.ports.tombstones.unrecordedBelow(logTimeMs, version) ||
+      revision < this.#revisionOfMark(markIds.doubtedRevision) ||
+      index < this.#revisionOfMark(markIds.doubtedIndex)
+    );
   }
 
-  #doubtBound(id: string): number {
-    return this.#mover.ports.tombstones.get({ id, idHash: hashId(id) }, this.#state.logTimeMs)?.revision ?? 0;
+  #revisionOfMark(id: string): number {
+    return this.#mover.ports.tombstones.revisionOfMark(id, this.#state.logTimeMs);
   }
 
   /** What became of a restore, by the id its client gave it. */

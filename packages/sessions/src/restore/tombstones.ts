@@ -28,6 +28,19 @@ export const deletionTimeSince = 4;
 export const revisionOfOtherCluster = Number.MAX_SAFE_INTEGER;
 /** From this state machine version on, a tombstone lasts until the latest expiry that its session ever had. */
 export const latestExpirySince = 3;
+/** From this version on, writes to missing sessions are recorded after a salvage, and `markIds` are reserved. */
+const missesSince = 5;
+/** Snapshots take no hidden IDs for tombstones. */
+const markPrefix = '\0holdfast:';
+/** Tombstones that are about a salvage, or a user, instead of a session. */
+export const markIds = {
+  /** A backup is in doubt if its revision or index is below the `revision` of these. */
+  doubtedRevision: `${markPrefix}doubt:revision`,
+  doubtedIndex: `${markPrefix}doubt:index`,
+  /** Backups below its `revision` may hold dropped sessions. Its `deletedAt` is infinite until the first write. */
+  salvage: `${markPrefix}salvage`,
+  ofUser: (user: string) => `${markPrefix}user:${user}`,
+};
 /** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
 const resolutionMs = 1_000;
 /** f64 revision, f64 until. From version 4, an f64 deletion time follows. */
@@ -47,6 +60,8 @@ export const tombstoneFormat: TableFormat = {
 /** Remembers deleted sessions, so that a restore does not bring them back. */
 export class Tombstones {
   readonly #table: Table;
+  /** Every command asks for it. Null if there is none, and undefined if that is not known. */
+  #salvage: Tombstone | null | undefined;
 
   constructor(table: Table) {
     this.#table = table;
@@ -59,7 +74,7 @@ export class Tombstones {
 
   /** Records an expiry that is being shortened: a backup may hold the longer one. */
   changed(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): void {
-    if (version < latestExpirySince) return;
+    if (version < latestExpirySince || isReserved(before.id, version)) return;
     if (version >= deletionTimeSince && !isLive(before, timeMs)) {
       this.removed(before, after.revision, timeMs, version);
       return;
@@ -73,6 +88,7 @@ export class Tombstones {
 
   /** Records a deletion, or an expiry that came earlier than a backup may say. */
   removed(record: SessionRecord, revision: number, timeMs: number, version: number): void {
+    if (isReserved(record.id, version)) return;
     const isDeleted = isLive(record, timeMs);
     if (version < latestExpirySince) {
       const untilMs = record.expiresAt ?? timeMs + tombstoneRetention.value;
@@ -93,10 +109,48 @@ export class Tombstones {
   /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
   keep(id: string, revision: number, timeMs: number, version: number): void {
     const tombstone = { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
-    this.#set({ id, idHash: hashId(id) }, tombstone, version);
+    // Without a deletion time, the period of `recordsMisses` has not begun.
+    this.#set(keyOf(id), tombstone, id === markIds.salvage ? latestExpirySince : version);
+  }
+
+  /** Whether writes that find no session must be passed to `missed`. */
+  recordsMisses(timeMs: number, version: number): boolean {
+    const salvage = version >= missesSince ? this.#lastSalvage() : null;
+    return salvage !== null && !tombstoneRetention.isReachedBy(Math.max(0, timeMs - salvage.deletedAt));
+  }
+
+  /** Backups below this revision may hold sessions whose logouts are no longer recorded. */
+  unrecordedBelow(timeMs: number, version: number): number {
+    return version < missesSince || this.recordsMisses(timeMs, version) ? 0 : (this.#lastSalvage()?.revision ?? 0);
+  }
+
+  missed({ ids, users }: Record<'ids' | 'users', readonly string[]>, revision: number, timeMs: number): void {
+    const salvage = this.#lastSalvage();
+    if (salvage?.deletedAt === Number.POSITIVE_INFINITY)
+      this.#set(keyOf(markIds.salvage), { ...salvage, deletedAt: timeMs }, missesSince);
+    for (const key of [...ids.filter((id) => !isReserved(id, missesSince)), ...users.map(markIds.ofUser)].map(keyOf)) {
+      const untilMs = Math.max(this.get(key, timeMs)?.untilMs ?? 0, timeMs + tombstoneRetention.value);
+      this.#set(key, { revision, untilMs, deletedAt: timeMs }, missesSince);
+    }
+  }
+
+  /** The `revision` of one of `markIds`, or 0. */
+  revisionOfMark(id: string, timeMs: number): number {
+    return this.get(keyOf(id), timeMs)?.revision ?? 0;
+  }
+
+  /** Of the last write after a salvage that would have deleted sessions of this user, or 0. */
+  revisionOfUser(user: string, timeMs: number, version: number): number {
+    return version >= missesSince && this.#lastSalvage() ? this.revisionOfMark(markIds.ofUser(user), timeMs) : 0;
+  }
+
+  #lastSalvage(): Tombstone | null {
+    if (this.#salvage === undefined) this.#salvage = this.get(keyOf(markIds.salvage), 0) ?? null;
+    return this.#salvage;
   }
 
   #set({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, tombstone: Tombstone, version: number): void {
+    if (id === markIds.salvage) this.#salvage = undefined;
     encodedView.setFloat64(0, tombstone.revision);
     encodedView.setFloat64(untilAt, tombstone.untilMs);
     encodedView.setFloat64(tombstoneBytes, tombstone.deletedAt);
@@ -111,6 +165,14 @@ export class Tombstones {
     const ageMs = timeMs - found.untilMs + tombstoneRetention.value;
     return tombstoneRetention.isReachedBy(ageMs) ? undefined : found;
   }
+}
+
+function keyOf(id: string): Pick<SessionRecord, 'id' | 'idHash'> {
+  return { id, idHash: hashId(id) };
+}
+
+function isReserved(id: string, version: number): boolean {
+  return version >= missesSince && id.startsWith(markPrefix);
 }
 
 /**

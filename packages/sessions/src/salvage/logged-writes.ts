@@ -41,7 +41,7 @@ export function commandsOf({ payload }: LogEntry): Command[] | undefined {
 }
 
 /** Effects without operations only carry a reply. */
-function isRoutine(command: Command): boolean {
+export function isRoutine(command: Command): boolean {
   return command.type === 'effects' ? command.operations.length === 0 : routineTypes.includes(command.type);
 }
 

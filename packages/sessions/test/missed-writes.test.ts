@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { type Command, encodeCommandBody, operationCodes, recoveryRevisionGap } from '@holdfast/protocol';
+import { tombstoneKeptMs } from '../src/index.ts';
+import { type Driven, store } from './harness.ts';
+import { backUp, openAt, restore } from './restore-harness.ts';
+
+const backupPosition = { revision: 1, index: 1 };
+const logout: Command = { type: 'delete', ids: ['a'] };
+const writesToA: Record<string, Command> = {
+  delete: logout,
+  take: { type: 'take', id: 'a' },
+  'a shorter TTL': { type: 'touch', id: 'a', ttlMs: 1 },
+  'a transaction': { type: 'txn', guards: [{ type: 'exists', id: 'a' }], thenDo: [logout], elseDo: [] },
+  'a Redis command': { type: 'effects', revision: null, operations: [logout], causes: [], output: new Uint8Array(0) },
+  'a deletion by user': { type: 'delete-by-user', user: 'ann' },
+  'a login that ends the oldest session': store('new', {
+    user: 'ann',
+    userLimit: { sessions: 1, whenFull: 'drop-oldest' },
+  }),
+  "a scoped token's deletion": {
+    type: 'scoped-delete',
+    prefix: 'a',
+    db: 0,
+    users: [],
+    operationCode: operationCodes.delete,
+    body: encodeCommandBody(logout),
+  },
+};
+
+/** A state from which a salvage has dropped the sessions `a` and `b` of the backup. */
+async function salvaged(version: number, survivors = ['kept']) {
+  const source = await openAt(version);
+  source.applyAll(1, [store('a', { user: 'ann' }), store('b', { user: 'bob' })]);
+  const node = await openAt(version);
+  for (const id of ['gone', ...survivors]) node.done(1, store(id));
+  node.done(1, { type: 'delete', ids: ['gone'] });
+  node.machine.restores.noteDroppedSessions();
+  return { node, chunks: await backUp(source) };
+}
+
+function present({ machine }: Driven): string[] {
+  return ['a', 'b'].filter((id) => machine.get(id) !== undefined);
+}
+
+describe('writes to sessions that a salvage has dropped', () => {
+  for (const [name, command] of Object.entries(writesToA)) {
+    it(`a later merge does not undo ${name}`, async () => {
+      const { node, chunks } = await salvaged(5);
+      node.apply(2, command);
+      const { skippedDeleted } = await restore(node, 3, chunks, 'merge', backupPosition.revision);
+      assert.deepEqual([present(node), skippedDeleted], [['b'], 1]);
+    });
+
+    it(`a restore that has uploaded the session does not undo ${name}`, async () => {
+      const { node, chunks } = await salvaged(5, []);
+      node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: backupPosition.revision });
+      for (const [number, chunk] of chunks.entries())
+        node.done(2, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+      node.apply(2, command);
+      node.done(3, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+      assert.deepEqual(present(node), ['b']);
+    });
+  }
+
+  it('are not recorded at version 4, whose other nodes would differ', async () => {
+    const { node, chunks } = await salvaged(4);
+    node.done(2, logout);
+    await restore(node, 3, chunks, 'merge', backupPosition.revision);
+    assert.deepEqual(present(node), ['a', 'b']);
+  });
+
+  it('are recorded for a week from the first write; then earlier backups are in doubt', async () => {
+    const { node } = await salvaged(5);
+    const { restores } = node.machine;
+    node.done(2 * tombstoneKeptMs, logout);
+    node.done(3 * tombstoneKeptMs - 1, logout);
+    assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [true, false]);
+    node.done(3 * tombstoneKeptMs, logout);
+    assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [false, true]);
+    assert.equal(restores.isInDoubt({ revision: node.machine.revision + recoveryRevisionGap, index: 1 }), false);
+  });
+
+  it('a client cannot forge the marks of a salvage', async () => {
+    const node = await openAt(5);
+    for (const id of ['\0holdfast:salvage', '\0holdfast:doubt:index'])
+      node.applyAll(1, [store(id), { type: 'delete', ids: [id] }]);
+    const { restores } = node.machine;
+    assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [false, false]);
+  });
+});
