@@ -3,14 +3,14 @@ import { utf8 } from '../src/bytes.ts';
 import { rootKey } from '../src/engine/keys.ts';
 import type { SessionMachine } from '../src/index.ts';
 import { loadMachine } from '../src/machine-loader.ts';
-import { Driven, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
+import { openAtVersion, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
 import type { TinyEngine } from './tiny-engine.ts';
 
 const ids = ['a', 'b', 'c'];
 
 /** Has a roster, a tombstone, separately stored data and a bitmap. Every block has a live row. */
 async function filled(): Promise<TinyEngine> {
-  const node = await Driven.open();
+  const node = await openAtVersion(5);
   for (const id of ids) node.done(1_000, store(id, { data: new Uint8Array(2_000).fill(7), user: 'u' }));
   await node.machine.flush();
   node.done(1_000, { type: 'delete', ids: ['c'] });
@@ -23,6 +23,7 @@ const reads: Record<string, (machine: SessionMachine) => unknown> = {
   list: (machine) => machine.list({ filter: {}, limit: 10, cursor: null, withData: true }),
   'list by user': (machine) => machine.list({ filter: { user: 'u' }, limit: 10, cursor: null }),
   snapshot: takeSnapshot,
+  'snapshot of blocks': (machine) => takeSnapshot(machine, true),
 };
 
 describe('a damaged engine', () => {
@@ -66,7 +67,8 @@ describe('a damaged engine', () => {
       await loaded.store.checkpoint(loaded.state);
       const machine = await openMachine(engine);
       await assert.rejects(machine.verify(), { code: 'ENGINE_DAMAGED', message });
-      await assert.rejects(takeSnapshot(machine), { code: 'ENGINE_DAMAGED', message });
+      for (const prefersBlocks of [false, true])
+        await assert.rejects(takeSnapshot(machine, prefersBlocks), { code: 'ENGINE_DAMAGED', message });
     });
   }
 });

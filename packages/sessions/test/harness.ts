@@ -116,8 +116,8 @@ export async function allDueIds(machine: SessionMachine, nowMs: number): Promise
 }
 
 /** The chunks of a snapshot as one array. */
-export async function takeSnapshot(machine: SessionMachine) {
-  const { meta, chunks, release } = await machine.snapshotChunks();
+export async function takeSnapshot(machine: SessionMachine, prefersBlocks = false) {
+  const { meta, chunks, release } = await machine.snapshotChunks({ prefersBlocks });
   const taken: Uint8Array[] = [];
   for await (const chunk of chunks) taken.push(chunk);
   await release();

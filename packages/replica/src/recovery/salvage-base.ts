@@ -63,6 +63,7 @@ export async function openSalvageBase(sources: SalvageSources): Promise<SalvageB
     const salvage = await salvageCheckpoint(from, options.hashBytes);
     return install(salvage.chunks(), salvage);
   };
+  const fromIntact = (meta: SnapshotMeta) => install(snapshotFiles.read(meta));
   const fromSnapshot = async (meta: SnapshotMeta) => {
     const salvage = await salvageSnapshot(() => snapshotFiles.read(meta), options.hashBytes);
     return install(salvage.chunks(), salvage);
@@ -74,10 +75,11 @@ export async function openSalvageBase(sources: SalvageSources): Promise<SalvageB
   const covered = log === undefined || isLogShort ? [] : coveredByLog(snapshotFiles, log);
   const newer = snapshotFiles.list().filter(({ index }) => index > (checkpoint?.state.appliedIndex ?? 0));
   const attempts: (() => Promise<SalvageBase | undefined>)[] = [
-    ...covered.map((meta) => () => install(snapshotFiles.read(meta))),
+    ...covered.map((meta) => () => fromIntact(meta)),
     ...(isLogShort ? [] : [fromNothing]),
     async () => newest && fromCheckpoint(newest),
-    ...[...covered, ...newer.reverse()].map((meta) => () => fromSnapshot(meta)),
+    ...covered.map((meta) => () => fromSnapshot(meta)),
+    ...newer.reverse().flatMap((meta) => [() => fromIntact(meta), () => fromSnapshot(meta)]),
     async () => checkpoint && fromCheckpoint(checkpoint),
   ];
   for (const attempt of attempts) {

@@ -117,7 +117,7 @@ export class StateSnapshots {
     const { machine, waiters } = this.#ports;
     await waiters.wait(indexMin, SERVE_WAIT_MS);
     if (this.replacing !== undefined) throw new PeerError('BUSY', 'this node is installing a snapshot');
-    const state = await machine().snapshotChunks();
+    const state = await machine().snapshotChunks({ prefersBlocks: true });
     this.#served.add(state);
     return { ...state, release: () => state.release().finally(() => this.#served.delete(state)) };
   }

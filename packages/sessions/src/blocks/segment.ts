@@ -111,6 +111,11 @@ export class Segment {
     return read;
   }
 
+  /** As stored: `directory` may have lost expiries. */
+  readDirectory(): Uint8Array {
+    return this.#io.read(this.lastBlock).bytes;
+  }
+
   rowAt(ordinal: number): Row {
     return this.point(new Row(), this.readBlock(this.directory.blockOf(ordinal), true), ordinal);
   }

@@ -11,6 +11,7 @@ import { keyOf } from '../tables/table.ts';
 import { TableStore } from '../tables/table-store.ts';
 import type { SessionMachineOptions } from '../types.ts';
 import { builtInVersions } from '../versions.ts';
+import { BlockLoader } from './block-items.ts';
 import { ItemLoader } from './row-items.ts';
 import { damagedSnapshot, itemBatches, itemKinds } from './snapshot-items.ts';
 import { checkPreamble, preambles } from './snapshot-preamble.ts';
@@ -81,6 +82,7 @@ class Installation {
   readonly state: MachineState;
   readonly store: TableStore;
   readonly #loader: ItemLoader;
+  readonly #blocks: BlockLoader;
   readonly #generations: ReturnType<typeof generationsOf>;
   #stagedChunks = 0;
 
@@ -90,6 +92,7 @@ class Installation {
     // Filling the cache would slow the installation down, for sessions that may never be read.
     this.store.caches.setEnabled(false);
     this.#loader = new ItemLoader(options.hashBytes);
+    this.#blocks = new BlockLoader(this.store);
     this.#generations = generationsOf(state);
   }
 
@@ -101,7 +104,10 @@ class Installation {
       if (kind === rosterKind) audit.roster(this.#loader.roster(tables[rosters], payload));
       if (kind === sessionKind || kind === rosterKind) return;
     }
-    if (kind === itemKinds.access) this.#loader.fixed(tables.accesses, payload, accessValueBytes, 'a read count');
+    if (kind === itemKinds.block) this.#blocks.block(payload);
+    else if (kind === itemKinds.segment) this.#blocks.segment(payload);
+    else if (kind === itemKinds.run) this.#blocks.run(payload);
+    else if (kind === itemKinds.access) this.#loader.fixed(tables.accesses, payload, accessValueBytes, 'a read count');
     else if (kind === itemKinds.tombstone || kind === itemKinds.timedTombstone) {
       const valueBytes = kind === itemKinds.tombstone ? tombstoneBytes : timedTombstoneBytes;
       this.#loader.fixed(tables.tombstones, payload, valueBytes, 'a tombstone');
@@ -127,6 +133,7 @@ class Installation {
     const { store } = this;
     store.tidy();
     if (store.dirtyBytes >= bufferedSegments * store.io.options.segmentBytes) await store.spill();
+    if (store.io.isFull) await store.io.send();
     if (store.pacer.spend(0)) await store.pacer.pause();
   }
 
@@ -141,6 +148,8 @@ class Installation {
     const chunks = isStaged(restore) ? restore.chunks : 0;
     if (this.#stagedChunks !== chunks)
       throw damagedSnapshot(`it contains ${this.#stagedChunks} of ${chunks} staged chunks`);
+    // The sender has audited the rows of the very bytes that the hash covers.
+    if (this.#blocks.isUsed) return;
     for (const { audit } of this.#generations) {
       const problem = audit.problem();
       if (problem !== undefined) throw damagedSnapshot(problem);

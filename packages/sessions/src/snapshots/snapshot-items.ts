@@ -26,6 +26,10 @@ export const itemKinds = {
   timedTombstone: 13,
   /** The row of the access table for the session in the next item. */
   access: 14,
+  /** In place of all items of rows, except clients and staged chunks: see `block-items.ts`. */
+  run: 15,
+  block: 16,
+  segment: 17,
 } as const;
 export const chunkBytesMax = 262_144;
 export const itemHeadBytes = 5;

@@ -13,6 +13,7 @@ import { tombstoneBytes } from '../restore/tombstones.ts';
 import type { CheckpointView } from '../tables/table-store.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
+import { type BlockTable, blockItemsSince, writeBlockItems } from './block-items.ts';
 import { ItemWriter } from './item-writer.ts';
 import { writeFixedItem, writeRosterItem, writeSessionItem } from './row-items.ts';
 import { itemKinds } from './snapshot-items.ts';
@@ -24,6 +25,8 @@ const nobody = { voters: [], votersOutgoing: [], learners: [], learnersNext: [],
 export interface SnapshotOptions {
   /** Omits the members, their backup holds and the tokens. */
   readonly withoutMembers?: boolean;
+  /** For another member: sends the blocks of the tables instead of their rows, if every member can read that. */
+  readonly prefersBlocks?: boolean;
 }
 
 export interface StateSnapshot {
@@ -61,7 +64,8 @@ export function takeSnapshot(view: CheckpointView, ports: ReadingPorts, options:
     const writer = new ItemWriter(ports.hashBytes);
     writer.add(itemKinds.preamble, encodePreamble(preambles.state, state.version));
     writer.add(itemKinds.state, encodeState(state));
-    for await (const _slice of readRows(view, state, ports, writer)) yield* writer.takeChunks();
+    const read = options.prefersBlocks && state.version >= blockItemsSince ? readBlocks : readRows;
+    for await (const _slice of read(view, state, ports, writer)) yield* writer.takeChunks();
     writer.add(itemKinds.seal, encodeArray([writer.hash, ...state.counters.export()]));
     yield* writer.takeChunks(true);
   }
@@ -93,9 +97,7 @@ async function* readRows(
     write(writer.begin(kind), row, overflow);
     writer.end();
   };
-  const systemItem = (kind: number) => (row: Row) =>
-    writer?.add(kind, row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end));
-  yield* tables.system.scan(clientRange, pacer, systemItem(itemKinds.client));
+  yield* tables.system.scan(clientRange, pacer, systemItem(itemKinds.client, writer));
   yield* tables.spilledClients.scan({}, pacer, (row) =>
     writer?.add(itemKinds.spilledClient, row.bytes.subarray(row.keyAt, row.end)),
   );
@@ -105,7 +107,7 @@ async function* readRows(
       emit(rosterKind, writeRosterItem, row);
     });
   }
-  if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged));
+  if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
   yield* tables.tombstones.scan({}, pacer, (row) => {
     const isTimed = row.end - row.valueAt > tombstoneBytes;
     emit(isTimed ? itemKinds.timedTombstone : itemKinds.tombstone, writeFixedItem, row);
@@ -120,7 +122,40 @@ async function* readRows(
       if (access !== undefined && isAccessOf(access, row)) emit(itemKinds.access, writeFixedItem, access);
       emit(sessionKind, writeSessionItem, row, overflow);
     });
-    const problem = audit.problem();
-    if (problem !== undefined) throw ports.engine.reportDamage(`the storage engine has lost records: ${problem}`);
+    checkAudit(audit, ports);
   }
+}
+
+/** Like `readRows`, with the same audit, but the writer gets whole blocks. */
+async function* readBlocks(
+  view: CheckpointView,
+  state: MachineState,
+  ports: ReadingPorts,
+  writer: ItemWriter,
+): AsyncGenerator<unknown> {
+  const { tables } = view;
+  const pacer = new Pacer(ports.yieldTurn, ports.sliceBytes);
+  const generations = generationsOf(state);
+  const audits = new Map<BlockTable, (row: Row) => void>();
+  for (const { sessions, rosters, audit } of generations) {
+    audits.set(rosters, (row) => audit.roster(row));
+    audits.set(sessions, (row) => {
+      const overflow = tables[sessions].overflowOf(row);
+      if (overflow !== undefined) pacer.spend(8, overflow.length);
+      audit.session(row, overflow);
+    });
+  }
+  yield* writeBlockItems(view, writer, pacer, (table) => audits.get(table));
+  for (const { audit } of generations) checkAudit(audit, ports);
+  yield* tables.system.scan(clientRange, pacer, systemItem(itemKinds.client, writer));
+  if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
+}
+
+function systemItem(kind: number, writer: ItemWriter | undefined): (row: Row) => void {
+  return (row) => writer?.add(kind, row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end));
+}
+
+function checkAudit(audit: { problem(): string | undefined }, { engine }: ReadingPorts): void {
+  const problem = audit.problem();
+  if (problem !== undefined) throw engine.reportDamage(`the storage engine has lost records: ${problem}`);
 }

@@ -1,0 +1,136 @@
+/**
+ * Tables as items that hold their blocks, so that a member takes over a state without decoding or sorting its rows.
+ * A `run` item names the table. Each of its segments follows as `block` items and one `segment` item.
+ */
+import type { BlockIo } from '../blocks/block-io.ts';
+import { Directory } from '../blocks/directory.ts';
+import { Row } from '../blocks/row.ts';
+import { Run, type RunSet } from '../blocks/run-set.ts';
+import { isSet, type SegmentView } from '../blocks/segment.ts';
+import { copyOf, viewOf } from '../bytes.ts';
+import type { Pacer } from '../pacer.ts';
+import type { CheckpointView, TableStore } from '../tables/table-store.ts';
+import type { ItemWriter } from './item-writer.ts';
+import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
+
+export const blockItemsSince = 5;
+/** By their numbers in `run` items. The system table is left out, because its events are not replicated. */
+const blockTables = [
+  'sessions',
+  'rosters',
+  'stagedSessions',
+  'stagedRosters',
+  'tombstones',
+  'spilledClients',
+  'accesses',
+] as const;
+export type BlockTable = (typeof blockTables)[number];
+const countBytes = 4;
+
+/** Yields after each slice. @param auditOf returns what checks the live rows of a table, if anything does */
+export async function* writeBlockItems(
+  { tables }: CheckpointView,
+  writer: ItemWriter,
+  pacer: Pacer,
+  auditOf: (table: BlockTable) => ((row: Row) => void) | undefined,
+): AsyncGenerator<void> {
+  for (const [number, name] of blockTables.entries()) {
+    const { stored, overflow } = tables[name].freeze();
+    for (const run of [...stored, ...overflow]) {
+      const isOverflow = overflow.includes(run);
+      writer.add(itemKinds.run, Uint8Array.of(number, Number(isOverflow)));
+      for (const view of run) yield* writeSegment(view, writer, pacer, isOverflow ? undefined : auditOf(name));
+    }
+  }
+}
+
+async function* writeSegment(
+  { segment, live }: SegmentView,
+  writer: ItemWriter,
+  pacer: Pacer,
+  audit: ((row: Row) => void) | undefined,
+): AsyncGenerator<void> {
+  const { directory } = segment;
+  const row = new Row();
+  const add = (kind: number, count: number, ...parts: Uint8Array[]): void => {
+    const buffer = writer.begin(kind);
+    buffer.uint32(count);
+    for (const part of parts) buffer.append(part);
+    writer.end();
+  };
+  for (let number = 0; number < directory.blocks; number += 1) {
+    const block = segment.readBlock(number, false);
+    const [first, end] = [directory.firstOrdinalOf(number), directory.firstOrdinalOf(number + 1)];
+    for (let ordinal = first; ordinal < end; ordinal += 1) {
+      if (!isSet(live, ordinal)) continue;
+      segment.point(row, block, ordinal);
+      audit?.(row);
+    }
+    add(itemKinds.block, end - first, block.bytes);
+    if (!pacer.spend(end - first, block.bytes.length)) continue;
+    yield;
+    await pacer.pause();
+  }
+  add(itemKinds.segment, live.length, live, segment.readDirectory());
+}
+
+/** Stores such items under this engine's block numbers. Nothing else may write blocks until a segment is complete. */
+export class BlockLoader {
+  readonly #store: TableStore;
+  readonly #io: BlockIo;
+  #current: { readonly set: RunSet; readonly run: Run } | undefined;
+  #firstBlock = 0;
+
+  constructor(store: TableStore) {
+    this.#store = store;
+    this.#io = store.io;
+  }
+
+  get isUsed(): boolean {
+    return this.#current !== undefined;
+  }
+
+  /** @throws {RequestError} CORRUPT */
+  run([number = -1, isOverflow]: Uint8Array): void {
+    const name = blockTables[number];
+    if (name === undefined) throw damagedSnapshot(`it names the unknown table ${number}`);
+    const { stored, overflow } = this.#store.tables[name];
+    this.#current = { set: isOverflow ? overflow : stored, run: new Run() };
+    this.#firstBlock = this.#io.nextNumber;
+  }
+
+  /** @throws {RequestError} CORRUPT */
+  block(item: Uint8Array): void {
+    const [rows, block] = split(item);
+    this.#io.append(block, block.length / rows);
+  }
+
+  /** @throws {RequestError} CORRUPT */
+  segment(item: Uint8Array): void {
+    const [liveBytes, rest] = split(item);
+    const bytes = copyOf(rest.subarray(liveBytes));
+    const directory = directoryOf(bytes);
+    if (this.#current === undefined || directory.blocks !== this.#io.nextNumber - this.#firstBlock)
+      throw damagedSnapshot('a segment does not follow its blocks');
+    const { set, run } = this.#current;
+    const segment = set.addSegment(run, this.#firstBlock, directory);
+    this.#io.append(bytes, 0);
+    for (let ordinal = 0; ordinal < directory.rows; ordinal += 1) {
+      if (isSet(rest, ordinal)) set.activate(segment, ordinal, 0);
+    }
+    this.#firstBlock = this.#io.nextNumber;
+  }
+}
+
+function split(item: Uint8Array): [count: number, rest: Uint8Array] {
+  if (item.length <= countBytes) throw damagedSnapshot('a block is too short');
+  return [viewOf(item).getUint32(0), item.subarray(countBytes)];
+}
+
+function directoryOf(bytes: Uint8Array): Directory {
+  try {
+    return new Directory(bytes);
+  } catch {
+    throw damagedSnapshot('the directory of a segment is malformed');
+  }
+}
