@@ -11,8 +11,10 @@ import { shiftBetween, shifted, timeOf } from './time-shift.ts';
 import { verifyLinks } from './verify-links.ts';
 
 /** The approximate cost of a merge, per session and per byte of data. */
-const mergeSessionsPerSecond = 50_000;
+const mergeSessionsPerSecond = 35_000;
 const mergeBytesPerSecond = 100_000_000;
+/** A longer merge first copies the existing sessions, which takes time and disk space but blocks nothing. */
+const blockingSecondsMax = 0.1;
 
 export interface RestoreBackupOptions extends KeyOptions, PointOptions, Pick<RestorePlan, 'cancellation'> {
   /**
@@ -94,8 +96,15 @@ export async function restoreBackup(
       );
     }
     if (!includeDeleted) warnOfUndoneLogouts(backupTimeMs, isOtherCluster, options);
-    const onBlocking = () => options.warn?.(blockingWarning(state));
-    const plan = { mode: mode ?? 'merge', deletedAfter, onBlocking, cancellation };
+    const seconds = state.sessions / mergeSessionsPerSecond + state.sizeBytes / mergeBytesPerSecond;
+    const onBlocking = () => options.warn?.(blockingWarning(seconds));
+    const plan = {
+      mode: mode ?? 'merge',
+      deletedAfter,
+      mayBlock: seconds < blockingSecondsMax,
+      onBlocking,
+      cancellation,
+    };
     const chunks = shifted(state.chunks, shiftMs);
     const outcome = await restoreSessions(client, chunks, plan, progressOf('restore', state.sessions));
     return { ...outcome, ...source };
@@ -115,8 +124,7 @@ async function isInDoubt(client: BackupClient, { revision, index }: StateAtPoint
   }
 }
 
-function blockingWarning({ sessions, sizeBytes }: StateAtPoint): string {
-  const seconds = sessions / mergeSessionsPerSecond + sizeBytes / mergeBytesPerSecond;
+function blockingWarning(seconds: number): string {
   const duration = seconds < 0.5 ? 'less than a second' : `about ${Math.ceil(seconds)} s`;
   return `after the upload, the cluster will serve no requests for ${duration} while it applies the restore`;
 }

@@ -16,6 +16,8 @@ export interface RestorePlan {
   readonly mode: 'replace' | 'merge';
   /** As of `restore-begin`. */
   readonly deletedAfter: number | null;
+  /** A merge may block the cluster, because it is small. That saves copying the existing sessions. */
+  readonly mayBlock: boolean;
   /** Called before the upload if the commit will block the cluster. */
   readonly onBlocking: () => void;
   /** Called before anything is staged. If the signal aborts before the commit, the upload is dropped and its reason thrown. */
@@ -29,7 +31,7 @@ export interface RestorePlan {
 export async function restoreSessions(
   client: BackupClient,
   chunks: AsyncIterable<RestoreChunk>,
-  { onBlocking, cancellation, ...plan }: RestorePlan,
+  { mayBlock, onBlocking, cancellation, ...plan }: RestorePlan,
   progress: ProgressSink,
 ): Promise<RestoreOutcome> {
   const restoreId = randomBytes(16).toString('hex');
@@ -39,7 +41,9 @@ export async function restoreSessions(
   const upload = new Upload(client, restoreId);
   try {
     const { revision } = await client.execute<'restore-status'>({ type: 'restore-status', restoreId }, timeout);
-    if (revision === 0) onBlocking();
+    const mustCopy = revision === 0 && !mayBlock;
+    if (mustCopy) progress.waiting?.('the cluster copies its existing sessions');
+    if (mustCopy ? !(await copyExisting(client, restoreId, signal)) : revision === 0) onBlocking();
     let bytes = 0;
     let sessions = 0;
     for await (const { chunk, sessions: count } of chunks) {
@@ -62,6 +66,18 @@ export async function restoreSessions(
     if (isRequestError(error) && error.code !== 'OUTCOME_UNKNOWN') await drop();
     throw error;
   });
+}
+
+/** Returns false if the cluster cannot do that before its upgrade is complete. */
+async function copyExisting(client: BackupClient, restoreId: string, signal?: AbortSignal): Promise<boolean> {
+  try {
+    const command = { type: 'restore-copy', restoreId } as const;
+    while (!(await client.execute<'restore-copy'>(command, timeout)).isDone) signal?.throwIfAborted();
+    return true;
+  } catch (error) {
+    if (isRequestError(error) && ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'].includes(error.code)) return false;
+    throw error;
+  }
 }
 
 /**

@@ -7,7 +7,7 @@ describe('uploading a restore', () => {
   let calls: string[];
   let staged: number[];
 
-  function upload({ delayed = -1, damagedAt = -1, revision = 7, refused = '' }) {
+  function upload({ delayed = -1, damagedAt = -1, revision = 7, refused = '', mayBlock = true, code = 'NO_SPACE' }) {
     calls = [];
     staged = [];
     const execute = async ({ type, number }: { readonly type: string; readonly number?: number }) => {
@@ -18,8 +18,8 @@ describe('uploading a restore', () => {
         calls.push('rejected');
         throw invalid('out of order', 'restart');
       }
-      if (type === refused) throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is nearly full' });
-      return { state: 'done', revision };
+      if (type === refused) throw new RequestError({ code: code as 'NO_SPACE', problem: 'refused' });
+      return { state: 'done', revision, isDone: calls.length > 4 };
     };
     async function* chunks() {
       for (let i = 0; i < 10; i++) {
@@ -30,6 +30,7 @@ describe('uploading a restore', () => {
     const plan = {
       mode: 'merge',
       deletedAfter: null,
+      mayBlock,
       onBlocking: () => calls.push(`warned at ${staged.length}`),
     } as const;
     return restoreSessions({ execute } as unknown as BackupClient, chunks(), plan, noProgress);
@@ -54,5 +55,12 @@ describe('uploading a restore', () => {
   it('warns before the first chunk if the commit will block', async () => {
     await upload({ revision: 0 });
     assert.ok(calls.includes('warned at 0'));
+  });
+
+  it('has the existing sessions copied for a large merge, and blocks only if the cluster cannot do that', async () => {
+    await upload({ revision: 0, mayBlock: false });
+    assert.deepEqual(calls.slice(2, 6), ['restore-copy', 'restore-copy', 'restore-copy', 'restore-commit']);
+    await upload({ revision: 0, mayBlock: false, refused: 'restore-copy', code: 'NOT_SUPPORTED' });
+    assert.deepEqual(calls.slice(2, 5), ['restore-copy', 'warned at 0', 'restore-commit']);
   });
 });

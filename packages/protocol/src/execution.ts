@@ -47,7 +47,7 @@ export interface QueryView extends StateView {
 export interface LeaderView {
   /** Disks are nearly full: data must not grow. */
   readonly isFull: boolean;
-  /** A salvage has dropped sessions: a write to a missing key must be logged as its deletion. */
+  /** A backup may soon bring missing sessions back: a write to a missing key must be logged as its deletion. */
   readonly recordsMisses?: boolean;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;

@@ -153,7 +153,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   }),
   fc.record({ type: fc.constant('restore-chunk' as const), restoreId: id, number: count, chunk: data }),
   fc.record({ type: fc.constant('restore-commit' as const), restoreId: id, chunks: count }),
-  fc.record({ type: fc.constant('restore-drop' as const), restoreId: id }),
+  fc.record({ type: fc.constantFrom('restore-drop' as const, 'restore-copy' as const), restoreId: id }),
   fc.record({ type: fc.constant('backup-hold' as const), chainId: id, index: count }),
   fc.record({ type: fc.constant('backup-release' as const), chainId: id }),
 );

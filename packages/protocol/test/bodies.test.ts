@@ -134,6 +134,7 @@ describe('bodies', () => {
     'restore-chunk': { nextChunk: 1 },
     'restore-commit': { chunks: 1 },
     'restore-drop': { dropped: false },
+    'restore-copy': { isDone: true },
     'backup-hold': { holds: 2 },
     'backup-release': { released: true },
     'create-token': { name: 'web', role: 'app', prefix: 'web:', db: null, createdAt: 1, expiresAt: 2 },
@@ -253,7 +254,7 @@ describe('bodies', () => {
     assert.deepEqual([33, 97].map(operationOf), ['load-members', 'read-members']);
     assert.deepEqual([142, 143, 144, 147].map(operationOf), ['execute', 'effects', 'reclaim', 'refresh']);
     assert.deepEqual([21, 90, 145, 146].map(operationOf), ['set-quota', 'list-quotas', 'quota-baseline', 'evict']);
-    assert.deepEqual([87, 91, 148].map(operationOf), ['slowlog', 'time', 'set-wall-offset']);
+    assert.deepEqual([22, 87, 91, 148].map(operationOf), ['restore-copy', 'slowlog', 'time', 'set-wall-offset']);
     assert.deepEqual([19, 20, 86].map(operationOf), ['create-token', 'revoke-token', 'list-tokens']);
     assert.deepEqual(
       [

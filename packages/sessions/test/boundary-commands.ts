@@ -117,6 +117,7 @@ export class BoundaryCommands {
     'restore-begin': () => ({ type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null }),
     'restore-chunk': () => ({ type: 'restore-chunk', restoreId: 'r', number: 0, chunk: this.#inputs.bytes(300) }),
     'restore-commit': () => ({ type: 'restore-commit', restoreId: 'r', chunks: this.#random.between(1, 3) }),
+    'restore-copy': () => ({ type: 'restore-copy', restoreId: 'r' }),
     'restore-drop': () => ({ type: 'restore-drop', restoreId: 'r' }),
     'backup-hold': () => ({ type: 'backup-hold', chainId: this.#inputs.text(70), index: this.#random.below(99) }),
     'backup-release': () => ({ type: 'backup-release', chainId: this.#inputs.text(70) }),

@@ -11,7 +11,7 @@ import {
   openAtVersion3,
   reclaimAll,
 } from './collection-harness.ts';
-import { audit, Driven, each, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
+import { audit, Driven, each, openAtVersion, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
 const restoreId = 'r';
@@ -44,7 +44,7 @@ function sizeOf(node: Driven, id: string): number | undefined {
   return record?.collectionBytes ? [...collectionAt(node, id).range(0, 1e9)].length : record?.sizeBytes;
 }
 
-describe('a restore at version 3', () => {
+describe('a restore from version 3 on', () => {
   it('replaces the contents at its commit, with a revision above all that clients have seen', async () => {
     const source = await nodeWith(store('a', { user: 'u', tags: ['t'] }), store('short', { ttlMs: 50 }));
     const commands = await restoreOf(source, 'replace');
@@ -76,12 +76,20 @@ describe('a restore at version 3', () => {
     assert.deepEqual(sessionOf(run(node, commands.slice(-1)).machine, 'new'), before);
   });
 
-  for (const mode of ['replace', 'merge'] as const) {
-    it(`(${mode}) matches a model under concurrent writes, restarts and snapshot installs`, async () => {
+  for (const [mode, version] of [
+    ['replace', 3],
+    ['merge', 3],
+    ['replace', 5],
+    ['merge', 5],
+  ] as const) {
+    it(`(${mode}, version ${version}) matches a model under concurrent writes, restarts and snapshot installs`, async () => {
+      const copies = mode === 'merge' && version === 5;
       const write = (id: string, size: number) =>
         size > 9 ? list(id, size) : store(id, { data: new Uint8Array(size), user: `u${size % 2}` });
       const backup = new Map(Object.entries({ a: 1, b: 2, c: 60, d: 61 }));
       const commands = await restoreOf(await nodeWith(...[...backup].map(([id, size]) => write(id, size))), mode);
+      if (copies) commands.splice(1, 0, ...Array<Command>(2).fill({ type: 'restore-copy', restoreId }));
+      const existing = mode === 'replace' ? keys : copies ? ['b', 'c', 'e', 'f'] : [];
       const change = fc.tuple(fc.constantFrom(...keys), fc.constantFrom(0, 0, 3, 4, 40));
       const step = fc.tuple(
         fc.array(change, { maxLength: 3 }),
@@ -90,22 +98,19 @@ describe('a restore at version 3', () => {
       );
       const steps = fc.array(step, { minLength: commands.length, maxLength: commands.length });
       const property = fc.asyncProperty(steps, async (plan) => {
-        const live = new Map(mode === 'replace' ? keys.map((id, i) => [id, i % 2 ? 5 : 30]) : []);
-        const node = await nodeWith(
-          list('garbage', 90),
-          remove('garbage'),
-          ...[...live].map(([id, size]) => write(id, size)),
-        );
+        const live = new Map(existing.map((id, i) => [id, i % 2 ? 5 : 30]));
+        const writes = [...live].map(([id, size]) => write(id, size));
+        const node = run(await openAtVersion(version), [list('garbage', 90), remove('garbage'), ...writes]);
         let engine = new TinyEngine();
         let peer = await openMachine(engine);
-        const restored = new Map(backup);
+        const restored = new Map([...backup].filter(([id]) => mode === 'replace' || !live.has(id)));
         for (const [i, [changes, fault, pages]] of plan.entries()) {
           assert.deepEqual(
             keys.map((id) => sizeOf(node, id)),
             keys.map((id) => live.get(id)),
           );
           const entry = changes.map(([id, size]) => {
-            if (size === 0 ? live.delete(id) : mode === 'merge') restored.delete(id);
+            if (size === 0 ? live.delete(id) || version === 5 : mode === 'merge') restored.delete(id);
             if (size > 0) live.set(id, size);
             return size === 0 ? remove(id) : write(id, size);
           });
@@ -122,7 +127,7 @@ describe('a restore at version 3', () => {
           if (fault === 'restart') peer = await openMachine(engine);
           if (fault === 'install') {
             engine = new TinyEngine();
-            peer = await SessionMachine.install(engine, each((await takeSnapshot(peer)).chunks), options);
+            peer = await SessionMachine.install(engine, each((await takeSnapshot(peer, pages > 1)).chunks), options);
           }
           await peer.verify();
           for (const missing of node.log.entries.slice(peer.appliedIndex - 1)) peer.apply(missing);
@@ -144,6 +149,28 @@ describe('a restore at version 3', () => {
       await fc.assert(property, { numRuns: 20 });
     });
   }
+
+  it('copies many existing sessions in steps that all nodes share, and commits no earlier', async () => {
+    const [begin, ...upload] = await restoreOf(await nodeWith(store('a')), 'merge');
+    const node = await openAtVersion(5);
+    const peer = await openMachine(new TinyEngine());
+    const copy = () => node.done<{ isDone: boolean }>(10, { type: 'restore-copy', restoreId }).isDone;
+    for (let i = 0; i < 3_000; i += 1) {
+      node.done(10, store(`s${i}`, { data: new Uint8Array(i % 100 === 0 ? 100_000 : 9), user: `u${i % 7}` }));
+      if (i % 1_300 === 0) await node.machine.flush();
+    }
+    run(node, [begin as Command]);
+    assert.equal(copy(), false);
+    assert.equal(run(node, upload.slice(0, -1)).failed(10, upload.at(-1) as Command).code, 'VALIDATION');
+    let steps = 0;
+    for (; !copy(); steps += 1) run(node, [remove(`s${steps}`), store(`new${steps}`)]);
+    run(node, upload.slice(-1));
+    assert.ok(steps > 3, `${steps} steps`);
+    assert.deepEqual([node.machine.restores.isMoving, node.machine.stats().totalSessions], [false, 3_001]);
+    for (const logged of node.log.entries) peer.apply(logged);
+    assert.equal(peer.stateHash(), node.machine.stateHash());
+    await audit(node.machine);
+  });
 
   it('merges collections repeatedly without orphaned pages or ID collisions', async () => {
     const source = await nodeWith(

@@ -1,7 +1,14 @@
 /** Every operation that there is. To add one: a file with its definition, and its name in one of these lists. */
 
 import { backupBegin, backupEnd, backupHold, backupRead, backupRelease } from './backup/backup.ts';
-import { restoreBegin, restoreChunk, restoreCommit, restoreDrop, restoreStatus } from './backup/restore.ts';
+import {
+  restoreBegin,
+  restoreChunk,
+  restoreCommit,
+  restoreCopy,
+  restoreDrop,
+  restoreStatus,
+} from './backup/restore.ts';
 import { check } from './cluster/check.ts';
 import { cleanup } from './cluster/cleanup.ts';
 import { drain } from './cluster/drain.ts';
@@ -57,6 +64,7 @@ export const writes = [
   restoreChunk,
   restoreCommit,
   restoreDrop,
+  restoreCopy,
   backupHold,
   backupRelease,
   createToken,

@@ -10,7 +10,7 @@ import { lookupBytes } from './work-meter.ts';
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
   const { state, records } = context;
-  // A merge into an empty cluster copies each change to its own generation, which has no access table.
+  // A non-blocking merge copies each change to its own generation, which has no access table.
   const isMerging = state.restore?.mode === 'merge' && state.restore.generation !== null;
   const table = state.version >= accessTableSince && !isMerging ? records.accesses : undefined;
   const counted = table === undefined ? countInSessions(context, accesses) : countInTable(context, table, accesses);

@@ -12,8 +12,14 @@ import {
 import type { LogIndex } from '@holdfast/raft';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
 import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
-import { recordingMisses } from '../restore/missed-writes.ts';
-import { runRestoreBegin, runRestoreChunk, runRestoreCommit, runRestoreDrop } from '../restore/restore-commands.ts';
+import { recordingMisses, recordsMisses } from '../restore/missed-writes.ts';
+import {
+  runRestoreBegin,
+  runRestoreChunk,
+  runRestoreCommit,
+  runRestoreCopy,
+  runRestoreDrop,
+} from '../restore/restore-commands.ts';
 import type { Reply } from '../types.ts';
 import { decodeLoggedCommand, upgradeRequired } from '../versions.ts';
 import { runAccess } from './access-command.ts';
@@ -55,6 +61,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'revoke-sessions': runRevokeSessions,
   txn: (context, command) => runTxn(context, command, runCommand),
   'restore-begin': runRestoreBegin,
+  'restore-copy': runRestoreCopy,
   'restore-chunk': runRestoreChunk,
   'restore-commit': runRestoreCommit,
   'restore-drop': runRestoreDrop,
@@ -142,8 +149,8 @@ export class CommandRunner {
    */
   run(command: Command | Failure, index: LogIndex): Reply {
     if ('code' in command) return refused(command);
-    const { state, tombstones, times } = this.#context;
-    const reply = tombstones.recordsMisses(times.timeMs, state.version)
+    const { state, tombstones } = this.#context;
+    const reply = recordsMisses(state, tombstones)
       ? recordingMisses(this.#context, command, () => this.#runOrRefuse(command, index))
       : this.#runOrRefuse(command, index);
     // One revision for all that a command changed, however many sessions that is.

@@ -29,6 +29,7 @@ const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt'
   'scoped-write': 'writes',
   effects: 'writes',
   execute: 'writes',
+  'restore-copy': 'writes',
   delete: 'deletions',
   'delete-by-user': 'deletions',
   'delete-unchanged': 'deletions',

@@ -1,12 +1,18 @@
 /**
- * A backup still holds the sessions that a salvage has dropped. A write that finds one of them missing may be a logout, so
- * it leaves a tombstone, and so does a write that would have deleted sessions of a user.
+ * After a salvage and during a restore, sessions are missing that a backup is about to bring back. A write that finds one of
+ * them missing may be a logout, so it leaves a tombstone, and so does a write that would have deleted sessions of a user.
  */
 import { affectedUsers, type ClientCommand, type Command } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
 import { hashId } from '../hash.ts';
+import type { MachineState } from '../machine-state.ts';
 import { isRoutine, namedIds, unwrapped } from '../salvage/logged-writes.ts';
 import type { Reply } from '../types.ts';
+import { missesSince, type Tombstones } from './tombstones.ts';
+
+export function recordsMisses({ version, restore, logTimeMs }: MachineState, tombstones: Tombstones): boolean {
+  return version >= missesSince && (restore?.phase === 'staging' || tombstones.isSalvageRecent(logTimeMs));
+}
 
 export function recordingMisses(context: Context, logged: Command, run: () => Reply): Reply {
   const { state, changes, tombstones, contents, times } = context;

@@ -102,7 +102,7 @@ export class ProposalCheck {
     const { table } = contents.staged.records;
     const view = table.openView();
     const pacer = new Pacer(yieldTurn, table.stored.io.options.batchBytes);
-    const endId = (collections?.firstId ?? 0) + collectionIdsPerRestore;
+    const firstId = collections?.firstId ?? 0;
     const visit = (row: Row): undefined => {
       if (row.bytes[row.keyAt] !== hiddenIdByte && !hasFlag(row.view, row.valueAt, headFlags.collection)) return;
       const stored = recordOf(row, textOf(row.key));
@@ -111,8 +111,9 @@ export class ProposalCheck {
         collectionBytes: stored.collectionBytes,
         data: view.overflowOf(row) ?? stored.data,
       };
-      // A merge also stages the collections that clients have created since it began.
-      if (collectionIdOf(record) < endId) check.add(record);
+      // A merge also stages the collections of clients.
+      const offset = collectionIdOf(record) - firstId;
+      if (offset >= 0 && offset < collectionIdsPerRestore) check.add(record);
       pacer.spend(1, stored.sizeBytes);
     };
     try {

@@ -9,8 +9,10 @@ import {
   type RestoreBeginCommand,
   type RestoreChunkCommand,
   type RestoreCommitCommand,
+  type RestoreCopyCommand,
   type RestoreDropCommand,
 } from '@holdfast/protocol';
+import { noKey } from '../blocks/row.ts';
 import { isHiddenId } from '../bytes.ts';
 import { newCollectionCounters } from '../collections/record-ids.ts';
 import { type Context, refused } from '../commands/context.ts';
@@ -27,8 +29,8 @@ import {
   strictRestoreSince,
 } from './restore-chunk.ts';
 import type { RestoreState } from './restore-state.ts';
-import { StagedGeneration } from './staged-generation.ts';
-import { deletionTimeSince, revisionOfOtherCluster } from './tombstones.ts';
+import { copiedBytesMax, StagedGeneration } from './staged-generation.ts';
+import { deletionTimeSince, missesSince, revisionOfOtherCluster } from './tombstones.ts';
 
 /** Another restore may take over from one that has been idle for this long. */
 const idleMs = new Threshold('sessions.restoreIdleMs', 60_000, [500, 5_000]);
@@ -48,7 +50,11 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   const exhausted = version >= strictRestoreSince ? refuseIfExhausted(state) : undefined;
   if (exhausted !== undefined) return refused(exhausted);
   const isForeign = version >= deletionTimeSince && command.deletedAfter === revisionOfOtherCluster;
-  const deletedAfter = isForeign ? 0 : command.deletedAfter;
+  const givenAfter = isForeign ? 0 : command.deletedAfter;
+  const isNonBlocking = version >= nonBlockingSince && (mode === 'replace' || counters.totalSessions() === 0);
+  // Deletions during the restore always count.
+  const deletedAfter =
+    isNonBlocking || version >= missesSince ? Math.min(givenAfter ?? revision, revision) : givenAfter;
   if (restore !== null && restore.phase !== 'done') {
     if (restore.phase !== 'staging' || !idleMs.isReachedBy(times.timeMs - restore.timeMs)) {
       const problem = 'another restore is under way; an interrupted one gives way after a minute';
@@ -61,18 +67,30 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   const counts = { chunks: 0, moved: 0, restored: 0, skipped: 0, skippedDeleted: 0, revision: 0 };
   const { timeMs } = times;
   state.restore = { id, mode, deletedAfter, phase: 'staging', timeMs, ...counts, collections, generation: null };
-  if (version >= nonBlockingSince && (mode === 'replace' || counters.totalSessions() === 0)) {
-    state.restore = {
-      ...state.restore,
-      // Deletions during the restore always count.
-      deletedAfter: Math.min(deletedAfter ?? revision, revision),
-      revision: revision + revisionGap,
-      generation: { counters: new ShardCounters(counters.shards), collections: newCollectionCounters() },
-    };
-    counters.changedIds = new Set();
-  }
+  if (isNonBlocking) beginGeneration(state, state.restore);
   state.restore.hasNoCollections = true;
   return { ok: true, operation: 'restore-begin', answer: { nextChunk: 0 } };
+}
+
+function beginGeneration({ counters, revision }: MachineState, restore: RestoreState): void {
+  restore.revision = revision + revisionGap;
+  restore.generation = { counters: new ShardCounters(counters.shards), collections: newCollectionCounters() };
+  counters.changedIds = new Set();
+}
+
+export function runRestoreCopy(context: Context, command: RestoreCopyCommand): Reply {
+  const { state, times } = context;
+  const restore = open(state, command.restoreId);
+  if (restore === undefined) return refused(gone);
+  if (restore.generation === null) {
+    if (restore.chunks > 0 || restore.collections === null) return refused(lateCopy);
+    beginGeneration(state, restore);
+    restore.copy = { lastKey: noKey, isDone: false };
+  }
+  context.work.charge(2 * copiedBytesMax);
+  if (restore.copy?.isDone === false) restore.copy = StagedGeneration.of(context)?.copyAfter(restore.copy.lastKey);
+  restore.timeMs = times.timeMs;
+  return { ok: true, operation: 'restore-copy', answer: { isDone: restore.copy?.isDone ?? true } };
 }
 
 /** Each restore reserves collection IDs and revisions, which must stay safe integers. */
@@ -121,6 +139,7 @@ export function committable(state: MachineState, { restoreId, chunks }: RestoreC
   const restore = open(state, restoreId);
   if (restore === undefined) throw new RequestError(gone);
   if (chunks !== restore.chunks) throw new RequestError(outOfOrder(chunks, restore.chunks));
+  if (restore.copy?.isDone === false) throw new RequestError(unfinishedCopy);
   return restore;
 }
 
@@ -184,6 +203,9 @@ const gone: Failure = {
   problem: 'this restore is not open: it was committed, dropped, or gave way to another',
   hint: 'begin the restore again; nothing of it was applied',
 };
+
+const lateCopy: Failure = { ...gone, problem: 'the existing sessions must be copied before the first chunk' };
+const unfinishedCopy: Failure = { ...gone, problem: 'not all existing sessions have been copied' };
 
 function outOfOrder(given: number, staged: number): Failure {
   return {

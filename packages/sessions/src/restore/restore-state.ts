@@ -1,8 +1,10 @@
 /** The replicated state of the current restore, or of the last completed one. */
 import type { Fields, Packed } from '@holdfast/protocol';
+import { copyOf } from '../bytes.ts';
 import { type CollectionCounters, newCollectionCounters } from '../collections/record-ids.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 
+const countersPerShard = 4;
 const restoreModes = ['replace', 'merge'] as const;
 /**
  * `staging`: chunks are arriving. `committed`: the commit's entry is being applied. Only a blocking restore then has the
@@ -41,6 +43,8 @@ export interface RestoreState {
   } | null;
   /** Set while a non-blocking restore is staging. */
   generation: GenerationCounters | null;
+  /** Set once a merge copies the existing sessions into its generation: the ID of the last one so far. */
+  copy?: { readonly lastKey: Uint8Array; readonly isDone: boolean } | undefined;
   /** Not replicated or stored: this process has applied every chunk so far, and none had a collection. */
   hasNoCollections?: boolean;
 }
@@ -59,11 +63,12 @@ export function encodeRestoreState(restore: RestoreState | null): Packed {
   if (restore === null) return null;
   const { id, mode, deletedAfter, phase, timeMs, chunks, moved, restored, skipped, skippedDeleted, revision } = restore;
   const fields = [id, mode, deletedAfter, phase, timeMs, chunks, moved, restored, skipped, skippedDeleted, revision];
-  const { collections, generation } = restore;
+  const { collections, generation, copy } = restore;
   return [
     ...fields,
     ...(collections === null ? [] : [collections.firstId, collections.checksum]),
     ...(generation === null ? [] : [generation.collections.nextJob, ...generation.counters.export()]),
+    ...(copy === undefined ? [] : [copy.lastKey, copy.isDone]),
   ];
 }
 
@@ -86,12 +91,16 @@ export function decodeRestoreState(fields: Fields | null): RestoreState | null {
       fields.left === 0 ? null : { firstId: fields.integer('firstId'), checksum: fields.integer('checksum') },
     generation: fields.left === 0 ? null : decodeGeneration(fields),
   };
+  const copy =
+    fields.left === 0 ? undefined : { lastKey: copyOf(fields.bytes('lastKey')), isDone: fields.boolean('isDone') };
   fields.end();
-  return restore;
+  return { ...restore, ...(copy && { copy }) };
 }
 
 function decodeGeneration(fields: Fields): GenerationCounters {
   const collections = { ...newCollectionCounters(), nextJob: fields.integer('nextJob') };
-  const numbers = Array.from({ length: fields.left }, () => fields.integer('counter'));
+  const numbers = Array.from({ length: fields.left - (fields.left % countersPerShard) }, () =>
+    fields.integer('counter'),
+  );
   return { collections, counters: ShardCounters.import(numbers) };
 }

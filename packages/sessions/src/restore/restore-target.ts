@@ -10,7 +10,14 @@ import { isLive } from '../records/session-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
-import { deletionTimeSince, latestExpirySince, type Tombstones } from './tombstones.ts';
+import {
+  deletionTimeSince,
+  latestExpirySince,
+  markIds,
+  missesSince,
+  type Tombstone,
+  type Tombstones,
+} from './tombstones.ts';
 
 interface RestoreTargetPorts {
   readonly restore: RestoreState;
@@ -23,6 +30,8 @@ interface RestoreTargetPorts {
   readonly timeMs: number;
 }
 
+/** A session of the backup; without `createdAt`, the one that was already added. */
+type BackedUp = Pick<SessionRecord, 'id' | 'idHash'> & { readonly createdAt?: number };
 /** `skipped` means that the session has expired or already exists. */
 type Verdict = 'restored' | 'skipped' | 'deleted';
 
@@ -79,20 +88,24 @@ export class RestoreTarget {
     this.records.write(before, after);
   }
 
-  /** @param session without `createdAt`, the one that was already added */
-  staysDeleted(session: Pick<SessionRecord, 'id' | 'idHash'> & { readonly createdAt?: number }): boolean {
+  staysDeleted(session: BackedUp): boolean {
     const { restore, tombstones, timeMs } = this.#ports;
-    if (restore.deletedAfter === null) return false;
-    const tombstone = tombstones.get(session, timeMs);
-    if (tombstone === undefined || tombstone.revision <= restore.deletedAfter) return false;
-    if (!this.#comparesTimes()) return true;
-    return tombstone.deletedAt > (session.createdAt ?? this.records.get(session.id, session.idHash)?.createdAt ?? 0);
+    return restore.deletedAfter !== null && this.#applies(tombstones.get(session, timeMs), session);
   }
 
-  #isOfDeletedUser({ user }: SessionRecord): boolean {
-    const { restore, tombstones, timeMs, version } = this.#ports;
-    if (user === null || restore.deletedAfter === null) return false;
-    return tombstones.revisionOfUser(user, timeMs, version) > restore.deletedAfter;
+  #isOfDeletedUser(session: SessionRecord): boolean {
+    const { tombstones, timeMs, version } = this.#ports;
+    const { user } = session;
+    return (
+      version >= missesSince && user !== null && this.#applies(tombstones.mark(markIds.ofUser(user), timeMs), session)
+    );
+  }
+
+  #applies(tombstone: Tombstone | undefined, session: BackedUp): boolean {
+    const { deletedAfter } = this.#ports.restore;
+    if (tombstone === undefined || deletedAfter === null || tombstone.revision <= deletedAfter) return false;
+    if (!this.#comparesTimes()) return true;
+    return tombstone.deletedAt > (session.createdAt ?? this.records.get(session.id, session.idHash)?.createdAt ?? 0);
   }
 
   /** The backup has no revision of this cluster. An earlier deletion concerns another session with the same ID. */

@@ -6,6 +6,7 @@ import {
   recoveryRevisionGap,
 } from '@holdfast/protocol';
 import type { MachineState } from '../machine-state.ts';
+import { recordsMisses } from './missed-writes.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import type { RestoreMover } from './restore-mover.ts';
 import { isMoving } from './restore-state.ts';
@@ -69,21 +70,20 @@ export class Restores {
 
   /** Whether a write that finds no session must reach the log all the same. */
   get recordsMisses(): boolean {
-    return this.#mover.ports.tombstones.recordsMisses(this.#state.logTimeMs, this.#state.version);
+    return recordsMisses(this.#state, this.#mover.ports.tombstones);
   }
 
   /** Whether a salvage has lost the evidence of what was changed or deleted after a backup of this cluster. */
   isInDoubt({ revision, index }: BackupPosition): boolean {
-    const { logTimeMs, version } = this.#state;
     return (
-      revision < this.#mover.ports.tombstones.unrecordedBelow(logTimeMs, version) ||
+      revision < this.#mover.ports.tombstones.unrecordedBelow(this.#state.logTimeMs) ||
       revision < this.#revisionOfMark(markIds.doubtedRevision) ||
       index < this.#revisionOfMark(markIds.doubtedIndex)
     );
   }
 
   #revisionOfMark(id: string): number {
-    return this.#mover.ports.tombstones.revisionOfMark(id, this.#state.logTimeMs);
+    return this.#mover.ports.tombstones.mark(id, this.#state.logTimeMs)?.revision ?? 0;
   }
 
   /** What became of a restore, by the id its client gave it. */

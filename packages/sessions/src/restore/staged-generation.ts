@@ -1,4 +1,5 @@
-import { isHiddenId } from '../bytes.ts';
+import { Threshold } from '@holdfast/base';
+import { isHiddenId, textOf } from '../bytes.ts';
 import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
 import type { HashBytes } from '../hash.ts';
 import { hashId } from '../hash.ts';
@@ -18,6 +19,9 @@ interface StagedGenerationPorts {
 }
 
 const noData = new Uint8Array(0);
+/** One step copies about as much as a chunk holds. */
+const copiedRecords = new Threshold('sessions.restoreCopiedRecords', 1_024, [1, 16]);
+export const copiedBytesMax = 524_288;
 
 /**
  * The contents that a non-blocking restore builds beside the live ones. After every log entry they are what a commit
@@ -56,10 +60,29 @@ export class StagedGeneration {
       const idHash = hashId(id);
       if (this.#restore.mode === 'replace') {
         if (this.#target.staysDeleted({ id, idHash })) this.#supersede(id, idHash, undefined);
-      } else if (!isHiddenId(id) || (isPageId(id) && this.#isOfNewCollection({ id, data: noData }))) {
+      } else if (!isHiddenId(id) || (isPageId(id) && this.#isKept({ id, data: noData }))) {
         this.#supersede(id, idHash, live.records.get(id, idHash));
       }
     }
+  }
+
+  /** Copies the next live records. `follow` keeps them up to date, and adds those that are created behind this position. */
+  copyAfter(lastKey: Uint8Array): RestoreState['copy'] {
+    const { records } = this.#ports.contents.live;
+    const view = records.table.openView();
+    let [count, sizeBytes] = [0, 0];
+    try {
+      for (const key of view.keysAfter(lastKey)) {
+        const id = textOf(key);
+        this.follow([id]);
+        count += 1;
+        sizeBytes += records.get(id, hashId(id))?.sizeBytes ?? 0;
+        if (copiedRecords.isReachedBy(count) || sizeBytes >= copiedBytesMax) return { lastKey: key, isDone: false };
+      }
+    } finally {
+      view.close();
+    }
+    return { lastKey, isDone: true };
   }
 
   /** Makes this the live generation. */
@@ -70,6 +93,7 @@ export class StagedGeneration {
     state.counters = this.#totals.counters;
     state.collections = { ...this.#totals.collections, nextId: state.collections.nextId };
     this.#restore.generation = null;
+    this.#restore.copy = undefined;
   }
 
   #supersede(id: string, idHash: number, current: SessionRecord | undefined): void {
@@ -87,12 +111,12 @@ export class StagedGeneration {
     for (let number = state.collections.firstJob; number < state.collections.nextJob; number++) {
       const id = jobId(number);
       const job = contents.live.records.get(id, hashId(id));
-      if (job !== undefined && this.#isOfNewCollection(job)) this.#target.reclaimer.adopt(job);
+      if (job !== undefined && this.#isKept(job)) this.#target.reclaimer.adopt(job);
     }
   }
 
-  /** The cluster was empty when the merge began, so older collections are garbage. */
-  #isOfNewCollection(record: Pick<SessionRecord, 'id' | 'data'>): boolean {
-    return collectionIdOf(record) >= (this.#restore.collections?.firstId ?? 0);
+  /** Without a copy, the cluster was empty when the merge began, so older collections are garbage. */
+  #isKept(record: Pick<SessionRecord, 'id' | 'data'>): boolean {
+    return this.#restore.copy !== undefined || collectionIdOf(record) >= (this.#restore.collections?.firstId ?? 0);
   }
 }

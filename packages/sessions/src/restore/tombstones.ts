@@ -28,8 +28,8 @@ export const deletionTimeSince = 4;
 export const revisionOfOtherCluster = Number.MAX_SAFE_INTEGER;
 /** From this state machine version on, a tombstone lasts until the latest expiry that its session ever had. */
 export const latestExpirySince = 3;
-/** From this version on, writes to missing sessions are recorded after a salvage, and `markIds` are reserved. */
-const missesSince = 5;
+/** From this version on, writes to missing sessions may be recorded, and `markIds` are reserved. */
+export const missesSince = 5;
 /** Snapshots take no hidden IDs for tombstones. */
 const markPrefix = '\0holdfast:';
 /** Tombstones that are about a salvage, or a user, instead of a session. */
@@ -109,19 +109,19 @@ export class Tombstones {
   /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
   keep(id: string, revision: number, timeMs: number, version: number): void {
     const tombstone = { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
-    // Without a deletion time, the period of `recordsMisses` has not begun.
+    // Without a deletion time, the period of `isSalvageRecent` has not begun.
     this.#set(keyOf(id), tombstone, id === markIds.salvage ? latestExpirySince : version);
   }
 
-  /** Whether writes that find no session must be passed to `missed`. */
-  recordsMisses(timeMs: number, version: number): boolean {
-    const salvage = version >= missesSince ? this.#lastSalvage() : null;
+  /** Whether writes that find no session are still recorded because of a salvage. */
+  isSalvageRecent(timeMs: number): boolean {
+    const salvage = this.#lastSalvage();
     return salvage !== null && !tombstoneRetention.isReachedBy(Math.max(0, timeMs - salvage.deletedAt));
   }
 
   /** Backups below this revision may hold sessions whose logouts are no longer recorded. */
-  unrecordedBelow(timeMs: number, version: number): number {
-    return version < missesSince || this.recordsMisses(timeMs, version) ? 0 : (this.#lastSalvage()?.revision ?? 0);
+  unrecordedBelow(timeMs: number): number {
+    return this.isSalvageRecent(timeMs) ? 0 : (this.#lastSalvage()?.revision ?? 0);
   }
 
   missed({ ids, users }: Record<'ids' | 'users', readonly string[]>, revision: number, timeMs: number): void {
@@ -134,18 +134,13 @@ export class Tombstones {
     }
   }
 
-  /** The `revision` of one of `markIds`, or 0. */
-  revisionOfMark(id: string, timeMs: number): number {
-    return this.get(keyOf(id), timeMs)?.revision ?? 0;
-  }
-
-  /** Of the last write after a salvage that would have deleted sessions of this user, or 0. */
-  revisionOfUser(user: string, timeMs: number, version: number): number {
-    return version >= missesSince && this.#lastSalvage() ? this.revisionOfMark(markIds.ofUser(user), timeMs) : 0;
+  /** The tombstone of one of `markIds`. */
+  mark(id: string, timeMs: number): Tombstone | undefined {
+    return this.get(keyOf(id), timeMs);
   }
 
   #lastSalvage(): Tombstone | null {
-    if (this.#salvage === undefined) this.#salvage = this.get(keyOf(markIds.salvage), 0) ?? null;
+    if (this.#salvage === undefined) this.#salvage = this.mark(markIds.salvage, 0) ?? null;
     return this.#salvage;
   }
 

@@ -150,7 +150,7 @@ export class LossyReplay {
       const mode = this.openRestores.get(command.restoreId);
       this.openRestores.delete(command.restoreId);
       if (mode !== undefined && command.type === 'restore-commit') this.#loseRestore(mode);
-    } else return command.type === 'restore-chunk';
+    } else return command.type === 'restore-chunk' || command.type === 'restore-copy';
     return true;
   }
 

@@ -36,15 +36,25 @@ class ChangeCursor implements Cursor {
   }
 }
 
-/** Sorts the frozen changes of one partition in pieces of bounded size, and returns a cursor for each piece. */
-export async function changeCursors(
+/** Like `sortedPieces`, with pauses. */
+export async function changeCursors(...parameters: Parameters<typeof sortedPieces>): Promise<Cursor[]> {
+  const [, , pacer] = parameters;
+  const cursors: Cursor[] = [];
+  for (const cursor of sortedPieces(...parameters)) {
+    cursors.push(cursor);
+    if (pacer.spend(0)) await pacer.pause();
+  }
+  return cursors;
+}
+
+/** Sorts the frozen changes of one partition in pieces of bounded size, and yields a cursor for each piece. */
+export function* sortedPieces(
   table: TableParts,
   lists: readonly Uint32Array[],
   pacer: Pacer,
   isWanted: (entries: Entries, place: Place) => boolean = () => true,
-): Promise<Cursor[]> {
+): Generator<Cursor> {
   const { entries } = table.changes;
-  const cursors: Cursor[] = [];
   for (const list of lists) {
     for (let from = 0; from < list.length; ) {
       const piece: Place[] = [];
@@ -58,9 +68,8 @@ export async function changeCursors(
       }
       const places = new Uint32Array(piece);
       sortByKey(entries, places);
-      cursors.push(new ChangeCursor(table, places));
-      if (pacer.spend((from - first) / 4, keyBytes)) await pacer.pause();
+      pacer.spend((from - first) / 4, keyBytes);
+      yield new ChangeCursor(table, places);
     }
   }
-  return cursors;
 }

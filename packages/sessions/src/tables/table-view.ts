@@ -2,14 +2,14 @@ import { MergeCursor } from '../blocks/merge-cursor.ts';
 import { noKey, Row } from '../blocks/row.ts';
 import { findInRuns, RunCursor, type RunView } from '../blocks/run-cursor.ts';
 import { unpin } from '../blocks/run-set.ts';
-import { compareBytes, viewOf } from '../bytes.ts';
+import { compareBytes, copyOf, viewOf } from '../bytes.ts';
 import { murmur3 } from '../hash.ts';
 import { invariant } from '../invariant.ts';
 import type { ChangesView } from '../memory/changes.ts';
 import { type Entries, marks } from '../memory/entries.ts';
 import type { Place } from '../memory/heap.ts';
-import type { Pacer } from '../pacer.ts';
-import { changeCursors, pointToEntry } from './change-cursor.ts';
+import { Pacer } from '../pacer.ts';
+import { changeCursors, pointToEntry, sortedPieces } from './change-cursor.ts';
 import { checkedOverflow, overflowBytesOf, type TableParts } from './table-parts.ts';
 
 export interface ScanPosition {
@@ -138,6 +138,22 @@ export class TableView {
       }
     }
     yield results;
+  }
+
+  /** The keys that follow `key`, or all if it is empty, in the order of `scan`. It never pauses, so take only a few. */
+  *keysAfter(key: Uint8Array): Generator<Uint8Array> {
+    const { partitions } = this.#table.format;
+    const after = key.length === 0 ? undefined : { partition: murmur3(key, key.length, 0) % partitions, key };
+    const pacer = new Pacer(() => Promise.resolve());
+    const runs = this.#runCursors(pacer);
+    for (let partition = after?.partition ?? 0; partition < partitions; partition += 1) {
+      const from = startOf({ after }, partition);
+      const lists = this.#frozen?.changes?.lists[partition] ?? [];
+      const changed = sortedPieces(this.#table, lists, pacer, (entries, place) => entries.compareKey(place, from) >= 0);
+      const cursor = new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from))]);
+      for (let row = cursor.next(); row !== undefined; row = cursor.next())
+        if (this.#isLive(row)) yield copyOf(row.key);
+    }
   }
 
   #hasRows(): boolean {

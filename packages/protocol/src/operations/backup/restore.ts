@@ -29,7 +29,8 @@ export interface RestoreBeginCommand {
   readonly mode: 'replace' | 'merge';
   /**
    * Revision of a backup of this same cluster: sessions deleted after it stay deleted. 2^53 - 1 stands for a backup of
-   * another cluster. Null: they come back. A restore that does not block always honors deletions after its begin.
+   * another cluster. Null: they come back. Deletions after the begin always count, except in a blocking restore before
+   * version 5.
    */
   readonly deletedAfter: number | null;
 }
@@ -52,6 +53,28 @@ export const restoreBegin = write({
     if (deletedAfter !== null) checkCount(deletedAfter, 'the revision of the backup');
   },
   answer: answer<{ readonly nextChunk: number }>({ nextChunk: integer }),
+});
+
+/**
+ * Copies some more of the existing sessions into the staging place of a merge, whose commit then blocks nothing. The first
+ * must precede all chunks. Repeat it until it is done.
+ */
+export interface RestoreCopyCommand {
+  readonly type: 'restore-copy';
+  readonly restoreId: string;
+}
+
+export const restoreCopy = write({
+  type: 'restore-copy',
+  code: 22,
+  access: 'admin',
+  keys: 'all',
+  since: 5,
+  grows: true,
+  idsOf: () => [],
+  request: request<RestoreCopyCommand>('restore-copy', { restoreId: text }),
+  check: ({ restoreId }) => checkRestoreId(restoreId),
+  answer: answer<{ readonly isDone: boolean }>({ isDone: boolean }),
 });
 
 /** Brings the next sessions into the staging place. */
