@@ -8,13 +8,13 @@ const inFlight = 1_000;
 const probePauseMs = 20;
 
 /**
- * Writes every session `writes` times.
+ * Writes every session from the index `first` on `writes` times.
  * @param kills continues to rewrite the last versions, and kills the server with those writes in flight
  */
-export async function load(server: Server, sessions: number, writes: number, kills: boolean): Promise<void> {
+export async function load(server: Server, sessions: number, writes: number, kills: boolean, first = 0): Promise<void> {
   await server.storeProbe();
   for (let version = writes - 1; version >= 0; version -= 1) {
-    let next = 0;
+    let next = first;
     const work = async (): Promise<void> => {
       while (next < sessions) await server.store(next++, version);
     };

@@ -14,7 +14,7 @@ import { RedisServer } from './redis-server.ts';
 import { type Figures, Scenario, type ScenarioPorts } from './scenario.ts';
 import { sizingTable, timesTable } from './tables.ts';
 
-const thisCloneOnly: readonly Path[] = ['replace', 'expiry', 'reclaim', 'merge'];
+const holdfastOnly: readonly Path[] = ['replace', 'expiry', 'reclaim', 'merge'];
 
 interface Result extends Figures {
   readonly system: SystemName;
@@ -93,7 +93,7 @@ async function run(options: Options): Promise<boolean> {
     mkdirSync(directory);
     const scenario = new Scenario(options, { directory, createServer, report });
     for (const path of options.paths) {
-      if (system !== 'holdfast' && thisCloneOnly.includes(path)) continue;
+      if (system === 'redis' && holdfastOnly.includes(path)) continue;
       await scenario.run(path).catch((error: unknown) => {
         const problem = error instanceof Error ? error.message : String(error);
         failures.push({ system, path, problem });

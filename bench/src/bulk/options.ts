@@ -32,7 +32,7 @@ export const usage = `usage: npm run bench:bulk -- [options]
   --beside DIR           also measure another built clone, as "other"
   --systems LIST         any of ${systemNames.join(',')} (default: all that are available)
   --paths LIST           any of ${paths.join(',')}
-                         (default all; the last four run only on this clone)
+                         (default all; Redis skips the last four)
   --session-memory SIZE  passed to every Holdfast node
   --encryption           encrypt Holdfast's data and backups
   --reclaim-seconds N    how long to wait for disk space after the expiry (default 600)

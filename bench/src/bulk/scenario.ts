@@ -146,14 +146,16 @@ export class Scenario {
     if (!isReclaimed) throw new Error(`disk space was not reclaimed within ${reclaimSeconds} s`);
   }
 
-  /** The worst case: the cluster is not empty, and lacks every session of the backup. */
+  /** The worst case: the cluster has a tenth as many other sessions, and lacks all of the backup. */
   async merge(): Promise<void> {
     if (!this.#hasBackup) await this.backup();
     const server = await this.#startEmpty('merged');
     assert(server instanceof HoldfastServer);
-    await server.storeProbe();
+    const { sessions } = this.#options;
+    const total = Math.ceil(1.1 * sessions);
+    await load(server, total, 1, false, sessions);
     await this.#measure('merge', server.directory, () => server.restore(this.#backupDirectory, ['--merge']), server);
-    await this.#verify(server);
+    await verify(server, total);
   }
 
   /** @param serving a server that keeps running during the work */
