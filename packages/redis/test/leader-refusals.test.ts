@@ -108,8 +108,15 @@ describe('the Redis executor', () => {
   }
 
   it('logs a write to a missing key as its deletion after a salvage, and no read', async () => {
-    const writes = ['DEL a', 'HDEL b f', 'PEXPIRE c 1', 'SET d 1 XX', "EVAL return redis.call('UNLINK','e')"];
-    const lines = [...writes, 'GET f', "EVAL return redis.call('EXISTS','g')"];
+    const writes = [
+      'DEL a',
+      'HDEL b f',
+      'PEXPIRE c 1',
+      'SET d 1 XX',
+      'SUNIONSTORE h i',
+      "EVAL return redis.call('UNLINK','e')",
+    ];
+    const lines = [...writes, 'GET f', 'COPY j k', "EVAL return redis.call('EXISTS','g')"];
     for (const line of lines) {
       assert.deepEqual(await execute([line], { recordsMisses: true }), [['OK'], writes.includes(line) ? 1 : 0], line);
       assert.deepEqual(await execute([line], {}), [['OK'], 0], line);

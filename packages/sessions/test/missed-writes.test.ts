@@ -13,19 +13,25 @@ const writesToA: Record<string, Command> = {
   'a transaction': { type: 'txn', guards: [{ type: 'exists', id: 'a' }], thenDo: [logout], elseDo: [] },
   'a Redis command': { type: 'effects', revision: null, operations: [logout], causes: [], output: new Uint8Array(0) },
   'a deletion by user': { type: 'delete-by-user', user: 'ann' },
+  'a deletion by user and prefix': { type: 'revoke-sessions', user: 'ann', prefix: 'a' },
+  "a scoped token's deletion by user": scoped('a', { type: 'delete-by-user', user: 'ann' }),
   'a login that ends the oldest session': store('new', {
     user: 'ann',
     userLimit: { sessions: 1, whenFull: 'drop-oldest' },
   }),
-  "a scoped token's deletion": {
-    type: 'scoped-delete',
-    prefix: 'a',
-    db: 0,
-    users: [],
-    operationCode: operationCodes.delete,
-    body: encodeCommandBody(logout),
-  },
+  "a scoped token's deletion": scoped('a', logout),
 };
+const otherWrites: Record<string, Command> = {
+  'a login below its limit': store('new', { user: 'ann', userLimit: { sessions: 9, whenFull: 'drop-oldest' } }),
+  'a deletion with another prefix': { type: 'revoke-sessions', user: 'ann', prefix: 'ab' },
+  'a deletion in another scope': scoped('b', { type: 'delete-by-user', user: 'ann' }),
+  'a deletion whose prefix is in another scope': scoped('b', { type: 'revoke-sessions', user: 'ann', prefix: 'a' }),
+};
+
+function scoped(prefix: string, command: Command): Command {
+  const wrapped = { operationCode: operationCodes[command.type], body: encodeCommandBody(command) };
+  return { type: 'scoped-delete', prefix, db: 0, users: [], ...wrapped };
+}
 
 /** A state from which a salvage has dropped the sessions `a` and `b` of the backup. */
 async function salvaged(version: number, survivors = ['kept']) {
@@ -58,6 +64,28 @@ describe('writes to sessions that a salvage has dropped', () => {
         node.done(2, { type: 'restore-chunk', restoreId: 'r', number, chunk });
       node.apply(2, command);
       node.done(3, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+      assert.deepEqual(present(node), ['b']);
+    });
+  }
+
+  for (const [name, command] of Object.entries(otherWrites)) {
+    it(`a later merge restores them after ${name}`, async () => {
+      const { node, chunks } = await salvaged(5);
+      node.done(2, command);
+      await restore(node, 3, chunks, 'merge', backupPosition.revision);
+      assert.deepEqual(present(node), ['a', 'b']);
+    });
+  }
+
+  for (const ending of [logout, { type: 'expire', ids: ['a'] } as const]) {
+    it(`a merge does not undo a short-lived write and its ${ending.type}`, async () => {
+      const { node, chunks } = await salvaged(5, []);
+      node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: backupPosition.revision });
+      node.done(2, store('a', { ttlMs: 300 }));
+      node.done(ending === logout ? 3 : 500, ending);
+      for (const [number, chunk] of chunks.entries())
+        node.done(5_000, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+      node.done(5_000, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
       assert.deepEqual(present(node), ['b']);
     });
   }

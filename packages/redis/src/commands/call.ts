@@ -5,6 +5,9 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { integerIn, notInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
+/** Writes that only read some of their keys. They store or delete the others, or call commands that do. */
+const readsSomeKeys = /^eval|^copy$|^sort$|store$/;
+
 /** A string that replaces whatever its key holds. */
 interface PlainSet {
   readonly value: Uint8Array;
@@ -147,7 +150,8 @@ export class Call {
     if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
     const reply = this.command.run(keyspace, this);
     if (isLookup) for (const id of this.keys) this.#countLookup(keyspace.has(id), keyspace);
-    if (!this.isRead && keyspace.view.leader?.recordsMisses) for (const id of this.keys) keyspace.noteIfMissing(id);
+    if (keyspace.view.leader?.recordsMisses && !this.isRead && !readsSomeKeys.test(this.command.name))
+      for (const id of this.keys) keyspace.noteIfMissing(id);
     return reply;
   }
 

@@ -206,6 +206,7 @@ export class Keyspace {
   /** Whether it was there. */
   delete(id: string, cause?: ChangeCause): boolean {
     const key = this.#key(id);
+    this.noteIfMissing(id);
     if (!this.has(id)) return false;
     // The event of a deletion carries the last value. For trees, the state machine bounds that.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
@@ -217,7 +218,7 @@ export class Keyspace {
 
   /** For a key that a write names: see `LeaderView.recordsMisses`. */
   noteIfMissing(id: string): void {
-    if (!this.has(id)) this.#key(id).isMissed = true;
+    if (this.view.leader?.recordsMisses && !this.has(id)) this.#key(id).isMissed = true;
   }
 
   /** Of a key that is there. What lies in the past ends it. */

@@ -12,7 +12,7 @@ import {
 import type { LogIndex } from '@holdfast/raft';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
 import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
-import { recordingMisses, recordsMisses } from '../restore/missed-writes.ts';
+import { recordMisses, recordsMisses } from '../restore/missed-writes.ts';
 import {
   runRestoreBegin,
   runRestoreChunk,
@@ -150,9 +150,8 @@ export class CommandRunner {
   run(command: Command | Failure, index: LogIndex): Reply {
     if ('code' in command) return refused(command);
     const { state, tombstones } = this.#context;
-    const reply = recordsMisses(state, tombstones)
-      ? recordingMisses(this.#context, command, () => this.#runOrRefuse(command, index))
-      : this.#runOrRefuse(command, index);
+    const reply = this.#runOrRefuse(command, index);
+    if (recordsMisses(state, tombstones)) recordMisses(this.#context, command);
     // One revision for all that a command changed, however many sessions that is.
     if (this.#changes.endCommand()) state.revision += 1;
     return reply;

@@ -1,32 +1,49 @@
 /**
  * After a salvage and during a restore, sessions are missing that a backup is about to bring back. A write that finds one of
- * them missing may be a logout, so it leaves a tombstone, and so does a write that would have deleted sessions of a user.
+ * them missing may be a logout, so it leaves a tombstone, and so does a deletion by user.
  */
-import { affectedUsers, type ClientCommand, type Command } from '@holdfast/protocol';
+import { type Command, filtersOfScope } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import { isRoutine, namedIds, unwrapped } from '../salvage/logged-writes.ts';
-import type { Reply } from '../types.ts';
-import { missesSince, type Tombstones } from './tombstones.ts';
+import { missesSince, type Revocation, type Tombstones } from './tombstones.ts';
 
 export function recordsMisses({ version, restore, logTimeMs }: MachineState, tombstones: Tombstones): boolean {
-  return version >= missesSince && (restore?.phase === 'staging' || tombstones.isSalvageRecent(logTimeMs));
+  // A commit takes effect only at the end of its entry.
+  const isRestoring = restore?.phase === 'staging' || restore?.phase === 'committed';
+  return version >= missesSince && (isRestoring || tombstones.isSalvageRecent(logTimeMs));
 }
 
-export function recordingMisses(context: Context, logged: Command, run: () => Reply): Reply {
-  const { state, changes, tombstones, contents, times } = context;
-  const command = 'operationCode' in logged ? unwrapped(logged.operationCode, logged.body) : logged;
-  if (command === undefined || isRoutine(command)) return run();
-  const isMissing = (id: string) => changes.peek(id, hashId(id)) === undefined;
-  const missing = namedIds(command).filter(isMissing);
-  const reply = run();
-  const users = affectedUsers(command as ClientCommand);
+/** Call after the command has run, whether it succeeded or not. */
+export function recordMisses({ state, changes, tombstones, contents, times }: Context, logged: Command): void {
+  const isScoped = 'operationCode' in logged;
+  const command = isScoped ? unwrapped(logged.operationCode, logged.body) : logged;
+  if (command === undefined || isRoutine(command)) return;
+  const scopePrefixes = isScoped ? filtersOfScope(logged).map(({ prefix = '' }) => prefix) : [''];
+  const revocations = revocationsBy(command).flatMap(({ user, prefix }) =>
+    scopePrefixes.flatMap((other) => {
+      if (other.startsWith(prefix)) return { user, prefix: other };
+      return prefix.startsWith(other) ? { user, prefix } : [];
+    }),
+  );
   // Set while a restore is being staged, which may hold these sessions already.
   const { changedIds } = state.counters;
-  const staged = changedIds === undefined ? [] : users.flatMap((user) => contents.staged.rosters.get(user).ids);
-  const ids = [...missing, ...staged].filter(isMissing);
-  tombstones.missed({ ids, users }, state.revision + 1, times.timeMs);
+  const staged = (changedIds === undefined ? [] : revocations).flatMap(({ user, prefix }) =>
+    contents.staged.rosters.get(user).ids.filter((id) => id.startsWith(prefix)),
+  );
+  const ids = [...namedIds(command), ...staged].filter((id) => changes.peek(id, hashId(id)) === undefined);
+  tombstones.missed(ids, revocations, state.revision + 1, times.timeMs);
   for (const id of ids) changedIds?.add(id);
-  return reply;
+}
+
+/** Which of a user's sessions a higher limit than one would drop depends on those that are missing, so it does not count. */
+function revocationsBy(command: Command): Revocation[] {
+  if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(revocationsBy);
+  if (command.type === 'revoke-sessions') return [command];
+  if (command.type === 'delete-by-user') return [{ user: command.user, prefix: '' }];
+  const labels = 'labels' in command ? command.labels : command;
+  if (labels === null || !('userLimit' in labels) || labels.user === null) return [];
+  const { user, userLimit } = labels;
+  return userLimit?.sessions === 1 && userLimit.whenFull === 'drop-oldest' ? [{ user, prefix: '' }] : [];
 }

@@ -10,14 +10,7 @@ import { isLive } from '../records/session-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
-import {
-  deletionTimeSince,
-  latestExpirySince,
-  markIds,
-  missesSince,
-  type Tombstone,
-  type Tombstones,
-} from './tombstones.ts';
+import { deletionTimeSince, latestExpirySince, missesSince, type Tombstone, type Tombstones } from './tombstones.ts';
 
 interface RestoreTargetPorts {
   readonly restore: RestoreState;
@@ -93,12 +86,11 @@ export class RestoreTarget {
     return restore.deletedAfter !== null && this.#applies(tombstones.get(session, timeMs), session);
   }
 
-  #isOfDeletedUser(session: SessionRecord): boolean {
+  #isRevoked(session: SessionRecord): boolean {
     const { tombstones, timeMs, version } = this.#ports;
-    const { user } = session;
-    return (
-      version >= missesSince && user !== null && this.#applies(tombstones.mark(markIds.ofUser(user), timeMs), session)
-    );
+    const { id, user } = session;
+    if (version < missesSince || user === null) return false;
+    return tombstones.revocationsOf(id, user, timeMs).some((tombstone) => this.#applies(tombstone, session));
   }
 
   #applies(tombstone: Tombstone | undefined, session: BackedUp): boolean {
@@ -117,7 +109,7 @@ export class RestoreTarget {
     const { restore, tombstones, version, timeMs } = this.#ports;
     if (!isLive(record, timeMs)) return 'skipped';
     if (this.staysDeleted(record)) return 'deleted';
-    if ((before === undefined || !isLive(before, timeMs)) && this.#isOfDeletedUser(record)) return 'deleted';
+    if ((before === undefined || !isLive(before, timeMs)) && this.#isRevoked(record)) return 'deleted';
     if (before === undefined) return 'restored';
     if (restore.mode === 'merge' && isLive(before, timeMs)) return 'skipped';
     // It expired early and has not been swept yet.

@@ -9,7 +9,7 @@ import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
 import { RestoreTarget } from './restore-target.ts';
-import type { Tombstones } from './tombstones.ts';
+import { missesSince, type Tombstones } from './tombstones.ts';
 
 interface StagedGenerationPorts {
   readonly state: MachineState;
@@ -55,13 +55,18 @@ export class StagedGeneration {
 
   /** Carries over the live changes that outlast the commit: all of them in a merge, and otherwise only deletions. */
   follow(changedIds: Iterable<string>): void {
+    const { state, tombstones } = this.#ports;
     const { live } = this.#ports.contents;
     for (const id of changedIds) {
       const idHash = hashId(id);
       if (this.#restore.mode === 'replace') {
         if (this.#target.staysDeleted({ id, idHash })) this.#supersede(id, idHash, undefined);
       } else if (!isHiddenId(id) || (isPageId(id) && this.#isKept({ id, data: noData }))) {
-        this.#supersede(id, idHash, live.records.get(id, idHash));
+        const current = live.records.get(id, idHash);
+        // Even if it has expired or was evicted, a later chunk must not bring back what it replaced.
+        if (current === undefined && state.version >= missesSince && !isHiddenId(id))
+          tombstones.missed([id], [], state.revision + 1, state.logTimeMs);
+        this.#supersede(id, idHash, current);
       }
     }
   }

@@ -16,6 +16,12 @@ export interface Tombstone {
   readonly deletedAt: number;
 }
 
+/** The deletion of a user's sessions whose IDs have a prefix. */
+export interface Revocation {
+  readonly user: string;
+  readonly prefix: string;
+}
+
 /** How long the deletion of a session that never expires, or may not in some backup, is remembered. */
 export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 86_400_000, [1_000, 8_000]);
 export const tombstoneKeptMs = tombstoneRetention.defaultValue;
@@ -39,8 +45,12 @@ export const markIds = {
   doubtedIndex: `${markPrefix}doubt:index`,
   /** Backups below its `revision` may hold dropped sessions. Its `deletedAt` is infinite until the first write. */
   salvage: `${markPrefix}salvage`,
+  /** Exists if any of the next does. */
   ofUser: (user: string) => `${markPrefix}user:${user}`,
+  ofRevocation: (user: string, prefix: string) => `${markPrefix}revoked:${user.length}:${user}${prefix}`,
 };
+/** A longer prefix of a revocation is cut, which revokes more. */
+const prefixCharactersMax = 256;
 /** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
 const resolutionMs = 1_000;
 /** f64 revision, f64 until. From version 4, an f64 deletion time follows. */
@@ -124,14 +134,27 @@ export class Tombstones {
     return this.isSalvageRecent(timeMs) ? 0 : (this.#lastSalvage()?.revision ?? 0);
   }
 
-  missed({ ids, users }: Record<'ids' | 'users', readonly string[]>, revision: number, timeMs: number): void {
+  missed(ids: readonly string[], revocations: readonly Revocation[], revision: number, timeMs: number): void {
     const salvage = this.#lastSalvage();
     if (salvage?.deletedAt === Number.POSITIVE_INFINITY)
       this.#set(keyOf(markIds.salvage), { ...salvage, deletedAt: timeMs }, missesSince);
-    for (const key of [...ids.filter((id) => !isReserved(id, missesSince)), ...users.map(markIds.ofUser)].map(keyOf)) {
-      const untilMs = Math.max(this.get(key, timeMs)?.untilMs ?? 0, timeMs + tombstoneRetention.value);
-      this.#set(key, { revision, untilMs, deletedAt: timeMs }, missesSince);
+    const marks = revocations.flatMap(({ user, prefix }) => [
+      markIds.ofUser(user),
+      markIds.ofRevocation(user, charactersOf(prefix).join('')),
+    ]);
+    for (const key of [...ids.filter((id) => !isReserved(id, missesSince)), ...marks].map(keyOf)) {
+      const earlier = this.get(key, timeMs);
+      const untilMs = Math.max(earlier?.untilMs ?? 0, timeMs + tombstoneRetention.value);
+      this.#set(key, { revision, untilMs, deletedAt: Math.max(earlier?.deletedAt ?? 0, timeMs) }, missesSince);
     }
+  }
+
+  /** The tombstones of the revocations that `missed` was given for such a session. */
+  revocationsOf(id: string, user: string, timeMs: number): Tombstone[] {
+    if (this.mark(markIds.ofUser(user), timeMs) === undefined) return [];
+    const prefixes = [''];
+    for (const character of charactersOf(id)) prefixes.push(prefixes.at(-1) + character);
+    return prefixes.flatMap((prefix) => this.mark(markIds.ofRevocation(user, prefix), timeMs) ?? []);
   }
 
   /** The tombstone of one of `markIds`. */
@@ -164,6 +187,10 @@ export class Tombstones {
 
 function keyOf(id: string): Pick<SessionRecord, 'id' | 'idHash'> {
   return { id, idHash: hashId(id) };
+}
+
+function charactersOf(text: string): string[] {
+  return [...text.slice(0, 2 * prefixCharactersMax)].slice(0, prefixCharactersMax);
 }
 
 function isReserved(id: string, version: number): boolean {
