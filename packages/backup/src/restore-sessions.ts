@@ -41,9 +41,9 @@ export async function restoreSessions(
   const upload = new Upload(client, restoreId);
   try {
     const { revision } = await client.execute<'restore-status'>({ type: 'restore-status', restoreId }, timeout);
-    const mustCopy = revision === 0 && !mayBlock;
-    if (mustCopy) progress.waiting?.('the cluster copies its existing sessions');
-    if (mustCopy ? !(await copyExisting(client, restoreId, signal)) : revision === 0) onBlocking();
+    let isBlocking = revision === 0;
+    if (isBlocking && !mayBlock) isBlocking = !(await copyExisting(client, restoreId, progress, signal));
+    if (isBlocking) onBlocking();
     let bytes = 0;
     let sessions = 0;
     for await (const { chunk, sessions: count } of chunks) {
@@ -69,10 +69,18 @@ export async function restoreSessions(
 }
 
 /** Returns false if the cluster cannot do that before its upgrade is complete. */
-async function copyExisting(client: BackupClient, restoreId: string, signal?: AbortSignal): Promise<boolean> {
+async function copyExisting(
+  client: BackupClient,
+  restoreId: string,
+  progress: ProgressSink,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const copyMore = async () =>
+    !(await client.execute<'restore-copy'>({ type: 'restore-copy', restoreId }, timeout)).isDone;
   try {
-    const command = { type: 'restore-copy', restoreId } as const;
-    while (!(await client.execute<'restore-copy'>(command, timeout)).isDone) signal?.throwIfAborted();
+    if (!(await copyMore())) return true;
+    progress.waiting?.('the cluster copies its existing sessions');
+    while (await copyMore()) signal?.throwIfAborted();
     return true;
   } catch (error) {
     if (isRequestError(error) && ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'].includes(error.code)) return false;

@@ -119,8 +119,9 @@ export class Tombstones {
   /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
   keep(id: string, revision: number, timeMs: number, version: number): void {
     const tombstone = { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
-    // Without a deletion time, the period of `isSalvageRecent` has not begun.
-    this.#set(keyOf(id), tombstone, id === markIds.salvage ? latestExpirySince : version);
+    // An infinite deletion time means that the period of `isSalvageRecent` has not begun.
+    if (id === markIds.salvage) tombstone.deletedAt = Number.POSITIVE_INFINITY;
+    this.#set(keyOf(id), tombstone, version);
   }
 
   /** Whether writes that find no session are still recorded because of a salvage. */

@@ -134,6 +134,7 @@ async function salvage(
     let position = 0;
     for await (const { kind, payload } of read()) {
       position += 1;
+      if (kind === itemKinds.run) throw damagedSnapshot('it holds blocks, which can only be installed whole');
       if (omitted.has(position)) continue;
       if (kind === itemKinds.session && onSession(decode(withSoundFields(payload, decode)), payload) === true)
         omitted.add(position);
