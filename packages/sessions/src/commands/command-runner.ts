@@ -151,7 +151,7 @@ export class CommandRunner {
     if ('code' in command) return refused(command);
     const { state, tombstones } = this.#context;
     const reply = this.#runOrRefuse(command, index);
-    if (recordsMisses(state, tombstones)) recordMisses(this.#context, command);
+    if (recordsMisses(state, tombstones)) recordMisses(this.#context, command, reply);
     // One revision for all that a command changed, however many sessions that is.
     if (this.#changes.endCommand()) state.revision += 1;
     return reply;

@@ -7,6 +7,7 @@ import type { Context } from '../commands/context.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import { isRoutine, namedIds, unwrapped } from '../salvage/logged-writes.ts';
+import type { Reply } from '../types.ts';
 import { missesSince, type Revocation, type Tombstones } from './tombstones.ts';
 
 export function recordsMisses({ version, restore, logTimeMs }: MachineState, tombstones: Tombstones): boolean {
@@ -15,13 +16,15 @@ export function recordsMisses({ version, restore, logTimeMs }: MachineState, tom
   return version >= missesSince && (isRestoring || tombstones.isSalvageRecent(logTimeMs));
 }
 
-/** Call after the command has run, whether it succeeded or not. */
-export function recordMisses({ state, changes, tombstones, contents, times }: Context, logged: Command): void {
+/** Call after the command has run. */
+export function recordMisses(context: Context, logged: Command, reply: Reply): void {
+  if (!reply.ok && reply.failure.code !== 'NOT_FOUND' && reply.failure.code !== 'CONFLICT') return;
+  const { state, changes, tombstones, contents, times } = context;
   const isScoped = 'operationCode' in logged;
   const command = isScoped ? unwrapped(logged.operationCode, logged.body) : logged;
   if (command === undefined || isRoutine(command)) return;
   const scopePrefixes = isScoped ? filtersOfScope(logged).map(({ prefix = '' }) => prefix) : [''];
-  const revocations = revocationsBy(command).flatMap(({ user, prefix }) =>
+  const revocations = (reply.ok ? revocationsBy(command) : []).flatMap(({ user, prefix }) =>
     scopePrefixes.flatMap((other) => {
       if (other.startsWith(prefix)) return { user, prefix: other };
       return prefix.startsWith(other) ? { user, prefix } : [];

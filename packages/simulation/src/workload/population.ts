@@ -32,7 +32,7 @@ class OutcomeLost extends Error {}
  */
 export class Population {
   sessions: Sessions = new Map();
-  /** Sessions that were deleted since this set was last cleared. */
+  /** IDs that were deleted since this set was last cleared, whether they existed or not. */
   readonly deleted = new Set<string>();
   readonly #world: World;
   readonly #client: Client;
@@ -94,13 +94,22 @@ export class Population {
   }
 
   /** Resolves to false after a failure that `isExpected` accepts, which must mean that nothing was written. */
-  async write(command: ClientCommand, isExpected = (_failure: Failure): boolean => false): Promise<boolean> {
+  async write(command: ClientCommand, isExpected?: (failure: Failure) => boolean): Promise<boolean> {
+    return (await this.answer(command, isExpected)) !== undefined;
+  }
+
+  /** Like `write`. The answer is empty if the cluster has dropped it. */
+  async answer(
+    command: ClientCommand,
+    isExpected = (_failure: Failure): boolean => false,
+  ): Promise<object | undefined> {
     const outcome = await this.#client.submitUntilAnswered(command, () => this.#waitToRetry(), isExpected);
-    if (outcome.ok || outcome.failure.code === 'RESULT_DROPPED') return true;
+    if (outcome.ok) return outcome.answer as object;
     const { failure } = outcome;
+    if (failure.code === 'RESULT_DROPPED') return {};
     // A jump of log time expires client identities and unfinished restores.
     if (this.#world.isTimeInDoubt) throw new OutcomeLost();
-    if (isExpected(failure)) return false;
+    if (isExpected(failure)) return undefined;
     // A node with a wrong wall clock gives a birth time that the cluster refuses, and a repeat cannot take another.
     if (this.#world.profile.faults.has('clock-jump') && isBirthRefused(failure)) throw new OutcomeLost();
     throw new Violation('valid writes succeed', `${command.type}: ${JSON.stringify(failure)}`);
@@ -134,7 +143,8 @@ export class Population {
     const ids = new Set(Array.from({ length: count }, () => this.#pickId()));
     const [sessions, deleted] = [new Map(this.sessions), new Set<string>()];
     const thenDo = [...ids].map((id): TxnOperation => {
-      if (random.chance(0.3) && sessions.delete(id)) {
+      if (random.chance(sessions.has(id) ? 0.3 : 0.1)) {
+        sessions.delete(id);
         deleted.add(id);
         return { type: 'delete', ids: [id] };
       }

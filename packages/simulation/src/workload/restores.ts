@@ -68,7 +68,7 @@ export class Restores implements Scenario {
     await population.step(PAUSE_MS_MAX);
     const mayEmpty = this.#world.profile.firstVersion === machineVersionMax && population.sessions.size > 0;
     if (mayEmpty && this.#random.chance(0.4)) {
-      // A merge into a store that is not quite empty blocks.
+      // A merge into a store that is not quite empty blocks, unless it copies that.
       await population.remove([...population.sessions.keys()].slice(this.#random.below(2)));
       population.deleted.clear();
       await this.#restore(backup, 'merge', null);
@@ -98,6 +98,12 @@ export class Restores implements Scenario {
     this.#hasAbandoned =
       (isAbandonedSoon || 'sessions.restoreIdleMs' in profile.thresholds) && this.#random.chance(0.3);
     if (this.#hasAbandoned) return;
+    const copies = mode === 'merge' && profile.firstVersion === machineVersionMax && this.#random.chance(0.7);
+    for (let isDone = !copies; !isDone; await population.step(CHUNK_PAUSE_MS_MAX)) {
+      const answer = await population.answer({ type: 'restore-copy', restoreId }, isDropped);
+      if (answer === undefined) return;
+      isDone = 'isDone' in answer && answer.isDone === true;
+    }
     for (const [number, chunk] of chunks.entries()) {
       if (!(await population.write({ type: 'restore-chunk', restoreId, number, chunk }, isDropped))) return;
       await population.step(PAUSE_MS_MAX);
@@ -107,9 +113,7 @@ export class Restores implements Scenario {
       return;
     }
     const before = population.sessions;
-    // Only a restore into an empty store heeds the deletions since it began, whatever `deletedAfter` says.
-    const heedsDeletions = deletedAfter !== null || wasEmpty;
-    const restored = [...sessions].filter(([id]) => !heedsDeletions || !population.deleted.has(id));
+    const restored = [...sessions].filter(([id]) => !population.deleted.has(id));
     population.sessions = new Map(mode === 'replace' ? restored : [...restored, ...before]);
     // Deletions are remembered only for a while. Sessions that were deleted before that may be restored.
     const mayForget = tombstoneRetention.name in profile.thresholds;
