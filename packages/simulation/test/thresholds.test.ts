@@ -34,7 +34,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.listPagesMax': PACED_READS,
   'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
   'sessions.restoreFlushBytes': { workload: 'restores', nodes: 1, seconds: 10 },
-  'sessions.restoreCopiedRecords': { workload: 'restores', nodes: 1, seconds: 10 },
+  'sessions.restoreCopyBytes': { workload: 'restores', nodes: 1, seconds: 10 },
   'replica.backupIdleMs': ABANDONED,
   'replica.openBackupsMax': ABANDONED,
   'sessions.backupHoldMs': ABANDONED,

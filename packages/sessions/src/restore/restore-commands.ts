@@ -29,7 +29,7 @@ import {
   strictRestoreSince,
 } from './restore-chunk.ts';
 import type { RestoreState } from './restore-state.ts';
-import { copiedBytesMax, StagedGeneration } from './staged-generation.ts';
+import { StagedGeneration } from './staged-generation.ts';
 import { deletionTimeSince, missesSince, revisionOfOtherCluster } from './tombstones.ts';
 
 /** Another restore may take over from one that has been idle for this long. */
@@ -87,8 +87,8 @@ export function runRestoreCopy(context: Context, command: RestoreCopyCommand): R
     beginGeneration(state, restore);
     restore.copy = { lastKey: noKey, isDone: false };
   }
-  context.work.charge(2 * copiedBytesMax);
-  if (restore.copy?.isDone === false) restore.copy = StagedGeneration.of(context)?.copyAfter(restore.copy.lastKey);
+  if (restore.copy?.isDone === false)
+    restore.copy = StagedGeneration.of(context)?.copyAfter(restore.copy.lastKey, context.work);
   restore.timeMs = times.timeMs;
   return { ok: true, operation: 'restore-copy', answer: { isDone: restore.copy?.isDone ?? true } };
 }

@@ -1,6 +1,8 @@
 import { Threshold } from '@holdfast/base';
 import { isHiddenId, textOf } from '../bytes.ts';
 import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
+import { entryWorkBytes } from '../commands/entry-budget.ts';
+import { lookupBytes, type WorkMeter } from '../commands/work-meter.ts';
 import type { HashBytes } from '../hash.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
@@ -19,9 +21,8 @@ interface StagedGenerationPorts {
 }
 
 const noData = new Uint8Array(0);
-/** One step copies about as much as a chunk holds. */
-const copiedRecords = new Threshold('sessions.restoreCopiedRecords', 1_024, [1, 16]);
-export const copiedBytesMax = 524_288;
+/** The work of one step of a copy, which takes about as long as a chunk. */
+const copyStepBytes = new Threshold('sessions.restoreCopyBytes', 1_048_576, [1, 4_096]);
 
 /**
  * The contents that a non-blocking restore builds beside the live ones. After every log entry they are what a commit
@@ -72,17 +73,18 @@ export class StagedGeneration {
   }
 
   /** Copies the next live records. `follow` keeps them up to date, and adds those that are created behind this position. */
-  copyAfter(lastKey: Uint8Array): RestoreState['copy'] {
+  copyAfter(lastKey: Uint8Array, work: WorkMeter): RestoreState['copy'] {
     const { records } = this.#ports.contents.live;
     const view = records.table.openView();
-    let [count, sizeBytes] = [0, 0];
+    const fromBytes = work.bytes;
     try {
       for (const key of view.keysAfter(lastKey)) {
         const id = textOf(key);
         this.follow([id]);
-        count += 1;
-        sizeBytes += records.get(id, hashId(id))?.sizeBytes ?? 0;
-        if (copiedRecords.isReachedBy(count) || sizeBytes >= copiedBytesMax) return { lastKey: key, isDone: false };
+        work.charge(lookupBytes + (records.get(id, hashId(id))?.sizeBytes ?? 0));
+        const spentBytes = work.bytes - fromBytes;
+        if (copyStepBytes.isReachedBy(spentBytes) || entryWorkBytes.isReachedBy(spentBytes))
+          return { lastKey: key, isDone: false };
       }
     } finally {
       view.close();

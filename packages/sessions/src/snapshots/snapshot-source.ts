@@ -97,7 +97,7 @@ async function* readRows(
     write(writer.begin(kind), row, overflow);
     writer.end();
   };
-  yield* tables.system.scan(clientRange, pacer, systemItem(itemKinds.client, writer));
+  yield* readClients(tables, pacer, writer);
   yield* tables.spilledClients.scan({}, pacer, (row) =>
     writer?.add(itemKinds.spilledClient, row.bytes.subarray(row.keyAt, row.end)),
   );
@@ -147,8 +147,12 @@ async function* readBlocks(
   }
   yield* writeBlockItems(view, writer, pacer, (table) => audits.get(table));
   for (const { audit } of generations) checkAudit(audit, ports);
-  yield* tables.system.scan(clientRange, pacer, systemItem(itemKinds.client, writer));
+  yield* readClients(tables, pacer, writer);
   if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
+}
+
+function readClients(tables: CheckpointView['tables'], pacer: Pacer, writer?: ItemWriter): AsyncGenerator<unknown> {
+  return tables.system.scan(clientRange, pacer, systemItem(itemKinds.client, writer));
 }
 
 function systemItem(kind: number, writer: ItemWriter | undefined): (row: Row) => void {

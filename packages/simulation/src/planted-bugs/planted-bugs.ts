@@ -1,5 +1,6 @@
 import { blockingPopBugs } from './blocking-pops.ts';
 import { blockBugs } from './blocks.ts';
+import { bulkBugs } from './bulk.ts';
 import { cachingBugs } from './caching.ts';
 import { collectionBugs } from './collections.ts';
 import { edgeBugs } from './edges.ts';
@@ -35,6 +36,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...memoryBugs,
   ...blockBugs,
   ...restoreBugs,
+  ...bulkBugs,
   ...redisBugs,
   ...cachingBugs,
   ...requestBugs,

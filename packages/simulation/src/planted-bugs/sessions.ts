@@ -13,7 +13,7 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/snapshots/snapshot-source.ts',
-        find: 'systemItem(itemKinds.client)',
+        find: 'systemItem(itemKinds.client, writer)',
         replace: '() => undefined',
       },
     ],

@@ -1,0 +1,50 @@
+import { quiet, signsOfLoss } from './blocks.ts';
+import type { PlantedBug } from './planted-bug.ts';
+
+const merges = { ...quiet, workload: 'restores' } as const;
+
+/** Bugs in the transfer of blocks, and in merges that keep serving. */
+export const bulkBugs: readonly PlantedBug[] = [
+  {
+    name: 'transferred segment ignores its bitmap',
+    source: 'a copy of files that misses the deletion markers',
+    breaks: 'a member that has received blocks has the deleted and replaced sessions too',
+    patches: [
+      {
+        file: 'packages/sessions/src/snapshots/block-items.ts',
+        find: 'if (isSet(rest, ordinal)) set.activate(',
+        replace: 'set.activate(',
+      },
+    ],
+    options: { ...quiet, nodes: 3, faults: ['wipe'] },
+    foundBy: signsOfLoss,
+  },
+  {
+    name: 'merge copies no pages of older collections',
+    source: 'a copy that follows only the visible records',
+    breaks: 'a list that existed before a merge has lost its members',
+    patches: [
+      {
+        file: 'packages/sessions/src/restore/staged-generation.ts',
+        find: 'this.#restore.copy !== undefined || ',
+        replace: '',
+      },
+    ],
+    options: merges,
+    foundBy: signsOfLoss,
+  },
+  {
+    name: 'deletion of a missing session is not recorded',
+    source: 'a logout while a backup is being merged',
+    breaks: 'the merge brings the session back',
+    patches: [
+      {
+        file: 'packages/sessions/src/restore/missed-writes.ts',
+        find: '(isRestoring || ',
+        replace: '(',
+      },
+    ],
+    options: merges,
+    foundBy: signsOfLoss,
+  },
+];
