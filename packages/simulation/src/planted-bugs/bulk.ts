@@ -20,17 +20,17 @@ export const bulkBugs: readonly PlantedBug[] = [
     foundBy: signsOfLoss,
   },
   {
-    name: 'merge copies no pages of older collections',
-    source: 'a copy that follows only the visible records',
-    breaks: 'a list that existed before a merge has lost its members',
+    name: 'merge copies only one step of the existing sessions',
+    source: 'a paged scan that takes a full page for the last',
+    breaks: 'sessions that existed before a merge are gone after it',
     patches: [
       {
         file: 'packages/sessions/src/restore/staged-generation.ts',
-        find: 'this.#restore.copy !== undefined || ',
-        replace: '',
+        find: '{ lastKey: key, isDone: false }',
+        replace: '{ lastKey: key, isDone: true }',
       },
     ],
-    options: merges,
+    options: { ...merges, thresholds: ['sessions.restoreCopyBytes'] },
     foundBy: signsOfLoss,
   },
   {

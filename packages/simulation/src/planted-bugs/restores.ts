@@ -26,8 +26,8 @@ export const restoreBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/restore/staged-generation.ts',
-        find: 'live.records.get(id, idHash));',
-        replace: 'undefined);',
+        find: 'const current = live.records.get(id, idHash);',
+        replace: 'const current = undefined;',
       },
     ],
     options,
