@@ -1,8 +1,8 @@
 /** Upgrades a three-node cluster of any release with a full stop, and then uses the release's backup and clients. */
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { hash, randomBytes } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
 import { freePort } from '../../../bench/src/free-port.ts';
@@ -10,7 +10,7 @@ import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
-import { hasListeners, isPrevious, released, releasedClient, runReleased } from './release.ts';
+import { hasListeners, hasRowLayout, isPrevious, released, releasedClient, runReleased } from './release.ts';
 
 const TIMEOUT_MS = 60_000;
 const SESSIONS = 2_000;
@@ -96,11 +96,22 @@ async function contentsOf(address: string): Promise<string[]> {
   return sessions.sort();
 }
 
+/** The hash of each file of the log and the engine, also of a converted one. */
+async function dataOf({ dataDirectory }: NodeProcess): Promise<string[]> {
+  const entries = await readdir(dataDirectory, { recursive: true, withFileTypes: true });
+  const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
+  const hashes = paths
+    .filter((path) => /^(log|engine)/.test(relative(dataDirectory, path)))
+    .map(async (path) => `${path} ${hash('sha256', await readFile(path))}`);
+  return (await Promise.all(hashes)).sort();
+}
+
 async function refusesRunningCluster(): Promise<void> {
-  const refusal = /ended with exit 2.*runs version 0\.1\.0.*upgrade every member to 0\.2\.0/s;
+  const refusal = /ended with exit 2.*runs release 0\.1\.0 or 0\.2\.0.*through 0\.3\.0, or stop all members/s;
   await n3.stop();
+  const before = await dataOf(n3);
   await assert.rejects(start(n3), refusal);
-  assert.ok(!existsSync(join(n3.dataDirectory, 'engine.new')));
+  assert.deepEqual(await dataOf(n3), before);
   await start(n3, released);
   assert.deepEqual(await contentsOf(n3.address), expected);
   await assert.rejects(joinCluster(await newNode('early')), refusal);
@@ -113,14 +124,20 @@ async function waitsForLastMember(): Promise<void> {
   await until('status names the member', async () => /upgrade is waiting for n3/.test(await status()), TIMEOUT_MS);
   assert.deepEqual(await contentsOf(n1.address), expected);
   if (isPrevious) return;
-  await until('the log names the member', async () => /upgrade is waiting for n3/.test(n2.stderr), TIMEOUT_MS);
-  const client = new Redis(`redis://${redisAddresses.get(n1)}`);
-  await assert.rejects(client.incr('counter'), /waiting for n3/).finally(() => client.disconnect());
+  if (hasRowLayout) {
+    await until('the log names the member', async () => /upgrade is waiting for n3/.test(n2.stderr), TIMEOUT_MS);
+    const client = new Redis(`redis://${redisAddresses.get(n1)}`);
+    await assert.rejects(client.incr('counter'), /waiting for n3/).finally(() => client.disconnect());
+  }
 
-  // Whether it becomes ready depends on how soon it is recognized.
+  // It never becomes ready.
   const outdated = start(n3, released).catch(() => {});
   for (const node of [n1, n2])
-    await until('the peer is refused', async () => /n3 .*runs version 0\.1\.0/.test(node.stderr), TIMEOUT_MS);
+    await until(
+      'the peer is refused',
+      async () => /refused member n3 .*stop all members/.test(node.stderr),
+      TIMEOUT_MS,
+    );
   await using native = new Client({ nodes: [n1.address, n2.address], timeoutMs: TIMEOUT_MS });
   await native.store('late', 1);
   const { commitIndex } = await native.status();
@@ -153,7 +170,8 @@ async function servesReleasedClients(): Promise<void> {
 }
 
 async function refusesReleasedJoiner(): Promise<void> {
-  await assert.rejects(joinCluster(await newNode('late'), released), /ended with exit 1.*version 0\.3\.0 or later/s);
+  const refusal = isPrevious ? /ended with exit 1.*a newer release/s : /ended with exit 1.*too old to join/s;
+  await assert.rejects(joinCluster(await newNode('late'), released), refusal);
   assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
   print('join: a node of the release is refused, and leaves no member behind');
 }

@@ -9,14 +9,13 @@ import {
   type StorageBootPorts,
   type Stored,
 } from '@holdfast/replica';
-import { oldestPeerVersion } from '@holdfast/sessions';
 import { type DataDirectory, type NodeRecord, settleRecovery } from '@holdfast/storage';
 import { defaultHostLimits, type Host } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './membership/known-members.ts';
-import { refuseOutdatedCluster } from './membership/outdated-cluster.ts';
+import { refuseOldMembers } from './membership/old-releases.ts';
 import type { Platform } from './platform.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { fetchLostState } from './snapshots/lost-state.ts';
@@ -159,6 +158,9 @@ async function start(
   const door = new ClientDoor(host);
   const address = addressOf(config, known, host);
 
+  // Opening the log or the engine rewrites files, so the members are asked first.
+  if (known?.hasLog && known.checkedBoot !== known.bootCounter) await refuseOldMembers({ host, clock }, known);
+
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
   const current = isRefused ? await replacement.replace(known, told, host, address) : known;
@@ -166,6 +168,9 @@ async function start(
     door.explain(waiting),
   );
   door.explain(undefined);
+  // Founders have just reached each other under the current protocol IDs.
+  if (!identified.hasLog && identified.founders === undefined)
+    await refuseOldMembers({ host, clock }, identified, false);
   const open = (record: NodeRecord) => openStored(ports, record, directory, { ...config, clock, host });
   const beganMs = clock.monotonicMs();
   const { record, stored } = await openOrReplace(open, identified, directory, replacement, host, address);
@@ -176,9 +181,6 @@ async function start(
     await stored.log.close();
     await stored.engine.close();
   });
-  // Founders of the previous release begin below its version too.
-  if (stored.machine.version < oldestPeerVersion && !stored.isConverted && identified.founders === undefined)
-    await refuseOutdatedCluster({ host, clock }, record, stored.log.lastIndex() > 0);
 
   const knownMembers = new KnownMembers(directory, record, (error) =>
     config.log('warn', 'failed to save the member list', { problem: String(error) }),
@@ -265,11 +267,7 @@ async function openStored(
     await directory.writeNode(withLog(record));
   }
   return openStorage(
-    {
-      ...ports,
-      beforeEngineRewrite: () => (record.hasLog ? refuseOutdatedCluster(peers, record) : Promise.resolve()),
-      fetchState: (indexMin, take) => fetchLostState(peers, record, indexMin, take),
-    },
+    { ...ports, fetchState: (indexMin, take) => fetchLostState(peers, record, indexMin, take) },
     record,
   );
 }

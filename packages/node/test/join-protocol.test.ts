@@ -143,15 +143,15 @@ describe('joining', () => {
     world.network.host('thief', '127.0.0.1:7401').handle('/holdfast/join/2', (channel) => {
       channel.onFrame = (frame) => {
         heard.push(frame);
-        const { challenge } = joinHandshake.request.decode(frame, false);
+        const { challenge } = joinHandshake.request.decode(frame);
         const guess = proof(token, 'holdfast join', 'joiner', 'joiner', 'thief', 'cluster', challenge, challenge);
         channel.send(
-          joinHandshake.response.encode({ clusterId: 'cluster', challenge, tokenRequired: true, proof: guess }, false),
+          joinHandshake.response.encode({ clusterId: 'cluster', challenge, tokenRequired: true, proof: guess }),
         );
       };
     });
     await assert.rejects(world.join({ token }), { code: 'NOT_AUTHORISED' });
-    const hellos = heard.map((frame) => joinHandshake.request.decode(frame, false).useNextSecret);
+    const hellos = heard.map((frame) => joinHandshake.request.decode(frame).useNextSecret);
     assert.deepEqual(hellos, [false, true], 'only a hello for each of the two secrets a member can have');
   });
 
@@ -240,16 +240,16 @@ describe('joining', () => {
           request,
           response,
         ])) {
-          assert.throws(() => decode(noise, false), RequestError);
+          assert.throws(() => decode(noise), RequestError);
         }
       }),
     );
-    const whole = joinAdmission.response.encode(reply, false);
+    const whole = joinAdmission.response.encode(reply);
     fc.assert(
       fc.property(fc.nat({ max: whole.length - 1 }), fc.integer({ min: 1, max: 255 }), (at, bits) => {
         const damaged = Uint8Array.from(whole, (byte, i) => (i === at ? byte ^ bits : byte));
         try {
-          joinAdmission.response.decode(damaged, false);
+          joinAdmission.response.decode(damaged);
         } catch (error) {
           assert.ok(error instanceof RequestError, String(error));
         }
@@ -260,10 +260,10 @@ describe('joining', () => {
 });
 
 describe('the version of a joining node', () => {
-  const ofPreviousRelease: JoinRequest = { peerId: 'joiner', nonce: 'n', name: 'n2', address: '127.0.0.1:7402' };
+  const joiner = { peerId: 'joiner', nonce: 'n', name: 'n2', address: '127.0.0.1:7402' };
 
   /** Follower and leader, each at the state machine version that it has applied. */
-  function joinThrough(atFollower: number, atLeader: number): Promise<JoinReply> {
+  function joinThrough(atFollower: number, atLeader: number, machineVersion?: number): Promise<JoinReply> {
     const handlers: ((request: JoinRequest) => Promise<JoinReply>)[] = [];
     const admissionAt = (version: number, isLeader: boolean) =>
       new Admission({
@@ -279,11 +279,13 @@ describe('the version of a joining node', () => {
         },
       } as unknown as AdmissionPorts);
     admissionAt(atLeader, true);
-    return admissionAt(atFollower, false).admit(ofPreviousRelease);
+    return admissionAt(atFollower, false).admit({ ...joiner, machineVersion });
   }
 
   it('is judged by the leader, because a follower may not have applied a switch', async () => {
-    await assert.rejects(joinThrough(3, 4), { code: 'UPGRADE_REQUIRED' });
-    assert.equal((await joinThrough(1, 3)).nodeId, 2);
+    await assert.rejects(joinThrough(4, 5, 4), { code: 'UPGRADE_REQUIRED' });
+    assert.equal((await joinThrough(1, 4, 4)).nodeId, 2);
   });
+
+  it('must be stated, which 0.2.0 does not do', () => assert.rejects(joinThrough(3, 3), /too old to join/));
 });

@@ -1,4 +1,4 @@
-/** The fixtures are the output of the encoders of release 0.2.0 for the values below. Never regenerate them. */
+/** The fixtures are the output of the encoders of release 0.3.0 for the values below. Never regenerate them. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { decodeArray, encodeArray, type Packed, RequestError } from '@holdfast/protocol';
@@ -14,7 +14,6 @@ import {
   submitRequest,
 } from '../src/requests/forwarding-protocol.ts';
 import { KeyInUseError, refusal } from '../src/rpc/envelope.ts';
-import { markChallenge, nonceWithFormerId } from '../src/rpc/legacy.ts';
 import { queryMethods } from '../src/rpc/peer-query.ts';
 import type { QueryKind, RequestOf, ResponseOf } from '../src/rpc/queries.ts';
 import type { Message } from '../src/rpc/schema.ts';
@@ -31,7 +30,7 @@ import { decodeDescriptor, encodeDescriptor } from '../src/status/node-descripto
 import { decodeFigures, encodeFigures } from '../src/status/node-figures.ts';
 
 const fixtures: Record<string, string> = JSON.parse(
-  readFileSync(new URL('fixtures/peer-frames-0.2.0.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('fixtures/peer-frames-0.3.0.json', import.meta.url), 'utf8'),
 );
 const recorded = (name: string): Uint8Array => new Uint8Array(Buffer.from(fixtures[name] ?? assert.fail(name), 'hex'));
 const hex = (frame: Uint8Array | undefined): string => Buffer.from(frame ?? []).toString('hex');
@@ -44,7 +43,7 @@ const failure = { code: 'NO_QUORUM', problem: 'no leader' } as const;
 const proof = filled(4, 3);
 const body = filled(4, 6);
 const joiner = { nonce: '0404', name: 'n2', address };
-const rejoiner = { ...joiner, nonce: nonceWithFormerId(filled(2, 4), 7), formerNodeId: 7 };
+const rejoiner = { ...joiner, nonce: '0404-was-7', formerNodeId: 7, machineVersion: 4 };
 
 /** Appends values that a later release might add. A snapshot frame starts with its kind. */
 function extended(frame: Uint8Array): Uint8Array {
@@ -55,9 +54,9 @@ function extended(frame: Uint8Array): Uint8Array {
 
 function check<T>(name: string, message: Message<T>, value: NoInfer<T>): void {
   it(name, () => {
-    assert.equal(hex(message.encode(value, true)), fixtures[name]);
-    assert.deepEqual(message.decode(recorded(name), true), value);
-    assert.deepEqual(message.decode(extended(message.encode(value, false)), false), value);
+    assert.equal(hex(message.encode(value)), fixtures[name]);
+    assert.deepEqual(message.decode(recorded(name)), value);
+    assert.deepEqual(message.decode(extended(recorded(name))), value);
   });
 }
 
@@ -74,22 +73,24 @@ function checkQuery<K extends QueryKind>(
   check<ResponseOf<K>>(`${name} response`, queryMethods[kind].response, response);
 }
 
-describe('peer frames have the bytes of 0.2.0, and may gain fields', () => {
-  const marked = filled(32, 1);
-  markChallenge(marked);
+describe('peer frames have the bytes of 0.3.0, and may gain fields', () => {
   check('join hello', joinHandshake.request, { challenge: filled(32, 1), hasToken: true, useNextSecret: false });
-  check('join hello, next secret', joinHandshake.request, { challenge: marked, hasToken: true, useNextSecret: true });
+  check('join hello, next secret', joinHandshake.request, {
+    challenge: filled(32, 1),
+    hasToken: true,
+    useNextSecret: true,
+  });
   check('join challenge', joinHandshake.response, {
     clusterId: 'cluster',
     challenge: filled(32, 2),
     tokenRequired: true,
     proof,
   });
-  check('join request', joinAdmission.request, { ...joiner, proof: null });
+  check('join request', joinAdmission.request, { ...joiner, proof: null, machineVersion: 4 });
   check('join request, former member', joinAdmission.request, { ...rejoiner, proof });
   check('join reply', joinReply, reply);
 
-  const candidate = { ...joiner, machineVersion: 3 };
+  const candidate = { ...joiner, machineVersion: 4 };
   const founders = [{ nodeId: 2, peerId: 'peer-2', ...candidate }];
   const agreement = { clusterId: 'cluster', shards: 64, isWithdrawn: false, founders };
   check('bootstrap poll', foundingPoll.request, { proof });
@@ -133,44 +134,39 @@ describe('peer frames have the bytes of 0.2.0, and may gain fields', () => {
   checkQuery('drain', { forMs: 600_000 }, {});
   checkQuery('redis-port', {}, { address: '10.0.0.2:6379', isAdvertised: true });
   checkQuery('redis-port', {}, null, 'redis-port, none');
-  checkQuery('redis-endpoints', endpoints, endpoints);
+  checkQuery('slowlog', { limit: 10, token: 'app', reset: false }, { json: '[]' });
   checkQuery('publish-in-database', { messages }, {});
   checkQuery('redis-state', { body }, proof);
 
-  it('added fields reach current peers only', () => {
-    const request = { ...joiner, proof: null, formerNodeId: 7, machineVersion: 4 };
-    const { encode, decode } = joinAdmission.request;
-    assert.equal(hex(encode(request, true)), fixtures['join request']);
-    assert.deepEqual(decode(encode(request, false), false), request);
-  });
-
-  it('the choice of a master reaches current peers only', () => {
-    const master = { epoch: 4, nodeId: 2, address: endpoints.redis };
-    const report = { ...endpoints, inService: [2, 3], master, names: ['sessions'] };
+  it('Sentinel reports, to which the names were appended', () => {
+    const report = { ...endpoints, inService: [2, 3], master: { epoch: 4, nodeId: 2, address: endpoints.redis } };
     const { encode, decode } = queryMethods['redis-endpoints'].response;
-    assert.equal(hex(encode(report, true)), fixtures['redis-endpoints response']);
-    assert.deepEqual(decode(encode(report, false), false), report);
+    const named = { ...report, names: ['sessions'] };
+    const fieldsOf = (frame: Uint8Array) => decodeArray(frame, 'the report')[1] as Packed[];
+    assert.deepEqual(fieldsOf(encode(named)), [...fieldsOf(recorded('redis-endpoints response')), named.names]);
+    assert.deepEqual(decode(recorded('redis-endpoints response')), report);
+    assert.deepEqual(decode(encode(named)), named);
   });
 
   it('nested records', () => {
     const members = [[2, 'peer-2', address, 'n2', 'later']];
-    assert.deepEqual(joinReply.decode(encodeArray(['ok', 'cluster', 2, 64, 1, 70_000, members]), false), reply);
+    assert.deepEqual(joinReply.decode(encodeArray(['ok', 'cluster', 2, 64, 1, 70_000, members])), reply);
   });
 
   it('refusals', () => {
-    assert.equal(hex(refusal.encode(new RequestError(failure), true)), fixtures.refusal);
-    assert.equal(hex(refusal.encode(new KeyInUseError(address), true)), fixtures['refusal, key in use']);
+    assert.equal(hex(refusal.encode(new RequestError(failure))), fixtures.refusal);
+    assert.equal(hex(refusal.encode(new KeyInUseError(address))), fixtures['refusal, key in use']);
     for (const { decode } of [joinReply, foundingPoll.response, queryMethods['allocate-member'].response]) {
-      assert.throws(() => decode(recorded('refusal'), true), { failure });
-      assert.throws(() => decode(recorded('refusal, key in use'), true), { address });
-      assert.throws(() => decode(extended(refusal.encode(new KeyInUseError(address), false)), false), { address });
+      assert.throws(() => decode(recorded('refusal')), { failure });
+      assert.throws(() => decode(recorded('refusal, key in use')), { address });
+      assert.throws(() => decode(extended(recorded('refusal, key in use'))), { address });
     }
   });
 
   it('the other snapshot frames', () => {
     const error = new PeerError('BUSY', 'busy');
     assert.deepEqual([chunkHead, doneFrame], [recorded('snapshot chunk head'), recorded('snapshot done')]);
-    assert.equal(hex(snapshotProtocol.refuse(error, true)), fixtures['snapshot failed']);
+    assert.equal(hex(snapshotProtocol.refuse(error)), fixtures['snapshot failed']);
     assert.deepEqual(failureOf(extended(recorded('snapshot failed'))), error);
   });
 
@@ -201,13 +197,13 @@ describe('peer frames have the bytes of 0.2.0, and may gain fields', () => {
   it('gossip', () => {
     const backup = { timeMs: 1.6e12, runningMs: null, problem: 'failed', warning: null };
     const state = { appliedIndex: 900, term: 6, sessions: 10, wallMs: 1.7e12, bootCounter: 5, backup };
-    const descriptor = { ...member, ...state, role: 'leader', version: '0.2.0', disk: 'low' } as const;
+    const descriptor = { ...member, ...state, role: 'leader', version: '0.3.0', disk: 'low' } as const;
     assert.equal(hex(encodeDescriptor(descriptor, 9)), fixtures.descriptor);
     assert.deepEqual(decodeDescriptor(extended(recorded('descriptor'))), { descriptor, sequence: 9 });
     const metrics = decodeFigures(recorded('figures'));
     const { http, readP99Ms, redisClients } = metrics.figures;
     assert.deepEqual([http, readP99Ms, redisClients], ['10.0.0.2:8400', 1.5, 4]);
-    // Version 0.2.0 ignores trailing values here, so only the beginning must match.
+    // Release 0.3.0 ignores trailing values here, so only the beginning must match.
     const before = decodeArray(recorded('figures'), 'the fixture');
     assert.deepEqual(decodeArray(encodeFigures(metrics), 'the metrics').slice(0, before.length), before);
   });

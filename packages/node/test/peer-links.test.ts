@@ -9,8 +9,8 @@ import { PeerLinks } from '../src/raft-transport/peer-links.ts';
 import { member, type TestNode, World } from './peer-links-world.ts';
 import { silentLog } from './silent-log.ts';
 
-const control = '/holdfast/raft-control/1';
-const append = '/holdfast/raft-append/1';
+const control = '/holdfast/raft-control/2';
+const append = '/holdfast/raft-append/2';
 
 describe('peer links', () => {
   let world: World;
@@ -261,7 +261,7 @@ describe('peer links', () => {
       const channel = await stranger.dial('127.0.0.1:7401', control, {});
       const answers: Uint8Array[] = [];
       channel.onFrame = (frame) => answers.push(frame);
-      channel.send(peerHandshake.request.encode({ ...hello, ...said }, true));
+      channel.send(peerHandshake.request.encode({ ...hello, ...said }));
       await settled();
       return Buffer.from(answers[0] ?? new Uint8Array())
         .toString('latin1')
@@ -383,7 +383,7 @@ describe('peer links', () => {
         channel.onClose = () => {
           closed = true;
         };
-        channel.send(peerHandshake.request.encode(hello, true));
+        channel.send(peerHandshake.request.encode(hello));
         await settled();
         channel.send(...encodeMessages({ epoch: 0, logTimeMs: 0, wallMs: 0 }, [wrong]));
         await settled();

@@ -18,7 +18,7 @@ import { TestNetwork } from './test-network.ts';
 const conf = { voters: [1, 2], votersOutgoing: [], learners: [3], learnersNext: [], autoLeave: false };
 const meta: SnapshotMeta = { index: 100, term: 3, conf };
 const CHUNK_BYTES = 262_144;
-const protocol = '/holdfast/snapshot/1';
+const protocol = '/holdfast/snapshot/2';
 
 /** A network on which node 1 serves states of `count` chunks, and others take them. */
 class World {
@@ -346,9 +346,9 @@ describe('snapshots between members', () => {
       const world = new World();
       world.network.host('peer-1', member(1).address).handle(protocol, (channel) => {
         channel.onFrame = () => {};
-        channel.send(snapshotOffer.response.encode({ transferId: 1, meta }, true));
+        channel.send(snapshotOffer.response.encode({ transferId: 1, meta }));
         for (let i = 0; i < 2; i += 1) channel.send(new Uint8Array([snapshotFrames.chunk]), bytes(10));
-        channel.send(snapshotFooter.encode(footer, true));
+        channel.send(snapshotFooter.encode(footer));
       });
       const { chunks } = await world.asker(2).fetch([1]);
       const all = async () => {

@@ -24,7 +24,7 @@ describe('who answers at an address', () => {
   it('is told as it is, or undefined', async () => {
     node('friend', 'friend:1', 'mine');
     assert.deepEqual(await ask('friend:1'), { peerId: 'friend', clusterId: 'mine' });
-    network.host('silent', 'silent:1').handle('/holdfast/peer/1', () => {});
+    network.host('silent', 'silent:1').handle('/holdfast/peer/2', () => {});
     network.host('starting', 'starting:1');
     for (const address of ['here:1', 'nobody:1', 'silent:1', 'starting:1']) {
       assert.equal(await ask(address), undefined, address);

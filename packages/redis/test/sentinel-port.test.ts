@@ -14,7 +14,7 @@ import { startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
 describe('the Sentinel port', () => {
-  let masters: string[];
+  let master: string | undefined;
   let sentinels: string[];
   let sentinel: SentinelPort;
   const connect = (): Wire => new Wire(splitHostPort(sentinel.address).port);
@@ -28,14 +28,14 @@ describe('the Sentinel port', () => {
   };
 
   beforeEach(async () => {
-    masters = ['0.0.0.0:6379'];
+    master = '0.0.0.0:6379';
     sentinels = ['n2:26379', 'n3:26379'];
     sentinel = await SentinelPort.open('127.0.0.1:0', {
       authenticator: authenticatorOf(),
       resources: testService().resources,
       sentinelAddress: () => 'n1:26379',
       certificate: undefined,
-      topology: () => ({ masters, sentinels }),
+      topology: () => ({ master, sentinels }),
     });
     sentinel.refresh();
   });
@@ -51,12 +51,12 @@ describe('the Sentinel port', () => {
     assert.match(await subscriber.end(), /\nsentinel \[::1\]:4 ::1 4 @ mymaster 127.0.0.1 6379\r\n$/);
   });
 
-  it('announces a new master, even if the old one remains in service', async () => {
-    masters = ['n3:6379'];
+  it('announces a new master', async () => {
+    master = 'n3:6379';
     assert.equal(await ask('get-master-addr-by-name'), 'n3 6379');
     const subscriber = connect();
     await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
-    masters = ['n2:6379', 'n3:6379'];
+    master = 'n2:6379';
     sentinel.refresh();
     assert.match(await subscriber.end(), /mymaster n3 6379 n2 6379/);
   });
@@ -65,7 +65,7 @@ describe('the Sentinel port', () => {
     assert.match(await ask('master', 'sessions'), /^name sessions ip /);
     const subscriber = connect();
     await subscriber.ask('SENTINEL get-master-addr-by-name sessions\r\nSUBSCRIBE +switch-master\r\n', ':1\r\n');
-    masters = ['n2:6379'];
+    master = 'n2:6379';
     sentinel.refresh();
     assert.match(await subscriber.end(), /\nsessions 127.0.0.1 6379 n2 6379/);
   });
@@ -76,7 +76,7 @@ describe('the Sentinel port', () => {
     assert.match(await info(), new RegExp(`# Sentinel\r\nsentinel_masters:1\r\n.*${state}\r\n`, 's'));
     assert.match(await ask('ckquorum'), /^\+OK 3 usable Sentinels/);
     assert.match(await ask('help', ''), /CKQUORUM/);
-    [masters, sentinels] = [[], []];
+    [master, sentinels] = [undefined, []];
     sentinel.refresh();
     assert.match(await info(), /status=odown,address=127.0.0.1:6379,slaves=0,sentinels=1/);
     assert.match(await ask('ckquorum'), /^-NOQUORUM 1 usable Sentinels/);
@@ -86,7 +86,7 @@ describe('the Sentinel port', () => {
   it('without a master, closes connections instead of replying nil or an empty list', async () => {
     const subscriber = connect();
     await subscriber.ask('SUBSCRIBE +switch-master\r\n', ':1\r\n');
-    masters = [];
+    master = undefined;
     sentinel.refresh();
     assert.equal(await subscriber.rest(), '');
     for (const subcommand of ['get-master-addr-by-name', 'master', 'sentinels']) {

@@ -196,13 +196,6 @@ describe('a data directory of version 0.1.0', () => {
     await assertUnconverted();
   });
 
-  it('is not converted if the node refuses to', async () => {
-    await create(idle);
-    const beforeEngineRewrite = () => Promise.reject(new Error('refused'));
-    await assert.rejects(openStorage({ ...ports, beforeEngineRewrite }, record), /refused/);
-    await assertUnconverted();
-  });
-
   it('can be downgraded if its node stopped before it received the data', async () => {
     const joiner = { ...record, nodeId: 2 };
     await createLog(ports, joiner);

@@ -17,7 +17,7 @@ function riskySettings({ nodes }: JudgedCluster): Found[] {
 
   const [leased, unleased] = [where('leaseReads', true), where('leaseReads', false)];
   if (leased && unleased) {
-    const text = `Lease reads are enabled on ${leased} but not on ${unleased}, so read latency depends on which node leads, and a 0.2.0 leader risks stale reads. Use the same setting on all nodes.`;
+    const text = `Lease reads are enabled on ${leased} but not on ${unleased}, so read latency depends on which node leads. Use the same setting on all nodes.`;
     found.push(warning('settings-differ', 'node settings are inconsistent', text));
   } else if (leased) {
     const text =

@@ -3,6 +3,7 @@ import { describe, problemOf, proof, RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
+import { refuseOldNode } from '../membership/old-releases.ts';
 import { whoIsAt } from '../membership/who-is-there.ts';
 import { connect, isUnsupported } from '../rpc/client.ts';
 import type { RpcStream } from '../rpc/stream.ts';
@@ -33,7 +34,10 @@ export function nodeAt(who: Found['who']): string | undefined {
   return 'peerId' in who ? who.peerId : undefined;
 }
 
-/** Everything that was found, name by name. Never rejects, and takes a few seconds at most. */
+/**
+ * Everything that was found, name by name. Takes a few seconds at most.
+ * @throws {RequestError} VALIDATION for a node of an old release
+ */
 export async function askAround(names: readonly string[], ports: AskAroundPorts): Promise<readonly Found[]> {
   const found = names.map(async (name) => {
     const places = await ports.placesOf(name);
@@ -70,9 +74,10 @@ async function whoIs(place: string, ports: AskAroundPorts): Promise<Found['who']
   }
 }
 
-/** A member that was one when it started, of this version or an older one, speaks another protocol. */
+/** A member that was one when it started speaks another protocol. */
 async function memberAt(place: string, { host, clock }: AskAroundPorts): Promise<Found['who']> {
   const member = await whoIsAt(place, { host, clock, clusterId: '' });
+  if (member === undefined) await refuseOldNode({ host, clock }, place);
   return member ?? { problem: 'the remote node is starting' };
 }
 

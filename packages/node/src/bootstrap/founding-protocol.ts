@@ -41,15 +41,16 @@ const standings = {
 
 export const foundingPoll: Method<Proved, Proved & Standing> = {
   request: message('the bootstrap request', frameBytesMax, versioned('found', 1, members({ proof: bytesOrNull }))),
-  response: message('the bootstrap response', frameBytesMax, (isLegacy) =>
-    oneOf<Proved & Standing>(standings, (standing) => ('clusterId' in standing ? 'member' : 'new'), isLegacy),
+  response: message(
+    'the bootstrap response',
+    frameBytesMax,
+    oneOf<Proved & Standing>(standings, (standing) => ('clusterId' in standing ? 'member' : 'new')),
   ),
   timeoutMs: 3_000,
 };
 
 export const foundingProtocol: Protocol<Proved> = {
   id: '/holdfast/found/2',
-  legacyId: '/holdfast/found/1',
   callers: 'anyone',
   request: foundingPoll.request,
   dialTimeoutMs: 3_000,

@@ -232,14 +232,14 @@ export class Gateways {
   }
 
   #topology(ownAddress: string): Topology {
-    const topology = this.#current.member?.sentinels.topology() ?? { masters: [], sentinels: [] };
-    const [master] = topology.masters;
+    const topology = this.#current.member?.sentinels.topology() ?? { master: undefined, sentinels: [] };
+    const { master } = topology;
     // A master on another host may listen on the same loopback address.
-    if (master === ownAddress && this.#health() !== 'ready') return { ...topology, masters: [] };
+    if (master === ownAddress && this.#health() !== 'ready') return { ...topology, master: undefined };
     // The only Sentinel has no others to agree with, so its own wildcard stays.
     const { node } = this.#current;
     const isOwn = node !== undefined && master === this.#masterAddress(node.advertised);
-    return isOwn && topology.sentinels.length === 0 ? { ...topology, masters: [ownAddress] } : topology;
+    return isOwn && topology.sentinels.length === 0 ? { ...topology, master: ownAddress } : topology;
   }
 
   readonly #health = (): Health => {

@@ -82,11 +82,9 @@ export class SentinelGroup {
   topology(): Topology {
     this.#decide();
     const master = this.#master;
-    const reports = [...this.#heard().values()];
-    const sentinels = reports.flatMap(({ sentinel }) => sentinel ?? []);
-    if (master === undefined || !this.#hearsQuorum() || !this.#isInService(master)) return { masters: [], sentinels };
-    const legacy = reports.filter(({ inService, sentinel }) => inService === undefined && sentinel !== null);
-    return { masters: [...new Set([master.address, ...legacy.flatMap(({ redis }) => redis ?? [])])], sentinels };
+    const sentinels = [...this.#heard().values()].flatMap(({ sentinel }) => sentinel ?? []);
+    const isUsable = master !== undefined && this.#hearsQuorum() && this.#isInService(master);
+    return { master: isUsable ? master.address : undefined, sentinels };
   }
 
   /** Resolves when the peers know this node's current state, or have failed to respond. */

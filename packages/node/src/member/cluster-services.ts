@@ -66,7 +66,6 @@ export class ClusterServices {
       gossip: host.gossip,
       isOtherProcess: (nodeId, bootCounter) => network.links.isOtherProcess(nodeId, bootCounter),
       own: () => this.view.descriptor(),
-      onDescriptor: (descriptor) => network.outdated.note(descriptor),
     });
     this.check = new ConsistencyCheck({
       ...common,

@@ -3,7 +3,7 @@ import type { ReplicaParts } from '@holdfast/replica';
 import { duplicateCheck } from '../membership/duplicate-check.ts';
 import { MemberDirectory } from '../membership/member-directory.ts';
 import { MemberFinder } from '../membership/member-finder.ts';
-import { OutdatedPeers } from '../membership/outdated-peers.ts';
+import { refuseOldCallers } from '../membership/old-releases.ts';
 import type { PeerRefusal } from '../raft-transport/peer-handshake.ts';
 import { PeerLinks } from '../raft-transport/peer-links.ts';
 import { qualifiedClusterId, superseded } from '../recovery/epoch.ts';
@@ -20,7 +20,6 @@ export class PeerNetwork {
   readonly links: PeerLinks;
   readonly queries: PeerQueries;
   readonly finder: MemberFinder;
-  readonly outdated: OutdatedPeers;
   readonly fetchState: ReplicaParts['peers']['fetchState'];
   readonly fetchEntries: ReplicaParts['peers']['fetchEntries'];
   readonly isLinkUp = (nodeId: NodeId): boolean => this.links.isUp(nodeId);
@@ -41,15 +40,13 @@ export class PeerNetwork {
     const queries = new PeerQueries({ ...common, clusterId: qualifiedClusterId(self) });
     this.queries = queries;
     this.#onDuplicate = duplicateCheck(context, queries);
-    this.outdated = new OutdatedPeers(log, (id) => this.links.disconnect(id));
     this.links = new PeerLinks({
       ...common,
       tap: parts.instruments?.raftTap,
       facts: () => replica.frameFacts(),
       isStalled: (id) => id === raft.lead && replica.isLeaderStalled,
       confirm: confirmByMembers(queries, directory, nodeId),
-      admit: (id, claim, isConnectedElsewhere) =>
-        this.outdated.has(id, claim.bootCounter) ? 'UPGRADE_REQUIRED' : trust.admit(id, claim, isConnectedElsewhere),
+      admit: (id, claim, isConnectedElsewhere) => trust.admit(id, claim, isConnectedElsewhere),
     });
     this.#snapshots = new SnapshotServer({
       ...common,
@@ -99,6 +96,8 @@ export class PeerNetwork {
     this.directory.subscribe(restrictGossip);
     restrictGossip();
     this.links.start();
+    const { parts, log } = this.#context;
+    refuseOldCallers({ host: parts.host, clock: parts.environment.clock }, this.directory, log);
     this.#snapshots.start();
     this.queries.start();
     this.finder.start();

@@ -1,12 +1,13 @@
 import { RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
-import { oldestPeerVersion, type SessionMachine } from '@holdfast/sessions';
+import type { SessionMachine } from '@holdfast/sessions';
 import { KeyInUseError } from '../rpc/envelope.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { isLearner, isVoter } from '../status/cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
+import { oldJoiner } from './old-releases.ts';
 
 const TIMEOUT_MS = 5_000;
 /** A node just let in has no link yet, and could pass for one that is lost. */
@@ -82,14 +83,14 @@ export class Admission {
   }
 
   /**
-   * A node that cannot run the cluster would stop at its first snapshot, and stay behind as a learner. Older releases state
-   * no version, and may join only at that of the previous release.
+   * A node that cannot run the cluster would stop at its first snapshot, and stay behind as a learner. A member of 0.3.0
+   * also forwards the joins of older releases, which state no version.
    */
   #refuseOutdated({ machineVersion }: JoinRequest): void {
     const { version } = this.#ports.machine();
-    if (machineVersion === undefined ? version === oldestPeerVersion : machineVersion >= version) return;
-    const needed = machineVersion === undefined ? 'version 0.3.0 or later' : 'a newer release';
-    const problem = `this node cannot join a cluster at state machine version ${version}: start it with ${needed}`;
+    if (machineVersion === undefined) throw oldJoiner();
+    if (machineVersion >= version) return;
+    const problem = `this node cannot join a cluster at state machine version ${version}: start it with a newer release`;
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
   }
 

@@ -8,7 +8,6 @@ import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
 import { connect, isUnsupported } from '../rpc/client.ts';
 import { KeyInUseError } from '../rpc/envelope.ts';
-import { markChallenge } from '../rpc/legacy.ts';
 import type { RpcStream } from '../rpc/stream.ts';
 import { sleep, withTimeout } from '../rpc/timeout.ts';
 import {
@@ -19,7 +18,7 @@ import {
   joinProofParts,
   joinProtocol,
 } from './join-protocol.ts';
-import { refuseJoiningOutdated, requirePreviousRelease } from './outdated-cluster.ts';
+import { refuseOldNode } from './old-releases.ts';
 
 const pauseMs = 200;
 
@@ -98,13 +97,12 @@ async function askAll(host: Host, options: Attempt): Promise<JoinReply> {
 
 async function askOne(host: Host, address: string, options: Attempt, useNextSecret = false): Promise<JoinReply> {
   if (address === host.address || address === options.advertise) throw isSelf(address);
-  const stream = await connect({ ...options, host }, joinProtocol, { address }).catch((error: unknown) => {
+  const stream = await connect({ ...options, host }, joinProtocol, { address }).catch(async (error: unknown) => {
+    if (isUnsupported(error)) await refuseOldNode({ ...options, host }, address);
     throw dialFailure(error, address);
   });
   try {
     if (stream.channel.remote.peerId === host.peerId) throw isSelf(address);
-    if (stream.isLegacy)
-      await requirePreviousRelease({ host, clock: options.clock }, { address, peerId: stream.channel.remote.peerId });
     return await converse(host, address, stream, options, useNextSecret);
   } catch (error) {
     if (useNextSecret || !(error instanceof OtherSecretError)) throw error;
@@ -118,11 +116,10 @@ async function converse(
   host: Host,
   address: string,
   stream: RpcStream,
-  { token, nextToken, name, advertise, nonce, formerNodeId, clusterId, clock, randomBytes }: JoinOptions,
+  { token, nextToken, name, advertise, nonce, formerNodeId, clusterId, randomBytes }: JoinOptions,
   useNextSecret: boolean,
 ): Promise<JoinReply> {
   const own = randomBytes(challengeBytes);
-  if (useNextSecret && stream.isLegacy) markChallenge(own);
   const answer = await stream.call(joinHandshake, { challenge: own, hasToken: token !== undefined, useNextSecret });
   if (clusterId !== undefined && answer.clusterId !== clusterId) {
     throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: answer.clusterId });
@@ -130,12 +127,11 @@ async function converse(
   const peers = { joiner: host.peerId, member: stream.channel.remote.peerId };
   const challenges = { joiner: own, member: answer.challenge };
   let ownProof: Uint8Array | null = null;
-  let shared: Uint8Array | undefined;
   if (token !== undefined) {
     // Theirs first: a node that does not know the token is not the cluster we look for, and learns nothing of ours.
     const theirs = answer.proof ?? new Uint8Array(0);
     const parts = joinProofParts('member', peers, answer.clusterId, challenges);
-    shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
+    const shared = [token, nextToken].find((secret) => secret !== undefined && verifyProof(secret, theirs, ...parts));
     if (shared === undefined) {
       throw new OtherSecretError({
         code: 'NOT_AUTHORISED',
@@ -145,7 +141,6 @@ async function converse(
     }
     ownProof = proof(shared, ...joinProofParts('joiner', peers, answer.clusterId, challenges));
   }
-  if (stream.isLegacy) await refuseJoiningOutdated({ host, clock, randomBytes }, address, shared);
   const reply = await stream.call(joinAdmission, {
     proof: ownProof,
     nonce,

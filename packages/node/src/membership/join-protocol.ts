@@ -1,7 +1,6 @@
 /** A join is two exchanges on one stream: both sides prove that they know the root secret, then the ID is allocated. */
 import type { NodeId } from '@holdfast/raft';
 import { ok, refusal } from '../rpc/envelope.ts';
-import { formerIdIn, isMarked } from '../rpc/legacy.ts';
 import type { Method, Protocol } from '../rpc/protocol.ts';
 import {
   added,
@@ -10,7 +9,6 @@ import {
   bytesOrNull,
   integer,
   list,
-  mapped,
   members,
   message,
   type Part,
@@ -91,32 +89,23 @@ export const member: Part<Member> = members({
 });
 
 /** The fields of `head`, then those of the joiner. */
-function withJoiner<T extends object>(head: { [K in keyof T]: Part<T[K]> }, isLegacy: boolean): Part<T & Joiner> {
+function withJoiner<T extends object>(head: { [K in keyof T]: Part<T[K]> }): Part<T & Joiner> {
   const own = {
     nonce: shortText,
     name: shortText,
     address: shortText,
-    formerNodeId: added(integer, isLegacy),
-    machineVersion: added(integer, isLegacy),
+    formerNodeId: added(integer),
+    machineVersion: added(integer),
   };
-  const part = members<Joiner>({ ...head, ...own }) as Part<T & Joiner>;
-  if (!isLegacy) return part;
-  return mapped(
-    part,
-    (value) => value,
-    (value) => {
-      const formerNodeId = formerIdIn(value.nonce);
-      return formerNodeId === undefined ? value : { ...value, formerNodeId };
-    },
-  );
+  return members<Joiner>({ ...head, ...own }) as Part<T & Joiner>;
 }
 
 /** As a member forwards it to the leader. */
-export function joinRequest(isLegacy: boolean): Part<JoinRequest> {
-  return withJoiner({ peerId: text }, isLegacy);
-}
+export const joinRequest: Part<JoinRequest> = withJoiner({ peerId: text });
 
-export const joinReply = message<JoinReply>('the join response', frameBytesMax, (isLegacy) =>
+export const joinReply = message<JoinReply>(
+  'the join response',
+  frameBytesMax,
   ok(
     members<JoinReply>({
       clusterId: text,
@@ -126,29 +115,26 @@ export const joinReply = message<JoinReply>('the join response', frameBytesMax, 
       configurationIndex: integer,
       members: list(member),
     }),
-    isLegacy,
   ),
 );
 
 /** The member proves itself first. */
 export const joinHandshake = {
-  request: message<JoinHello>('the join request', frameBytesMax, (isLegacy) => {
-    const hello = members<JoinHello>({ challenge, hasToken: boolean, useNextSecret: added(boolean, isLegacy) });
-    const read = (value: JoinHello) => (isLegacy ? { ...value, useNextSecret: isMarked(value.challenge) } : value);
-    return versioned(
-      'join',
-      1,
-      mapped(hello, (value) => value, read),
-    );
-  }),
-  response: message('the join response', frameBytesMax, (isLegacy) =>
-    ok(members({ clusterId: text, challenge, tokenRequired: boolean, proof: bytesOrNull }), isLegacy),
+  request: message<JoinHello>(
+    'the join request',
+    frameBytesMax,
+    versioned('join', 1, members({ challenge, hasToken: boolean, useNextSecret: added(boolean) })),
+  ),
+  response: message(
+    'the join response',
+    frameBytesMax,
+    ok(members({ clusterId: text, challenge, tokenRequired: boolean, proof: bytesOrNull })),
   ),
   timeoutMs: 5_000,
 };
 
 export const joinAdmission: Method<Joiner & { readonly proof: Uint8Array | null }, JoinReply> = {
-  request: message('the join request', frameBytesMax, (isLegacy) => withJoiner({ proof: bytesOrNull }, isLegacy)),
+  request: message('the join request', frameBytesMax, withJoiner({ proof: bytesOrNull })),
   response: joinReply,
   // The member may have to wait for an election and for two entries.
   timeoutMs: 20_000,
@@ -156,7 +142,6 @@ export const joinAdmission: Method<Joiner & { readonly proof: Uint8Array | null 
 
 export const joinProtocol: Protocol<JoinHello> = {
   id: '/holdfast/join/2',
-  legacyId: '/holdfast/join/1',
   callers: 'anyone',
   request: joinHandshake.request,
   dialTimeoutMs: 3_000,

@@ -73,16 +73,15 @@ export const peerHandshake: Method<PeerHello, PeerWelcome | PeerRefusal> = {
 export function laneProtocol(lane: LaneName): Protocol<PeerHello> {
   return {
     id: `/holdfast/raft-${lane}/2`,
-    legacyId: `/holdfast/raft-${lane}/1`,
     // `PeerLinks` checks membership itself: it asks other members about a caller that it does not know yet.
     callers: 'anyone',
     request: peerHandshake.request,
     dialTimeoutMs: 3_000,
     requestTimeoutMs: peerHandshake.timeoutMs,
     streamsMax: 64,
-    refuse(error, isLegacy) {
+    refuse(error) {
       const isOtherVersion = error instanceof RequestError && error.code === 'UPGRADE_REQUIRED';
-      return isOtherVersion ? peerHandshake.response.encode('UPGRADE_REQUIRED', isLegacy) : undefined;
+      return isOtherVersion ? peerHandshake.response.encode('UPGRADE_REQUIRED') : undefined;
     },
   };
 }

@@ -154,11 +154,6 @@ export class PeerLinks {
     for (const nodeId of unreachable) this.onUnreachable(nodeId);
   }
 
-  /** Both sides dial again, and `admit` decides anew. */
-  disconnect(nodeId: NodeId): void {
-    this.#links.get(nodeId)?.dropAll(new PeerError('REFUSED', 'the peer is no longer admitted'));
-  }
-
   close(): void {
     this.#closed = true;
     this.#timer?.cancel();

@@ -2,9 +2,9 @@ import { invalid, type RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { DataDirectory, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { withStream } from '../rpc/client.ts';
-import { recoveredProtocolId } from '../rpc/legacy.ts';
+import { isUnsupported, withStream } from '../rpc/client.ts';
 import { isMatch, probeProtocol, serveProbe } from '../rpc/probe.ts';
+import type { RpcStream } from '../rpc/stream.ts';
 import { qualifiedClusterId } from './epoch.ts';
 
 /**
@@ -26,16 +26,23 @@ export async function refuseRivalRecovery(
   const { fromEpoch, retired } = recovery;
   if (recovery.rival !== undefined) throw refusal(recovery.rival);
   const origin = qualifiedClusterId({ clusterId, epoch: fromEpoch });
-  const protocol = { ...probeProtocol('/holdfast/recovered/2'), legacyId: recoveredProtocolId(origin) };
+  const protocol = probeProtocol('/holdfast/recovered/2');
   serveProbe({ host, clock }, protocol, origin);
+  // A survivor of release 0.2.0 asks and answers by this ID alone.
+  const oldProtocol = { ...protocol, id: `/holdfast/recovered/${origin}` };
+  host.handle(oldProtocol.id, (channel) => void channel.close());
   // The operator has chosen this survivor by adding members.
   if (members.length > 1) return;
 
+  const wasMember = ({ channel }: RpcStream): boolean => retired.some(({ peerId }) => peerId === channel.remote.peerId);
   const isRival = (address: string): Promise<boolean> =>
-    withStream({ host, clock }, protocol, { address }, async (stream) => {
-      const wasMember = retired.some(({ peerId }) => peerId === stream.channel.remote.peerId);
-      return wasMember && (await isMatch(stream, origin));
-    }).catch(() => false);
+    withStream({ host, clock }, protocol, { address }, async (stream) => wasMember(stream) && isMatch(stream, origin))
+      .catch(
+        (error: unknown) =>
+          isUnsupported(error) &&
+          withStream({ host, clock }, oldProtocol, { address }, async (stream) => wasMember(stream)),
+      )
+      .catch(() => false);
 
   const addresses = [...new Set([...retired.map(({ address }) => address), ...join])];
   const results = await Promise.all(addresses.map(isRival));

@@ -18,7 +18,6 @@ import {
 import type { Endpoint } from '../rpc/protocol.ts';
 import { bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
 
-/** It needs no second ID, because 0.2.0 ignores trailing values here. */
 export const forwardingProtocol: Endpoint = {
   id: '/holdfast/forward/1',
   dialTimeoutMs: 500,
@@ -66,7 +65,7 @@ const replyFrame = message(
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
   const { timeoutMs, sinceLogTimeMs } = request;
-  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs }, false);
+  return requestFrame.encode({ ...request, clusterId, number, timeoutMs: Math.ceil(timeoutMs), sinceLogTimeMs });
 }
 
 /**
@@ -81,7 +80,7 @@ export function submitRequest(
   target: ReplyTarget,
   sinceMsOf: (sinceLogTimeMs: number | undefined) => number | undefined,
 ): void {
-  const request = requestFrame.decode(frame, false);
+  const request = requestFrame.decode(frame);
   const { clusterId: expected, number, operationCode, body, timeoutMs, identity } = request;
   if (expected !== clusterId) throw new RequestError({ code: 'WRONG_CLUSTER', expected, actual: clusterId });
   if (identity === null) sink.submitQuery(decodeQuery(operationCode, body), timeoutMs, target, number);
@@ -95,19 +94,16 @@ export function submitRequest(
 export function encodeReply(number: number, operation: Operation, answer: object): Uint8Array {
   // The encoded answer of an execution omits a long output.
   const output = 'output' in answer && answer.output instanceof Uint8Array ? answer.output : null;
-  return replyFrame.encode(
-    { number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output },
-    false,
-  );
+  return replyFrame.encode({ number, operation, body: encodeAnswer(operation, answer as Answers[Operation]), output });
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
-  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined }, false);
+  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined });
 }
 
 /** @throws for a malformed frame */
 export function deliverReply(frame: Uint8Array, target: ReplyTarget): void {
-  const { number, operation, body, output } = replyFrame.decode(frame, false);
+  const { number, operation, body, output } = replyFrame.decode(frame);
   if (operation === null) {
     target.fail(number, decodeFailure(body));
     return;

@@ -77,7 +77,7 @@ export class Forwarding {
     const peers = connectedPeers().flatMap((nodeId) => directory.get(nodeId) ?? []);
     const peer = peers[this.#dials++ % peers.length];
     if (peer === undefined) return;
-    const { channel } = (await dial({ host, clock }, forwardingProtocol, peer).catch(() => undefined)) ?? {};
+    const channel = await dial({ host, clock }, forwardingProtocol, peer).catch(() => undefined);
     if (channel === undefined) return;
     this.#channels.add(channel);
     const onClose = (): void => void this.#channels.delete(channel);

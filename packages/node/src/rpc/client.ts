@@ -21,21 +21,15 @@ export interface Target {
 /** @throws {TransportError} */
 export function dial(
   { host, clock, signal }: ClientPorts,
-  { id, legacyId, dialTimeoutMs, frameBytesMax }: Endpoint,
+  { id, dialTimeoutMs, frameBytesMax }: Endpoint,
   { address, peerId }: Target,
-): Promise<{ readonly channel: Channel; readonly isLegacy: boolean }> {
+): Promise<Channel> {
   // One signal may end the streams to many peers.
   if (signal !== undefined) setMaxListeners(0, signal);
   return withTimeout(clock, dialTimeoutMs, signal, async (signal) => {
-    const open = async (protocol: string) => {
-      const channel = await host.dial(address, protocol, peerId === undefined ? { signal } : { peerId, signal });
-      if (frameBytesMax !== undefined) channel.frameBytesMax = frameBytesMax;
-      return { channel, isLegacy: protocol !== id };
-    };
-    return open(id).catch((error: unknown) => {
-      if (legacyId === undefined || !isUnsupported(error)) throw error;
-      return open(legacyId);
-    });
+    const channel = await host.dial(address, id, peerId === undefined ? { signal } : { peerId, signal });
+    if (frameBytesMax !== undefined) channel.frameBytesMax = frameBytesMax;
+    return channel;
   });
 }
 
@@ -46,8 +40,7 @@ export function isUnsupported(error: unknown): boolean {
 
 /** Opens a stream, which the caller must close. @throws {TransportError} */
 export async function connect(ports: ClientPorts, endpoint: Endpoint, target: Target): Promise<RpcStream> {
-  const { channel, isLegacy } = await dial(ports, endpoint, target);
-  return new RpcStream(channel, isLegacy, ports.clock, ports.signal);
+  return new RpcStream(await dial(ports, endpoint, target), ports.clock, ports.signal);
 }
 
 /** Opens a stream for the duration of `use`. @throws {TransportError} if nothing was sent */

@@ -1,6 +1,5 @@
 /** A response starts with its status. A failure is `['refused', failure, keyInUseAt]`, and is thrown when it is read. */
 import { decodeFailure, encodeFailure, problemOf, RequestError } from '@holdfast/protocol';
-import { addressInFailure, failureWithAddress } from './legacy.ts';
 import { added, bytes, mapped, members, message, type Part, shortText, variants } from './schema.ts';
 
 /** Refuses a join under the key of a connected member. Retryable: the connection may be from an earlier process. */
@@ -14,33 +13,33 @@ export class KeyInUseError extends RequestError {
   }
 }
 
-function refused<T>(isLegacy: boolean): Part<T> {
+function refused<T>(): Part<T> {
   return mapped(
-    members({ failure: mapped(bytes, encodeFailure, decodeFailure), keyInUseAt: added(shortText, isLegacy) }),
+    members({ failure: mapped(bytes, encodeFailure, decodeFailure), keyInUseAt: added(shortText) }),
     (error: T) => {
       const keyInUseAt = error instanceof KeyInUseError ? error.address : undefined;
-      if (isLegacy && keyInUseAt !== undefined) return { failure: failureWithAddress(keyInUseAt), keyInUseAt };
       const internal = { code: 'INTERNAL', problem: problemOf(error) } as const;
       return { failure: error instanceof RequestError ? error.failure : internal, keyInUseAt };
     },
     ({ failure, keyInUseAt }) => {
-      const address = isLegacy ? addressInFailure(failure) : keyInUseAt;
-      throw address === undefined ? new RequestError(failure) : new KeyInUseError(address);
+      throw keyInUseAt === undefined ? new RequestError(failure) : new KeyInUseError(keyInUseAt);
     },
   );
 }
 
 /** Encodes any error. */
-export const refusal = message<unknown>('the refusal', 1_048_576, (isLegacy) =>
-  variants({ refused: refused(isLegacy) }, () => 'refused'),
+export const refusal = message<unknown>(
+  'the refusal',
+  1_048_576,
+  variants({ refused: refused() }, () => 'refused'),
 );
 
 /** A response with one of several statuses, or a refusal. */
-export function oneOf<T>(cases: Record<string, Part<T>>, statusOf: (value: T) => string, isLegacy: boolean): Part<T> {
-  return variants<T, string>({ ...cases, refused: refused(isLegacy) }, statusOf);
+export function oneOf<T>(cases: Record<string, Part<T>>, statusOf: (value: T) => string): Part<T> {
+  return variants<T, string>({ ...cases, refused: refused() }, statusOf);
 }
 
 /** A response with the status `ok`, or a refusal. */
-export function ok<T>(part: Part<T>, isLegacy: boolean): Part<T> {
-  return oneOf({ ok: part }, () => 'ok', isLegacy);
+export function ok<T>(part: Part<T>): Part<T> {
+  return oneOf({ ok: part }, () => 'ok');
 }

@@ -9,7 +9,7 @@ import { connect } from './client.ts';
 import { ok, refusal } from './envelope.ts';
 import type { Method, Protocol } from './protocol.ts';
 import { type QueryKind, queries, type RequestOf, type ResponseOf } from './queries.ts';
-import { members, message, nested, partOf, type Schema, text, variants, versioned } from './schema.ts';
+import { members, message, nested, type Part, text, variants, versioned } from './schema.ts';
 import { RpcServer } from './server.ts';
 import type { RpcStream } from './stream.ts';
 
@@ -29,26 +29,29 @@ function byKind<T>(make: (kind: QueryKind) => T): Record<QueryKind, T> {
   return Object.fromEntries(kinds.map((kind) => [kind, make(kind)])) as Record<QueryKind, T>;
 }
 
-const request = message<QueryFrame>('the peer query', limits.frameBytesMax, (isLegacy) => {
-  const cases = byKind((kind) => {
-    const { write, read } = nested(partOf(queries[kind].request as Schema<object>, isLegacy));
-    return { write, read: (...from: Parameters<typeof read>) => ({ ...read(...from), kind }) };
-  });
-  const query = variants<QueryFrame['query'], QueryKind>(cases, ({ kind }) => kind);
-  return versioned(null, 1, members({ clusterId: text, query }));
+const cases = byKind((kind) => {
+  const { write, read } = nested(queries[kind].request as Part<object>);
+  return { write, read: (...from: Parameters<typeof read>) => ({ ...read(...from), kind }) };
 });
+const anyQuery = variants<QueryFrame['query'], QueryKind>(cases, ({ kind }) => kind);
+const request = message<QueryFrame>(
+  'the peer query',
+  limits.frameBytesMax,
+  versioned(null, 1, members({ clusterId: text, query: anyQuery })),
+);
 
 export const queryMethods = byKind((kind) => ({
   request,
-  response: message('the response of a peer', limits.frameBytesMax, (isLegacy) =>
-    ok(nested(partOf(queries[kind].response as Schema<unknown>, isLegacy)), isLegacy),
+  response: message(
+    'the response of a peer',
+    limits.frameBytesMax,
+    ok(nested(queries[kind].response as Part<unknown>)),
   ),
   timeoutMs: queries[kind].timeoutMs,
 })) as { readonly [K in QueryKind]: Method<QueryFrame, ResponseOf<K>> };
 
 export const peerQueryProtocol: Protocol<QueryFrame, 'members'> = {
   id: '/holdfast/peer/2',
-  legacyId: '/holdfast/peer/1',
   callers: 'members',
   request,
   dialTimeoutMs: 2_000,

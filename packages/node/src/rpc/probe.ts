@@ -28,7 +28,6 @@ export function serveProbe(ports: { host: Host; clock: Clock }, protocol: Protoc
   new RpcServer(protocol, { ...ports, handle: (value, stream) => stream.send(probe.response, value === own) }).start();
 }
 
-export async function isMatch(stream: RpcStream, value: string): Promise<boolean> {
-  // A legacy protocol ID contains the value, so accepting the stream is the answer.
-  return stream.isLegacy || stream.call(probe, value);
+export function isMatch(stream: RpcStream, value: string): Promise<boolean> {
+  return stream.call(probe, value);
 }

@@ -12,8 +12,6 @@ export interface Method<Request, Response> {
 export interface Endpoint {
   /** The libp2p protocol ID. */
   readonly id: string;
-  /** The ID under which 0.2.0 serves it. It is dialed if the peer refuses `id`, and is served as well. */
-  readonly legacyId?: string;
   readonly dialTimeoutMs: number;
   /** Raises the host's frame limit for the dialer, and for callers that are members. */
   readonly frameBytesMax?: number;
@@ -32,5 +30,5 @@ export interface Protocol<Request, C extends Callers = 'anyone'> extends Endpoin
   /** Whether a caller beyond `streamsMax` receives OVERLOADED. Otherwise its stream is reset. */
   readonly reportsOverload?: boolean;
   /** The frame that reports an error to the caller. If it is undefined, the stream is reset. */
-  readonly refuse: (error: unknown, isLegacy: boolean) => Uint8Array | undefined;
+  readonly refuse: (error: unknown) => Uint8Array | undefined;
 }

@@ -2,31 +2,18 @@
 import { parts } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
 import type { OtherPort } from '@holdfast/redis';
-import { type JoinReply, joinReply, joinRequest, member } from '../membership/join-protocol.ts';
+import { joinReply, joinRequest, member } from '../membership/join-protocol.ts';
 import type { Member } from '../membership/member-directory.ts';
-import {
-  added,
-  boolean,
-  bytes,
-  each,
-  integer,
-  list,
-  mapped,
-  members,
-  nested,
-  type Part,
-  type Schema,
-  text,
-} from './schema.ts';
+import { added, boolean, bytes, each, integer, list, mapped, members, nested, type Part, text } from './schema.ts';
 
 interface Query<Request, Response> {
-  readonly request: Schema<Request>;
-  readonly response: Schema<Response>;
+  readonly request: Part<Request>;
+  readonly response: Part<Response>;
   /** Includes the dial. */
   readonly timeoutMs: number;
 }
 
-function query<Q, R>(timeoutMs: number, request: Schema<Q>, response: Schema<R>): Query<Q, R> {
+function query<Q, R>(timeoutMs: number, request: Part<Q>, response: Part<R>): Query<Q, R> {
   return { request, response, timeoutMs };
 }
 
@@ -44,7 +31,7 @@ export interface SentinelReport {
   /** `host:port` of the sender's Redis port. Null if it has none, or is out of service. */
   readonly redis: string | null;
   readonly sentinel: string | null;
-  /** The nodes that the sender hears from and that are in service. Undefined from 0.2.0, whose Sentinels name themselves. */
+  /** The nodes that the sender hears from and that are in service. */
   readonly inService?: readonly NodeId[] | undefined;
   readonly master?: MasterChoice | undefined;
   /** By which clients know the master. Undefined before 0.4.0. */
@@ -57,14 +44,13 @@ const address = mapped(
   (value: string | null) => value ?? '',
   (wire) => wire || null,
 );
-const sentinelReport: Schema<SentinelReport> = (isLegacy) =>
-  members<SentinelReport>({
-    redis: address,
-    sentinel: address,
-    inService: added(nested(each(integer)), isLegacy),
-    master: added(nested(members<MasterChoice>({ epoch: integer, nodeId: integer, address: text })), isLegacy),
-    names: added(nested(each(text)), isLegacy),
-  });
+const sentinelReport = members<SentinelReport>({
+  redis: address,
+  sentinel: address,
+  inService: added(nested(each(integer))),
+  master: added(nested(members<MasterChoice>({ epoch: integer, nodeId: integer, address: text }))),
+  names: added(nested(each(text))),
+});
 const otherPort = mapped(
   parts.trailing(members<OtherPort>({ address: text, isAdvertised: boolean })),
   (port: OtherPort | null) => port ?? undefined,
@@ -99,13 +85,7 @@ export const queries = {
   /** The peer's own slow log. */
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** A join, forwarded to the leader. */
-  'allocate-member': query(12_000, joinRequest, (isLegacy) =>
-    mapped(
-      bytes,
-      (reply: JoinReply) => joinReply.encode(reply, isLegacy),
-      (frame) => joinReply.decode(frame, isLegacy),
-    ),
-  ),
+  'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
   /** The peer is about to be stopped. */
   drain: query(4_000, members({ forMs: integer }), empty),
   /** Where the peer accepts the Redis clients of a node that is leaving. */

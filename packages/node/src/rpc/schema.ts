@@ -4,31 +4,23 @@ import { decodeArray, encodeArray, Fields, limits, type Packed, parts, RequestEr
 export type Part<T> = parts.Part<T>;
 export const { boolean, bytes, bytesOrNull, choice, each, integer, members, text, textOrNull } = parts;
 
-/** A function if the layout depends on whether the peer runs 0.2.0, which rejects trailing values. */
-export type Schema<T> = Part<T> | ((isLegacy: boolean) => Part<T>);
-
-export function partOf<T>(schema: Schema<T>, isLegacy: boolean): Part<T> {
-  return typeof schema === 'function' ? schema(isLegacy) : schema;
-}
-
 /** One kind of frame. */
 export interface Message<T> {
-  encode(value: T, isLegacy: boolean): Uint8Array;
+  encode(value: T): Uint8Array;
   /** @throws {RequestError} VALIDATION, TOO_LARGE, UPGRADE_REQUIRED, or the peer's refusal */
-  decode(frame: Uint8Array, isLegacy: boolean): T;
+  decode(frame: Uint8Array): T;
 }
 
 const packLimits = { depthMax: 8, itemsMax: 65_536 };
 
 /** @param what names the message in errors */
-export function message<T>(what: string, sizeBytesMax: number, schema: Schema<T>): Message<T> {
-  const [current, legacy] = [partOf(schema, false), partOf(schema, true)];
+export function message<T>(what: string, sizeBytesMax: number, part: Part<T>): Message<T> {
   return {
-    encode: (value, isLegacy) => encodeArray(valuesOf(isLegacy ? legacy : current, value)),
-    decode(frame, isLegacy) {
+    encode: (value) => encodeArray(valuesOf(part, value)),
+    decode(frame) {
       const sizeBytes = frame.length;
       if (sizeBytes > sizeBytesMax) throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
-      return (isLegacy ? legacy : current).read(new Fields(decodeArray(frame, what, packLimits), what), what);
+      return part.read(new Fields(decodeArray(frame, what, packLimits), what), what);
     },
   };
 }
@@ -39,9 +31,8 @@ function valuesOf<T>(part: Part<T>, value: T): Packed[] {
   return values;
 }
 
-/** A field that 0.2.0 does not have. It goes last in its array, and is undefined if the peer did not send it. */
-export function added<T>(part: Part<T>, isLegacy: boolean): Part<T | undefined> {
-  if (isLegacy) return { write: () => {}, read: () => undefined };
+/** A field that a release has appended. It goes last in its array, and is undefined if the peer did not send it. */
+export function added<T>(part: Part<T>): Part<T | undefined> {
   return {
     write: (value, to) => (value === undefined ? void to.push(null) : part.write(value, to)),
     read: (from, name) => (from.left === 0 || from.skipNull() ? undefined : part.read(from, name)),

@@ -49,9 +49,7 @@ export class RpcServer<Request, C extends Callers = 'anyone'> {
   }
 
   start(): void {
-    const { id, legacyId } = this.#protocol;
-    this.#ports.host.handle(id, (channel) => void this.#serve(channel, false));
-    if (legacyId !== undefined) this.#ports.host.handle(legacyId, (channel) => void this.#serve(channel, true));
+    this.#ports.host.handle(this.#protocol.id, (channel) => void this.#serve(channel));
   }
 
   /** Resets all current and future streams. */
@@ -60,7 +58,7 @@ export class RpcServer<Request, C extends Callers = 'anyone'> {
     for (const stream of [...this.#streams.members, ...this.#streams.others]) stream.abort(stopping());
   }
 
-  async #serve(channel: Channel, isLegacy: boolean): Promise<void> {
+  async #serve(channel: Channel): Promise<void> {
     const protocol = this.#protocol;
     const { clock, directory, checkRecipient, handle, onError } = this.#ports;
     const { remote } = channel;
@@ -71,7 +69,7 @@ export class RpcServer<Request, C extends Callers = 'anyone'> {
     if (isFull && !protocol.reportsOverload) return channel.abort(overloaded(protocol.streamsMax));
     const frameBytesMax = isMember ? protocol.frameBytesMax : UNKNOWN_CALLER_FRAME_BYTES_MAX;
     if (frameBytesMax !== undefined) channel.frameBytesMax = frameBytesMax;
-    const stream = new RpcStream(channel, isLegacy, clock);
+    const stream = new RpcStream(channel, clock);
     let request: Request | undefined;
     try {
       if (isFull) throw overloaded(protocol.streamsMax);
@@ -83,7 +81,7 @@ export class RpcServer<Request, C extends Callers = 'anyone'> {
       await handle(request, stream, from as Parameters<typeof handle>[2]);
     } catch (error) {
       onError?.(error, remote, request);
-      const frame = protocol.refuse(error, isLegacy);
+      const frame = protocol.refuse(error);
       if (frame === undefined) stream.abort(new PeerError('REFUSED', 'the request failed', { cause: error }));
       else stream.sendBytes(frame);
     }

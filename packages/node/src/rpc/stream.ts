@@ -18,8 +18,6 @@ interface Waiting {
  */
 export class RpcStream {
   readonly channel: Channel;
-  /** The stream was opened under the protocol ID of 0.2.0, so messages have no added fields. */
-  readonly isLegacy: boolean;
   readonly #clock: Clock;
   readonly #signal: AbortSignal | undefined;
   readonly #onAbort = (): void => this.abort(new PeerError('CLOSED', 'the request was aborted'));
@@ -29,9 +27,8 @@ export class RpcStream {
   #end: PeerError | undefined;
   #checkDrain: (() => void) | undefined;
 
-  constructor(channel: Channel, isLegacy: boolean, clock: Clock, signal?: AbortSignal) {
+  constructor(channel: Channel, clock: Clock, signal?: AbortSignal) {
     this.channel = channel;
-    this.isLegacy = isLegacy;
     this.#signal = signal;
     this.#clock = clock;
     channel.onFrame = (frame) => this.#received(frame);
@@ -48,7 +45,7 @@ export class RpcStream {
   }
 
   send<T>(message: Message<T>, value: T): void {
-    this.sendBytes(message.encode(value, this.isLegacy));
+    this.sendBytes(message.encode(value));
   }
 
   sendBytes(...parts: Uint8Array[]): void {
@@ -56,7 +53,7 @@ export class RpcStream {
   }
 
   async receive<T>(message: Message<T>, timeoutMs: number): Promise<T> {
-    return message.decode(await this.next(timeoutMs), this.isLegacy);
+    return message.decode(await this.next(timeoutMs));
   }
 
   /**

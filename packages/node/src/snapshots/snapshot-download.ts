@@ -127,7 +127,7 @@ class SnapshotDownload {
 
   #finish(frame: Uint8Array): void {
     const stream = this.#current();
-    const { chunks, sizeBytes, checksum } = snapshotFooter.decode(frame, stream.isLegacy);
+    const { chunks, sizeBytes, checksum } = snapshotFooter.decode(frame);
     if (chunks !== this.#received || sizeBytes !== this.#sizeBytes || checksum !== this.#checksum) {
       throw new PeerError(
         'MALFORMED',

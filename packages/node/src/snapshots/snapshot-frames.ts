@@ -3,18 +3,7 @@ import { problemOf, RequestError } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, SnapshotMeta } from '@holdfast/raft';
 import { PeerError } from '@holdfast/replica';
 import type { Method, Protocol } from '../rpc/protocol.ts';
-import {
-  choice,
-  integer,
-  type Message,
-  mapped,
-  members,
-  message,
-  type Part,
-  type Schema,
-  text,
-  versioned,
-} from '../rpc/schema.ts';
+import { choice, integer, type Message, mapped, members, message, type Part, text, versioned } from '../rpc/schema.ts';
 
 const CONF_IDS_MAX = 1_024;
 
@@ -39,13 +28,13 @@ export interface SnapshotRequest {
 }
 
 /** Decoding a frame of another kind throws `failureOf` that frame. */
-function frame<T>(kind: keyof typeof snapshotFrames, schema: Schema<T>): Message<T> {
-  const body = message('the snapshot frame', 65_536, schema);
+function frame<T>(kind: keyof typeof snapshotFrames, part: Part<T>): Message<T> {
+  const body = message('the snapshot frame', 65_536, part);
   return {
-    encode: (value, isLegacy) => Buffer.concat([Uint8Array.of(snapshotFrames[kind]), body.encode(value, isLegacy)]),
-    decode(bytes, isLegacy) {
+    encode: (value) => Buffer.concat([Uint8Array.of(snapshotFrames[kind]), body.encode(value)]),
+    decode(bytes) {
       if (bytes[0] !== snapshotFrames[kind]) throw failureOf(bytes);
-      return body.decode(bytes.subarray(1), isLegacy);
+      return body.decode(bytes.subarray(1));
     },
   };
 }
@@ -92,16 +81,15 @@ const failed = frame(
 
 export const snapshotProtocol: Protocol<SnapshotRequest, 'members'> = {
   id: '/holdfast/snapshot/2',
-  legacyId: '/holdfast/snapshot/1',
   callers: 'members',
   request: snapshotOffer.request,
   dialTimeoutMs: 5_000,
   requestTimeoutMs: 10_000,
   streamsMax: 16,
-  refuse(error, isLegacy) {
+  refuse(error) {
     const isOutsider = error instanceof RequestError && error.code === 'NOT_AUTHORISED';
     const code = error instanceof PeerError ? error.code : isOutsider ? 'NOT_A_MEMBER' : 'REFUSED';
-    return failed.encode({ code, problem: problemOf(error) }, isLegacy);
+    return failed.encode({ code, problem: problemOf(error) });
   },
 };
 
@@ -109,6 +97,6 @@ export const snapshotProtocol: Protocol<SnapshotRequest, 'members'> = {
 export function failureOf(bytes: Uint8Array): PeerError {
   if (bytes[0] !== snapshotFrames.failed)
     return new PeerError('MALFORMED', `unexpected snapshot frame kind ${bytes[0]}`);
-  const { code, problem } = failed.decode(bytes, false);
+  const { code, problem } = failed.decode(bytes);
   return new PeerError(code, problem);
 }

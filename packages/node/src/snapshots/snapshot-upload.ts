@@ -74,7 +74,7 @@ export class SnapshotUpload {
       throw new PeerError('REFUSED', `cannot resume the snapshot transfer at chunk ${from}`);
     }
     this.#note(from);
-    const hear = (frame: Uint8Array) => this.#note(snapshotReceived.decode(frame, stream.isLegacy));
+    const hear = (frame: Uint8Array) => this.#note(snapshotReceived.decode(frame));
     for (let next = from; ; next += 1) {
       for (let frame = stream.take(); frame !== undefined; frame = stream.take()) hear(frame);
       while (this.#window.length >= WINDOW_CHUNKS && next === this.#received + this.#window.length) {

@@ -42,6 +42,7 @@ export async function identify(
       advertise,
       name: config.name ?? known.name,
       bootCounter: known.bootCounter + 1,
+      checkedBoot: known.bootCounter + 1,
       hasToken: known.hasToken === true || config.token !== undefined,
     };
     await directory.writeNode(record);
@@ -53,7 +54,7 @@ export async function identify(
   const name = config.name ?? `node-${host.peerId.slice(-8)}`;
   const nonce = await directory.nonce(() => randomHex(16));
   const own = { name, nonce, listen, advertise, backend };
-  const start = { ...own, bootCounter: 1, hasLog: false, hasToken: config.token !== undefined };
+  const start = { ...own, bootCounter: 1, checkedBoot: 1, hasLog: false, hasToken: config.token !== undefined };
   const join = (addresses: readonly string[], timeoutMs: number) =>
     requestJoin(host, {
       addresses,

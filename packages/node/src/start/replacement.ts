@@ -18,7 +18,6 @@ import type { PlacesOf } from '../clients/places.ts';
 import type { NodeConfig } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
 import { addressesIn } from '../membership/known-members.ts';
-import { nonceWithFormerId } from '../rpc/legacy.ts';
 
 /** How long to wait for a leader: others may be starting too. */
 const JOIN_TIMEOUT_MS = 30_000;
@@ -120,7 +119,8 @@ export class SelfReplacement {
 
   async #begin({ nodeId }: NodeRecord, loss: DataLoss): Promise<Replacement> {
     const { disk, directory, clock, randomBytes } = this.#ports;
-    const nonce = nonceWithFormerId(randomBytes(16), nodeId);
+    // As in 0.3.0, which may resume this join after a rollback.
+    const nonce = `${Buffer.from(randomBytes(16)).toString('hex')}-was-${nodeId}`;
     return beginReplacement(disk, directory, { ...loss, nonce, wallMs: clock.wallMs() });
   }
 

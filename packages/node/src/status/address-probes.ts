@@ -81,7 +81,7 @@ export class AddressProbes {
   async #occupant(member: Member): Promise<JudgedNode['occupant']> {
     const { host, clock } = this.#ports;
     try {
-      const { channel } = await dial({ host, clock }, peerQueryProtocol, member);
+      const channel = await dial({ host, clock }, peerQueryProtocol, member);
       channel.abort(new Error('the probe is complete'));
       return null;
     } catch (error) {

@@ -52,7 +52,7 @@ export class ClusterSlowLog {
     try {
       return JSON.parse((await this.#ports.queries.ask(member.nodeId, { kind: 'slowlog', limit, token, reset })).json);
     } catch {
-      // It is unreachable, or runs version 0.2.0.
+      // It is unreachable.
       return undefined;
     }
   }

@@ -56,8 +56,6 @@ export interface NodeDescriptorsOptions {
   readonly isLinkUp: (nodeId: NodeId) => boolean;
   /** A copy of a connected member signs with the same key, and must not redirect its address. */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
-  /** Called with each new descriptor of another member. */
-  readonly onDescriptor?: (descriptor: NodeDescriptor) => void;
 }
 
 interface Heard {
@@ -151,7 +149,6 @@ export class NodeDescriptors {
     const last = this.#heard.get(member.nodeId);
     if (last !== undefined && !isNewer(descriptor, sequence, last)) return;
     this.#heard.set(member.nodeId, { descriptor, sequence, atMs: clock.monotonicMs() });
-    this.#options.onDescriptor?.(descriptor);
     // A node that moved is found again.
     directory.observeAddress(member.nodeId, descriptor.address);
   }
@@ -162,7 +159,6 @@ function isNewer(descriptor: NodeDescriptor, sequence: number, last: Heard): boo
   return boots > 0 || (boots === 0 && sequence > last.sequence);
 }
 
-/** Gossip reaches every member, and 0.2.0 rejects trailing values: put new fields in `NodeFigures`. */
 const descriptorMessage = message(
   'the node descriptor',
   4_096,
@@ -192,12 +188,12 @@ const descriptorMessage = message(
 
 export function encodeDescriptor(own: NodeDescriptor, sequence: number): Uint8Array {
   const descriptor = { ...own, wallMs: Math.round(own.wallMs), backup: shortened(own.backup) };
-  return descriptorMessage.encode({ sequence, descriptor }, false);
+  return descriptorMessage.encode({ sequence, descriptor });
 }
 
 /** @throws {RequestError} for anything but a descriptor of this version */
 export function decodeDescriptor(bytes: Uint8Array): { descriptor: NodeDescriptor; sequence: number } {
-  return descriptorMessage.decode(bytes, false);
+  return descriptorMessage.decode(bytes);
 }
 
 function shortened(backup: BackupStatus | null): BackupStatus | null {

@@ -41,7 +41,7 @@ export class SentinelPort {
   readonly #names: MasterNames;
   #lastMaster = '0.0.0.0:0';
   /** What clients may believe. */
-  #reported: Topology = { masters: [], sentinels: [] };
+  #reported: Topology = { master: undefined, sentinels: [] };
   /** `host:port` it listens on. */
   address = '';
 
@@ -102,14 +102,13 @@ export class SentinelPort {
 
   /** Every reply goes through here, so no master is reported whose loss would not be announced. */
   #update(): Topology {
-    const { masters, sentinels } = this.#backend.topology();
-    const lost = this.#reported.masters.filter((address, at) =>
-      at === 0 ? address !== masters[0] : !masters.includes(address),
-    );
+    const { master, sentinels } = this.#backend.topology();
+    const before = this.#reported.master;
+    const lost = before === undefined || before === master ? [] : [before];
     const found = sentinels.filter((address) => !this.#reported.sentinels.includes(address));
-    this.#reported = { masters, sentinels };
-    this.#lastMaster = masters[0] ?? this.#lastMaster;
-    if (lost.length + found.length > 0) this.#announce(masters[0], lost, found);
+    this.#reported = { master, sentinels };
+    this.#lastMaster = master ?? this.#lastMaster;
+    if (lost.length + found.length > 0) this.#announce(master, lost, found);
     return this.#reported;
   }
 

@@ -13,8 +13,8 @@ const usage = [
 ];
 
 export interface Topology {
-  /** The master as `host:port`, if there is one. The nodes that name themselves follow: those that run 0.2.0. */
-  readonly masters: readonly string[];
+  /** The master as `host:port`, if there is one. */
+  readonly master: string | undefined;
   /** Sentinel ports of the reachable peers. */
   readonly sentinels: readonly string[];
 }
@@ -41,8 +41,8 @@ export function hostAndPort(address: string, localHost: string): readonly [host:
  * @throws {ReplyError}
  */
 export function sentinelReply(subcommand: string, name: string, view: SentinelView): Reply | undefined {
-  const { masters, sentinels, localHost } = view;
-  const master = masters[0] === undefined ? undefined : hostAndPort(masters[0], localHost);
+  const { sentinels, localHost } = view;
+  const master = view.master === undefined ? undefined : hostAndPort(view.master, localHost);
   const usable = `${sentinels.length + 1} usable Sentinels.`;
   switch (subcommand.toLowerCase()) {
     case 'get-master-addr-by-name':
@@ -67,9 +67,9 @@ export function sentinelReply(subcommand: string, name: string, view: SentinelVi
   }
 }
 
-export function sentinelInfo({ masters, sentinels, listedName, lastMaster, runId, localHost }: SentinelView): string {
+export function sentinelInfo({ master, sentinels, listedName, lastMaster, runId, localHost }: SentinelView): string {
   const address = hostAndPort(lastMaster, localHost).join(':');
-  const status = masters.length > 0 ? 'ok' : 'odown';
+  const status = master !== undefined ? 'ok' : 'odown';
   return [
     infoSection('Server', { redis_version: redisVersion, redis_mode: 'sentinel', run_id: runId, loading: 0 }),
     infoSection('Sentinel', {
@@ -109,8 +109,8 @@ function sentinelState(address: string, localHost: string): Reply {
   return new MapReply(Object.entries(instanceFields(address, hostAndPort(address, localHost), 'sentinel')).flat());
 }
 
-function masterState(name: string, { masters, sentinels, lastMaster, localHost }: SentinelView): Reply {
-  const flags = masters.length > 0 ? 'master' : 's_down,o_down,master,disconnected';
+function masterState(name: string, { master, sentinels, lastMaster, localHost }: SentinelView): Reply {
+  const flags = master !== undefined ? 'master' : 's_down,o_down,master,disconnected';
   const fields = {
     ...instanceFields(name, hostAndPort(lastMaster, localHost), flags),
     'info-refresh': '0',

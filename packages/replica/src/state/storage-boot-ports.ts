@@ -25,8 +25,6 @@ export interface StorageBootPorts {
   readonly openEngine?: (options: EngineOptions) => Promise<Engine>;
   /** Aborts the conversion of an old directory. */
   readonly signal?: AbortSignal | undefined;
-  /** Called before an engine is converted or rebuilt, after which version 0.1.0 cannot open it. It may refuse by throwing. */
-  readonly beforeEngineRewrite?: () => Promise<void>;
   /** For offline commands: an engine in the row layout is converted into this directory, and is itself left as it is. */
   readonly convertInto?: string;
   readonly logKeepBytes: number;

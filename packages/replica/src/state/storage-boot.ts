@@ -147,10 +147,7 @@ async function rebuild(
 ): Promise<OpenedState> {
   const { directory } = engineOptions;
   const isOnDisk = isStored(engineOptions);
-  if (isOnDisk) {
-    await ports.beforeEngineRewrite?.();
-    await setEngineAside(directory);
-  }
+  if (isOnDisk) await setEngineAside(directory);
   let engine: Engine | undefined;
   try {
     engine = await (ports.openEngine ?? openEngine)(engineOptions);
@@ -302,7 +299,6 @@ async function openConverted(
   options: SessionMachineOptions,
 ): Promise<Engine> {
   const { convertInto, report } = ports;
-  await ports.beforeEngineRewrite?.();
   const { directory } = engineOptions;
   const target = { ...engineOptions, directory: convertInto ?? stagedEnginePath(directory) };
   if (convertInto === undefined) report?.('warn', 'converting the storage engine from the format of version 0.1.0');
