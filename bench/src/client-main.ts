@@ -1,36 +1,14 @@
-/** A client process: connects, then runs what the parent orders. Talks to the parent over the IPC channel. */
-import { loadAll, runClosedLoop } from './closed-loop.ts';
-import { connect } from './drivers/connect.ts';
-import type { Answer, Driver, Order, RunReport } from './model.ts';
+/** A client process: runs what the parent orders. Talks to the parent over the IPC channel. */
+import type { Answer, Order, RunReport } from './model.ts';
 import { runArrivals } from './realistic/arrivals.ts';
 import { Visitors } from './realistic/visitors.ts';
 import { TrafficClient } from './traffic/client.ts';
-import { idsOf } from './workload.ts';
 
-const drivers: Driver[] = [];
 let visitors: Visitors | undefined;
 const traffic = new TrafficClient();
-let ids: string[] = [];
-
-function idsFor(count: number): string[] {
-  if (ids.length !== count) ids = idsOf(count);
-  return ids;
-}
 
 async function carryOut(order: Order): Promise<RunReport | undefined> {
   switch (order.type) {
-    case 'connect':
-      // One after another: how a crowd of handshakes fares is not what is measured here.
-      for (const addresses of order.addresses) drivers.push(await connect(order.system, addresses));
-      return undefined;
-    case 'load': {
-      const [driver] = drivers;
-      if (driver === undefined) throw new Error('not connected');
-      await loadAll(driver, idsFor(order.keys), order.inFlight);
-      return undefined;
-    }
-    case 'run':
-      return runClosedLoop(drivers, order, idsFor(order.keys));
     case 'load-visitors': {
       const { Client } = await import('@holdfast/client');
       visitors = new Visitors(new Client({ nodes: [order.address], timeoutMs: 60_000 }), order.keys);
@@ -46,7 +24,6 @@ async function carryOut(order: Order): Promise<RunReport | undefined> {
     case 'run-traffic':
       return runArrivals(() => traffic.request(), order);
     case 'close':
-      await Promise.allSettled(drivers.map((driver) => driver.close()));
       return undefined;
   }
 }

@@ -1,23 +1,11 @@
 /** Words the parent, its client processes and the report share. */
 
-/** `sealed` is Holdfast with encryption at rest, `packed` with every payload compressed, `other` that of another clone. */
-export const systemNames = ['holdfast', 'sealed', 'packed', 'other', 'etcd', 'redis', 'nats'] as const;
-export const peerNames = ['etcd', 'redis', 'nats'] as const satisfies readonly SystemName[];
-/** `floor` is the bare Node.js cluster of the traffic benchmark. */
-export type SystemName = (typeof systemNames)[number] | 'floor';
+/** `other` is the Holdfast of another clone, and `floor` a bare Node.js cluster. */
+export type SystemName = 'holdfast' | 'other' | 'redis' | 'etcd' | 'floor';
 
-export const workloads = ['store', 'get', 'mix'] as const;
-/** mix: nine gets to one store. */
-export type Workload = (typeof workloads)[number];
-
-/** pipelined: one client process, N operations in flight. separate: 64 clients in 4 processes, one operation each. */
-export type Mode = 'pipelined' | 'separate';
-
-export const separateClients = 64;
-export const separateProcesses = 4;
 export const valueSizeBytes = 512;
 
-/** The client side of one system: what the closed loop calls. The same loop drives every system. */
+/** The client side of one system, through its own library. */
 export interface Driver {
   /** Resolves once the system acknowledged the write as durably as it was set up to. */
   store(id: string, value: Uint8Array, user: string): Promise<unknown>;
@@ -28,9 +16,6 @@ export interface Driver {
 
 /** Sent to a client process. */
 export type Order =
-  | { readonly type: 'connect'; readonly system: SystemName; readonly addresses: readonly (readonly string[])[] }
-  | { readonly type: 'load'; readonly keys: number; readonly inFlight: number }
-  | ({ readonly type: 'run' } & RunOrder)
   | { readonly type: 'load-visitors'; readonly address: string; readonly keys: number; readonly inFlight: number }
   | ({ readonly type: 'run-visitors' } & Arrivals)
   | { readonly type: 'prepare-traffic'; readonly traffic: Traffic }
@@ -62,17 +47,6 @@ export interface Arrivals {
   readonly seed?: number;
 }
 
-export interface RunOrder {
-  readonly workload: Workload;
-  /** Of each client of the process. */
-  readonly inFlight: number;
-  readonly keys: number;
-  readonly seed: number;
-  /** Wall-clock ms: only operations that end in this window count. */
-  readonly measureFromMs: number;
-  readonly measureUntilMs: number;
-}
-
 /** What one client process measured. */
 export interface RunReport {
   readonly operations: number;
@@ -91,8 +65,8 @@ export type Answer =
 /** One line of the result table. */
 export interface Measurement {
   readonly system: SystemName;
-  readonly mode: Mode | 'open-loop';
-  /** A `Workload`, `realistic`, or a row of the traffic benchmark. */
+  readonly mode: 'pipelined' | 'separate' | 'open-loop';
+  /** The name of a row. */
   readonly workload: string;
   /** Operations in flight over all clients; in an open loop, their limit. */
   readonly inFlight: number;

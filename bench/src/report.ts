@@ -1,6 +1,6 @@
-/** Prints measurements and ratios. */
+/** Prints measurements. */
 import { cpus, totalmem } from 'node:os';
-import type { Measurement, SystemName } from './model.ts';
+import type { Measurement } from './model.ts';
 
 const columns = [
   'system',
@@ -42,73 +42,6 @@ function row(cells: readonly string[]): string {
   return cells
     .map((cell, index) => (index < 3 ? cell.padEnd(widths[index] ?? 0) : cell.padStart(widths[index] ?? 0)))
     .join(' ');
-}
-
-const figureNames = ['operationsPerSecond', 'p50Ms', 'p99Ms', 'p999Ms', 'maxMs', 'serverCpuUs', 'clientCpuUs'] as const;
-
-/** Of each system and point, the median of each figure over the rounds (the lower one of two). */
-export function mediansOf(measurements: readonly Measurement[]): Measurement[] {
-  const points = new Map<string, Measurement[]>();
-  for (const measurement of measurements) {
-    const { system, mode, workload, inFlight } = measurement;
-    const key = `${system} ${mode} ${workload} ${inFlight}`;
-    points.set(key, [...(points.get(key) ?? []), measurement]);
-  }
-  return [...points.values()].flatMap((rounds) => {
-    const point = rounds.find(({ errors }) => errors > 0) ?? rounds[0];
-    if (point === undefined) return [];
-    const medians = { ...point };
-    for (const figure of figureNames) {
-      medians[figure] = rounds.map((round) => round[figure]).sort((a, b) => a - b)[(rounds.length - 1) >> 1] ?? 0;
-    }
-    return medians;
-  });
-}
-
-/** How many times a peer's figure ours is. */
-export interface Ratio {
-  readonly peer: SystemName;
-  readonly mode: Measurement['mode'];
-  readonly workload: Measurement['workload'];
-  readonly inFlight: number;
-  /** Our operations per second divided by the peer's. */
-  readonly throughput: number;
-  /** Our p99 divided by the peer's: under 1 is faster. */
-  readonly p99: number;
-  readonly p999: number;
-  /** Our CPU of servers per operation divided by the peer's. */
-  readonly serverCpu: number;
-}
-
-export function ratiosOf(measurements: readonly Measurement[]): Ratio[] {
-  const ours = measurements.filter(({ system }) => system === 'holdfast');
-  return ours.flatMap((mine) =>
-    measurements
-      .filter(
-        (peer) =>
-          peer.system !== 'holdfast' &&
-          peer.mode === mine.mode &&
-          peer.workload === mine.workload &&
-          peer.inFlight === mine.inFlight,
-      )
-      .map((peer) => ({
-        peer: peer.system,
-        mode: mine.mode,
-        workload: mine.workload,
-        inFlight: mine.inFlight,
-        throughput: mine.operationsPerSecond / peer.operationsPerSecond,
-        p99: mine.p99Ms / peer.p99Ms,
-        p999: mine.p999Ms / peer.p999Ms,
-        serverCpu: mine.serverCpuUs / peer.serverCpuUs,
-      })),
-  );
-}
-
-export function ratioLine(ratio: Ratio): string {
-  const { peer, mode, workload, inFlight, throughput, p99, p999, serverCpu } = ratio;
-  // CPU comes first: drivers share the cores with the servers, so a slow driver lowers a peer's throughput.
-  const figures = `${serverCpu.toFixed(2)} x server CPU, ${throughput.toFixed(2)} x ops/s, ${p99.toFixed(2)} x p99, ${p999.toFixed(2)} x p99.9`;
-  return `holdfast / ${peer.padEnd(5)} ${mode.padEnd(10)} ${workload.padEnd(6)} ${`${inFlight}`.padStart(4)}   ${figures}`;
 }
 
 export function machineLine(): string {

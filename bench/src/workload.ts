@@ -1,5 +1,5 @@
 /** Ids, values and the choice of the next operation: the same for every system and every run of one seed. */
-import { valueSizeBytes, type Workload } from './model.ts';
+import { valueSizeBytes } from './model.ts';
 
 /** 36 bytes, in the form of a UUID, spread over the whole key space. */
 export function idOf(index: number): string {
@@ -31,7 +31,7 @@ export function sampleValue(seed: number, sizeBytes = valueSizeBytes): Uint8Arra
   return value;
 }
 
-/** Picks ids and operations. One per client process. */
+/** Picks ids and intervals. One per client process. */
 export class Choice {
   #state: number;
   constructor(seed: number) {
@@ -44,10 +44,6 @@ export class Choice {
   /** Exponentially distributed, with a mean of 1. */
   exponential(): number {
     return -Math.log((this.index(2 ** 24) + 0.5) / 2 ** 24);
-  }
-  isStore(workload: Workload): boolean {
-    if (workload !== 'mix') return workload === 'store';
-    return this.index(10) === 0;
   }
 }
 

@@ -4,16 +4,12 @@ import type { Driver, SystemName } from '../model.ts';
 export async function connect(system: SystemName, addresses: readonly string[]): Promise<Driver> {
   switch (system) {
     case 'holdfast':
-    case 'sealed':
-    case 'packed':
     case 'other':
       return (await import('./holdfast.ts')).connect(addresses);
     case 'etcd':
       return (await import('./etcd.ts')).connect(addresses);
     case 'redis':
       return (await import('./redis.ts')).connect(addresses);
-    case 'nats':
-      return (await import('./nats.ts')).connect(addresses);
     case 'floor':
       throw new Error('the floor speaks only the Redis protocol');
   }

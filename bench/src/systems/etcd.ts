@@ -28,6 +28,6 @@ export const etcd: System = {
         return leads.includes(true) ? leads.indexOf(true) : undefined;
       });
     await leader();
-    return { name: 'etcd', addresses, leader, durability: 'fsync on a majority' };
+    return { name: 'etcd', addresses, leader };
   },
 };

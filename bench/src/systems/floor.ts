@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { Program } from '../../../e2e/src/program.ts';
-import { buildProgram } from '../client-pool.ts';
+import { buildProgram } from '../client-process.ts';
 import { freePorts } from '../free-port.ts';
 import type { System } from './system.ts';
 
@@ -25,7 +25,6 @@ export const floor: System = {
       addresses,
       redisAddresses: addresses,
       leader: async () => 0,
-      durability: 'fsync on a majority',
     };
   },
 };

@@ -12,7 +12,7 @@ import type { RunningSystem, System } from './system.ts';
  */
 export function holdfast(
   name: SystemName,
-  flagsOf: (directory: string) => Promise<readonly string[]> = async () => [],
+  flagsOf: (directory: string) => Promise<readonly string[]>,
   program = command,
 ): System {
   return {
@@ -73,7 +73,6 @@ async function start(
       await member.node.kill();
       return member.start;
     },
-    durability: 'fsync on a majority',
     close: () => client.close(),
   };
 }

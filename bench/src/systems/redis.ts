@@ -39,6 +39,5 @@ async function start(scene: Scene, program: string): Promise<RunningSystem> {
     addresses: [`127.0.0.1:${ports[0]}`],
     redisAddresses: [`127.0.0.1:${ports[0]}`],
     leader: async () => 0,
-    durability: 'fsync on the master, received by one replica (WAIT 1)',
   };
 }

@@ -10,8 +10,6 @@ export interface RunningSystem {
   readonly redisAddresses?: readonly string[];
   /** Index of the node that leads now: the pipelined client of every system talks to that one. */
   leader(): Promise<number>;
-  /** What an acknowledged write survives, in a few words. */
-  readonly durability: string;
   /** Kills a node, and resolves to a function that starts it again. */
   kill?(index: number): Promise<() => Promise<void>>;
   /** Ends what `start` opened in this process. */

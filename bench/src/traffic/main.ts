@@ -1,6 +1,8 @@
 /** `npm run bench:traffic`: session traffic on Holdfast, another clone, Redis, etcd and a bare Node.js cluster. */
+import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
-import { buildClient, ClientPool } from '../client-pool.ts';
+import { join } from 'node:path';
+import { buildClient, ClientProcess } from '../client-process.ts';
 import type { Measurement, SystemName } from '../model.ts';
 import { findProgram, Scene } from '../processes.ts';
 import { machineLine, tableHead, tableRow } from '../report.ts';
@@ -17,18 +19,23 @@ const SESSION_OVERHEAD_BYTES = 192;
 
 type ClientFiles = Partial<Record<SystemName, string>> & { readonly holdfast: string };
 
-function flagsOf({ cachedShare, keys, hasLease }: Row, name: SystemName, { valueBytes }: Options): string[] {
+async function flagsOf(row: Row, name: SystemName, { valueBytes }: Options, directory: string): Promise<string[]> {
+  const { cachedShare, keys, hasLease, storage } = row;
+  const keyFile = join(directory, 'keys');
+  if (storage === 'encrypted') await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
   const cacheBytes = Math.round((cachedShare ?? 0) * keys * (valueBytes + SESSION_OVERHEAD_BYTES));
   return [
     ...(cachedShare === undefined ? [] : ['--session-memory', `${cacheBytes}`]),
     ...(hasLease === true && name === 'holdfast' ? ['--lease-reads'] : []),
+    ...(storage === 'encrypted' ? ['--encryption-key-file', keyFile] : []),
+    ...(storage === 'compressed' ? ['--compression-threshold', '1'] : []),
   ];
 }
 
 /** Groups consecutive rows that can share their servers. A row that limits memory needs its own. */
 function stagesOf(rows: readonly Row[]): [Row, ...Row[]][] {
-  const needsOf = ({ roundTripMs = 0, hasLease, cachedShare, name }: Row): string =>
-    cachedShare === undefined ? `${roundTripMs} ${hasLease}` : name;
+  const needsOf = ({ roundTripMs = 0, hasLease, cachedShare, storage, name }: Row): string =>
+    cachedShare === undefined ? `${roundTripMs} ${hasLease} ${storage}` : name;
   const stages: [Row, ...Row[]][] = [];
   for (const row of rows) {
     const last = stages.at(-1);
@@ -42,9 +49,11 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
   const [first] = rows;
   const scenes: Scene[] = [];
   const running: RunningSystem[] = [];
-  const pools: ClientPool[] = [];
+  const clients: ClientProcess[] = [];
   const start = async (name: SystemName): Promise<Side[]> => {
-    const definition = await systemOf(name, options.otherClone, flagsOf(first, name, options));
+    const definition = await systemOf(name, options.otherClone, (directory) =>
+      flagsOf(first, name, options, directory),
+    );
     const program = definition.program === undefined ? process.execPath : findProgram(definition.program);
     if (program === undefined) {
       console.error(`${name}: not installed, skipped`);
@@ -55,9 +64,9 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
     scenes.push(scene);
     const system = await definition.start(scene, program);
     running.push(system);
-    const pool = await ClientPool.connect(files[name] ?? files.holdfast, name, [], 1);
-    pools.push(pool);
-    return [{ system, scene, pool, warm: new Set() }];
+    const client = new ClientProcess(files[name] ?? files.holdfast);
+    clients.push(client);
+    return [{ system, scene, client, warm: new Set() }];
   };
   const starts = options.systems.filter((name) => rows.some((row) => appliesTo(row, name))).map(start);
   try {
@@ -71,7 +80,7 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
   } finally {
     await Promise.allSettled(starts);
     await Promise.all([
-      ...pools.map((pool) => pool[Symbol.asyncDispose]()),
+      ...clients.map((client) => client[Symbol.asyncDispose]()),
       ...running.map((system) => system.close?.()),
     ]);
     await Promise.all(scenes.map((scene) => scene[Symbol.asyncDispose]()));

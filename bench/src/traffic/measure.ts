@@ -1,6 +1,6 @@
 /** Measures one row on systems that are running. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClientPool } from '../client-pool.ts';
+import type { ClientProcess } from '../client-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { loadInFlight, summarise } from '../measure.ts';
 import type { Measurement, RunReport } from '../model.ts';
@@ -26,7 +26,7 @@ const SLOW_WARM_UP_IN_FLIGHT = 4;
 export interface Side {
   readonly system: RunningSystem;
   readonly scene: Scene;
-  readonly pool: ClientPool;
+  readonly client: ClientProcess;
   /** What its servers have been warmed up for. */
   readonly warm: Set<'reads' | 'writes'>;
 }
@@ -54,14 +54,14 @@ export async function* measureRow(row: Row, sides: readonly Side[], options: Opt
 async function prepare(
   { connections, keys, pipeline = 1 }: Row,
   request: Exclude<Row['request'], 'failover'>,
-  { system, pool }: Side,
+  { system, client }: Side,
   { through, valueBytes }: Options,
 ): Promise<void> {
   const usesRedis = request !== 'realistic' && isRedisCommand(request);
   const all = (usesRedis ? system.redisAddresses : undefined) ?? system.addresses;
   const first = ((await system.leader()) + (through === 'follower' ? 1 : 0)) % all.length;
   const addresses = through === 'all' ? all : all.slice(first, first + 1);
-  await pool.order(
+  await client.order(
     request === 'realistic'
       ? { type: 'load-visitors', address: addresses[0] ?? '', keys, inFlight: loadInFlight }
       : {
@@ -91,7 +91,7 @@ async function measureInTurns(
     seconds: warmUpSeconds,
     inFlightMax: Math.min(inFlight, isSlow ? SLOW_WARM_UP_IN_FLIGHT : loadInFlight),
   } as const;
-  for (const { pool, scene } of sides) await scene.undelayed(() => pool.order(warmUp));
+  for (const { client, scene } of sides) await scene.undelayed(() => client.order(warmUp));
   await sleep(settleMs);
   const sums = sides.map((side) => ({ ...side, beforeUs: cpuUs(side.scene), seconds: 0, reports: [] as RunReport[] }));
   const turn = { type, perSecond, seconds: isSlow ? SLOW_TURN_SECONDS : TURN_SECONDS, inFlightMax: inFlight } as const;
@@ -99,7 +99,7 @@ async function measureInTurns(
     // A B, B A: neither side is always first, and a steady drift cancels out.
     for (const sum of seed % 2 === 1 ? sums : sums.toReversed()) {
       const startedMs = performance.now();
-      sum.reports.push(...(await sum.pool.order({ ...turn, seed })));
+      sum.reports.push(...(await sum.client.order({ ...turn, seed })));
       sum.seconds += (performance.now() - startedMs) / 1_000;
     }
   }

@@ -23,6 +23,8 @@ export interface Row {
   readonly cachedShare?: number;
   /** Starts this clone with `--lease-reads`, but not the other, which may predate that option. */
   readonly hasLease?: boolean;
+  /** How Holdfast stores the sessions. Default: as they are. */
+  readonly storage?: 'encrypted' | 'compressed';
   /** Needs only half the time, because it measures latency and not CPU time. */
   readonly isShort?: boolean;
   readonly figures: readonly Figure[];
@@ -40,6 +42,7 @@ const distant = {
 const saturated = { group: 'cpu', connections: 64, keys: 10_000, figures: ['CPU', 'throughput'] } as const;
 const multiplexed = { connections: 1, inFlight: 256 } as const;
 const cold = { group: 'cold', connections: 64, keys: 100_000, cachedShare: 0.4, figures: ['CPU', 'p99'] } as const;
+const stored = { ...saturated, ...multiplexed, group: 'storage', request: 'store' } as const;
 const lone = {
   group: 'lease',
   request: 'GET',
@@ -82,6 +85,8 @@ export const rows: readonly Row[] = [
   { ...failover, name: 'failover-lease', title: 'failover, `--lease-reads`', hasLease: true },
   { ...cold, name: 'get-cold', title: '`GET`, 40% in memory', request: 'GET' },
   { ...cold, ...multiplexed, name: 'get-256-cold', title: 'native `get`, 40% in memory', request: 'get' },
+  { ...stored, name: 'store-encrypted', title: 'native `store`, encrypted', storage: 'encrypted' },
+  { ...stored, name: 'store-compressed', title: 'native `store`, always compressed', storage: 'compressed' },
 ];
 
 export function isHoldfast(system: SystemName): boolean {
@@ -89,9 +94,9 @@ export function isHoldfast(system: SystemName): boolean {
 }
 
 /** Whether the system has an equivalent of the row's workload. */
-export function appliesTo({ request, pipeline, cachedShare, hasLease }: Row, system: SystemName): boolean {
+export function appliesTo({ request, pipeline, cachedShare, hasLease, storage }: Row, system: SystemName): boolean {
   if (isHoldfast(system)) return true;
-  if (request === 'realistic' || request === 'failover' || request === 'save') return false;
+  if (request === 'realistic' || request === 'failover' || request === 'save' || storage) return false;
   if (system === 'redis') return true;
   if (cachedShare !== undefined || hasLease === true) return false;
   if (request === 'SET' || request === 'GET') return system === 'floor' || pipeline === undefined;

@@ -286,13 +286,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 100_000,
     load: async () => (await import('./bad-requests.ts')).proveBadRequests,
   },
-  metrics: {
-    does: 'Scrapes a node SIZE times, and runs the benchmark with and without metrics.',
-    passesIf: 'a scrape takes at most 10 ms of CPU, and metrics at most 1 % of a request',
-    minutes: 3,
-    size: 1_000,
-    load: async () => (await import('../../../bench/src/costs/metrics.ts')).proveMetrics,
-  },
   'redis-round-trip': {
     does: 'Imports SIZE keys of all types from a Redis and exports them to another, under load and with a leader kill in each direction.',
     passesIf: 'both cutovers succeed, a second import changes nothing, and no key is missing, different or extra',
