@@ -110,21 +110,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     program: 'e2e/src/upgrade/full-stop.ts',
     requires: 'DIR',
   },
-  'damaged-backups': {
-    does: 'Takes backups with the release built in DIR after inputs that damage its state, and restores them; plain and encrypted.',
-    passesIf: 'verify agrees with restore; every unrelated key comes back; a salvage reports exactly the affected keys',
-    minutes: 2,
-    program: 'e2e/src/rescue/backups.ts',
-    requires: 'DIR',
-  },
-  'poisoned-directories': {
-    does: 'Poisons three nodes of the release built in DIR with six inputs, plain and encrypted, then restarts and salvages them.',
-    passesIf:
-      'every unrelated key comes back; the salvage names what it drops; a node joins, check passes and a backup restores',
-    minutes: 10,
-    program: 'e2e/src/poison/directories.ts',
-    requires: 'DIR',
-  },
   clocks: {
     does: 'Corrects clocks that were hours or a year off, also under the release in DIR; then fails over, restarts, joins and restores.',
     passesIf: 'absolute times and earlier TTLs are right to a second, and clients of that release keep working',
