@@ -1,10 +1,10 @@
-// npm run prove -- NAME [ARGUMENTS] | --list | --all
+// npm run prove -- NAME [ARGUMENTS | --smoke] | --list | --all
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { catalog, type SizedProof } from './proofs/catalog.ts';
 
 function usage(): number {
-  console.error(`usage: npm run prove -- NAME [SIZE] | --list | --all
+  console.error(`usage: npm run prove -- NAME [SIZE | --smoke] | --list | --all
   NAME  one of ${Object.keys(catalog).join(', ')}
   SIZE  a positive integer; --list explains it for each stress test`);
   return 2;
@@ -23,11 +23,11 @@ function runProgram(program: string, args: readonly string[]): number {
   return spawnSync(process.execPath, [...process.execArgv, path, ...args], { stdio: 'inherit' }).status ?? 1;
 }
 
-async function runSized(proof: SizedProof, args: readonly string[]): Promise<number> {
+async function runSized(proof: SizedProof, args: readonly string[], isSmoke: boolean): Promise<number> {
   const size = Number(args[0] ?? proof.size);
   // With size 0 a stress test would pass without testing anything.
   if (!Number.isSafeInteger(size) || size < 1 || args.length > 1) return usage();
-  const holds = await (await proof.load())(size);
+  const holds = await (await proof.load())(size, isSmoke);
   console.log(holds ? 'holds' : 'DOES NOT HOLD');
   return holds ? 0 : 1;
 }
@@ -52,7 +52,13 @@ async function main([name = '', ...args]: readonly string[]): Promise<number> {
   if (name === '--all' && args.length === 0) return runAll();
   const proof = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
   if (proof === undefined) return usage();
-  return 'program' in proof ? runProgram(proof.program, args) : runSized(proof, args);
+  const isSmoke = args.join() === '--smoke';
+  const words = isSmoke ? proof.smoke?.split(' ') : args;
+  if (words === undefined) {
+    console.error(`error: ${name} has no smoke mode`);
+    return 2;
+  }
+  return 'program' in proof ? runProgram(proof.program, words) : runSized(proof, words, isSmoke);
 }
 
 process.exitCode = await main(process.argv.slice(2));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
-import { failover } from '../src/failover.ts';
+import { faults, runWorkload } from '../src/kills/runner.ts';
+import { sessions } from '../src/kills/workloads.ts';
 
 interface Status {
   readonly leader: string | null;
@@ -34,9 +35,7 @@ describe('a cluster of processes', function () {
   });
 
   it('loses no acknowledged write when the leader is killed and restarted', async () => {
-    const { gapsMs, acknowledged, missing } = await failover(cluster, 3, () => {});
-    assert.equal(gapsMs.length, 3);
-    assert.ok(acknowledged > 100, `${acknowledged} writes`);
-    assert.deepEqual(missing, []);
+    const { summary } = await runWorkload(cluster, sessions(1), Array(3).fill(faults['kill-leader']));
+    assert.match(summary, /^\d{3,} acknowledged sessions are on every node/);
   });
 });

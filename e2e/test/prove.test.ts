@@ -14,7 +14,7 @@ describe('npm run prove', function () {
   this.timeout(120_000);
 
   it('refuses an unknown name, and a size that would test nothing', () => {
-    for (const args of [['all-killed', '0'], ['all-killed', 'abc'], ['constructor']]) {
+    for (const args of [['failover', '0'], ['failover', 'abc'], ['constructor']]) {
       const { status, stdout, stderr } = prove(...args);
       assert.deepEqual([status, stdout], [2, '']);
       assert.match(stderr, /^usage: npm run prove -- NAME/);

@@ -5,12 +5,15 @@ interface Description {
   readonly passesIf: string;
   /** A rough estimate for two cores. */
   readonly minutes: number;
+  /** The arguments of a short run, which the long tier makes with `--smoke`. It must need only Node.js. */
+  readonly smoke?: string;
 }
 
 /** Takes one number: kills, rounds, sessions, seconds or requests. */
 export interface SizedProof extends Description {
   readonly size: number;
-  readonly load: () => Promise<(size: number) => Promise<boolean>>;
+  /** With `isSmoke`, the result must not depend on speed. */
+  readonly load: () => Promise<(size: number, isSmoke: boolean) => Promise<boolean>>;
 }
 
 /** Parses its own arguments, and exits with 0 if it passes. */
@@ -75,18 +78,19 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 7,
     program: 'e2e/src/applications/overload-main.ts',
   },
-  'all-killed': {
-    does: 'Kills all three nodes at once under 8 writers, SIZE times.',
-    passesIf: 'no acknowledged write is lost',
-    minutes: 1,
-    size: 10,
-    load: async () => (await import('./all-killed.ts')).proveAllKilled,
+  kills: {
+    does: 'Runs stores, increments and transfers while the leader is killed or frozen, or all nodes are killed. Options: --rounds, --workloads, --faults.',
+    passesIf: 'no acknowledged write is lost or applied twice, and the history of the transfers is linearizable',
+    minutes: 5,
+    program: 'e2e/src/kills/main.ts',
+    smoke: '--rounds 1',
   },
   'lost-quorum': {
     does: 'Destroys two of three disks after SIZE writes, recovers the survivor and adds two nodes; plain and encrypted.',
     passesIf: "every write in the survivor's log is there, no revision repeats, and the client was not restarted",
     minutes: 1,
     size: 5_000,
+    smoke: '200',
     load: async () => (await import('./lost-quorum.ts')).proveLostQuorum,
   },
   copies: {
@@ -94,6 +98,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'every copy is refused; members and data are unchanged; a move and a disk replacement still work',
     minutes: 1,
     size: 1,
+    smoke: '1',
     load: async () => (await import('./copies.ts')).proveCopies,
   },
   'old-directories': {
@@ -129,6 +134,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'all nodes have equal hashes, the leader does not change and no request takes 500 ms',
     minutes: 2,
     size: 200_000,
+    smoke: '10000',
     load: async () => (await import('./snapshot.ts')).proveSnapshot,
   },
   footprint: {
@@ -136,6 +142,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'the median list by user takes at most 20 ms',
     minutes: 3,
     size: 100_000,
+    smoke: '2000',
     load: async () => (await import('../../../bench/src/costs/footprint.ts')).proveFootprint,
   },
   growth: {
@@ -144,20 +151,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 15,
     size: 1_000_000,
     load: async () => (await import('../../../bench/src/costs/growth.ts')).proveGrowth,
-  },
-  increments: {
-    does: 'Increments 10 counters from 16 workers while the leader is killed SIZE times.',
-    passesIf: 'counters equal the acknowledged increments, plus at most the unknown ones',
-    minutes: 1,
-    size: 20,
-    load: async () => (await import('./increments.ts')).proveIncrements,
-  },
-  transfers: {
-    does: 'Transfers money between 100 sessions in transactions while the leader is killed SIZE times.',
-    passesIf: 'the total is constant and the history is linearizable',
-    minutes: 1,
-    size: 5,
-    load: async () => (await import('./transfers.ts')).proveTransfers,
   },
   'redis-order': {
     does: 'Runs Redis pipelines, transactions and scripts through SIZE rounds of partitions and kills. Needs root.',
@@ -185,6 +178,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'skipBelow at least halves the log entries',
     minutes: 3,
     size: 60,
+    smoke: '2',
     load: async () => (await import('./touches.ts')).proveTouches,
   },
   backup: {
@@ -234,6 +228,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',
     minutes: 5,
     size: 1_000_000,
+    smoke: '24000',
     load: async () => (await import('./bot-flood.ts')).proveBotFlood,
   },
   'new-clients': {
@@ -241,6 +236,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'CPU per connect <= 4 ms (node), 10 ms (client); all served in 5 s, 2 s after a kill; no extra election',
     minutes: 1,
     size: 300,
+    smoke: '12',
     load: async () => (await import('./new-clients.ts')).proveNewClients,
   },
   founding: {
@@ -248,6 +244,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'each round forms one cluster with all nodes',
     minutes: 10,
     size: 50,
+    smoke: '1',
     load: async () => (await import('./founding.ts')).proveFounding,
   },
   readiness: {
@@ -262,6 +259,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'no request fails',
     minutes: 2,
     size: 100_000,
+    smoke: '1000',
     load: async () => (await import('../../../bench/src/costs/http-api.ts')).proveHttpApi,
   },
   'bad-requests': {
@@ -269,6 +267,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'writes take under 2 s, memory grows by at most 64 MiB, and idle non-Redis connections close',
     minutes: 5,
     size: 100_000,
+    smoke: '500',
     load: async () => (await import('./bad-requests.ts')).proveBadRequests,
   },
   'redis-round-trip': {

@@ -1,8 +1,10 @@
+import assert from 'node:assert/strict';
 import { Client, type LoadedSession, RequestError } from '@holdfast/client';
-import { checkHistory, type Operation } from '../../packages/linearizability/src/index.ts';
-import type { ClusterProcess } from './cluster-process.ts';
-import { underLeaderKills } from './leader-kills.ts';
+import { checkHistory, type Operation } from '../../../packages/linearizability/src/index.ts';
+import type { Workload } from './runner.ts';
 
+const accounts = 100;
+const clients = 32;
 const balance = 1_000;
 const NANOSECONDS_PER_MS = 1_000_000;
 
@@ -12,31 +14,8 @@ interface Account {
   readonly transfer: string;
 }
 
-export interface TransfersSize {
-  readonly kills: number;
-  readonly accounts: number;
-  readonly clients: number;
-}
-
-export interface TransfersReport {
-  readonly transferred: number;
-  /** Somebody else was faster: the guards did not hold, and nothing was done. */
-  readonly outrun: number;
-  readonly unknown: number;
-  readonly expectedTotal: number;
-  readonly total: number;
-  readonly unhandled: number;
-  /** Reads of accounts, and both sides of transfers: could one copy, doing one after another, have answered so? */
-  readonly history: { readonly operations: number; readonly isLinearizable: boolean; readonly explanation: string };
-}
-
-/** Money goes from session to session by transactions with guards, while leaders die: its sum stays. */
-export async function transfers(
-  cluster: ClusterProcess,
-  { kills, accounts, clients }: TransfersSize,
-  report: (line: string) => void,
-): Promise<TransfersReport> {
-  const nodes = cluster.addresses;
+/** Money moves between sessions in transactions with guards. Its sum must stay, and the history be linearizable. */
+export const transfers: Workload = async ({ addresses: nodes }, drive) => {
   const tellers = Array.from({ length: clients }, (_, number) => {
     const first = number % nodes.length;
     const options = { nodes: [...nodes.slice(first), ...nodes.slice(0, first)], timeoutMs: 5_000 };
@@ -46,37 +25,22 @@ export async function transfers(
   if (one === undefined) throw new Error('no clients');
   try {
     await Promise.all(Array.from({ length: accounts }, (_, i) => one.open(`account-${i}`)));
-    const work = async (teller: Teller, stop: AbortSignal): Promise<void> => {
-      for (let i = teller.number * 7; !stop.aborted; i += 13) {
-        await teller.transfer(`account-${i % accounts}`, `account-${(i * 31 + 1) % accounts}`);
-      }
-    };
-    const load = async (stop: AbortSignal): Promise<void> => {
-      await Promise.all(tellers.map((teller) => work(teller, stop)));
-    };
-    const { unhandled } = await underLeaderKills(cluster, kills, load, report);
+    await drive(tellers.map((teller) => () => teller.transferNext()));
     let total = 0;
     for (let i = 0; i < accounts; i += 1) total += (await one.read(`account-${i}`, 20_000)).data.balance;
     const sum = (of: (teller: Teller) => number) => tellers.reduce((before, teller) => before + of(teller), 0);
-    return {
-      transferred: sum(({ transferred }) => transferred),
-      outrun: sum(({ outrun }) => outrun),
-      unknown: sum(({ unknown }) => unknown),
-      expectedTotal: accounts * balance,
-      total,
-      unhandled,
-      history: judge(tellers.flatMap(({ operations }) => operations)),
-    };
+    assert.equal(total, accounts * balance);
+    const operations = tellers.flatMap((teller) => teller.operations);
+    const result = checkHistory({ seed: null, skewMs: 0, lateMs: 0, operations, nemesis: [], finals: [] });
+    assert.ok(result.ok, result.verdict === 'violation' ? result.explanation : result.verdict);
+    const transferred = sum((teller) => teller.transferred);
+    assert.ok(transferred > 0);
+    const counts = `${transferred} transfers, ${sum(({ outrun }) => outrun)} outrun, ${sum(({ unknown }) => unknown)} unknown`;
+    return `${counts}; a history of ${operations.length} operations is linearizable`;
   } finally {
     await Promise.all(tellers.map((teller) => teller.close()));
   }
-}
-
-function judge(operations: readonly Operation[]): TransfersReport['history'] {
-  const result = checkHistory({ seed: null, skewMs: 0, lateMs: 0, operations, nemesis: [], finals: [] });
-  const explanation = result.verdict === 'violation' ? result.explanation : result.verdict;
-  return { operations: operations.length, isLinearizable: result.ok, explanation };
-}
+};
 
 /** One client that moves money, and notes what it asked and was told. */
 class Teller {
@@ -118,9 +82,10 @@ class Teller {
     return session;
   }
 
-  /** Moves a tenth of what `from` has, unless one of them changes meanwhile. */
-  async transfer(from: string, to: string): Promise<void> {
-    if (from === to) return;
+  /** Moves a tenth of an account to another, unless one of them changes meanwhile. False if there was no reply. */
+  async transferNext(): Promise<boolean> {
+    const i = this.number * 7 + this.#transfers * 13;
+    const [from, to] = [`account-${i % accounts}`, `account-${(i * 31 + 1) % accounts}`];
     this.#transfers += 1;
     const transfer = `${this.number}.${this.#transfers}`;
     let sides: Side[] = [];
@@ -138,11 +103,13 @@ class Teller {
       else this.outrun += 1;
       const revision = results[0]?.operation === 'patch' ? results[0].answer.revision : undefined;
       if (revision !== undefined) this.#note(sides, transfer, callNs, { ok: true, rev: revision });
+      return true;
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
-      if (error.code !== 'OUTCOME_UNKNOWN') return;
+      if (error.code !== 'OUTCOME_UNKNOWN') return false;
       this.unknown += 1;
       this.#note(sides, transfer, callNs, undefined);
+      return false;
     }
   }
 
