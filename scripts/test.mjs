@@ -19,7 +19,7 @@ const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|ses
 const sensitive = 'client|transport';
 /** The other packages start nodes in the test process, on ephemeral ports. */
 const others = [`packages/!(simulation|cli|${pure}|${sensitive})`];
-/** The scenarios with such nodes. The rest start processes on ports from `bench/src/free-port.ts`. */
+/** The scenarios with such nodes. The rest start processes on ports from `e2e/src/free-port.ts`. */
 const embedded = ['e2e/test/@(outage|readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [

@@ -1,4 +1,4 @@
-import { Histogram } from './histogram.ts';
+import { Histogram } from '../../e2e/src/histogram.ts';
 import type { Measurement, RunReport } from './model.ts';
 
 export const loadInFlight = 256;

@@ -3,8 +3,6 @@
 /** `other` is the Holdfast of another clone, and `floor` a bare Node.js cluster. */
 export type SystemName = 'holdfast' | 'other' | 'redis' | 'etcd' | 'floor';
 
-export const valueSizeBytes = 512;
-
 /** The client side of one system, through its own library. */
 export interface Driver {
   /** Resolves once the system acknowledged the write as durably as it was set up to. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import { Histogram } from '../src/histogram.ts';
+import { Histogram } from '../../e2e/src/histogram.ts';
 import { runArrivals } from '../src/realistic/arrivals.ts';
 
 describe('open loop', () => {

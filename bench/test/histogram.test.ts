@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { Histogram } from '../src/histogram.ts';
+import { Histogram } from '../../e2e/src/histogram.ts';
 
 function histogramOf(values: readonly number[]): Histogram {
   const histogram = new Histogram();

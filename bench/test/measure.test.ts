@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { ticksOf } from '../src/cpu.ts';
-import { Histogram } from '../src/histogram.ts';
+import { ticksOf } from '../../e2e/src/cpu.ts';
+import { Histogram } from '../../e2e/src/histogram.ts';
+import { idOf, idsOf, sampleValue } from '../../e2e/src/workload.ts';
 import { summarise } from '../src/measure.ts';
 import type { RunReport } from '../src/model.ts';
-import { idOf, idsOf, sampleValue } from '../src/workload.ts';
 
 const frame = { system: 'holdfast', mode: 'pipelined', workload: 'store', inFlight: 16, seconds: 2 } as const;
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { Choice } from '../../e2e/src/workload.ts';
 import { UsageError } from '../src/arguments.ts';
 import { readCommands } from '../src/floor/commands.ts';
 import { summarise } from '../src/measure.ts';
@@ -10,7 +11,6 @@ import { TrafficClient } from '../src/traffic/client.ts';
 import { parseOptions } from '../src/traffic/options.ts';
 import { encodeCommand, RedisConnection } from '../src/traffic/redis-connection.ts';
 import { trafficTable } from '../src/traffic/table.ts';
-import { Choice } from '../src/workload.ts';
 
 describe('traffic benchmark', () => {
   let server: Server | undefined;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
-import { freePort } from '../../bench/src/free-port.ts';
+import { freePort } from './free-port.ts';
 import { type CommandResult, Program, runProgram } from './program.ts';
 
 const READY_TIMEOUT_MS = 180_000;

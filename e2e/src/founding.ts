@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { freePorts } from '../../bench/src/free-port.ts';
 import { NodeProcess } from './cluster-process.ts';
+import { freePorts } from './free-port.ts';
 import { sleep, until } from './waiting.ts';
 
 /** What is done to one node while all start; the others are just started. */

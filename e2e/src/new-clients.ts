@@ -1,9 +1,9 @@
 /** What a new client costs, and what becomes of a cluster when hundreds come at once. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
-import { cpuUsOf } from '../../bench/src/cpu.ts';
 import { ClientCrowd } from './client-crowd.ts';
 import { ClusterProcess } from './cluster-process.ts';
+import { cpuUsOf } from './cpu.ts';
 
 const processes = 3;
 /** Clients that come before those that are measured: both ends compile their code then. */

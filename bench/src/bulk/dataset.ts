@@ -1,7 +1,6 @@
 /** Sessions that are computed from their index, so that loading and verifying need no memory per session. */
 import { randomBytes } from 'node:crypto';
-import { valueSizeBytes } from '../model.ts';
-import { mix } from '../workload.ts';
+import { mix, valueSizeBytes } from '../../../e2e/src/workload.ts';
 
 export const ttlMs = 86_400_000;
 /** The one key that is stored besides the sessions. It never expires. */

@@ -1,5 +1,6 @@
 /** This clone's results as Markdown, for the sizing and benchmark pages. */
-import { markdownTable, rounded } from '../report.ts';
+import { markdownTable } from '../../../e2e/src/markdown-table.ts';
+import { rounded } from '../report.ts';
 import type { Figures } from './scenario.ts';
 
 /** Of filling a node, restarting it and copying its data. */

@@ -2,9 +2,9 @@
 
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { descendantsCpuUs } from '../../../e2e/src/cpu.ts';
 import { memoryOf } from '../../../e2e/src/memory-of.ts';
 import { Program } from '../../../e2e/src/program.ts';
-import { descendantsCpuUs } from '../cpu.ts';
 
 export interface Usage {
   readonly seconds: number;

@@ -1,8 +1,8 @@
 /** Sends requests on a schedule and records their latency. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Histogram } from '../histogram.ts';
+import { Histogram } from '../../../e2e/src/histogram.ts';
+import { Choice } from '../../../e2e/src/workload.ts';
 import type { Arrivals, RunReport } from '../model.ts';
-import { Choice } from '../workload.ts';
 
 interface Clock {
   nowMs(): number;

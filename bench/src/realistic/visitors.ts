@@ -1,7 +1,7 @@
 /** A constant number of visitors whose sessions pass through the life cycle of a web session. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Client } from '@holdfast/client';
-import { Choice } from '../workload.ts';
+import { Choice } from '../../../e2e/src/workload.ts';
 
 const ttlMs = 86_400_000;
 /** A visitor leaves by shortening the TTL, so the share of expiries is independent of the rate and the run's length. */

@@ -1,5 +1,5 @@
+import { freePorts } from '../../../e2e/src/free-port.ts';
 import { isLeader } from '../drivers/etcd.ts';
-import { freePorts } from '../free-port.ts';
 import { waitFor } from '../processes.ts';
 import type { System } from './system.ts';
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import { freePorts } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
 import { buildProgram } from '../client-process.ts';
-import { freePorts } from '../free-port.ts';
 import type { System } from './system.ts';
 
 export const floor: System = {

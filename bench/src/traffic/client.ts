@@ -1,6 +1,7 @@
 /** The traffic benchmark's part of a client process. */
+
+import { Choice } from '../../../e2e/src/workload.ts';
 import type { Traffic } from '../model.ts';
-import { Choice } from '../workload.ts';
 import { dataSetNumberOf, idsFor, openSender, type Sender } from './senders.ts';
 
 /** Keys that a connection creates at once, and the connections that do so. */

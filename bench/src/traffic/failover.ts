@@ -1,7 +1,7 @@
 /** The time from the leader's SIGKILL until a new write is acknowledged. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
-import { Histogram } from '../histogram.ts';
+import { Histogram } from '../../../e2e/src/histogram.ts';
 import { summarise } from '../measure.ts';
 import type { Measurement } from '../model.ts';
 import type { RunningSystem } from '../systems/system.ts';

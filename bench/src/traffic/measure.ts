@@ -1,7 +1,7 @@
 /** Measures one row on systems that are running. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { cpuUsOf } from '../../../e2e/src/cpu.ts';
 import type { ClientProcess } from '../client-process.ts';
-import { cpuUsOf } from '../cpu.ts';
 import { loadInFlight, summarise } from '../measure.ts';
 import type { Measurement, RunReport } from '../model.ts';
 import type { Scene } from '../processes.ts';

@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { commandIn } from '../../../e2e/src/cluster-process.ts';
+import { valueSizeBytes } from '../../../e2e/src/workload.ts';
 import { integer, names, number, UsageError } from '../arguments.ts';
-import { type SystemName, valueSizeBytes } from '../model.ts';
+import type { SystemName } from '../model.ts';
 import { findProgram } from '../processes.ts';
 import { type Row, rows, trafficSystems } from './rows.ts';
 

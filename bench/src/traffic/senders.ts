@@ -1,7 +1,8 @@
 /** How each kind of request is sent to each system, and which data it needs. */
+
+import { idOf, sampleValue, userOf } from '../../../e2e/src/workload.ts';
 import { connect } from '../drivers/connect.ts';
 import type { NativeOperation, RedisCommand, Traffic } from '../model.ts';
-import { idOf, sampleValue, userOf } from '../workload.ts';
 import { encodeCommand, RedisConnection } from './redis-connection.ts';
 
 /** One connection. Keys are numbers from 0. */

@@ -1,6 +1,8 @@
 /** The results as Markdown: a line for each row and figure, and a column for each system. */
+
+import { markdownTable } from '../../../e2e/src/markdown-table.ts';
 import type { Measurement, SystemName } from '../model.ts';
-import { markdownTable, rounded } from '../report.ts';
+import { rounded } from '../report.ts';
 import { type Figure, type Row, trafficSystems } from './rows.ts';
 
 const titles: Partial<Record<SystemName, string>> = { holdfast: 'Holdfast', redis: 'Redis' };

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { Client } from '@holdfast/client';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { HoldfastStore } from '../../../packages/express-session/src/index.ts';
 import { Application } from '../applications/application.ts';
 import { serveExpress } from '../applications/express.ts';
 import { install } from '../applications/install.ts';
 import { stacks } from '../applications/stacks.ts';
+import { freePort } from '../free-port.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
 export async function checkApplications(cluster: SecuredCluster): Promise<string> {

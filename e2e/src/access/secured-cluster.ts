@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import type { CommandResult } from '../program.ts';
 
 interface SecuredNode {

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { freePort } from '../../../bench/src/free-port.ts';
+import { freePort } from '../free-port.ts';
 import { sleep } from '../waiting.ts';
 import { Application } from './application.ts';
 import type { Deployment } from './deployment.ts';

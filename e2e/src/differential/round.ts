@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
 import { type Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
 import { Random } from '../../../packages/simulation/src/world/random.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { addNode, type RedisNode } from '../large-data/samples.ts';
 import { sleep, until } from '../waiting.ts';
 import { dumpKeys } from './key-dump.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
-import { freePort } from '../../../bench/src/free-port.ts';
 import type { ClusterProcess, NodeProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 
 export const MEBIBYTE = 1_048_576;
 export const longText = 'é'.repeat(16_384);

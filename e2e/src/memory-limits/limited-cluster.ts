@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
 
 /** Ports on 127.0.0.1. */

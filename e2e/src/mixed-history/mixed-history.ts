@@ -3,7 +3,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { freePort } from '../../../bench/src/free-port.ts';
 import {
   checkHistory,
   type ObservedTransaction,
@@ -11,6 +10,7 @@ import {
   type Result,
 } from '../../../packages/linearizability/src/index.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
 import { type Door, token } from './door.ts';

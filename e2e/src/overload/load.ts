@@ -1,5 +1,5 @@
 /** Open and closed loops over a `Target`. */
-import { Histogram } from '../../../bench/src/histogram.ts';
+import { Histogram } from '../histogram.ts';
 import { sleep } from '../waiting.ts';
 import type { Result, Target } from './targets.ts';
 

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { print } from '../proofs/telling.ts';
 import { type Setup, scenarios } from './scenarios.ts';
 

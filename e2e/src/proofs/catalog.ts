@@ -143,14 +143,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 3,
     size: 100_000,
     smoke: '2000',
-    load: async () => (await import('../../../bench/src/costs/footprint.ts')).proveFootprint,
+    load: async () => (await import('../costs/footprint.ts')).proveFootprint,
   },
   growth: {
     does: 'Compares CPU per store and per get with SIZE sessions and with 10,000.',
     passesIf: 'a store costs at most 1.3 times as much',
     minutes: 15,
     size: 1_000_000,
-    load: async () => (await import('../../../bench/src/costs/growth.ts')).proveGrowth,
+    load: async () => (await import('../costs/growth.ts')).proveGrowth,
   },
   'redis-order': {
     does: 'Runs Redis pipelines, transactions and scripts through SIZE rounds of partitions and kills. Needs root.',
@@ -260,7 +260,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     minutes: 2,
     size: 100_000,
     smoke: '1000',
-    load: async () => (await import('../../../bench/src/costs/http-api.ts')).proveHttpApi,
+    load: async () => (await import('../costs/http-api.ts')).proveHttpApi,
   },
   'bad-requests': {
     does: 'Sends SIZE malformed requests to each port, beside 1,000 idle connections.',
@@ -296,7 +296,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms',
     minutes: 2,
     size: 1_000_000,
-    load: async () => (await import('../../../bench/src/costs/large-collections.ts')).proveLargeCollections,
+    load: async () => (await import('../costs/large-collections.ts')).proveLargeCollections,
   },
   'power-cuts': {
     does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',

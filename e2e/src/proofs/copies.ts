@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { until } from '../waiting.ts';
 import { print } from './telling.ts';
 

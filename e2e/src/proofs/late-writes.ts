@@ -3,8 +3,8 @@ import { request } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess, command, commandIn } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { print } from './telling.ts';
 

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../../bench/src/free-port.ts';
 import { plainEnvironment } from '../adoption/run.ts';
+import { freePorts } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { until } from '../waiting.ts';
 import { print, seconds } from './telling.ts';

@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { Browser } from '../../../packages/session-store/test/browser.ts';
 import { plainEnvironment } from '../adoption/run.ts';
 import { pack } from '../adoption/ways.ts';
 import { ClusterProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { buildApplication, reactRouterVersion } from '../react-router/application.ts';
 import { until } from '../waiting.ts';

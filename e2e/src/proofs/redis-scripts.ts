@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess, holdfast } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { print } from './telling.ts';
 
 /** The most that one write may change. */

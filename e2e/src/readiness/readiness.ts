@@ -1,8 +1,8 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { Mount, NodeDisks } from '../mounts.ts';
 import { sleep, until } from '../waiting.ts';
 import { NodeWatcher, type Reaction } from './node-watcher.ts';

@@ -2,9 +2,10 @@
  * Migrates a Redis into a cluster and on into a second Redis, under load and with a leader kill in each direction.
  * During the export, the first Redis gets the same writes as the cluster, so both Redis servers must end up equal.
  */
-import { freePort } from '../../../bench/src/free-port.ts';
+
 import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
 import { ClusterProcess, command, holdfast, type NodeProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { memoryOf } from '../memory-of.ts';
 import { Program } from '../program.ts';
 import { mebibytes, print, seconds } from '../proofs/telling.ts';

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join, resolve } from 'node:path';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
+import { freePort } from '../free-port.ts';
 import { connectRedis } from './connect-redis.ts';
 import { ioredis } from './ioredis.ts';
 import { redisPy } from './redis-py.ts';

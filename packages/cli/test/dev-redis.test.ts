@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { command } from '../../../e2e/src/cluster-process.ts';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
 import { Wire } from '../../redis/test/wire.ts';
 

@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { freePort } from '../../../bench/src/free-port.ts';
 import { command as program } from '../../../e2e/src/cluster-process.ts';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
 import { until } from '../../../e2e/src/waiting.ts';
 import { outputOf } from '../src/output-stream.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { Client, type ClientOptions } from '@holdfast/client';
 import { encodeProof, formatToken, handshakeProof, type TokenInfo, verifierOf } from '@holdfast/protocol';
 import { createDialler } from '@holdfast/transport/dialler';
-import { freePort } from '../../../bench/src/free-port.ts';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
 import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
 import { Wire } from '../../redis/test/wire.ts';

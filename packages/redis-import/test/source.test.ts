@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../../bench/src/free-port.ts';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { startRedisServer } from '../../redis/test/redis-server.ts';
 import { type ImportOptions, parseRedisUrl } from '../src/index.ts';
 import { Fixture, fill, from, saying, startReplicaOf, until } from './fixture.ts';

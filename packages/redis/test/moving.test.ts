@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis6';
 import { createClient } from 'redis';
-import { freePort } from '../../../bench/src/free-port.ts';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';

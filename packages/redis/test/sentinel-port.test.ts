@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { splitHostPort } from '@holdfast/base';
 import { Redis } from 'ioredis';
-import { freePort } from '../../../bench/src/free-port.ts';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
-import { freePort } from '../../../bench/src/free-port.ts';
+import { freePort } from '../../../e2e/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
 import { skip } from '../../base/test/skip.ts';
 import { type RedisNode, startRedisNode } from './redis-node.ts';

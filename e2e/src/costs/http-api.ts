@@ -1,9 +1,9 @@
 /** How fast the HTTP API is, beside the native client: the same stores and reads, as many at a time. */
 import { Agent, request } from 'node:http';
 import { Client } from '@holdfast/client';
-import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
-import { print } from '../../../e2e/src/proofs/telling.ts';
+import { ClusterProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
+import { print } from '../proofs/telling.ts';
 
 const AT_ONCE = 64;
 const SESSIONS = 1_000;

@@ -1,5 +1,6 @@
 /** Ids, values and the choice of the next operation: the same for every system and every run of one seed. */
-import { valueSizeBytes } from './model.ts';
+
+export const valueSizeBytes = 512;
 
 /** 36 bytes, in the form of a UUID, spread over the whole key space. */
 export function idOf(index: number): string {

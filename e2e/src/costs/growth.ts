@@ -1,6 +1,6 @@
 /** What an operation costs with many sessions and with few. Two clusters take turns, as the speed of a machine drifts. */
 
-import { print } from '../../../e2e/src/proofs/telling.ts';
+import { print } from '../proofs/telling.ts';
 import { printMemory } from './footprint.ts';
 import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
 

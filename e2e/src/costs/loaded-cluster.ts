@@ -1,5 +1,5 @@
 import { Client } from '@holdfast/client';
-import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
+import { ClusterProcess } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { Choice, idsOf, sampleValue, userOf } from '../workload.ts';
 

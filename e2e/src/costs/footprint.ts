@@ -1,7 +1,7 @@
 /** What nodes take for sessions, and how long a list takes while the engine has none of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { memoryOf } from '../../../e2e/src/memory-of.ts';
-import { print } from '../../../e2e/src/proofs/telling.ts';
+import { memoryOf } from '../memory-of.ts';
+import { print } from '../proofs/telling.ts';
 import { userOf } from '../workload.ts';
 import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
-import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
-import { addNode, redisOf } from '../../../e2e/src/large-data/samples.ts';
-import { memoryOf } from '../../../e2e/src/memory-of.ts';
-import { print } from '../../../e2e/src/proofs/telling.ts';
-import { sleep } from '../../../e2e/src/waiting.ts';
 import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
-import { markdownTable } from '../report.ts';
+import { ClusterProcess } from '../cluster-process.ts';
+import { addNode, redisOf } from '../large-data/samples.ts';
+import { markdownTable } from '../markdown-table.ts';
+import { memoryOf } from '../memory-of.ts';
+import { print } from '../proofs/telling.ts';
+import { sleep } from '../waiting.ts';
 import { quantile, timed } from './timing.ts';
 
 type Command = readonly [name: string, ...argumentsAfterKey: (string | number)[]];
