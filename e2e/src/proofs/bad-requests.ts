@@ -1,7 +1,7 @@
 import { besiege, type Siege } from '../strangers/siege.ts';
 import { mebibytes, print } from './telling.ts';
 
-export async function proveBadRequests(requests: number, isSmoke: boolean): Promise<boolean> {
+export async function proveBadRequests(requests: number): Promise<boolean> {
   const { sieges, ended } = await besiege(requests);
   for (const { port, perSecond, memoryBytes, writes, longestGapMs, silentLeft } of sieges) {
     const [before, after] = memoryBytes.map(mebibytes);
@@ -16,5 +16,5 @@ export async function proveBadRequests(requests: number, isSmoke: boolean): Prom
   const goesOn = ({ writes, longestGapMs }: Siege) => writes > 0 && longestGapMs <= 2_000;
   // Pools of Redis clients open connections long before they use them, and Redis lets them.
   const endsSilence = ({ port, silentLeft }: Siege) => silentLeft === 0 || port === 'Redis' || port === 'Sentinel';
-  return ended === 0 && sieges.every((siege) => isSmoke || (isSteady(siege) && goesOn(siege) && endsSilence(siege)));
+  return ended === 0 && sieges.every((siege) => isSteady(siege) && goesOn(siege) && endsSilence(siege));
 }

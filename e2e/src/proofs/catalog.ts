@@ -90,7 +90,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: "every write in the survivor's log is there, no revision repeats, and the client was not restarted",
     minutes: 1,
     size: 5_000,
-    smoke: '200',
     load: async () => (await import('./lost-quorum.ts')).proveLostQuorum,
   },
   copies: {
@@ -98,7 +97,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'every copy is refused; members and data are unchanged; a move and a disk replacement still work',
     minutes: 1,
     size: 1,
-    smoke: '1',
     load: async () => (await import('./copies.ts')).proveCopies,
   },
   'old-directories': {
@@ -134,7 +132,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'all nodes have equal hashes, the leader does not change and no request takes 500 ms',
     minutes: 2,
     size: 200_000,
-    smoke: '10000',
     load: async () => (await import('./snapshot.ts')).proveSnapshot,
   },
   footprint: {
@@ -178,7 +175,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'skipBelow at least halves the log entries',
     minutes: 3,
     size: 60,
-    smoke: '2',
     load: async () => (await import('./touches.ts')).proveTouches,
   },
   backup: {
@@ -228,7 +224,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',
     minutes: 5,
     size: 1_000_000,
-    smoke: '24000',
     load: async () => (await import('./bot-flood.ts')).proveBotFlood,
   },
   'new-clients': {
@@ -236,7 +231,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'CPU per connect <= 4 ms (node), 10 ms (client); all served in 5 s, 2 s after a kill; no extra election',
     minutes: 1,
     size: 300,
-    smoke: '12',
     load: async () => (await import('./new-clients.ts')).proveNewClients,
   },
   founding: {
@@ -244,7 +238,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'each round forms one cluster with all nodes',
     minutes: 10,
     size: 50,
-    smoke: '1',
     load: async () => (await import('./founding.ts')).proveFounding,
   },
   readiness: {
@@ -259,7 +252,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'no request fails',
     minutes: 2,
     size: 100_000,
-    smoke: '1000',
     load: async () => (await import('../costs/http-api.ts')).proveHttpApi,
   },
   'bad-requests': {
@@ -267,7 +259,6 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'writes take under 2 s, memory grows by at most 64 MiB, and idle non-Redis connections close',
     minutes: 5,
     size: 100_000,
-    smoke: '500',
     load: async () => (await import('./bad-requests.ts')).proveBadRequests,
   },
   'redis-round-trip': {

@@ -1,7 +1,7 @@
 import { type ClientCost, costOfClients, stormOfClients } from '../new-clients.ts';
 import { print, seconds } from './telling.ts';
 
-export async function proveNewClients(clients: number, isSmoke: boolean): Promise<boolean> {
+export async function proveNewClients(clients: number): Promise<boolean> {
   const shown = ({ nodeMs, clientMs }: ClientCost) => `node ${nodeMs.toFixed(1)} ms, client ${clientMs.toFixed(1)} ms`;
   const direct = await costOfClients(clients, 'direct');
   print(`processor time for each new client: ${shown(direct)}`);
@@ -11,7 +11,6 @@ export async function proveNewClients(clients: number, isSmoke: boolean): Promis
   for (const { killed, servedMs, isDeposed } of kills) {
     print(`${killed} killed: all served after ${seconds(servedMs)}${isDeposed ? ', and the leader was DEPOSED' : ''}`);
   }
-  if (isSmoke) return kills.length === 2;
   const isCheap = direct.nodeMs <= 4 && direct.clientMs <= 10;
   return isCheap && openedMs <= 5_000 && kills.every(({ servedMs, isDeposed }) => servedMs <= 2_000 && !isDeposed);
 }
