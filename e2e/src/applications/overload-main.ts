@@ -56,10 +56,9 @@ async function overload(deployment: Deployment, capacity: number, timeouts: 'lon
   await deployment.settle();
   let isExact = true;
   for (const { name, keys, program } of senders) {
-    await program.succeeded();
     const counters = (await deployment.call(balancer, 'MGET', ...keys)).split(',').map(Number);
     const excess = counters.reduce((sum, counter) => sum + Math.max(0, counter - count), 0);
-    const failures = program.stdout.match(/^failed.*/gm) ?? [];
+    const failures = program.output.match(/^(failed|Exception|Traceback).*/gm) ?? [];
     print(
       `  ${name}: ${count * keys.length} increments, ${excess} too many, ${failures.length} failures ${failures[0] ?? ''}`,
     );

@@ -78,8 +78,8 @@ const express = (release: number, client: string, ...blocks: string[]): Stack =>
 });
 
 export const stacks = {
-  'Spring Session': spring(),
-  'Spring indexed': spring('indexed'),
+  'Spring Session': { ...spring(), limitations: ['freeze'] },
+  'Spring indexed': { ...spring('indexed'), limitations: ['freeze'] },
   'Spring on Jedis': spring('jedis'),
   Redisson: {
     blocks: ['redisson'],
@@ -104,6 +104,7 @@ export const stacks = {
       await new Program(build, { cwd: join(cache, 'go'), env: { ...process.env, PATH } }).succeeded();
     },
     command: () => ['./scs'],
+    limitations: ['freeze'],
   },
   'oauth2-proxy': {
     blocks: ['oauth2-proxy'],

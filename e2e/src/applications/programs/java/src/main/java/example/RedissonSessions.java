@@ -72,6 +72,8 @@ public class RedissonSessions {
     if (cache == null) return stored;
     var bucket = cache.<String>getBucket(key);
     for (int tries = 0; tries < 100 && !Objects.equals(bucket.get(), stored); tries++) Thread.sleep(100);
-    return bucket.get();
+    // A miss goes to the store.
+    var cached = bucket.get();
+    return cached == null ? stored : cached;
   }
 }
