@@ -9,7 +9,7 @@ const RETRY_MS = 50;
 const PROGRESS = 20;
 
 /** Sends one request, and resolves with whether it was acknowledged. */
-export type Worker = () => Promise<boolean>;
+type Worker = () => Promise<boolean>;
 
 /**
  * Prepares its workers, has `drive` repeat them during the faults, and then checks the cluster's data.
