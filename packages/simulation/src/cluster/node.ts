@@ -51,6 +51,7 @@ export class RunningNode {
       world.counts.copiesRefusedByPeers += 1;
     };
     watchCopies(this.replica, world.copyLives, countRefusal, fail);
+    this.#fire('start');
   }
 
   /** Called at the end of every event that reached this node. */

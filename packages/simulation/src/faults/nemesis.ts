@@ -82,5 +82,6 @@ export class Nemesis {
 /** Most faults are short, so that clients get answers between them. Some outlast several election timeouts. */
 function lengthMs(kind: FaultKind, random: Random, runMs: number): number {
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
+  if (kind === 'forwarding') return random.between(300, 1_500);
   return random.between(5, random.pick([50, 50, 300, 300, 1_500, 0.6 * runMs]));
 }

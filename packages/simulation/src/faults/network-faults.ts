@@ -3,6 +3,8 @@ import type { LinkState } from '../host/link.ts';
 import { trappedProtocols, type Weather } from '../host/network.ts';
 import { type Fault, installed, type Target } from './fault.ts';
 
+const FAILOVER_MS_MAX = 3_000;
+
 export const networkFaults = {
   loss: ({ world }) => changeWeather(world, { lost: world.random.nemesis.pick([0.01, 0.1, 0.4]) }),
   duplication: ({ world }) => changeWeather(world, { duplicated: world.random.nemesis.pick([0.05, 0.5]) }),
@@ -37,6 +39,26 @@ export const networkFaults = {
     const share = nemesis.pick([0.4, 1]);
     const state = nemesis.pick(['lossy', 'lossy', 'stalled'] as const);
     return setLinks(target, state, (from, to) => (isDeaf ? to : from) === deaf && nemesis.chance(share));
+  },
+
+  /** A follower no longer hears the leader. Once it forwards its callers' requests, that connection fails too. */
+  forwarding: (target) => {
+    const { world, cluster } = target;
+    const { nemesis } = world.random;
+    const leader = cluster.leader?.machine;
+    const followers = installed(target).filter((machine) => machine !== leader);
+    if (leader === undefined || followers.length === 0) return undefined;
+    const deaf = nemesis.pick(followers);
+    const ends = [setLinks(target, 'lossy', (from, to) => from === leader && to === deaf)];
+    const failAgain = (): void => {
+      if (ends.length === 0) return;
+      if (nemesis.chance(0.3)) world.network.traps.set('forward', nemesis.below(8));
+      else ends.push(setLinks(target, nemesis.pick(['stalled', 'stalled', 'broken']), (_, to) => to === deaf));
+    };
+    world.triggers.wait('forward', FAILOVER_MS_MAX, () => world.scheduler.after(nemesis.between(0, 2), failAgain));
+    return () => {
+      for (const end of ends.splice(0)) end();
+    };
   },
 
   /** Frames of some links stay on their way, and arrive together. */

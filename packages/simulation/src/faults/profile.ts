@@ -50,6 +50,7 @@ export const faultKinds = [
   'early-election',
   'late-transfer',
   'crash-after-step',
+  'forwarding',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -216,8 +217,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     if (kind === 'lost-quorum') return losesQuorum;
     // Rare, because the newest features are disabled until the upgrade completes.
     if (kind === 'upgrade') return random.chance(0.2);
-    // A stream for each, so that a new kind does not change the others.
-    return new Random(seed, kind).chance(share);
+    // A stream for each, so that a new kind does not change the others. Few other faults reach the forwarding code.
+    return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 : share);
   };
   const faults = new Set(options.faults ?? faultKinds.filter(isDrawn));
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.

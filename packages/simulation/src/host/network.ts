@@ -7,6 +7,7 @@ import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { Trace } from '../world/trace.ts';
+import type { Triggers } from '../world/triggers.ts';
 import type { ChannelPorts } from './channel.ts';
 import type { Endpoint } from './connection.ts';
 import { type Fabric, type HostIdentity, SimulatedHost } from './host.ts';
@@ -51,6 +52,7 @@ interface Surroundings {
   readonly random: Random;
   readonly trace: Trace;
   readonly counts: Counts;
+  readonly triggers: Triggers;
 }
 
 /** The only virtual network: hosts, host names, and one-way links between machines, each of which can fail by itself. */
@@ -118,7 +120,7 @@ export class Network implements Fabric {
   }
 
   channelPorts(protocol: string): ChannelPorts {
-    const { random, trace, counts } = this.#world;
+    const { random, trace, counts, triggers } = this.#world;
     const isRaftLane = protocol.includes('/raft-');
     const trapped = trappedProtocols.find((name) => protocol.includes(`/${name}/`));
     const isForwarding = protocol.includes('/forward');
@@ -128,6 +130,7 @@ export class Network implements Fabric {
       carry: (frame) => {
         trace.note(crc32(frame));
         if (isForwarding) counts.forwardedFrames += 1;
+        if (isForwarding) triggers.fire('forward');
         const { streamResets } = this.weather;
         const isHit = trapped !== undefined && this.#springsTrap(trapped);
         if (!isHit && (isRaftLane || streamResets === 0 || !random.chance(streamResets))) return true;

@@ -6,13 +6,18 @@ import { Violation } from './violation.ts';
 
 /** A second, and time for a slow sync. */
 const IDLE_MS = 1_100;
+const IDLE_WAITS_MAX = 4;
 const RECORD_MAGIC = 'HFRC';
 
 /** Once a log has been idle, a copy with zeros over its last records must be refused, or still have every entry. */
 export async function checkDurableEnd({ scheduler, random }: World, machine: Machine): Promise<void> {
   const { node, member } = machine;
-  const lastIndex = node?.stored.log.lastIndex();
-  await scheduler.sleep(IDLE_MS);
+  let lastIndex: number | undefined;
+  // Read counts and sweeps follow the last request.
+  for (let left = IDLE_WAITS_MAX; left > 0 && lastIndex !== node?.stored.log.lastIndex(); left -= 1) {
+    lastIndex = node?.stored.log.lastIndex();
+    await scheduler.sleep(IDLE_MS);
+  }
   if (node === undefined || member === undefined || machine.node !== node) return;
   if (node.stored.log.lastIndex() !== lastIndex) return;
   const disk = new MemoryDisk();

@@ -11,16 +11,18 @@ const NAME_BYTES_MAX = 70_000;
 /** The keys, names and values of one seed. There are few of each, so that commands meet. */
 export class Inputs {
   readonly random: Random;
-  readonly keys: readonly string[];
-  /** Of the caller who is drawing. It mostly names keys in its scope. */
-  scope: Scope | undefined;
+  readonly keys: string[] = [];
   readonly #world: World;
   /** Undefined unless the seed uses boundary inputs. */
   readonly #boundary: BoundaryInputs | undefined;
   readonly #names: readonly string[];
   readonly #ttlMsMax: number;
   readonly #valueBytesMax: number;
-  readonly #optionShare: number;
+  readonly #usualOptionShare: number;
+  /** Of the request that is being drawn. */
+  #optionShare = 0.5;
+  #scope: Scope | undefined;
+  #focus: readonly string[] | undefined;
   #budgetBytes: number;
   #count = 0;
 
@@ -30,16 +32,28 @@ export class Inputs {
     const boundary = hasBoundaries ? new BoundaryInputs(random) : undefined;
     this.#boundary = boundary;
     const odd = boundary?.names(keys, random.pick([16, 400, Math.min(world.profile.inputBytesMax, 30_000)])) ?? [];
-    this.keys = Array.from(
-      { length: keys },
-      (_, i) => `${['a/', 'a/', odd.length > 0 ? '' : 'b/'][i % 3]}${odd[i] ?? i}`,
-    );
+    this.addKeys(keys, odd);
     const names = random.pick([2, 3, 6, 24]);
     this.#names = boundary?.names(names, limits.fieldBytesMax) ?? Array.from({ length: names }, (_, i) => String(i));
     this.#ttlMsMax = random.pick([20, 200, 200, 1_000, 5_000]);
     this.#valueBytesMax = random.pick([0, 0, 40, 300, 2_000]);
-    this.#optionShare = random.pick([0.15, 0.3, 0.5]);
+    this.#usualOptionShare = random.pick([0.15, 0.3, 0.5]);
     this.#budgetBytes = LARGE_INPUTS * world.profile.inputBytesMax;
+  }
+
+  /** Up to this number. */
+  addKeys(count: number, odd: readonly string[] = []): void {
+    for (let i = this.keys.length; i < count; i += 1)
+      this.keys.push(`${['a/', 'a/', odd.length > 0 ? '' : 'b/'][i % 3]}${odd[i] ?? i}`);
+  }
+
+  /** Call it before each request, which then mostly names keys in that scope, or only those in `focus`. */
+  begin(scope: Scope | undefined, focus?: readonly string[]): this {
+    this.#scope = scope && { ...scope, db: 0 };
+    this.#focus = focus;
+    // Independent draws would almost never give many options at once.
+    this.#optionShare = this.random.chance(0.2) ? 0.85 : this.#usualOptionShare;
+    return this;
   }
 
   /** What the cluster holds now, so that conditions often hold, or only just fail. */
@@ -58,10 +72,9 @@ export class Inputs {
 
   /** Prefers keys that suit the command. */
   key(suits = (_key: string): boolean => true): string {
-    const scope = this.scope && { ...this.scope, db: 0 };
     for (let tries = this.random.pick([0, 4, 4, 4, 4, 4, 4]); ; tries -= 1) {
-      const key = this.random.pick(this.keys);
-      if (tries === 0 || (isWithin(scope, key) && suits(key))) return key;
+      const key = this.random.pick(this.#focus ?? this.keys);
+      if (tries === 0 || (isWithin(this.#scope, key) && suits(key))) return key;
     }
   }
 

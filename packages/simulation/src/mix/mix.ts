@@ -3,7 +3,7 @@ import type { Operation } from '@holdfast/linearizability';
 import { formatToken, incrementCommand, limits, type Scope, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';
-import { Violation } from '../invariants/violation.ts';
+import { asViolation, Violation } from '../invariants/violation.ts';
 import { Client } from '../workload/client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
@@ -32,6 +32,7 @@ const WAVES_MAX = 60;
 /** The share of a run's requests that callers may send ahead of time. */
 const LEAD = 0.15;
 const WRITES_MIN = 600;
+const CATCH_UP_KEYS = 24;
 const KEPT_REPLIES = 60;
 const REFUSALS_MAX = 30;
 
@@ -44,9 +45,13 @@ export class Mix implements Scenario {
   readonly #random: Random;
   readonly #shape: Shape;
   readonly #inputs: Inputs;
+  /** Those that may write. */
+  readonly #tokens: Identity[] = [];
   readonly #startMs: number;
   readonly #firstEntry: number;
   #wave: Promise<void> | undefined;
+  readonly #readBacks: Promise<unknown>[] = [];
+  #readBackRevision = 0;
   #requests = 0;
   #isOver = false;
 
@@ -66,6 +71,7 @@ export class Mix implements Scenario {
     const recorded = commands.some(({ name }) => name.startsWith('flush')) ? [] : (['recorded', 'recorded'] as const);
     const callers = [...this.#shape.callers, ...recorded];
     await Promise.all([...callers.map((kind, i) => this.#live(kind, i)), hasQuota && this.#setQuota()]);
+    await Promise.all(this.#readBacks);
   }
 
   stop(): void {
@@ -87,9 +93,15 @@ export class Mix implements Scenario {
   async #catchUp(): Promise<void> {
     const { counts } = this.#world;
     const { operations, commands, forms } = this.#shape;
-    const ports = this.#portsOf(this.#machines, root, 'latecomer');
-    const callers = [new SessionCaller(ports, operations, 'http'), new RedisCaller(ports, commands, forms)];
-    for (let size = 12; callers.length > 0 && counts.acknowledged < WRITES_MIN; size = Math.min(3 * size, 200)) {
+    const portsOf = (identity: Identity) => this.#portsOf(this.#machines, identity, 'latecomer');
+    const callers = [
+      new SessionCaller(portsOf(root), operations, 'http'),
+      new RedisCaller(portsOf(root), commands, forms),
+      ...this.#tokens.slice(0, 1).map((identity) => new SessionCaller(portsOf(identity), operations, 'http')),
+    ];
+    // Only the last write of a key in a pipeline shows in the log.
+    this.#inputs.addKeys(CATCH_UP_KEYS);
+    for (let size = 12; callers.length > 0 && counts.acknowledged < WRITES_MIN; size = Math.min(3 * size, 100)) {
       for (const caller of [...callers]) {
         const { entries, acknowledged } = counts;
         await caller.burst(size);
@@ -137,8 +149,10 @@ export class Mix implements Scenario {
     const open = new Map<Caller, Promise<void>>();
     const work = async (own: Caller): Promise<void> => {
       await this.#world.scheduler.sleep(random.between(0, this.#shape.spreadMs));
-      for (let left = 1 + random.below(rounds); left > 0 && own === caller && !this.#isOver; left -= 1)
+      for (let left = 1 + random.below(rounds); left > 0 && own === caller && !this.#isOver; left -= 1) {
         isServed = await own.burst(this.#burstSize(isServed ? sizeMax : 3));
+        this.#readBack();
+      }
       open.delete(own);
       if (own !== caller || random.chance(leaveChance)) own.leave();
     };
@@ -154,6 +168,18 @@ export class Mix implements Scenario {
     }
     await Promise.all(open.values());
     caller.leave();
+  }
+
+  /** Asks every node for the session that has changed last. A stale node must not answer. */
+  #readBack(): void {
+    const { id, revision = 0 } = this.#world.model.events.at(-1) ?? {};
+    if (id === undefined || revision === this.#readBackRevision || this.#isOver) return;
+    this.#readBackRevision = revision;
+    for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
+      const caller = new SessionCaller(this.#portsOf([machine], root, 'reader'), [], 'http');
+      const read = caller.run([{ type: 'meta', id, stale: false }]);
+      this.#readBacks.push(read.catch((error) => this.#world.fail(asViolation(error))));
+    }
   }
 
   /** The share of the run that has passed. */
@@ -177,13 +203,14 @@ export class Mix implements Scenario {
     return this.#wave;
   }
 
-  /** Spreads the run's log entries, which decide its cost, over its length. A new leader gets requests at once. */
+  /** Spreads the run's log entries, which decide its cost, over its length. A new leader or process gets requests at once. */
   async #rest(): Promise<void> {
     const { triggers, profile, counts } = this.#world;
     const isAhead = (): boolean => counts.entries - this.#firstEntry > this.#shape.entries * this.#progress;
     do {
       const restMs = this.#random.between(0, (2 * profile.faultMs) / WAVES_MAX);
-      if (await new Promise((resolve) => triggers.wait('election', restMs, resolve))) return;
+      const step = this.#random.pick(['election', 'election', 'start'] as const);
+      if (await new Promise((resolve) => triggers.wait(step, restMs, resolve))) return;
     } while (isAhead() && !this.#isOver);
   }
 
@@ -195,6 +222,7 @@ export class Mix implements Scenario {
     const granted = { name, role, prefix: scope?.prefix || null, db: scope?.db ?? null, validMs: null };
     const created = await this.#administer({ type: 'create-token', ...granted, ...verifierOf(Buffer.from(token)) });
     const principal: Principal = { name, role, scope, address: 'http' };
+    if (created && role === 'app') this.#tokens.push({ principal, token });
     return created ? { principal, token } : root;
   }
 

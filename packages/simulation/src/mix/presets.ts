@@ -106,7 +106,7 @@ export function drawShape(random: Random, { workload, nodes, thresholds }: Profi
       ] as Form[]).flat(),
       'abandoned',
     ],
-    keys: random.pick([2, 3, 6, 6, 12]),
+    keys: random.pick([2, 3, 6, 12, 24]),
     hasBoundaries: false,
     hasQuota: isAlone && random.chance(0.15),
     scopedShare: random.pick([0, 0.3, 0.6]),

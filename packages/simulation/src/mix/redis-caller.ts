@@ -6,7 +6,7 @@ import { show } from '../model/compare.ts';
 import type { Position } from '../model/history.ts';
 import { nameOfUnit } from '../model/ledger.ts';
 import { script, type Unit, type Words } from '../model/redis-units.ts';
-import { checkReply } from '../model/replies.ts';
+import { checkReply, type Watched } from '../model/replies.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
 import { chooseMachine } from '../workload/native-client.ts';
@@ -64,7 +64,7 @@ export class RedisCaller implements Caller {
       const watched = form === 'watch' ? await this.#watch(session) : new Map();
       if (session.client.hasEnded) break;
       // A violation fails the run as an unhandled rejection, even while this burst waits.
-      sent.push(this.#send(session, form, watched));
+      sent.push(this.#send(session, form, this.#draw(form, session.database), watched));
       if (inputs.random.chance(1 / size)) await world.scheduler.sleep(inputs.random.between(0, 3));
     }
     if (session !== undefined && inputs.random.chance(CLOSE_CHANCE))
@@ -92,24 +92,31 @@ export class RedisCaller implements Caller {
     void session.client.send('SELECT', String(session.database));
   }
 
-  /** Leaves time for others to change the keys. */
-  async #watch({ client, database }: Session): Promise<Map<string, Position>> {
+  /** Leaves time for others to change the keys, and often changes them itself. */
+  async #watch(session: Session): Promise<Watched> {
+    const { client, database } = session;
     const { world, inputs, principal } = this.#ports;
-    inputs.scope = principal.scope;
-    const keys = inputs.some(1, 2, () => inputs.key());
+    const keys = inputs.begin(principal.scope).some(1, 2, () => inputs.key());
     const reply = await client.send('WATCH', ...keys.map(bytesOf));
     const { position } = world.model.history;
     world.trace.line(this.#ports.name, () => `gets ${show(reply)} for WATCH ${show(keys)}`);
-    await world.scheduler.sleep(inputs.random.between(0, inputs.random.pick([0, 5, 30, 200])));
+    // Several connections then send their transactions at the same moment.
+    const periodMs = inputs.random.pick([1, 8, 32, 32, 128]);
+    await world.scheduler.sleep(periodMs - (world.scheduler.nowMs % periodMs));
+    for (let left = inputs.random.below(3); left > 0 && !client.hasEnded; left -= 1) {
+      const removal = ['del', bytesOf(inputs.random.pick(keys))];
+      const commands = inputs.random.chance(0.4) ? [removal] : this.#draw('command', database, keys);
+      void this.#send(session, 'command', commands);
+    }
     // Watching a key again must not forget a change.
     if (inputs.option() && !client.hasEnded) void client.send('WATCH', bytesOf(inputs.random.pick(keys)));
     const isForbidden = reply instanceof Error && reply.message.startsWith('NOPERM');
     return new Map(isForbidden ? [] : keys.map((key) => [idOf(database, Buffer.from(key)), position]));
   }
 
-  #draw(form: Form, database: number): Words[] {
+  #draw(form: Form, database: number, focus?: readonly string[]): Words[] {
     const { inputs, principal } = this.#ports;
-    inputs.scope = principal.scope;
+    inputs.begin(principal.scope, focus);
     const draw = (): Words => {
       const command = inputs.random.pick(this.#commands);
       return form === 'command' && command.group === 'Databases'
@@ -126,10 +133,9 @@ export class RedisCaller implements Caller {
   }
 
   /** Resolves to whether it was answered. */
-  async #send(session: Session, form: Form, watched: ReadonlyMap<string, Position>): Promise<boolean> {
+  async #send(session: Session, form: Form, commands: Words[], watched: Watched = new Map()): Promise<boolean> {
     const { world, principal, name } = this.#ports;
     const { client, database } = session;
-    const commands = this.#draw(form, database);
     const unit: Unit = { principal, database, commands, isTransaction: form !== 'command' && form !== 'script' };
     const account = world.model.open(nameOfUnit(unit), () => show(commands));
     if (account === undefined) {

@@ -76,8 +76,8 @@ export class SessionCaller implements Caller {
   burst(size: number): Promise<boolean> {
     const { inputs, principal } = this.#ports;
     if (this.#answered.length > 0) void this.#repeatOldWrite();
-    inputs.scope = principal.scope;
-    return this.run(Array.from({ length: size }, () => sessionRequests[inputs.random.pick(this.#operations)](inputs)));
+    const draw = (): Request => sessionRequests[inputs.random.pick(this.#operations)](inputs.begin(principal.scope));
+    return this.run(Array.from({ length: size }, draw));
   }
 
   /** Resolves to whether the cluster has answered most of them. */

@@ -58,7 +58,8 @@ function guard(inputs: Inputs): Guard {
 }
 
 function branch(inputs: Inputs): TxnOperation[] {
-  const types = Object.keys(txnShapes) as TxnOperation['type'][];
+  const all = Object.keys(txnShapes) as TxnOperation['type'][];
+  const types = inputs.random.pick([all, all, [inputs.random.pick(all)], ['store', 'delete'] as const]);
   // Each increment rewrites its session, which may be large.
   if (inputs.random.chance(0.02)) return Array(limits.txnOperationsMax).fill(sessionRequests.increment(inputs));
   return inputs.some(0, 3, () => sessionRequests[inputs.random.pick(types)](inputs));

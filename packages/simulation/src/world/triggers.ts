@@ -7,8 +7,10 @@ export const triggerKinds = [
   'answer',
   'sync',
   'checkpoint',
+  'start',
   'election',
   'failover',
+  'forward',
   'snapshot',
 ] as const;
 export type TriggerKind = (typeof triggerKinds)[number];
@@ -32,7 +34,7 @@ export class Triggers {
     this.#scheduler.after(withinMs, once);
   }
 
-  fire(kind: TriggerKind, machineName: string): void {
+  fire(kind: TriggerKind, machineName?: string): void {
     const waiting = this.#waiting.get(kind);
     if (waiting?.size) for (const run of [...waiting]) run(machineName);
   }
