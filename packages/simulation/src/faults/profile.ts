@@ -68,7 +68,7 @@ const presets = [
   'callers',
 ] as const;
 type Preset = (typeof presets)[number];
-/** What the clients do. The others run beside a small mix, and check what the model does not. */
+/** What the clients do. The others check what the model does not, and all but `restores` run beside a small mix. */
 export const workloadKinds = [
   ...presets,
   'restores',
@@ -162,6 +162,7 @@ const SECONDS: Partial<Record<WorkloadKind, readonly number[]>> = {
   overload: [1, 2, 3],
   tokens: [4, 4, 20],
   restores: [3, 6],
+  'late-writes': [30],
 };
 const PRESET_SECONDS = [2, 2, 3, 3, 3, 5, 5, 15];
 /** The load of the other workloads grows with their length. */

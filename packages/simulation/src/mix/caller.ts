@@ -14,6 +14,9 @@ export interface CallerPorts {
   /** The root secret, or the text of the principal's token. */
   readonly token: string;
   readonly name: string;
+  /** The cluster has recovered and runs the newest version, so it has few reasons to refuse a request. */
+  readonly isCalm: boolean;
+  readonly hasQuota: boolean;
 }
 
 export interface Caller {

@@ -54,6 +54,7 @@ export class Mix implements Scenario {
   #readBackRevision = 0;
   #requests = 0;
   #isOver = false;
+  #isCalm = false;
 
   constructor(world: World, machines: readonly Machine[]) {
     this.#world = world;
@@ -80,6 +81,7 @@ export class Mix implements Scenario {
 
   /** Uses the recovered cluster, and lists all sessions through every node. */
   async readAll(): Promise<void> {
+    this.#isCalm = true;
     await this.#catchUp();
     const list = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor: null, withData: true } as const;
     for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
@@ -240,6 +242,7 @@ export class Mix implements Scenario {
   }
 
   #portsOf(machines: readonly Machine[], identity: Identity, name: string): CallerPorts {
-    return { world: this.#world, machines, inputs: this.#inputs, ...identity, name };
+    const cluster = { isCalm: this.#isCalm, hasQuota: this.#shape.hasQuota };
+    return { world: this.#world, machines, inputs: this.#inputs, ...identity, name, ...cluster };
   }
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { exactTextSince } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf } from '@holdfast/redis/values';
+import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
 import type { Position } from '../model/history.ts';
 import { nameOfUnit } from '../model/ledger.ts';
@@ -134,7 +135,7 @@ export class RedisCaller implements Caller {
 
   /** Resolves to whether it was answered. */
   async #send(session: Session, form: Form, commands: Words[], watched: Watched = new Map()): Promise<boolean> {
-    const { world, principal, name } = this.#ports;
+    const { world, principal, name, isCalm } = this.#ports;
     const { client, database } = session;
     const unit: Unit = { principal, database, commands, isTransaction: form !== 'command' && form !== 'script' };
     const account = world.model.open(nameOfUnit(unit), () => show(commands));
@@ -151,6 +152,8 @@ export class RedisCaller implements Caller {
       .at(-1);
     const window = endWindow();
     world.trace.line(name, () => `gets ${show(reply)} for ${show(commands[0]?.[0])}`);
+    if (isCalm && form === 'transaction' && reply === null)
+      throw new Violation('valid writes succeed', `${show(commands)} is aborted, but has watched no key`);
     const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, client);
     if (status === 'answered') {
       session.position = checkReply(
@@ -200,7 +203,8 @@ export class RedisCaller implements Caller {
     if (reply === null && (isTransaction || isBlockingPop)) return 'refusedWrites';
     if (!(error instanceof Error)) return 'answered';
     const isForbidden = principal.role !== 'root' && reply === error && /^(NOPERM|EXECABORT)/.test(error.message);
-    const mayBeOutdated = this.#ports.world.profile.firstVersion < exactTextSince && /version/.test(error.message);
+    const { world, isCalm } = this.#ports;
+    const mayBeOutdated = !isCalm && world.profile.firstVersion < exactTextSince && /version/.test(error.message);
     return isRefusal(error) || isForbidden || mayBeOutdated ? 'refusedWrites' : 'answered';
   }
 }

@@ -12,6 +12,7 @@ import {
   isRetryable,
   isWrite,
   type ListItem,
+  limits,
   mayBeApplied,
   type Request,
   type RequestOf,
@@ -29,6 +30,8 @@ import { type SessionOperation, sessionRequests } from './session-requests.ts';
 const TIMEOUTS_MS = [10, 30, 100, 300, 1_000, 3_000];
 /** Failures that state what the session was like. */
 const verdicts = ['NOT_FOUND', 'CONFLICT', 'USER_LIMIT'];
+/** The cluster has forgotten something. */
+const expirations = ['COMPACTED', 'CLIENT_EXPIRED', 'RESULT_DROPPED'];
 
 interface Call {
   readonly request: Request;
@@ -217,13 +220,37 @@ export class SessionCaller implements Caller {
 
   /** Whether the model must explain a failure. All others are refusals, or unknown outcomes. */
   #isVerdict(request: Request, failure: Failure): boolean {
-    const { principal, world } = this.#ports;
-    if (failure.code === 'FORBIDDEN' && principal.role === 'root')
-      throw new Violation('valid writes succeed', show(failure));
+    const { principal, world, isCalm } = this.#ports;
+    const isUnjustified = isCalm
+      ? !this.#mayRefuse(request, failure)
+      : failure.code === 'FORBIDDEN' && principal.role === 'root';
+    if (isUnjustified) throw new Violation('valid writes succeed', `${show(request)} fails with ${show(failure)}`);
     if (failure.code !== 'VALIDATION') return verdicts.includes(failure.code);
     // Older versions refuse some inputs.
-    const mayBeOutdated = world.profile.firstVersion < exactTextSince;
+    const mayBeOutdated = !isCalm && world.profile.firstVersion < exactTextSince;
     return isWrite(request) && bornTooLateMs(failure) === undefined && !mayBeOutdated;
+  }
+
+  /** Whether a healthy cluster may have a reason for this failure. */
+  #mayRefuse(request: Request, failure: Failure): boolean {
+    const { principal, world, hasQuota } = this.#ports;
+    const { thresholds, inputBytesMax } = world.profile;
+    const ids = idsIn(request);
+    switch (failure.code) {
+      case 'FORBIDDEN':
+        if (principal.role === 'root') return false;
+        return request.type === 'load-members' || ids.length === 0 || ids.some((id) => !isWithin(principal.scope, id));
+      case 'QUOTA_EXCEEDED':
+        return hasQuota;
+      case 'TOO_LARGE':
+        return (
+          request.type === 'txn' || 'sessions.commandWorkBytes' in thresholds || inputBytesMax === limits.valueBytesMax
+        );
+      case 'VALIDATION':
+        return isWrite(request) || request.type === 'read-members';
+      default:
+        return isRetryable(failure) || [...verdicts, ...expirations].includes(failure.code);
+    }
   }
 }
 

@@ -30,6 +30,7 @@ interface Step {
   /** That its changes have got, if it made any. */
   readonly revision: number;
   readonly isStored: (id: string) => boolean;
+  readonly version: number;
 }
 
 /**
@@ -40,6 +41,8 @@ export class Model {
   readonly history = new History();
   /** As a watch reports them, without touches and expiries. */
   readonly events: { readonly type: string; readonly id: string; readonly revision: number }[] = [];
+  /** The revision at which watches have reported the expiry of a session, by its ID and own revision. */
+  readonly expiries = new Map<string, number>();
   readonly #accounts = new Map<string, Account>();
   /** The inputs of `execute` requests, by request ID. The log has only their effects. */
   readonly #inputs = new Map<string, Uint8Array>();
@@ -81,7 +84,7 @@ export class Model {
     let { revision } = state;
     return (command, identity, reply) => {
       try {
-        const step = { identity, reply, revision: revision + 1, isStored };
+        const step = { identity, reply, revision: revision + 1, isStored, version: state.version };
         if ('type' in command && !this.#isRestored) this.#follow(command, step, state.revision > revision);
       } catch (error) {
         this.#fail(error);
@@ -132,8 +135,8 @@ export class Model {
     let write = new Write(this.history.at(), step.revision, scope);
     let expected = write.run(left === 0 ? command : this.#withoutLast(command, left));
     if (expected === undefined) return;
-    if (left > 0 && command.type === 'delete-by-user') {
-      // Before version 4, it stops at a number of bytes.
+    if (left > 0 && command.type === 'delete-by-user' && step.version < 4) {
+      // It then stops at a number of bytes.
       const removed = [...write.changes.keys()].filter((id) => !step.isStored(id));
       write = new Write(this.history.at(), step.revision);
       expected = { ok: true, answer: { deleted: write.remove(removed) } };

@@ -207,6 +207,11 @@ export function checkEvents(
     const at = owed.findIndex((other) => lineOf(other) === lineOf(event));
     if (at >= 0) owed.splice(at, 1);
     const isEarly = event.type === 'expire' && (event.metadata.expiresAt ?? 1 / 0) > event.timeMs;
+    if (event.type === 'expire') {
+      const session = `${event.metadata.revision} ${event.id}`;
+      if ((model.expiries.get(session) ?? event.revision) !== event.revision) problem = `repeats ${lineOf(event)}`;
+      model.expiries.set(session, event.revision);
+    }
     if ((isModelled && at < 0) || isEarly || !isWanted(event.id)) problem = `reports ${lineOf(event)}`;
   }
   // A cursor may lie within a revision.

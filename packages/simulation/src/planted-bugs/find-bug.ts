@@ -8,6 +8,7 @@ import type { PlantedBug } from './planted-bug.ts';
 
 /** A seed takes a second or two; one that takes this long will not end by itself. */
 const SEED_TIMEOUT_MS = 180_000;
+const STUCK = 'a run ends';
 /** A search lasts seconds, which is too short to repay eager optimization. */
 const NODE_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--no-turbo-inlining'];
 
@@ -55,7 +56,8 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
     const { finding, cpuSeconds: used } = await hunt(name, [...setting, ...patches], task);
     cpuSeconds += used;
     if (finding === undefined || cpuSeconds > budget) break;
-    const isExpected = unaimedSeconds !== undefined || foundBy.includes(finding.invariant);
+    // A process on a busy machine may only seem stuck.
+    const isExpected = unaimedSeconds === undefined ? foundBy.includes(finding.invariant) : finding.invariant !== STUCK;
     if (isExpected && (await holds(name, setting, finding.seed, options)))
       return { bug, found: finding, unproven, cpuSeconds };
     unproven.push(finding);
@@ -97,7 +99,7 @@ function runHunter(name: string, program: string, task: HuntTask): Promise<Searc
     let cpuSeconds = 0;
     let errors = '';
     const isStuck = () => {
-      found = { seed: next, invariant: 'a run ends', problem: `not within ${SEED_TIMEOUT_MS / 1_000} s` };
+      found = { seed: next, invariant: STUCK, problem: `not within ${SEED_TIMEOUT_MS / 1_000} s` };
       child.kill('SIGKILL');
     };
     let timer = setTimeout(isStuck, SEED_TIMEOUT_MS);

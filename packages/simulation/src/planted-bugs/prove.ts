@@ -51,12 +51,13 @@ async function main(): Promise<number> {
   }
   console.log(`seeds 1..${clean} hold without any bug; so does every seed that is named as a finding\n`);
   console.log('| bug | source | faults | found by | at seed | CPU seconds |\n| --- | --- | --- | --- | ---: | ---: |');
-  const foundBefore = resultsIn(values.results);
+  const foundBefore = resultsIn(values.results, unaimed);
   const search = async (bug: PlantedBug): Promise<Hunt> => {
     const before = foundBefore.get(bug.name);
     if (before !== undefined && (before.found !== undefined || unaimed !== undefined)) return { ...before, bug };
     const hunt = await findBug(bug, seeds, unaimed);
-    if (values.results !== undefined) appendFileSync(values.results, `${JSON.stringify({ ...hunt, bug: bug.name })}\n`);
+    if (values.results !== undefined)
+      appendFileSync(values.results, `${JSON.stringify({ ...hunt, bug: bug.name, unaimed })}\n`);
     return hunt;
   };
   const hunts = await inParallel(bugs, processes, search, (hunt) => print(hunt, unaimed === undefined));
@@ -79,11 +80,13 @@ function bugsIn(file: string): PlantedBug[] {
   return patches.map(({ name, ...patch }) => ({ name, source: patch.file, breaks: '', patches: [patch], foundBy: [] }));
 }
 
-/** By the name of the bug. */
-function resultsIn(file: string | undefined): Map<string, Omit<Hunt, 'bug'>> {
+/** Those of searches with the same budget, by the name of the bug. */
+function resultsIn(file: string | undefined, unaimed: number | undefined): Map<string, Omit<Hunt, 'bug'>> {
   const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
-  const results = lines.filter(Boolean).map((line): Omit<Hunt, 'bug'> & { bug: string } => JSON.parse(line));
-  return new Map(results.map((result) => [result.bug, result]));
+  const results = lines
+    .filter(Boolean)
+    .map((line): Omit<Hunt, 'bug'> & { bug: string; unaimed?: number } => JSON.parse(line));
+  return new Map(results.filter((result) => result.unaimed === unaimed).map((result) => [result.bug, result]));
 }
 
 function print({ bug, found, cpuSeconds }: Hunt, isAimed: boolean): void {
