@@ -69,7 +69,7 @@ export interface Applied {
 /** For the simulator's model. Called when an entry begins; the function that it returns is called after each command. */
 export type ApplyObserver = (
   index: LogIndex,
-  state: { readonly revision: number; readonly logTimeMs: number; readonly wallOffsetMs: number },
+  state: Readonly<Record<'revision' | 'logTimeMs' | 'wallOffsetMs' | 'version', number>>,
   isStored: (id: string) => boolean,
 ) => ((command: Command | Failure, identity: RequestIdentity | undefined, reply: Reply) => void) | undefined;
 

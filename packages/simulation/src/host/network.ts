@@ -52,7 +52,7 @@ interface Surroundings {
   readonly random: Random;
   readonly trace: Trace;
   readonly counts: Counts;
-  readonly triggers: Triggers;
+  readonly triggers?: Triggers;
 }
 
 /** The only virtual network: hosts, host names, and one-way links between machines, each of which can fail by itself. */
@@ -130,7 +130,7 @@ export class Network implements Fabric {
       carry: (frame) => {
         trace.note(crc32(frame));
         if (isForwarding) counts.forwardedFrames += 1;
-        if (isForwarding) triggers.fire('forward');
+        if (isForwarding) triggers?.fire('forward');
         const { streamResets } = this.weather;
         const isHit = trapped !== undefined && this.#springsTrap(trapped);
         if (!isHit && (isRaftLane || streamResets === 0 || !random.chance(streamResets))) return true;

@@ -62,7 +62,7 @@ export class LateWrites implements Scenario {
 
   /** Writes go to one node just before and after some nodes freeze, so that they wait at every step of their way. */
   async #freeze(): Promise<void> {
-    const { scheduler, network } = this.#world;
+    const { scheduler, network, triggers } = this.#world;
     const random = this.#random;
     const running = this.#machines.filter(({ node }) => node !== undefined);
     if (running.length === 0) return scheduler.sleep(1_000);
@@ -79,8 +79,10 @@ export class LateWrites implements Scenario {
     const isCutOff = leader !== target && random.chance(0.4);
     if (isCutOff) network.setLink(leader.name, target.name, 'lossy');
     await write(isCutOff ? 12 : 1, 500);
-    await write(4, 1);
-    const frozen = running.filter(() => random.chance(0.5)).map(({ life }) => life);
+    // A peer that resumes soon drops its connections, so only the first frame that has waited is sure to be read.
+    const isForwarded = isCutOff && new Promise((resolve) => triggers.wait('forward', 50, resolve));
+    await Promise.all([isCutOff ? write(1, 0) : write(4, 1), isForwarded]);
+    const frozen = running.filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5)).map(({ life }) => life);
     for (const life of frozen) life?.pause();
     await write(6, 200);
     if (isCutOff) network.setLink(leader.name, target.name, 'open');
