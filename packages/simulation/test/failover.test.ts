@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { Requester } from '@holdfast/frontend';
 import { incrementCommand } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
+import { withRequester } from '../src/redis/simulated-target.ts';
 import { ClientProcess } from '../src/workload/native-client.ts';
 import { checkUntil } from './run-seeds.ts';
 
@@ -48,6 +50,22 @@ describe('failover in virtual time', function () {
     for (const { name } of cluster.machines) network.setLink(name, follower.name, 'stalled');
     await assert.rejects(cluster.complete(cluster.requester(follower, 100).store('k', 2)), { code: 'OUTCOME_UNKNOWN' });
     assert.equal((await cluster.complete(cluster.requester(leader).get('k')))?.data, 2);
+  });
+
+  it('shows a token for database 0 no other database while its node forwards requests', async () => {
+    const redis = connectRedis(leader);
+    await cluster.complete(Promise.all([redis.send('SELECT', '1'), redis.send('SET', 'foreign', 'v')]));
+    const principal = { name: 'app', role: 'app', scope: { prefix: '', db: 0 }, address: 'http' } as const;
+    const list = async (): Promise<string[]> => {
+      const page = withRequester(follower, ({ service }) => new Requester(service, principal, 1_000).list({}));
+      return (await cluster.complete(page)).items.map(({ id }) => id);
+    };
+    cluster.world.network.setLink(leader.name, follower.name, 'lossy');
+    await cluster.complete(cluster.requester(follower).store('own', 1));
+    await assert.rejects(list(), { code: /NO_QUORUM|NOT_READY|TIMEOUT/ });
+    cluster.world.network.heal();
+    await cluster.run(3_000);
+    assert.deepEqual(await list(), ['own']);
   });
 
   it('aborts a Redis transaction whose watched key was deleted through another node', async () => {

@@ -80,7 +80,7 @@ export class Failover implements RequestSink {
   submitQuery(query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
     const { local } = this.#ports;
     const remote = this.#remote();
-    if (!isReplicated(query)) local.submitQuery(query, timeoutMs, target, number);
+    if (!isReplicated(query) || !canBeEncoded(query)) local.submitQuery(query, timeoutMs, target, number);
     else if (remote !== undefined) remote.submitQuery(query, timeoutMs, target, number);
     else
       local.submitQuery(
@@ -161,6 +161,11 @@ class LocalAttempt implements ReplyTarget {
   fail(number: number, failure: Failure): void {
     this.#onFailure(failure, () => this.#target.fail(number, failure));
   }
+}
+
+/** The encoding of a filter omits the condition that keeps a token for database 0 out of the other databases. */
+function canBeEncoded(query: Query): boolean {
+  return !('filter' in query && 'excludedPrefix' in query.filter);
 }
 
 /** Whether every member gives the same answer. Status, statistics and backups belong to one node. */
