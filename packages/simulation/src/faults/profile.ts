@@ -123,6 +123,8 @@ export interface Profile {
   readonly leaselessMachines: readonly string[];
   readonly leasePromiseMs: number;
   readonly workload: WorkloadKind;
+  /** After the faults, the mix goes on until the run has checked this many writes. */
+  readonly writesMin: number;
   /** Nodes have a Redis listener. */
   readonly redis: boolean;
   /** Of collections. */
@@ -238,6 +240,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     faultMs: seconds * 1_000,
     faults,
     workload,
+    // A run that is aimed at certain faults ends with them.
+    writesMin: options.faults?.length ? 0 : 600,
     redis: true,
     faultEveryMs: Math.min(
       (seconds * 1_000 * Math.max(faults.size, 4)) / faultsPerRun,

@@ -82,7 +82,9 @@ export class LateWrites implements Scenario {
     // A peer that resumes soon drops its connections, so only the first frame that has waited is sure to be read.
     const isForwarded = isCutOff && new Promise((resolve) => triggers.wait('forward', 50, resolve));
     await Promise.all([isCutOff ? write(1, 0) : write(4, 1), isForwarded]);
-    const frozen = running.filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5)).map(({ life }) => life);
+    const frozen = running
+      .filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5))
+      .map(({ life }) => life);
     for (const life of frozen) life?.pause();
     await write(6, 200);
     if (isCutOff) network.setLink(leader.name, target.name, 'open');

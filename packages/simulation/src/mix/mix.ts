@@ -31,7 +31,6 @@ const OPEN_BURSTS_MAX = 3;
 const WAVES_MAX = 60;
 /** The share of a run's requests that callers may send ahead of time. */
 const LEAD = 0.15;
-const WRITES_MIN = 600;
 const CATCH_UP_KEYS = 24;
 const KEPT_REPLIES = 60;
 const REFUSALS_MAX = 30;
@@ -93,7 +92,7 @@ export class Mix implements Scenario {
 
   /** Makes up for the writes that the faults have prevented. Bursts grow for as long as their requests share log entries. */
   async #catchUp(): Promise<void> {
-    const { counts } = this.#world;
+    const { counts, profile } = this.#world;
     const { operations, commands, forms } = this.#shape;
     const portsOf = (identity: Identity) => this.#portsOf(this.#machines, identity, 'latecomer');
     const callers = [
@@ -103,7 +102,7 @@ export class Mix implements Scenario {
     ];
     // Only the last write of a key in a pipeline shows in the log.
     this.#inputs.addKeys(CATCH_UP_KEYS);
-    for (let size = 12; callers.length > 0 && counts.acknowledged < WRITES_MIN; size = Math.min(3 * size, 100)) {
+    for (let size = 12; callers.length > 0 && counts.acknowledged < profile.writesMin; size = Math.min(3 * size, 100)) {
       for (const caller of [...callers]) {
         const { entries, acknowledged } = counts;
         await caller.burst(size);
