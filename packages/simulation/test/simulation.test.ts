@@ -64,14 +64,14 @@ describe('a simulated cluster under all faults', function () {
   it('bootstraps and joins through crashes, lost responses and a wiped disk', async () => {
     await checkUntil(
       { workload: 'sessions', nodes: 3, seconds: 1, faults: ['bootstrap'] },
-      { bootstraps: 6, joins: 4, crashesBeforeJoining: 4, joinResets: 1, wipesInBootstrap: 1, replacements: 1 },
+      { bootstraps: 6, joins: 4, crashesBeforeJoining: 4, joinResets: 1, wipesInBootstrap: 1 },
     );
   });
 
   it('replaces lost disks, rebuilds engines and resumes snapshot transfers', async () => {
     await checkUntil(
       { workload: 'sessions', nodes: 3, seconds: 10, faults: ['wipe', 'engine-damage', 'stream-reset'] },
-      { lostLogs: 1, selfReplacements: 1, engineRepairs: 1, lostStates: 1, resumedSnapshots: 1 },
+      { lostLogs: 1, replacements: 1, selfReplacements: 1, engineRepairs: 1, lostStates: 1, resumedSnapshots: 1 },
     );
   });
 
