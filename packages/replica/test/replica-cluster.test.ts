@@ -179,6 +179,7 @@ describe('replicas in one process', () => {
     leader.machine.crash();
     await cluster.boot(old);
     await cluster.boot(leader);
+    await cluster.converge();
     for (const node of cluster.live) assert.equal(await client.read(node, 's'), undefined);
   });
 

@@ -1,5 +1,5 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
-import { decodeStored } from '@holdfast/protocol';
+import { decodeStored, legacyLimits } from '@holdfast/protocol';
 
 /** Whether `actual` has all that `expected` has. Session data is compared as values, because encodings may differ. */
 export function matches(expected: unknown, actual: unknown): boolean {
@@ -11,8 +11,17 @@ export function matches(expected: unknown, actual: unknown): boolean {
   }
   if (Array.isArray(expected) && expected.length !== (actual as unknown[]).length) return false;
   const [wanted, found] = [expected, actual] as Record<string, unknown>[];
-  for (const name in wanted) if (!matches(wanted[name], found?.[name])) return false;
+  for (const name in wanted) {
+    if (name === 'id' && 'code' in expected && isShortened(wanted.id, found?.id)) continue;
+    if (!matches(wanted[name], found?.[name])) return false;
+  }
   return true;
+}
+
+/** A failure that is kept for repeats names only the beginning of a long ID. */
+function isShortened(id: unknown, given: unknown): boolean {
+  if (typeof id !== 'string' || id.length <= legacyLimits.idBytesMax) return false;
+  return given === `${id.slice(0, legacyLimits.idBytesMax).toWellFormed()}…`;
 }
 
 /** Bytes in the value get the class of the data. */
