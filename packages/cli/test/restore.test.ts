@@ -31,6 +31,7 @@ describe('restoring a backup', () => {
       status: { clusterId },
       stats: { totalSessions: 0 },
       'restore-status': outcome,
+      'restore-copy': { isDone: true },
     };
     io.answer = ({ type }) => answers[type] ?? {};
     const { exitCode, stderr } = await io.run(['restore', directory, mode, '--yes']);
@@ -112,12 +113,13 @@ describe('restoring a backup', () => {
     assert.match(stderr, /deleted in this cluster: 2; --include-deleted restores/);
   });
 
-  it('estimates the pause of a merge from the uncompressed size', async () => {
+  it('lets only a small merge block, judged by the uncompressed size', async () => {
+    assert.match(await restored(0, 0, '--merge', { revision: 0 }), /no requests for less than a second/);
     const cluster = await FakeCluster.start();
     cluster.dataBytes = 1_000_000;
     for (let i = 0; i < 24; i++) cluster.store(1_000, `s${i}`);
     await rm(directory, { recursive: true });
     await takeLink(cluster.client, await openBackup(directory, {}), () => new Progress(new FakeIo(), 'test', 1, false));
-    assert.match(await restored(0, 0, '--merge', { revision: 0 }), /no requests for less than a second/);
+    assert.doesNotMatch(await restored(0, 0, '--merge', { revision: 0 }), /no requests/);
   });
 });
