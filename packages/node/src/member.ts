@@ -142,11 +142,11 @@ export class Member {
     return this.#cluster.view.status();
   }
 
-  /** The cluster's time now. */
   get isCutOff(): boolean {
     return this.#cluster.majority.isCutOff;
   }
 
+  /** The cluster's time now. */
   get timeMs(): number {
     return this.#replica.clusterClock.nowMs();
   }
