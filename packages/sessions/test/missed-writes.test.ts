@@ -90,6 +90,22 @@ describe('writes to sessions that a salvage has dropped', () => {
     });
   }
 
+  it('a replacing restore keeps the only session of a user, if the user has only saved it since', async () => {
+    const { node, chunks } = await salvaged(5);
+    node.done(2, store('a', { user: 'ann' }));
+    node.done(2, store('a', { user: 'ann', userLimit: { sessions: 1, whenFull: 'drop-oldest' } }));
+    await restore(node, 3, chunks, 'replace', backupPosition.revision);
+    assert.deepEqual(present(node), ['a', 'b']);
+  });
+
+  it('a replacing restore does not undo a deletion by user for an ID that was used again', async () => {
+    const { node, chunks } = await salvaged(5);
+    node.done(2, { type: 'delete-by-user', user: 'ann' });
+    node.done(2, store('a', { user: 'ann' }));
+    await restore(node, 3, chunks, 'replace', backupPosition.revision);
+    assert.deepEqual(present(node), ['b']);
+  });
+
   it('are not recorded at version 4, whose other nodes would differ', async () => {
     const { node, chunks } = await salvaged(4);
     node.done(2, logout);

@@ -84,6 +84,7 @@ export class RestoreMover {
       restore,
       totals: state,
       records,
+      live: records,
       rosters,
       tombstones,
       hashBytes,

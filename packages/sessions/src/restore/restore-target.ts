@@ -16,6 +16,8 @@ interface RestoreTargetPorts {
   readonly restore: RestoreState;
   readonly totals: GenerationCounters;
   readonly records: RecordStore;
+  /** The records that clients use meanwhile. A blocking restore has no others. */
+  readonly live: RecordStore;
   readonly rosters: UserRosters;
   readonly tombstones: Tombstones;
   readonly hashBytes: HashBytes;
@@ -87,10 +89,15 @@ export class RestoreTarget {
   }
 
   #isRevoked(session: SessionRecord): boolean {
-    const { tombstones, timeMs, version } = this.#ports;
-    const { id, user } = session;
+    const { live, tombstones, timeMs, version } = this.#ports;
+    const { id, idHash, user } = session;
     if (version < missesSince || user === null) return false;
-    return tombstones.revocationsOf(id, user, timeMs).some((tombstone) => this.#applies(tombstone, session));
+    return tombstones.revocationsOf(id, user, timeMs).some((tombstone) => {
+      // A session that was there at the time, and still is, was not among those that it deleted.
+      const current = new LazyRecords(live).get(id, idHash);
+      const hasSurvived = current?.user === user && current.createdRevision < tombstone.revision;
+      return !hasSurvived && this.#applies(tombstone, session);
+    });
   }
 
   #applies(tombstone: Tombstone | undefined, session: BackedUp): boolean {

@@ -38,10 +38,21 @@ export class StagedGeneration {
     const { state, contents, tombstones, hashBytes } = ports;
     const { version, logTimeMs: timeMs } = state;
     const { records, rosters } = contents.staged;
+    const live = contents.live.records;
     this.#ports = ports;
     this.#restore = restore;
     this.#totals = totals;
-    this.#target = new RestoreTarget({ restore, totals, records, rosters, tombstones, hashBytes, version, timeMs });
+    this.#target = new RestoreTarget({
+      restore,
+      totals,
+      records,
+      live,
+      rosters,
+      tombstones,
+      hashBytes,
+      version,
+      timeMs,
+    });
   }
 
   /** Valid during the current entry. Undefined unless a non-blocking restore is in progress. */
