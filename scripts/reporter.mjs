@@ -25,7 +25,8 @@ export default class ClosingLine extends mocha.reporters.Spec {
     const close = () => {
       if (countsPath === undefined) console.log(`${passes} passed, ${failures} failed, ${pending} skipped`);
     };
-    const counts = { passes, failures, pending, fileMs: this.#fileMs };
+    const failed = this.failures.map((test) => `${test.fullTitle()}\n${test.err?.stack}`);
+    const counts = { passes, failures, pending, failed, fileMs: this.#fileMs };
     if (countsPath !== undefined) appendFileSync(countsPath, `${JSON.stringify(counts)}\n`);
     close();
     // A run that never ends tells nobody anything. Where nothing is left open, this timer keeps no process alive.

@@ -73,6 +73,7 @@ const queue = [
   { name: 'command line', args: testsOf(['bench', 'packages/cli']) },
 ];
 const SLOWEST_FILES = 20;
+const FAILURE_CHARACTERS = 1_500;
 
 function processTests(initials) {
   return { name: `e2e ${initials}`, args: [`e2e/test/**/${initials}*.test.ts`, ...without(embedded)] };
@@ -156,6 +157,9 @@ const lines = existsSync(countsPath) ? readFileSync(countsPath, 'utf8').trimEnd(
 const counts = lines.map((line) => JSON.parse(line));
 const total = (name) => counts.reduce((sum, count) => sum + count[name], 0);
 printTimes(counts);
+// The runs print one after the other, so their own reports may be thousands of lines up.
+for (const failure of counts.flatMap(({ failed }) => failed))
+  console.log(`FAILED: ${failure.slice(0, FAILURE_CHARACTERS)}`);
 console.log(`${total('passes')} passed, ${total('failures')} failed, ${total('pending')} skipped`);
 // A run that could not load its files has no counts.
 const isComplete = counts.length >= results.filter(({ program }) => program === 'mocha').length;
