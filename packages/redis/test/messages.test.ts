@@ -43,9 +43,10 @@ describe('subscribers of the Redis port', () => {
   it('get the bytes that redis-server sends, in RESP2 and RESP3', async function () {
     if (!isRedisInstalled) skip(this, 'requires redis-server');
     await using theirs = await startRedisServer();
+    // Redis unsubscribes from several channels in random order, so a bare UNSUBSCRIBE never has more than one left.
     const lines = `UNSUBSCRIBE|SUBSCRIBE|SUBSCRIBE a b a|PSUBSCRIBE a* "\\xff?"|PING|PING x|GET k|PUBSUB NUMSUB a c
       PUBSUB NUMPAT|PUBSUB CHANNELS b*|UNSUBSCRIBE b c|UNSUBSCRIBE|PUNSUBSCRIBE a*|PUNSUBSCRIBE|PUBLISH a x|SUBSCRIBE a
-      SSUBSCRIBE a s|SUBSCRIBE s|UNSUBSCRIBE|GET k|PUBSUB SHARDCHANNELS s*|PUBSUB SHARDNUMSUB a c|PUBSUB NUMSUB a
+      SSUBSCRIBE a s|SUBSCRIBE s|UNSUBSCRIBE s|UNSUBSCRIBE|GET k|PUBSUB SHARDCHANNELS s*|PUBSUB SHARDNUMSUB a c|PUBSUB NUMSUB a
       SUNSUBSCRIBE a c|SUNSUBSCRIBE|SUNSUBSCRIBE|SPUBLISH a x|SSUBSCRIBE a|RESET|SPUBLISH a x|PUBLISH a x|CONFIG SET notify-keyspace-events Exg|CONFIG GET notify*|CONFIG SET notify-keyspace-events Q
       CONFIG SET notify-keyspace-events KEA|CONFIG GET notify*|QUIT|`.replace(/\||\n/g, '\r\n');
     for (const version of [2, 3]) {
