@@ -8,7 +8,7 @@ import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-places.ts';
 import { executableOf } from '../src/commands/table.ts';
-import { decodeOutput, encodeInput } from '../src/execution/codec.ts';
+import { decodeOutput, encodeInput, encodeOutput } from '../src/execution/codec.ts';
 import { Dispatcher } from '../src/execution/dispatcher.ts';
 import { Keyspace } from '../src/execution/keyspace.ts';
 import { redisExecutor } from '../src/execution/leader.ts';
@@ -73,6 +73,28 @@ describe('Redis writes that the cluster does not simply apply', () => {
     const failure = { code: 'TOO_LARGE', what: 'the stored data', sizeBytes: 9, sizeBytesMax: 8 } as const;
     const [outcome] = await submit(['INCR a'], (target) => target.fail(0, failure));
     assert.match(String(outcome?.reply), /ERR the stored data.*nothing was written/);
+  });
+
+  it('do not make a slow script count as fast', async () => {
+    const sent: { sizeBytes: number; target: ReplyTarget }[] = [];
+    const replica = testService({
+      submitQuery: () => assert.fail('no query is sent'),
+      submitWrite: (_identity, _code, body, _timeoutMs, target) => void sent.push({ sizeBytes: body.length, target }),
+    });
+    const requester = new Requester(replica, localPrincipal('test'));
+    const [dispatcher, units] = [new Dispatcher(queueMicrotask, environment), unitsOf(requester, ['EVAL return 1'])];
+    for (let run = 0; run < 5; run += 1) dispatcher.submit({ requester, units, sizeBytes: 0, done: () => {} });
+    await new Promise(setImmediate);
+    const output = encodeOutput([{ reply: 1 }], units, 60);
+    sent[0]?.target.reply(0, 'effects' as Operation, { outcome: 'applied', output });
+    await new Promise(setImmediate);
+    sent[1]?.target.fail(0, { code: 'VALIDATION', problem: 'refused', hint: '' });
+    await new Promise(setImmediate);
+    // The third request still has one script, and the others wait for their turn.
+    assert.deepEqual(
+      sent.map(({ sizeBytes }) => sizeBytes),
+      Array(3).fill(sent[0]?.sizeBytes),
+    );
   });
 
   it('are not repeated if their reply was dropped', async () => {

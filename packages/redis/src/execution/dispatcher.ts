@@ -2,7 +2,7 @@ import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import { describe, type EffectsAnswer, isRequestError, limits, RequestError } from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
-import { ok } from '../protocol/reply.ts';
+import { ok, ReplyError } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
@@ -121,8 +121,9 @@ export class Dispatcher {
     const done: OnOutcomes = (outcomes) => {
       const tookMs = Math.round(outcomes.length * (outcomes[0]?.tookMs ?? 0));
       const hasRunScript = script !== undefined && units.slice(0, outcomes.length).some(hasScript);
-      // A run that timed out has no measurement, and must not count as fast.
-      const isMeasured = !(outcomes[0]?.reply instanceof OutcomeUnknown);
+      // A run that was refused or timed out has no measurement, and must not count as fast.
+      const reply = outcomes[0]?.reply;
+      const isMeasured = !(reply instanceof ReplyError) || reply instanceof Abort;
       if (isMeasured) this.#slowRuns.record(history, hasRunScript ? script : undefined, tookMs);
       given.done(outcomes);
     };
