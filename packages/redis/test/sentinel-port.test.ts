@@ -61,6 +61,11 @@ describe('the Sentinel port', () => {
     assert.match(await subscriber.end(), /mymaster n3 6379 n2 6379/);
   });
 
+  it('takes all subscriptions in one command, as Lettuce sends them', async () => {
+    const channels = Array.from({ length: 32 }, (_, at) => `$2\r\n${10 + at}\r\n`).join('');
+    assert.match(await connect().end(`*33\r\n$9\r\nSUBSCRIBE\r\n${channels}`), /:32\r\n$/);
+  });
+
   it('answers and announces under the name that a connection asked for', async () => {
     assert.match(await ask('master', 'sessions'), /^name sessions ip /);
     const subscriber = connect();

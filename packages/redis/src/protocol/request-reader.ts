@@ -45,6 +45,11 @@ export class RequestReader {
   #argumentBytes = -1;
   /** Of an argument that is passed over. */
   #skipBytes = 0;
+  readonly #strangerArgumentsMax: number;
+
+  constructor(untrustedArgumentsMax = strangerArgumentsMax) {
+    this.#strangerArgumentsMax = untrustedArgumentsMax;
+  }
 
   push(bytes: Buffer): void {
     if (this.#at === this.#bytes.length && this.#later.length === 0) {
@@ -91,7 +96,7 @@ export class RequestReader {
       const count = this.#head('mbulk count string', 'invalid multibulk length', argumentsMax);
       if (count === undefined) return undefined;
       if (count <= 0) return [];
-      if (!this.isTrusted && count > strangerArgumentsMax) {
+      if (!this.isTrusted && count > this.#strangerArgumentsMax) {
         throw new ProtocolError('unauthenticated multibulk length');
       }
       this.#arguments = [];

@@ -33,7 +33,8 @@ export class SentinelConnection implements BufferHolder {
   readonly #socket: Socket;
   readonly #facts: SentinelFacts;
   readonly #writer: ReplyWriter;
-  readonly #reader = new RequestReader();
+  /** Lettuce subscribes to all its channels in one command. */
+  readonly #reader = new RequestReader(1 + subscriptionsMax);
   readonly #channels = new Set<string>();
   readonly #patterns = new Set<string>();
   readonly #login: Login | undefined;
