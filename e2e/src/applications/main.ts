@@ -10,8 +10,8 @@ import { type EventName, events } from './events.ts';
 import { HoldfastDeployment } from './holdfast-deployment.ts';
 import { onHosts } from './hosts.ts';
 import { startIdentityProvider } from './identity-provider.ts';
+import { lockOutlastsLeader, springGetsEvents } from './on-follower.ts';
 import { recipe, routes } from './recipes.ts';
-import { springGetsEvents } from './spring-events.ts';
 import { lifetimeS, type Stack, stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
 import { Findings } from './visitor.ts';
@@ -32,15 +32,15 @@ const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { only: text, routes: text, events: text, store: text } });
 const isValkey = chosen(values.store, ['holdfast', 'valkey'])[0] === 'valkey';
 // A partition is part of the comparison with Valkey.
-const standard = 'expiry,drain,clocks,kill,quorum,freeze,planted,spring';
-const steps = chosen(values.events ?? standard, [...Object.keys(events), 'expiry', 'planted', 'spring']);
+const standard = 'expiry,drain,clocks,kill,quorum,freeze,planted,spring,lock';
+const steps = chosen(values.events ?? standard, [...Object.keys(events), 'expiry', 'planted', 'spring', 'lock']);
 const chosenRoutes = chosen(values.routes, routes);
+const isTuned = ({ route, blocks }: Stack): boolean =>
+  route !== 'sentinel' && recipe(blocks, 'defaults') !== recipe(blocks, 'haproxy');
 const cells = chosen(values.only, Object.keys(stacks) as (keyof typeof stacks)[]).flatMap((name) => {
   const stack: Stack = stacks[name];
-  const has = (route: string): boolean => (stack.route ?? route) === route;
-  const isTuned = has('haproxy') && recipe(stack.blocks, 'defaults') !== recipe(stack.blocks, 'haproxy');
   return chosenRoutes
-    .filter((route) => (route === 'defaults' ? isTuned : has(route)))
+    .filter((route) => (route === 'defaults' ? isTuned(stack) : (stack.route ?? route) === route))
     .map((route) => new Cell(name, stack, route));
 });
 /** The events that each cell has failed. */
@@ -84,7 +84,9 @@ function report(title: string): void {
     print(
       `  ${cell.name}, ${cell.route}: ${counted.join(', ').toUpperCase() || 'ok'}; ${requests} ${failures[0]?.split('\n')[0] ?? ''}`,
     );
-    if (faults.length > 0) failed.get(cell)?.push(title);
+    // No limitation of a library excuses these.
+    const isLoss = faults.some((fault) => ['change lost', 'logout undone', 'lock held twice'].includes(fault));
+    if (faults.length > 0) failed.get(cell)?.push(isLoss ? `${title} with a loss` : title);
     if (cell.application.hasEnded) print(cell.application.output.slice(-2_000));
   }
 }
@@ -141,15 +143,19 @@ await onHosts(async (hosts) => {
   if (deployment instanceof HoldfastDeployment) {
     if (steps.includes('planted')) holds = await detectsPlantedFaults(deployment);
     if (steps.includes('spring')) holds = (await springGetsEvents(deployment)) && holds;
+    if (steps.includes('lock')) holds = (await lockOutlastsLeader(deployment)) && holds;
   }
   for (const [{ name, route, stack }, titles] of failed) {
     const isExcused = (title: string) =>
-      route === 'defaults' || (route === 'sentinel' && stack.limitations?.some((one) => one === title));
+      route === 'defaults' || stack.limitations?.[route]?.some((one) => one === title);
     const isFailure = !titles.every(isExcused);
     print(
       `${name}, ${route}: ${titles.length === 0 ? 'passes' : `${isFailure ? 'FAILS' : 'fails'} ${titles.join(', ')}`}`,
     );
     holds &&= !isFailure;
   }
+  const byDefault = cells.filter(({ route, stack }) => route === (isTuned(stack) ? 'defaults' : 'haproxy'));
+  const passing = byDefault.filter((cell) => failed.get(cell)?.length === 0);
+  print(`pass through HAProxy with their default settings: ${passing.map(({ name }) => name).join(', ')}`);
   return holds;
 });

@@ -44,9 +44,10 @@ export function mediaWikiSite(origin: string): Site {
       const form = { action: 'clientlogin', loginreturnurl: origin, ...(await tokens(jar, 'login')), ...account };
       assert.equal((await api(jar, form)).clientlogin.status, 'PASS');
     },
+    // With the simplest skin, which saves CPU.
     async read(jar) {
-      const { name } = (await api(jar, { action: 'query', meta: 'userinfo' })).query.userinfo;
-      return { user: name === account.username ? name : null };
+      const { body } = await jar.fetch(`${origin}/index.php?title=Special:BlankPage&useskin=apioutput`);
+      return { user: body.includes(`"wgUserName":"${account.username}"`) ? account.username : null };
     },
     logOut: async (jar) => api(jar, { action: 'logout', token: (await tokens(jar, 'csrf')).csrftoken }),
   };

@@ -77,7 +77,8 @@ await onHosts(async (hosts) => {
   for (const Store of [HoldfastDeployment, ValkeyDeployment]) {
     await using deployment = new Store(hosts);
     await deployment.open();
-    const capacity = await capacityOf(deployment);
+    // The first measurement includes the warm-up.
+    const capacity = Math.max(await capacityOf(deployment), await capacityOf(deployment));
     if (Store === ValkeyDeployment) await overload(deployment, capacity, 'default');
     else results.push(await overload(deployment, capacity, 'long'), await overload(deployment, capacity, 'default'));
   }

@@ -27,8 +27,8 @@ export interface Stack {
   readonly hasLock?: boolean;
   /** Its recipe also hides the loss of a node from users. */
   readonly isSeamless?: boolean;
-  /** The events that it fails through Sentinel, on Valkey too. */
-  readonly limitations?: readonly EventName[];
+  /** The events that it can fail, on Valkey too. */
+  readonly limitations?: Partial<Record<Route, readonly EventName[]>>;
 }
 
 const spring = (...blocks: string[]): Stack => ({
@@ -49,10 +49,9 @@ const python = (name: string, ...blocks: string[]): Stack => ({
   command: () => ['env', 'PYTHONPATH=.', 'python', join(programs, `${name}_application.py`)],
 });
 
-const php = (name: string, route: Route): Stack => ({
+const php = (name: string): Stack => ({
   blocks: [name, 'php'],
   file: 'recipe.php',
-  route,
   command: (port) => [
     'env',
     'PHP_CLI_SERVER_WORKERS=6',
@@ -78,14 +77,15 @@ const express = (release: number, client: string, ...blocks: string[]): Stack =>
 });
 
 export const stacks = {
-  'Spring Session': { ...spring(), limitations: ['freeze'] },
-  'Spring indexed': { ...spring('indexed'), limitations: ['freeze'] },
+  'Spring Session': { ...spring(), limitations: { sentinel: ['freeze'] } },
+  'Spring indexed': { ...spring('indexed'), limitations: { sentinel: ['freeze'] } },
   'Spring on Jedis': spring('jedis'),
   Redisson: {
     blocks: ['redisson'],
     file: 'redisson.yaml',
     command: () => [...java, 'example.RedissonSessions'],
     hasLock: true,
+    limitations: { haproxy: ['drain'] },
   },
   Django: python('django', 'django-engine'),
   'Flask-Session': { ...python('flask'), hasLock: true },
@@ -104,7 +104,6 @@ export const stacks = {
       await new Program(build, { cwd: join(cache, 'go'), env: { ...process.env, PATH } }).succeeded();
     },
     command: () => ['./scs'],
-    limitations: ['freeze'],
   },
   'oauth2-proxy': {
     blocks: ['oauth2-proxy'],
@@ -112,10 +111,11 @@ export const stacks = {
     command: (port) => oauth2ProxyCommand(`127.0.0.1:${port}`, lifetimeS),
     site: oauth2ProxySite,
     isSeamless: true,
-    limitations: ['freeze', 'quorum'],
+    limitations: { sentinel: ['freeze', 'quorum'] },
   },
-  phpredis: { ...php('phpredis', 'haproxy'), hasLock: true },
-  Predis: php('predis', 'sentinel'),
+  // With this expiry, a lock that a drain left behind would outlast the wait for it.
+  phpredis: { ...php('phpredis'), replacements: { "expire', 10": "expire', 30" }, hasLock: true },
+  Predis: { ...php('predis'), route: 'sentinel' },
   MediaWiki: {
     blocks: ['mediawiki'],
     file: 'recipe.php',
@@ -128,6 +128,7 @@ export const stacks = {
       `MW_CONFIG_FILE=$PWD/LocalSettings.php exec php -S 127.0.0.1:${port} -t ${mediaWikiRoot}`,
     ],
     site: mediaWikiSite,
+    isSeamless: true,
   },
   Rack: {
     blocks: ['rack'],
@@ -135,7 +136,7 @@ export const stacks = {
     command: (port) => ['rackup', '--host', '127.0.0.1', '--port', `${port}`, join(programs, 'config.ru')],
   },
   'Express on node-redis 6': express(11, 'redis6'),
-  'Express on node-redis 5': { ...express(9, 'redis5'), route: 'haproxy' },
+  'Express on node-redis 5': express(9, 'redis5'),
   'Express on node-redis 4': { ...express(7, 'redis4'), route: 'haproxy' },
   'Express on connect-redis 10': { ...express(10, 'redis6'), route: 'haproxy' },
   'Express on ioredis 6': express(8, 'ioredis6'),

@@ -1,7 +1,9 @@
+/** Applications that are connected directly to a follower, while the leader fails. */
 import assert from 'node:assert/strict';
 import { print } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
+import { Cell } from './cell.ts';
 import type { HoldfastDeployment } from './holdfast-deployment.ts';
 import { CookieJar } from './site.ts';
 import { stacks } from './stacks.ts';
@@ -35,4 +37,27 @@ export async function springGetsEvents(deployment: HoldfastDeployment): Promise<
   deployment.start(leader);
   await deployment.settle();
   return missing.length === 0 && events.length === expected.length;
+}
+
+/** Requests contend for one python-redis-lock. None may fail when the leader is killed or frozen. */
+export async function lockOutlastsLeader(deployment: HoldfastDeployment): Promise<boolean> {
+  const [leader = assert.fail(), survivor = assert.fail()] = deployment.hosts;
+  const stack = { ...stacks['Flask-Session'], replacements: { '127.0.0.1': survivor.address } };
+  const [cell, end] = [new Cell('Flask-Session', stack, 'defaults'), new AbortController()];
+  await cell.start(deployment);
+  const browsing = (await cell.prepare())(end.signal, 50);
+  for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
+    await deployment.makeLeader(leader);
+    for (const { child } of deployment.serversOn(leader)) child.kill(signal);
+    const wanted = cell.findings.served + 200;
+    await until('requests are served', async () => cell.findings.served >= wanted, 60_000);
+    await deployment.stop(leader, 'SIGKILL');
+    deployment.start(leader);
+    await deployment.settle();
+  }
+  end.abort();
+  await browsing;
+  const problems = [...cell.findings.faults, ...cell.findings.failures];
+  print(`python-redis-lock through failovers: ${cell.findings.served} served, problems: ${problems}`);
+  return problems.length === 0;
 }
