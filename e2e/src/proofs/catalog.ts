@@ -69,7 +69,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Runs the recipes of six languages through HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store.',
     passesIf:
       'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request',
-    minutes: 10,
+    minutes: 12,
     program: 'e2e/src/applications/main.ts',
   },
   'library-overload': {
