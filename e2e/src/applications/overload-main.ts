@@ -32,7 +32,8 @@ async function capacityOf(deployment: Deployment): Promise<number> {
   const send = async (): Promise<void> => {
     while (performance.now() < untilMs) if ((await deployment.call(balancer, 'EVAL', script, '0')) === '1') count += 1;
   };
-  await Promise.all(Array.from({ length: 12 }, send));
+  // Many, because each also waits for its handshake.
+  await Promise.all(Array.from({ length: 2 * connectionsEach }, send));
   return 3 * count;
 }
 
