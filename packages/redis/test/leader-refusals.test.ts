@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import type { Clock } from '@holdfast/base';
 import { localPrincipal, Requester } from '@holdfast/frontend';
-import type { CollectionKind, Failure, Operation, ReplyTarget, StateView } from '@holdfast/protocol';
+import {
+  type CollectionKind,
+  decodeArray,
+  type Failure,
+  type Operation,
+  type ReplyTarget,
+  type StateView,
+} from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
 import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
@@ -207,5 +214,28 @@ describe('the Redis executor', () => {
     const listIds = (): never => assert.fail('disk');
     const [replies] = await execute(['KEYS *'], { listIds });
     assert.deepEqual(replies, ['ERR internal error: disk']);
+  });
+});
+
+describe('the messages that a script publishes', () => {
+  it('reach the receiving node, and 0.3.0 does not take sharded ones for plain ones', () => {
+    const [plain, sharded] = [false, true].map((isSharded) => ({
+      channel: Buffer.from('c'),
+      message: Buffer.from(`${isSharded}`),
+      database: 0,
+      isSharded,
+    }));
+    assert.ok(plain !== undefined && sharded !== undefined);
+    const output = encodeOutput([{ reply: 1 }, { reply: 2, publications: [plain, sharded] }], []);
+    assert.deepEqual(
+      decodeOutput(output).map(({ publications }) => publications),
+      [[], [plain, sharded]],
+    );
+    const knownFields = (bytes: Uint8Array) =>
+      decodeArray(Buffer.from(bytes), 'output', { depthMax: 5, itemsMax: 100 })[0];
+    assert.deepEqual(
+      knownFields(output),
+      knownFields(encodeOutput([{ reply: 1 }, { reply: 2, publications: [plain] }], [])),
+    );
   });
 });

@@ -37,6 +37,8 @@ describe('Redis clients of a node that cannot serve them', function () {
         assert.deepEqual(await ask([line]), ['undefined'], line);
       const noQuorum = 'Error: LOADING this node cannot reach a quorum';
       assert.deepEqual(await ask(['PING']), [noQuorum]);
+      // After a disconnect or LOADING, redis-py would publish again.
+      assert.match((await ask(['PUBLISH c m', 'INCR k'])).join(' '), /^0 Error: ERR /);
       const [info = '', afterInfo] = await ask(['INFO health', 'INCR k']);
       assert.deepEqual([/holdfast_health:(\w+)/.exec(info)?.[1], afterInfo], ['no_quorum', noQuorum]);
       fault === 'killed' ? third.start() : third.life?.resume();

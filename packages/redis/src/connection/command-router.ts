@@ -154,10 +154,11 @@ export class CommandRouter {
   /**
    * A closed connection is the only sign that all libraries take for an outage. Those that send their commands again after
    * each reconnection, as ioredis does, would never give up. They check a new connection with INFO, and then get an error.
+   * So does a pipeline with an executed write, which a library would send again after a disconnect.
    */
   #failAtOnce(): void {
     this.#meter.rejected();
-    if (this.#knowsOutage) this.#refuse(new ReplyError(noQuorum), this.#session.transaction);
+    if (this.#knowsOutage || this.#repeats.hasWrites) this.#refuse(new ReplyError(noQuorum), this.#session.transaction);
     else this.#session.close();
   }
 

@@ -12,6 +12,10 @@ export class RepeatGuard {
   /** Those without a position among the replies yet, as in an open transaction. */
   #unassigned = 0;
 
+  get hasWrites(): boolean {
+    return this.#writes > 0;
+  }
+
   taken({ access }: Command): void {
     if (access !== 'write') return;
     this.#writes += 1;

@@ -3,6 +3,7 @@ import { type Principal, Requester, type RequestService } from '@holdfast/fronte
 import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
 import { Call, type KeyCommand } from '../commands/call.ts';
 import { idsOfKeys } from '../commands/key-places.ts';
+import type { Publication } from '../messages/channels.ts';
 import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';
 import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { Abort } from './interruptions.ts';
@@ -80,18 +81,16 @@ export function encodeOutput(
   tookMs = 0,
   isWritten = false,
 ): Uint8Array {
+  // Sharded messages stand apart, because a node of 0.3.0 would deliver them to the subscribers of plain channels.
+  const sharded = outcomes.map((outcome) => packPublications(outcome, true));
+  const hasSharded = sharded.some(({ length }) => length > 0);
   return encodeArray([
-    outcomes.map(({ reply, publications = [], reads }, i) => [
-      packReply(reply, units[i]),
-      publications.map(({ channel, message, database, isSharded }) => [
-        channel,
-        message,
-        database,
-        ...(isSharded ? [true] : []),
-      ]),
-      ...(reads === undefined ? [] : [[reads.revision, Number(isWritten), reads.ids]]),
+    outcomes.map((outcome, i) => [
+      packReply(outcome.reply, units[i]),
+      packPublications(outcome, false),
+      ...(outcome.reads === undefined ? [] : [[outcome.reads.revision, Number(isWritten), outcome.reads.ids]]),
     ]),
-    ...(tookMs > 0 ? [tookMs] : []),
+    ...(hasSharded ? [tookMs, sharded] : tookMs > 0 ? [tookMs] : []),
   ]);
 }
 
@@ -100,17 +99,32 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
   const fields = open(Buffer.from(output), 'the replies to Redis commands');
   const outcomes = rows(fields, (outcome) => ({
     reply: unpackReply(outcome.any()),
-    publications: rows(outcome, (from) => ({
-      channel: bufferOf(from.bytes('channel')),
-      message: bufferOf(from.bytes('message')),
-      database: from.integer('database'),
-      isSharded: from.left > 0 && from.boolean('isSharded'),
-    })),
+    publications: readPublications(outcome, false),
     reads: outcome.left > 0 ? readReadSet(outcome.list('reads')) : undefined,
   }));
   if (fields.left === 0) return outcomes;
   const tookMs = fields.integer('tookMs') / outcomes.length;
-  return outcomes.map((outcome) => ({ ...outcome, tookMs }));
+  const sharded = fields.left > 0 ? repeat(fields.list('sharded'), (list) => readPublications(list, true)) : [];
+  return outcomes.map((outcome, i) => ({
+    ...outcome,
+    publications: outcome.publications.concat(sharded[i] ?? []),
+    tookMs,
+  }));
+}
+
+function packPublications({ publications = [] }: Outcome, isSharded: boolean): Packed[] {
+  return publications
+    .filter((each) => each.isSharded === isSharded)
+    .map(({ channel, message, database }) => [channel, message, database]);
+}
+
+function readPublications(from: Fields, isSharded: boolean): Publication[] {
+  return rows(from, (row) => ({
+    channel: bufferOf(row.bytes('channel')),
+    message: bufferOf(row.bytes('message')),
+    database: row.integer('database'),
+    isSharded,
+  }));
 }
 
 function readReadSet(from: Fields): ReadSet {
