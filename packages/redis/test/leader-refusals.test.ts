@@ -239,3 +239,30 @@ describe('the messages that a script publishes', () => {
     );
   });
 });
+
+describe('large writes of many connections', () => {
+  it('wait for each other, so that none times out in flight, and small ones pass them', async () => {
+    const sent: ReplyTarget[] = [];
+    const replica = testService({
+      submitQuery: () => assert.fail('no query is sent'),
+      submitWrite: (_identity, _code, _body, _timeoutMs, target) => void sent.push(target),
+    });
+    const requester = new Requester(replica, localPrincipal('test'));
+    const dispatcher = new Dispatcher(queueMicrotask, environment);
+    const ended: number[] = [];
+    for (const [i, sizeBytes] of [...Array(20).fill(1_048_576), 100].entries())
+      dispatcher.submit({
+        requester,
+        units: unitsOf(requester, [`SET k${i} v`]),
+        sizeBytes,
+        done: () => ended.push(i),
+      });
+    await new Promise(setImmediate);
+    assert.equal(sent.length, 9);
+    for (const target of sent) {
+      target.fail(0, { code: 'VALIDATION', problem: 'refused', hint: '' });
+      await new Promise(setImmediate);
+    }
+    assert.deepEqual(ended, [0, 1, 2, 3, 4, 5, 6, 7, 20, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
+  });
+});

@@ -6,6 +6,7 @@ import { ok, ReplyError } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
 import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
+import { LargeRuns } from './large-runs.ts';
 import { afterPause, mustPause } from './pacing.ts';
 import { plainRefresh, refreshTtl } from './plain-expiry.ts';
 import { forwardGet, getStrings, mayReadMuch, plainGets } from './plain-gets.ts';
@@ -37,6 +38,7 @@ export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
   readonly #slowRuns = new SlowRuns();
+  readonly #largeRuns: LargeRuns;
   readonly #environment: ExecutionEnvironment;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
@@ -45,17 +47,29 @@ export class Dispatcher {
   constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment) {
     this.#environment = environment;
     this.#soon = soon;
+    this.#largeRuns = new LargeRuns(soon);
   }
 
   submit(run: Run): void {
-    const { requester, units, done } = run;
+    const { requester, units, sizeBytes } = run;
     if (units.every(isRead)) {
       const ids = plainGets(units);
       if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
       else if (ids !== undefined) this.#get(run, ids);
       else this.#read(run);
-      return;
-    }
+    } else if (this.#largeRuns.isLarge(sizeBytes)) {
+      this.#largeRuns.add(sizeBytes, (end) => {
+        const done: OnOutcomes = (outcomes) => {
+          end();
+          run.done(outcomes);
+        };
+        this.#write({ ...run, done });
+      });
+    } else this.#write(run);
+  }
+
+  #write(run: Run): void {
+    const { requester, units, done } = run;
     const refresh = plainRefresh(requester, units);
     if (refresh !== undefined) {
       refreshTtl(

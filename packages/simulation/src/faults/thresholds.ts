@@ -10,6 +10,7 @@ const THROTTLES: readonly string[] = [
   'frontend.admissionWindow',
   'frontend.waitingBytes',
   'node.openRequests',
+  'redis.largeRunBytesInFlight',
   'redis.openCommands',
   'redis.runUnits',
   'redis.runBytes',
