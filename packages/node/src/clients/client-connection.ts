@@ -34,7 +34,7 @@ const handshakeFrameBytesMax = 4_096;
 /** How long a restricted connection has its place. */
 const restrictedMs = 60_000;
 const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
-const openBytesMax = 16 * 1_048_576;
+const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128, 8_192]);
 /** Replies waiting for a slow reader: from here on nothing more is read from it... */
 const queuedBytesMax = 4 * 1_048_576;
 /** ...and from here on what it asked already and may ask again is refused instead of queued. */
@@ -229,10 +229,17 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     const { restriction, requests } = this.#ports;
     if (restriction !== undefined && !this.#isServed(request)) {
       requests.reject(client.principal, request, restriction.refusal, this);
-    } else if (openRequestsMax.isExceededBy(this.#open.size) || this.#openBytes > openBytesMax + excessOf(request)) {
+    } else if (this.#hasTooManyOpen(request)) {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
     } else requests.submitEncoded(client, request, this, this.#writes);
+  }
+
+  #hasTooManyOpen(request: WireRequest): boolean {
+    const { size } = this.#open;
+    return (
+      openRequestsMax.isExceededBy(size) || (size > 1 && openBytesMax.isExceededBy(this.#openBytes - excessOf(request)))
+    );
   }
 
   /** Takes a request off the open ones; false when it was answered before or the connection has closed. */

@@ -76,7 +76,7 @@ export const limits = {
   clientKeptBytesMax: 1_048_576,
   /** A client id is remembered at least this long after its last write (log time). */
   clientIdleMs: 10 * 60_000,
-  /** Client ids remembered at once; beyond it new ones are refused. */
+  /** Client ids remembered at once; below state machine version 4, further ones are refused. */
   clientsMax: 100_000,
   shardsMax: 4_096,
   /** Sessions of a backup in one command that stages them: one of the largest, or many. */
