@@ -56,8 +56,9 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
     const { finding, cpuSeconds: used } = await hunt(name, [...setting, ...patches], task);
     cpuSeconds += used;
     if (finding === undefined || cpuSeconds > budget) break;
-    // A process on a busy machine may only seem stuck.
-    const isExpected = unaimedSeconds === undefined ? foundBy.includes(finding.invariant) : finding.invariant !== STUCK;
+    // A process on a busy machine may only seem stuck, and it has not reported its CPU time.
+    if (unaimedSeconds !== undefined && finding.invariant === STUCK) break;
+    const isExpected = unaimedSeconds !== undefined || foundBy.includes(finding.invariant);
     if (isExpected && (await holds(name, setting, finding.seed, options)))
       return { bug, found: finding, unproven, cpuSeconds };
     unproven.push(finding);
@@ -114,8 +115,9 @@ function runHunter(name: string, program: string, task: HuntTask): Promise<Searc
       next = seed + 1;
     });
     child.on('error', reject);
-    child.on('close', (code) => {
+    child.on('close', (code, signal) => {
       clearTimeout(timer);
+      if (signal === 'SIGABRT') found ??= { seed: next, invariant: STUCK, problem: 'out of memory' };
       if (code === 0 || found !== undefined) resolve({ finding: found, cpuSeconds });
       else reject(new Error(`a process with "${name}" ended with code ${code}: ${errors}`));
     });
