@@ -82,8 +82,13 @@ export class MachineClock {
       uptimeMs: () => Math.floor(this.#uptimeMs() / UPTIME_STEP_MS) * UPTIME_STEP_MS,
       wallMs: () => this.wallMs,
     });
+    let lastMs = elapsed.nowMs();
     return {
-      monotonicMs: () => elapsed.nowMs(),
+      // Simulated sockets connect even to a machine that sleeps. Its readings would split the sleep into undetectable parts.
+      monotonicMs: () => {
+        if (!this.#isAsleep) lastMs = elapsed.nowMs();
+        return lastMs;
+      },
       wallMs: () => this.wallMs,
       after: (delayMs: number, run: () => void): Timer => life.after(Math.max(0, delayMs) / this.#rate, run),
     };
