@@ -25,9 +25,10 @@ npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
   --lease-reads  turn lease reads on (default: derived from the seed)
   --workload W   use only one workload: ${workloadKinds.join(' ')}
   --faults LIST  comma-separated faults to inject, or "none": ${faultKinds.join(' ')}
-  --fault-every MS   mean time between two faults of one kind, at most (default: derived from the seed)
+  --fault-every MS   mean time between two faults of one kind in the focus, at most (default: derived from the seed)
   --thresholds LIST  comma-separated thresholds to minimize, "all" or "none" (default: the seed lowers some)
   --input-bytes N    size of the largest boundary input (default: derived from the seed)
+--workload and --faults replace the seed's focus. The other one is then drawn (faults), or "mix" (workload).
 Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
 
 /** One seed to replay. */

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { definitionOf, operationCodes } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
-import { profileOf } from '../src/faults/profile.ts';
+import { focusOf } from '../src/faults/focuses.ts';
+import { faultKinds, profileOf, workloadKinds } from '../src/faults/profile.ts';
 import { Inputs } from '../src/mix/inputs.ts';
 import { drawCommand, redisCommands } from '../src/mix/redis-commands.ts';
 import { sessionRequests } from '../src/mix/session-requests.ts';
@@ -54,5 +55,16 @@ describe('the requests that the mix draws', () => {
       for (const [, option = ''] of readFileSync(new URL(file, directory), 'utf8').matchAll(/'([A-Z]{2,})'/g))
         assert.ok(option === 'BYRANK' || drawn.has(option), `${option} of ${file} is never drawn`);
     }
+  });
+});
+
+describe('consecutive default seeds', () => {
+  it('focus on every workload and every kind of fault', () => {
+    const focuses = Array.from({ length: 50 }, (_, i) => focusOf(i + 1));
+    const used = new Set<string>(focuses.flatMap(({ workload, faults = [] }) => [workload, ...faults]));
+    assert.deepEqual(
+      [...workloadKinds, ...faultKinds].filter((name) => !used.has(name)),
+      [],
+    );
   });
 });

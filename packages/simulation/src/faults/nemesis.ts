@@ -25,6 +25,8 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
 
 /** Between a trigger and its fault: within the step, within its fsync, or within its round trips. */
 const DELAYS_MS = [0, 0.2, 2, 6];
+const AWAIT_MS = 300;
+const RARITY = 5;
 
 /** Makes the faults of a profile happen, each kind by itself, and ends them. */
 export class Nemesis {
@@ -38,7 +40,11 @@ export class Nemesis {
 
   /** @param everyMs mean time between two faults of one kind */
   start(kinds: Iterable<FaultKind>, everyMs: number): void {
-    for (const kind of kinds) if (kind !== 'lost-quorum' && kind !== 'bootstrap') this.#plan(kind, everyMs);
+    const { rareFaults } = this.#target.world.profile;
+    for (const kind of kinds) {
+      if (kind !== 'lost-quorum' && kind !== 'bootstrap')
+        this.#plan(kind, everyMs * (rareFaults.has(kind) ? RARITY : 1));
+    }
   }
 
   /** Ends every fault. */
@@ -47,11 +53,13 @@ export class Nemesis {
     for (const end of [...this.#open]) end();
   }
 
-  #plan(kind: RecurringKind, everyMs: number): void {
-    const { scheduler, random, triggers, profile } = this.#target.world;
+  #plan(kind: RecurringKind, everyMs: number, withinMs = 2 * everyMs): void {
+    const { scheduler, random, triggers, profile, identities } = this.#target.world;
     const { nemesis } = random;
-    scheduler.after(nemesis.between(0, 2 * everyMs), () => {
+    scheduler.after(nemesis.between(0, withinMs), () => {
       if (this.#isOver) return;
+      const isFailingOver = identities.clusterId !== undefined && this.#target.cluster.leader === undefined;
+      if (profile.awaitsLeader && isFailingOver && nemesis.chance(0.95)) return this.#plan(kind, everyMs, AWAIT_MS);
       this.#plan(kind, everyMs);
       if (!nemesis.chance(profile.triggeredShare)) return this.#begin(kind, undefined);
       triggers.wait(nemesis.pick(profile.triggers), everyMs, (name) => {
@@ -82,6 +90,6 @@ export class Nemesis {
 /** Most faults are short, so that clients get answers between them. Some outlast several election timeouts. */
 function lengthMs(kind: FaultKind, random: Random, runMs: number): number {
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
-  if (kind === 'forwarding') return random.between(300, 1_500);
+  if (kind === 'forwarding') return random.between(300, 2_500);
   return random.between(5, random.pick([50, 50, 300, 300, 1_500, 0.6 * runMs]));
 }

@@ -15,7 +15,11 @@ export const networkFaults = {
   /** Streams break at random for a while, and so does the next bootstrap request, join and snapshot transfer. */
   'stream-reset': ({ world }) => {
     const { nemesis } = world.random;
-    for (const protocol of trappedProtocols) world.network.traps.set(protocol, nemesis.below(nemesis.pick([4, 4, 24])));
+    for (const protocol of trappedProtocols) {
+      // A transfer can resume only after its first chunks.
+      const framesMax = protocol === 'snapshot' ? 24 : nemesis.pick([4, 4, 24]);
+      world.network.traps.set(protocol, nemesis.below(framesMax));
+    }
     return changeWeather(world, { streamResets: nemesis.pick([0.03, 0.1, 0.3]) });
   },
 
@@ -49,15 +53,26 @@ export const networkFaults = {
     const followers = installed(target).filter((machine) => machine !== leader);
     if (leader === undefined || followers.length === 0) return undefined;
     const deaf = nemesis.pick(followers);
-    const ends = [setLinks(target, 'lossy', (from, to) => from === leader && to === deaf)];
+    const hearAgain = setLinks(target, 'lossy', (from, to) => from === leader && to === deaf);
+    let isOver = false;
     const failAgain = (): void => {
-      if (ends.length === 0) return;
+      if (isOver) return;
       if (nemesis.chance(0.3)) world.network.traps.set('forward', nemesis.below(8));
-      else ends.push(setLinks(target, nemesis.pick(['stalled', 'stalled', 'broken']), (_, to) => to === deaf));
+      else {
+        const end = setLinks(target, nemesis.pick(['stalled', 'stalled', 'broken']), (_, to) => to === deaf);
+        // Often for longer than the forwarded requests wait.
+        world.scheduler.after(nemesis.between(200, 1_500), end);
+      }
     };
-    world.triggers.wait('forward', FAILOVER_MS_MAX, () => world.scheduler.after(nemesis.between(0, 2), failAgain));
+    // The first frames only open the connection.
+    const afterFrames = (count: number): void => {
+      if (count === 0) world.scheduler.after(nemesis.between(0, 2), failAgain);
+      else if (!isOver) world.triggers.wait('forward', FAILOVER_MS_MAX, () => afterFrames(count - 1));
+    };
+    afterFrames(1 + nemesis.below(30));
     return () => {
-      for (const end of ends.splice(0)) end();
+      isOver = true;
+      hearAgain();
     };
   },
 

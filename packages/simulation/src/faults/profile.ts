@@ -1,6 +1,7 @@
 import { limits, machineVersionMax } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
 import { type TriggerKind, triggerKinds } from '../world/triggers.ts';
+import { type Focus, focusOf } from './focuses.ts';
 import { drawThresholds, type ThresholdNumbers } from './thresholds.ts';
 
 /** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
@@ -96,11 +97,15 @@ export interface Profile {
   /** Length of the phase with faults. */
   readonly faultMs: number;
   readonly faults: ReadonlySet<FaultKind>;
+  /** Those of them that are outside the focus, and happen less often. */
+  readonly rareFaults: ReadonlySet<FaultKind>;
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs: number;
   /** This share of the faults waits for one of these steps of a node. */
   readonly triggeredShare: number;
   readonly triggers: readonly TriggerKind[];
+  /** Most faults wait until the cluster has a leader again, so that there is something to disturb. */
+  readonly awaitsLeader: boolean;
   readonly logKeepBytes: number;
   readonly logSegmentBytes: number;
   /** Older entries are read from the log's files. */
@@ -123,8 +128,8 @@ export interface Profile {
   readonly leaselessMachines: readonly string[];
   readonly leasePromiseMs: number;
   readonly workload: WorkloadKind;
-  /** After the faults, the mix goes on until the run has checked this many writes. */
-  readonly writesMin: number;
+  /** About how many log entries the mix writes. */
+  readonly entries: number;
   /** Nodes have a Redis listener. */
   readonly redis: boolean;
   /** Of collections. */
@@ -173,29 +178,6 @@ const BUSY_SECONDS = [2, 3, 4];
 export const NODES_MAX = 7;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
-/** Consecutive seeds take turns, so that a short search has them all. */
-const DEFAULT_WORKLOADS: readonly WorkloadKind[] = [
-  'mix',
-  'mix',
-  'reads',
-  'collections',
-  'tokens',
-  'population',
-  'mix',
-  'restores',
-  'counters',
-  'quotas',
-  'boundaries',
-  'caching',
-  'mix',
-  'queues',
-  'callers',
-  'sessions',
-  'overload',
-  'strings',
-  'crowd',
-  'late-writes',
-];
 
 /** At their minimum in the `overload` workload, unless the seed varies them. They make the capacity small, and the queues quick to react. */
 const OVERLOAD_THRESHOLDS: readonly string[] = [
@@ -211,19 +193,26 @@ const OVERLOAD_THRESHOLDS: readonly string[] = [
 export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const random = new Random(seed, 'profile');
   const drawn = random.pick([...Array(14).fill(3), 1, 1, 1, 2, 4, 5, 5, 7]);
-  const nodes = options.nodes ?? drawn;
-  const workload = options.workload ?? (DEFAULT_WORKLOADS[seed % DEFAULT_WORKLOADS.length] as WorkloadKind);
-  const share = random.pick([0.1, 0.2, 0.2, 0.5]);
+  const isAimed = options.workload !== undefined || options.faults !== undefined;
+  const focus: Focus = isAimed ? { workload: options.workload ?? 'mix' } : focusOf(seed);
+  const { workload } = focus;
+  const nodes = options.nodes ?? focus.nodes ?? drawn;
+  // Many other faults and thresholds would hide those of the focus.
+  const breadth =
+    focus.faults === undefined ? 1 : new Random(seed, 'breadth').pick([0, 0, 0.05, 0.1, 0.1, 0.2, 0.2, 1]);
+  const share = breadth * random.pick([0.1, 0.2, 0.2, 0.5]);
   // Rare, because a recovery also repairs whatever the other faults have left stuck.
-  const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1);
+  const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1 * breadth);
   const isDrawn = (kind: FaultKind) => {
     if (kind === 'lost-quorum') return losesQuorum;
     // Rare, because the newest features are disabled until the upgrade completes.
-    if (kind === 'upgrade') return random.chance(0.2);
+    if (kind === 'upgrade') return random.chance(0.2 * breadth);
+    // It costs little, and happens only once in a run.
+    if (kind === 'bootstrap' && nodes > 1) return new Random(seed, kind).chance(0.4);
     // A stream for each, so that a new kind does not change the others. Few other faults reach the forwarding code.
-    return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 : share);
+    return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 * breadth : share);
   };
-  const faults = new Set(options.faults ?? faultKinds.filter(isDrawn));
+  const faults = new Set(options.faults ?? [...faultKinds.filter(isDrawn), ...(focus.faults ?? [])]);
   // A few kibibytes of log make trimming and whole states common; a lot makes them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
   const edges = random.stream('edges');
@@ -231,6 +220,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const majority = Math.floor(nodes / 2) + 1;
   const seconds =
     options.seconds ??
+    focus.seconds ??
     random.stream('seconds').pick(SECONDS[workload] ?? (isPreset(workload) ? PRESET_SECONDS : BUSY_SECONDS));
   const faultsPerRun = random.pick([10, 30, 30, 60]);
   return {
@@ -239,16 +229,17 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     machines: Math.min(8, nodes + 2),
     faultMs: seconds * 1_000,
     faults,
+    rareFaults: new Set([...faults].filter((kind) => focus.faults?.includes(kind) === false)),
     workload,
-    // A run that is aimed at certain faults ends with them.
-    writesMin: options.faults?.length ? 0 : 600,
+    entries: (isPreset(workload) ? 450 : 150) / Math.max(2, nodes),
     redis: true,
     faultEveryMs: Math.min(
-      (seconds * 1_000 * Math.max(faults.size, 4)) / faultsPerRun,
+      focus.faultEveryMs ?? (seconds * 1_000 * Math.max(faults.size, 4)) / faultsPerRun,
       options.faultEveryMs ?? Number.POSITIVE_INFINITY,
     ),
     triggeredShare: random.pick([0.3, 0.9]),
     triggers: Array.from({ length: 3 }, () => random.pick(triggerKinds)),
+    awaitsLeader: new Random(seed, 'awaitsLeader').chance(0.5),
     logKeepBytes: logSegmentBytes * random.pick([1, 2]),
     logSegmentBytes,
     cleanupIntervalMs: random.pick([0, 500, 3_000, 10_000]),
@@ -271,9 +262,11 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     windowBytes: random.pick([4, 1_024]) * KIBIBYTE,
     thresholds: {
       ...(workload === 'overload' && drawThresholds(seed, OVERLOAD_THRESHOLDS)),
-      ...drawThresholds(seed, options.thresholds),
+      ...drawThresholds(seed, options.thresholds ?? focus.thresholds ?? []),
+      ...(options.thresholds === undefined && drawThresholds(seed, undefined, breadth)),
     },
-    inputBytesMax:
-      options.inputBytes ?? (edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000])),
+    inputBytesMax: edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000]),
+    ...focus.fixed,
+    ...(options.inputBytes !== undefined && { inputBytesMax: options.inputBytes }),
   };
 }

@@ -10,6 +10,7 @@ const THROTTLES: readonly string[] = [
   'frontend.admissionWindow',
   'frontend.waitingBytes',
   'node.openRequests',
+  'node.openRequestBytes',
   'redis.largeRunBytesInFlight',
   'redis.openCommands',
   'redis.runUnits',
@@ -27,9 +28,12 @@ export function thresholdNames(): string[] {
   return allThresholds().map(({ name }) => name);
 }
 
-/** @param lowest exactly these are lowered, as far as possible; undefined: the seed decides */
-export function drawThresholds(seed: number, lowest: readonly string[] | undefined): ThresholdNumbers {
-  const share = new Random(seed, 'thresholds').pick([0, 0.2, 0.5, 0.5, 0.9]);
+/**
+ * @param lowest exactly these are lowered, as far as possible; undefined: the seed decides
+ * @param breadth scales the share of those that the seed lowers
+ */
+export function drawThresholds(seed: number, lowest: readonly string[] | undefined, breadth = 1): ThresholdNumbers {
+  const share = breadth * new Random(seed, 'thresholds').pick([0, 0.2, 0.5, 0.5, 0.9]);
   const values: Record<string, number> = {};
   for (const threshold of allThresholds()) {
     // A stream for each, so that a new threshold does not change the others.

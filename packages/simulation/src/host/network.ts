@@ -130,7 +130,7 @@ export class Network implements Fabric {
       carry: (frame) => {
         trace.note(crc32(frame));
         if (isForwarding) counts.forwardedFrames += 1;
-        if (isForwarding) triggers?.fire('forward');
+        if (isForwarding) triggers?.fire('forward', 'a peer');
         const { streamResets } = this.weather;
         const isHit = trapped !== undefined && this.#springsTrap(trapped);
         if (!isHit && (isRaftLane || streamResets === 0 || !random.chance(streamResets))) return true;

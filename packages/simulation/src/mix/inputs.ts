@@ -11,7 +11,7 @@ const NAME_BYTES_MAX = 70_000;
 /** The keys, names and values of one seed. There are few of each, so that commands meet. */
 export class Inputs {
   readonly random: Random;
-  readonly keys: string[] = [];
+  readonly keys: readonly string[];
   readonly #world: World;
   /** Undefined unless the seed uses boundary inputs. */
   readonly #boundary: BoundaryInputs | undefined;
@@ -32,19 +32,14 @@ export class Inputs {
     const boundary = hasBoundaries ? new BoundaryInputs(random) : undefined;
     this.#boundary = boundary;
     const odd = boundary?.names(keys, random.pick([16, 400, Math.min(world.profile.inputBytesMax, 30_000)])) ?? [];
-    this.addKeys(keys, odd);
+    const prefixes = ['a/', 'a/', odd.length > 0 ? '' : 'b/'];
+    this.keys = Array.from({ length: keys }, (_, i) => `${prefixes[i % 3]}${odd[i] ?? i}`);
     const names = random.pick([2, 3, 6, 24]);
     this.#names = boundary?.names(names, limits.fieldBytesMax) ?? Array.from({ length: names }, (_, i) => String(i));
     this.#ttlMsMax = random.pick([20, 200, 200, 1_000, 5_000]);
     this.#valueBytesMax = random.pick([0, 0, 40, 300, 2_000]);
     this.#usualOptionShare = random.pick([0.15, 0.3, 0.5]);
     this.#budgetBytes = LARGE_INPUTS * world.profile.inputBytesMax;
-  }
-
-  /** Up to this number. */
-  addKeys(count: number, odd: readonly string[] = []): void {
-    for (let i = this.keys.length; i < count; i += 1)
-      this.keys.push(`${['a/', 'a/', odd.length > 0 ? '' : 'b/'][i % 3]}${odd[i] ?? i}`);
   }
 
   /** Call it before each request, which then mostly names keys in that scope, or only those in `focus`. */

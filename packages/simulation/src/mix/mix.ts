@@ -7,6 +7,7 @@ import { asViolation, Violation } from '../invariants/violation.ts';
 import { Client } from '../workload/client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
+import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
 import type { Caller, CallerPorts } from './caller.ts';
 import { Inputs } from './inputs.ts';
@@ -31,7 +32,9 @@ const OPEN_BURSTS_MAX = 3;
 const WAVES_MAX = 60;
 /** The share of a run's requests that callers may send ahead of time. */
 const LEAD = 0.15;
-const CATCH_UP_KEYS = 24;
+const ENTRIES_PER_CALLER = 12;
+const REQUESTS_PER_ENTRY = 10;
+const CALM_BURST = 8;
 const KEPT_REPLIES = 60;
 const REFUSALS_MAX = 30;
 
@@ -81,7 +84,7 @@ export class Mix implements Scenario {
   /** Uses the recovered cluster, and lists all sessions through every node. */
   async readAll(): Promise<void> {
     this.#isCalm = true;
-    await this.#catchUp();
+    await this.#useCalmly();
     const list = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor: null, withData: true } as const;
     for (const machine of this.#machines.filter(({ node }) => node !== undefined)) {
       const caller = new SessionCaller(this.#portsOf([machine], root, 'auditor'), [], 'http');
@@ -90,28 +93,14 @@ export class Mix implements Scenario {
     if (this.#world.profile.workload === 'callers') await this.#keepReplies();
   }
 
-  /** Makes up for the writes that the faults have prevented. Bursts grow for as long as their requests share log entries. */
-  async #catchUp(): Promise<void> {
-    const { counts, profile } = this.#world;
+  /** A recovered cluster has few reasons to refuse a request. */
+  async #useCalmly(): Promise<void> {
     const { operations, commands, forms } = this.#shape;
-    const portsOf = (identity: Identity) => this.#portsOf(this.#machines, identity, 'latecomer');
-    const callers = [
-      new SessionCaller(portsOf(root), operations, 'http'),
-      new RedisCaller(portsOf(root), commands, forms),
-      ...this.#tokens.slice(0, 1).map((identity) => new SessionCaller(portsOf(identity), operations, 'http')),
-    ];
-    // Only the last write of a key in a pipeline shows in the log.
-    this.#inputs.addKeys(CATCH_UP_KEYS);
-    for (let size = 12; callers.length > 0 && counts.acknowledged < profile.writesMin; size = Math.min(3 * size, 100)) {
-      for (const caller of [...callers]) {
-        const { entries, acknowledged } = counts;
-        await caller.burst(size);
-        if (counts.acknowledged - acknowledged > counts.entries - entries) continue;
-        callers.splice(callers.indexOf(caller), 1);
-        caller.leave();
-      }
+    const ports = this.#portsOf(this.#machines, this.#random.pick([root, ...this.#tokens]), 'latecomer');
+    for (const caller of [new SessionCaller(ports, operations, 'http'), new RedisCaller(ports, commands, forms)]) {
+      await caller.burst(CALM_BURST);
+      caller.leave();
     }
-    for (const caller of callers) caller.leave();
   }
 
   /** A caller that chooses its request IDs never acknowledges a reply. It must be able to write all the same. */
@@ -165,6 +154,8 @@ export class Mix implements Scenario {
         isServed = false;
       }
       waited = 0;
+      // A run with few log entries has small waves rather than few.
+      if (!random.chance(this.#world.profile.entries / (ENTRIES_PER_CALLER * this.#shape.callers.length))) continue;
       open.set(caller, work(caller));
     }
     await Promise.all(open.values());
@@ -190,7 +181,7 @@ export class Mix implements Scenario {
 
   /** Spreads the run's requests over its length. */
   #burstSize(sizeMax: number): number {
-    const due = this.#shape.requests * Math.min(1, this.#progress + LEAD) - this.#requests;
+    const due = REQUESTS_PER_ENTRY * this.#world.profile.entries * Math.min(1, this.#progress + LEAD) - this.#requests;
     const size = 1 + this.#random.below(Math.min(sizeMax, Math.max(3, due)));
     this.#requests += size;
     return size;
@@ -204,14 +195,18 @@ export class Mix implements Scenario {
     return this.#wave;
   }
 
-  /** Spreads the run's log entries, which decide its cost, over its length. A new leader or process gets requests at once. */
+  /** Spreads the run's log entries, which decide its cost, over its length. A new leader, process or route gets requests at once. */
   async #rest(): Promise<void> {
     const { triggers, profile, counts } = this.#world;
-    const isAhead = (): boolean => counts.entries - this.#firstEntry > this.#shape.entries * this.#progress;
+    const isAhead = (lead = 0): boolean =>
+      counts.entries - this.#firstEntry > profile.entries * (this.#progress + lead);
     do {
       const restMs = this.#random.between(0, (2 * profile.faultMs) / WAVES_MAX);
-      const step = this.#random.pick(['election', 'election', 'start'] as const);
-      if (await new Promise((resolve) => triggers.wait(step, restMs, resolve))) return;
+      const steps: TriggerKind[] = ['election', this.#random.pick(['start', 'forward'] as const)];
+      const step = await new Promise<TriggerKind | false>((resolve) => {
+        for (const kind of steps) triggers.wait(kind, restMs, (name) => resolve(name !== undefined && kind));
+      });
+      if (step === 'election' || (step !== false && !isAhead(1))) return;
     } while (isAhead() && !this.#isOver);
   }
 

@@ -17,9 +17,6 @@ export interface Shape {
   /** Of the callers: those with a token of their own, and those that stay with one node. */
   readonly scopedShare: number;
   readonly pinnedShare: number;
-  /** About how many log entries and requests the run has at most. */
-  readonly entries: number;
-  readonly requests: number;
   /** In each wave, a caller waits up to `spreadMs`, and then sends up to `rounds` bursts of up to `burstMax` requests. */
   readonly spreadMs: number;
   readonly rounds: number;
@@ -48,17 +45,24 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     rounds: 4,
   },
   population: { keys: 96 },
-  boundaries: { hasBoundaries: true },
+  boundaries: { hasBoundaries: true, keys: 4 },
   counters: {
     callers: mixed,
-    operations: ['increment', 'get'],
+    operations: ['increment', 'increment', 'get'],
     commands: named(/^(incr|hincrby|append|hset|get) /),
     keys: 3,
+    burstMax: 3,
+    pinnedShare: 0.7,
   },
   strings: { callers: ['native', ...times(5, 'redis' as const)], commands: named(/ (Strings|Keys|Expiry)$/) },
   collections: {
     callers: ['native', ...times(5, 'redis' as const)],
-    commands: named(/ (Hashes|Lists|Sets|Sorted sets)$|^(del|rename|copy|pexpire) /),
+    commands: [
+      ...named(/ (Hashes|Lists|Sets|Sorted sets)$|^(del|rename|copy|pexpire) /),
+      // Pages split and merge only if collections grow and shrink.
+      ...times(6, named(/^(rpush|lpush|zadd|hset|lrange|ltrim|zremrangebyrank|zmscore) /)).flat(),
+    ],
+    keys: 5,
   },
   callers: {
     callers: ['native', 'native', 'native', 'http', 'http', 'http'],
@@ -76,7 +80,7 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
   tokens: { scopedShare: 0.7 },
 };
 
-export function drawShape(random: Random, { workload, nodes, thresholds }: Profile): Shape {
+export function drawShape(random: Random, { workload, thresholds }: Profile): Shape {
   const subset = <T>(all: readonly T[], share = random.pick([0.2, 0.5, 1])): T[] =>
     all.filter(() => random.chance(share));
   const isAlone = isPreset(workload);
@@ -111,8 +115,6 @@ export function drawShape(random: Random, { workload, nodes, thresholds }: Profi
     hasQuota: isAlone && random.chance(0.15),
     scopedShare: random.pick([0, 0.3, 0.6]),
     pinnedShare: random.pick([0, 0.5, 1]),
-    entries: (isAlone ? 450 : 150) / Math.max(2, nodes),
-    requests: isAlone ? 1_500 : 1_000,
     spreadMs: random.pick([0, 0, 3]),
     rounds: random.pick([1, 1, 3]),
     burstMax: random.pick(BATCH_LIMITS.some((name) => name in thresholds) ? [3, 12, 40] : [12, 200, 400, 400, 400]),

@@ -57,7 +57,8 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
     cpuSeconds += used;
     if (finding === undefined || cpuSeconds > budget) break;
     // A process on a busy machine may only seem stuck, and it has not reported its CPU time.
-    if (unaimedSeconds !== undefined && finding.invariant === STUCK) break;
+    if (unaimedSeconds !== undefined && finding.invariant === STUCK)
+      return { bug, found: undefined, unproven: [...unproven, finding], cpuSeconds };
     const isExpected = unaimedSeconds !== undefined || foundBy.includes(finding.invariant);
     if (isExpected && (await holds(name, setting, finding.seed, options)))
       return { bug, found: finding, unproven, cpuSeconds };
@@ -117,7 +118,7 @@ function runHunter(name: string, program: string, task: HuntTask): Promise<Searc
     child.on('error', reject);
     child.on('close', (code, signal) => {
       clearTimeout(timer);
-      if (signal === 'SIGABRT') found ??= { seed: next, invariant: STUCK, problem: 'out of memory' };
+      if (signal === 'SIGABRT') found ??= { seed: next, invariant: STUCK, problem: 'aborted, probably out of memory' };
       if (code === 0 || found !== undefined) resolve({ finding: found, cpuSeconds });
       else reject(new Error(`a process with "${name}" ended with code ${code}: ${errors}`));
     });

@@ -89,6 +89,7 @@ export class Client {
   ): Promise<Outcome> {
     for (let requestId: string | undefined; ; await waitToRetry()) {
       const outcome = await this.#call(command, requestId);
+      if (outcome.ok) this.#world.counts.acknowledged += 1;
       if (outcome.ok || isFinal(outcome.failure) || isPermanent(outcome.failure)) return outcome;
       const { failure, cause } = outcome;
       // No repeat can succeed until the cluster's time has reached the birth of the client ID.

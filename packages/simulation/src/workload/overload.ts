@@ -125,6 +125,7 @@ export class Overload implements Scenario {
     await this.#wave(async () => {
       const id = `${this.#prefix}${this.#writes++}`;
       const outcome = await client.call(storeCommand(id, encodeValue(0), {}), timeoutMs);
+      if (outcome.ok) this.#world.counts.acknowledged += 1;
       if (outcome.ok) this.#stored.add(id);
       else if (!mayBeApplied(outcome.failure)) this.#refused.set(id, JSON.stringify(outcome.failure));
       if (!outcome.ok && isShed(outcome.failure)) this.#world.counts.shedNative += 1;

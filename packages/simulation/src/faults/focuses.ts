@@ -1,0 +1,122 @@
+/**
+ * Most bugs need a certain workload together with certain faults, which independent draws seldom combine. So each default
+ * seed starts from such a combination, and adds faults and thresholds of its own.
+ */
+import type { FaultKind, Profile, WorkloadKind } from './profile.ts';
+
+export interface Focus {
+  readonly workload: WorkloadKind;
+  /** Undefined: all are drawn. */
+  readonly faults?: readonly FaultKind[];
+  readonly nodes?: number;
+  readonly seconds?: number;
+  /** Mean time between two faults of one kind. */
+  readonly faultEveryMs?: number;
+  /** These are always lowered. */
+  readonly thresholds?: readonly string[];
+  /** Replaces what the seed draws. */
+  readonly fixed?: Partial<Profile>;
+}
+
+/** Log entries decide what a run costs, while idle time costs almost nothing. */
+const quick = (entries: number): Partial<Profile> => ({ entries, tickMs: 50, awaitsLeader: true });
+/** Frequent checkpoints, compactions and snapshot transfers. */
+const small = (entries: number): Partial<Profile> => ({
+  ...quick(entries),
+  ...{ hasDiskEngine: true, blockBytes: 256, checkpointBytes: 4_096, logSegmentBytes: 4_096, logKeepBytes: 4_096 },
+});
+const raft = { workload: 'reads', nodes: 3, seconds: 6, faultEveryMs: 700, fixed: quick(40) } as const;
+const alone = { nodes: 1, seconds: 3, faults: [], fixed: quick(80) } as const;
+/** One node checks three times as many requests in the same time. */
+const busy = {
+  ...alone,
+  faults: ['stream-reset', 'slow-disk', 'pause', 'clock-drift'],
+  faultEveryMs: 400,
+  fixed: quick(400),
+} as const;
+const three = { nodes: 3, seconds: 4, faultEveryMs: 1_500, fixed: quick(60) } as const;
+const chunks = ['sessions.snapshotChunkBytes'];
+const steps = [...chunks, 'sessions.restoreCopyBytes'];
+const hedges = ['frontend.hedgeAfterMs', 'node.localAttemptMs'];
+const lag = ['redis.changeLagMs'];
+
+/** Consecutive seeds take turns, so that a short search has them all. */
+const focuses: readonly Focus[] = [
+  { ...alone, workload: 'sessions', faults: ['stream-reset', 'slow-disk'], faultEveryMs: 1_000 },
+  { ...raft, faults: ['split-vote', 'deposal'] },
+  { ...alone, workload: 'collections' },
+  { ...raft, nodes: 5, seconds: 3, faults: ['membership', 'removals'], faultEveryMs: 1_000, fixed: quick(1) },
+  {
+    ...alone,
+    workload: 'restores',
+    seconds: 8,
+    faults: ['kill'],
+    faultEveryMs: 1_500,
+    thresholds: steps,
+    fixed: small(1),
+  },
+  { ...raft, faults: ['early-election', 'late-transfer'], fixed: { ...quick(40), leaseReads: true } },
+  {
+    ...three,
+    workload: 'population',
+    seconds: 8,
+    faults: ['wipe', 'stream-reset'],
+    faultEveryMs: 500,
+    thresholds: chunks,
+    fixed: small(30),
+  },
+  { ...three, workload: 'tokens', seconds: 16, faults: ['delay'], faultEveryMs: 5_000, fixed: { entries: 1 } },
+  { ...alone, workload: 'population', seconds: 8, faults: ['kill', 'crash-in-checkpoint'], fixed: small(100) },
+  { ...three, workload: 'counters', faults: ['forwarding', 'stream-reset'], thresholds: hedges },
+  {
+    ...alone,
+    workload: 'counters',
+    faults: ['pause', 'crash-at-effect', 'crash-in-sync', 'fsync-error'],
+    faultEveryMs: 500,
+    thresholds: ['storage.syncsPerFloor'],
+    fixed: { ...small(60), hasDiskEngine: false },
+  },
+  {
+    ...raft,
+    faults: ['delay', 'reordering', 'duplication', 'clog', 'slow-disk'],
+    faultEveryMs: 1_500,
+    thresholds: ['replica.readRetryMs'],
+  },
+  { ...alone, workload: 'quotas', faults: ['slow-disk'], fixed: { entries: 1 } },
+  { workload: 'late-writes', nodes: 3, seconds: 50, faults: [], fixed: { entries: 1, tickMs: 200 } },
+  {
+    ...alone,
+    workload: 'callers',
+    thresholds: ['sessions.clientTableBytes'],
+    fixed: { entries: 30, inputBytesMax: 3_000 },
+  },
+  { ...alone, workload: 'caching', thresholds: lag, fixed: { ...quick(1), cleanupIntervalMs: 0 } },
+  { ...raft, faults: ['crash', 'crash-many', 'bit-flip', 'copy'], faultEveryMs: 2_000, fixed: small(20) },
+  { ...alone, workload: 'reads', seconds: 15, faults: ['sleep', 'clock-jump'], faultEveryMs: 3_000, fixed: quick(25) },
+  { ...alone, workload: 'population', faults: ['lost-quorum'], fixed: small(50) },
+  { ...three, workload: 'overload', seconds: 1, faults: ['stream-reset'], faultEveryMs: 300, fixed: quick(1) },
+  { ...raft, seconds: 8, faults: ['membership', 'stalled-change', 'clock-jump'], fixed: quick(1) },
+  { ...raft, faults: ['isolation', 'one-way', 'kill', 'hung-disk'], faultEveryMs: 1_500 },
+  { ...three, workload: 'counters', faults: ['transfer', 'isolation', 'slow-disk'] },
+  { ...three, workload: 'queues', faults: ['isolation', 'partition'], fixed: small(30) },
+  { ...three, workload: 'caching', faults: ['delay', 'isolation'], thresholds: lag, fixed: quick(1) },
+  { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
+  { ...busy, workload: 'strings' },
+  { workload: 'mix' },
+  { ...busy, workload: 'sessions' },
+  { workload: 'restores' },
+  { ...busy, workload: 'mix' },
+  { workload: 'crowd' },
+  { ...busy, workload: 'population' },
+  { ...three, workload: 'mix', faults: ['upgrade', 'restart', 'move', 'crash-in-start', 'loss'] },
+  { ...three, workload: 'strings', faults: ['memory-pressure', 'disk-full', 'engine-damage', 'unnoticed'] },
+  { ...raft, seconds: 12, faults: ['bootstrap', 'rollback', 'crash-after-step'], faultEveryMs: 3_000 },
+  // Clusters of any size, with any faults, thresholds and inputs.
+  ...(['boundaries', 'collections', 'quotas', 'callers', 'sessions', 'tokens', 'caching', 'reads'] as const).map(
+    (workload) => ({ workload }),
+  ),
+];
+
+export function focusOf(seed: number): Focus {
+  return focuses[(seed - 1) % focuses.length] as Focus;
+}
