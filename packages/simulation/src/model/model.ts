@@ -238,6 +238,8 @@ export class Model {
       );
       if (first === undefined || version !== 2 || isForeign) return undefined;
       const { requester, database } = first;
+      // A node that forwards its requests reads the keys of its blocked clients in one unit, whatever their databases.
+      if (calls.some((call) => call.database !== database)) return undefined;
       units.push({ principal: requester.principal, database, commands, isTransaction: watched !== undefined });
     }
     return units;

@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, wrongReplies } from './settings.ts';
+import { aimedAt, snapshotsOfRows, wrongReplies } from './settings.ts';
 
 const waiters = 'packages/redis/src/blocking/waiters.ts';
 
@@ -20,7 +20,11 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     source: 'Jepsen: an indefinite error must not be reported as a definite one',
     breaks: 'a pop without a response in time fails with LOADING, although it may have taken an element',
     patches: [{ file: waiters, find: ': waiters, error, false);', replace: ': waiters, error, true);' }],
-    options: { ...aimedAt(['isolation', 'partition'], 3), workload: 'queues' },
+    options: {
+      ...aimedAt(['hung-disk'], 1),
+      workload: 'queues',
+      seconds: 30,
+    },
     foundBy: wrongReplies,
   },
   {
@@ -28,7 +32,8 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     source: 'a lost wake-up: a snapshot changes keys without an event for each',
     breaks: 'a node that may have missed changes does not read the keys of its blocked clients again',
     patches: [{ file: waiters, find: '    this.#queues.markAllChanged();\n', replace: '' }],
-    options: { ...aimedAt(['isolation'], 3), workload: 'queues' },
+    options: { ...aimedAt(['isolation']), workload: 'queues', seconds: 10 },
+    setting: snapshotsOfRows,
     foundBy: ['blocked clients are woken'],
   },
 ];

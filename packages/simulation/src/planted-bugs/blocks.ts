@@ -12,9 +12,6 @@ export const signsOfLoss = [
   'a node stops only for its disk',
 ];
 export const quiet = { workload: 'population', nodes: 1, seconds: 20, faults: [] } as const;
-const restarts = { ...quiet, faults: ['kill', 'crash', 'crash-in-checkpoint'] } as const;
-/** The node is down only briefly, so that many checkpoints are written. */
-const interruptedCheckpoints = { ...quiet, seconds: 60, faults: ['crash-in-checkpoint'], thresholds: [] } as const;
 
 /** Bugs in the block store and its checkpoints. */
 export const blockBugs: readonly PlantedBug[] = [
@@ -29,7 +26,6 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: 'if (!isDeleted) stored.removeKey(',
       },
     ],
-    options: quiet,
     foundBy: signsOfLoss,
   },
   {
@@ -43,7 +39,6 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: "if (!io.engine.get(bitmapKey(segment.firstBlock))) io.add({ type: 'put', key: bitmapKey(",
       },
     ],
-    options: interruptedCheckpoints,
     foundBy: signsOfLoss,
   },
   {
@@ -57,7 +52,6 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: '    this.#sets = sets;\n    await this.#deleteObsolete();\n    for (const segment',
       },
     ],
-    options: interruptedCheckpoints,
     foundBy: signsOfLoss,
   },
   {
@@ -71,7 +65,6 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: 'this.#obsolete.splice(0)',
       },
     ],
-    options: { ...quiet, workload: 'restores', thresholds: ['sessions.snapshotChunkBytes'] },
     foundBy: signsOfLoss,
   },
   {
@@ -85,7 +78,6 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: 'void 0;',
       },
     ],
-    options: { ...quiet, nodes: 3, faults: ['slow-disk', 'wipe'] },
     foundBy: signsOfLoss,
   },
   {
@@ -105,7 +97,6 @@ export const blockBugs: readonly PlantedBug[] = [
           'commit(this.machine ? { ...this.#committed.state, bytes: encodeState(this.machine) } : this.#committed.state,',
       },
     ],
-    options: restarts,
     foundBy: signsOfLoss,
   },
   {
@@ -119,7 +110,6 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: "engine.kind !== 'memory'",
       },
     ],
-    options: restarts,
     foundBy: ['a node stops only for its disk'],
   },
   {
@@ -133,7 +123,6 @@ export const blockBugs: readonly PlantedBug[] = [
         replace: 'if (false) this.bounds.note(',
       },
     ],
-    options: { nodes: 1, seconds: 20, faults: [] },
     foundBy: ['expired sessions are swept'],
   },
 ];

@@ -16,8 +16,7 @@ export const bulkBugs: readonly PlantedBug[] = [
         replace: 'set.activate(',
       },
     ],
-    options: { ...quiet, nodes: 3, faults: ['wipe'] },
-    foundBy: signsOfLoss,
+    foundBy: [...signsOfLoss, 'counted reads'],
   },
   {
     name: 'merge copies only one step of the existing sessions',
@@ -30,7 +29,6 @@ export const bulkBugs: readonly PlantedBug[] = [
         replace: '{ lastKey: key, isDone: true }',
       },
     ],
-    options: { ...merges, thresholds: ['sessions.restoreCopyBytes'] },
     foundBy: signsOfLoss,
   },
   {

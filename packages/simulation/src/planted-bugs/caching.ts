@@ -16,7 +16,6 @@ export const cachingBugs: readonly PlantedBug[] = [
         replace: 'this.unknownUntil > revision',
       },
     ],
-    options: { workload: 'caching', nodes: 3, faults: ['delay'], thresholds: [] },
     foundBy,
   },
   {
@@ -24,7 +23,6 @@ export const cachingBugs: readonly PlantedBug[] = [
     source: 'etcd watches without "require leader": a partitioned member stays silent instead of ending them',
     breaks: 'a node that cannot reach the quorum does not tell its clients that it misses changes',
     patches: [{ file: feed, find: "      this.isBehind = true;\n      this.#report('missed');\n", replace: '' }],
-    options: { workload: 'caching', nodes: 3, seconds: 10, faults: ['isolation'], thresholds: ['redis.changeLagMs'] },
     foundBy,
   },
   {
@@ -32,7 +30,6 @@ export const cachingBugs: readonly PlantedBug[] = [
     source: 'a key is gone at its expiry time, not when it is removed',
     breaks: 'an expired key stays cached until the next periodic cleanup, or for ever if that is disabled',
     patches: [{ file: feed, find: 'listener.needsExpiries === true', replace: 'listener === undefined' }],
-    options: { workload: 'caching', nodes: 1, faults: [], thresholds: ['redis.changeLagMs'] },
     foundBy,
   },
 ];

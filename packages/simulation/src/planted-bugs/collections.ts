@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { wrongReplies } from './settings.ts';
+import { only, wrongReplies } from './settings.ts';
 
 const options = { workload: 'collections', nodes: 1, seconds: 10, faults: [] } as const;
 /** The product audits pages whenever it reads a snapshot, and may notice first. */
@@ -90,6 +90,7 @@ export const collectionBugs: readonly PlantedBug[] = [
       },
     ],
     options,
+    setting: [only(`callers: ['redis', 'redis'], commands: named(/^(zadd|zremrangebyrank|zmscore|zscore) /), keys: 2`)],
     foundBy: wrongReplies,
   },
 ];

@@ -1,6 +1,6 @@
 import type { SourcePatch } from '../patching/source-patch.ts';
 import type { PlantedBug } from './planted-bug.ts';
-import { wrongReplies } from './settings.ts';
+import { wideSessions, wrongReplies } from './settings.ts';
 
 const source = 'Holdfast 0.2.0';
 const clientTable = 'packages/sessions/src/clients/client-table.ts';
@@ -38,7 +38,6 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: [...wrongReplies, 'valid writes succeed'],
-    options: { workload: 'boundaries', nodes: 1, faults: [] },
   },
   {
     name: 'length of a field name overflows',
@@ -59,7 +58,11 @@ export const edgeBugs: readonly PlantedBug[] = [
     return fields;`,
       },
     ],
-    options: { workload: 'boundaries', inputBytes: 200_000, nodes: 1, faults: [] },
+    setting: [
+      ...wideSessions('save'),
+      { file: 'packages/simulation/src/mix/inputs.ts', find: 'this.random.pick([2, 5, 16, 130])', replace: '2' },
+    ],
+    options: { workload: 'boundaries', inputBytes: 200_000, nodes: 1, faults: [], thresholds: [] },
     foundBy: [
       'a node stops only for its disk',
       'nothing is thrown',
@@ -86,8 +89,8 @@ export const edgeBugs: readonly PlantedBug[] = [
         find: 'restoreChunkBytesMax: 9 * 1_048_576,',
         replace: 'restoreChunkBytesMax: 300_000,',
       },
-      { file: 'packages/simulation/src/mix/inputs.ts', find: 'LARGE_INPUTS = 4', replace: 'LARGE_INPUTS = 40' },
-      { file: 'packages/simulation/src/mix/inputs.ts', find: 'random.pick([2, 5, 16, 130])', replace: '130' },
+      ...wideSessions('save'),
+      { file: 'packages/simulation/src/mix/inputs.ts', find: 'this.random.pick([2, 5, 16, 130])', replace: '130' },
     ],
     options: { workload: 'boundaries', inputBytes: 260_000, nodes: 1, faults: [], thresholds: [] },
     foundBy: ['the state can be restored'],
@@ -123,6 +126,7 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: 'return false;',
       },
     ],
+    setting: wideSessions('txn'),
     foundBy: ['bounded work per entry'],
     options: { workload: 'boundaries', inputBytes: 200_000, nodes: 1, faults: [] },
   },
@@ -143,7 +147,6 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a new client can write'],
-    options: { workload: 'callers', nodes: 1, faults: [] },
   },
   {
     name: 'caller with request IDs blocked by its own replies',
@@ -152,8 +155,7 @@ export const edgeBugs: readonly PlantedBug[] = [
     patches: [
       { file: clientTable, find: 'if (isVersion3) problem ??= refuseReply(', replace: 'problem ??= refuseReply(' },
     ],
-    foundBy: ['a new client can write'],
-    options: { workload: 'callers', nodes: 1, faults: [] },
+    foundBy: ['a new client can write', 'a node stops only for its disk'],
   },
   {
     name: 'client forgotten when the table is full',
@@ -167,7 +169,6 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'callers', nodes: 1, seconds: 3, faults: [], thresholds: ['sessions.clientTableBytes'] },
   },
   {
     name: 'two removals at once',

@@ -1,14 +1,6 @@
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt } from './settings.ts';
 
-/** Leaders are lost often, and messages are slow enough for several candidates to campaign at once. */
-const contestedElections = {
-  nodes: 5,
-  seconds: 20,
-  faults: ['delay', 'reordering', 'duplication', 'kill', 'isolation'],
-  faultEveryMs: 1_500,
-} as const;
-
 /** Elections, terms and votes. */
 export const electionBugs: readonly PlantedBug[] = [
   {
@@ -23,7 +15,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['durable stays durable', 'one vote in a term', 'election safety'],
-    options: aimedAt(['split-vote']),
   },
   {
     name: 'vote told before it is durable',
@@ -50,8 +41,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['the log that votes are asked for is durable'],
-    // By pre-vote, most of the others have to agree while the candidate itself still waits for its disk.
-    options: { nodes: 5, faults: ['slow-disk', 'hung-disk', 'isolation', 'kill'] },
   },
   {
     name: 'vote not restored after restart',
@@ -64,6 +53,7 @@ export const electionBugs: readonly PlantedBug[] = [
         replace: 'this.vote = NONE;',
       },
     ],
+    options: { ...aimedAt(['early-election']), leaseReads: true },
     foundBy: ['one vote in a term', 'election safety'],
   },
   {
@@ -78,7 +68,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one vote in a term', 'election safety'],
-    options: aimedAt(['split-vote']),
   },
   {
     name: 'vote forgotten by a step-down in the same term',
@@ -104,7 +93,7 @@ export const electionBugs: readonly PlantedBug[] = [
         replace: 'return lastIndex > this.lastIndex() || (lastIndex === this.lastIndex() && lastTerm >= ownTerm);',
       },
     ],
-    options: { seconds: 60, nodes: 3, faults: ['isolation', 'partition', 'one-way', 'crash', 'kill'] },
+    options: { ...aimedAt(['isolation', 'one-way', 'kill']), seconds: 20 },
     foundBy: ['leader completeness', 'state-machine safety'],
   },
   {
@@ -120,7 +109,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['leader completeness', 'state-machine safety'],
-    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'pre-vote counted as vote',
@@ -134,7 +122,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['election safety'],
-    options: aimedAt(['split-vote']),
   },
   {
     name: 'pre-vote wins the election',
@@ -148,7 +135,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['election safety'],
-    options: contestedElections,
   },
   {
     name: 'leader does not step down on a higher term',
@@ -163,7 +149,6 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['election safety'],
-    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'pre-vote resets the vote',
@@ -177,6 +162,5 @@ export const electionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one vote in a term', 'election safety'],
-    options: contestedElections,
   },
 ];

@@ -38,7 +38,6 @@ export const joiningBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['liveness', 'one cluster is bootstrapped'],
-    options: faultyStart,
   },
   {
     name: 'initial member joins its own cluster',
@@ -52,7 +51,6 @@ export const joiningBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['liveness'],
-    options: faultyStart,
   },
   {
     name: 'repeated join gets a second ID',
@@ -66,7 +64,6 @@ export const joiningBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one node ID per data directory'],
-    options: { faults: ['bootstrap', 'stream-reset', 'membership', 'wipe'], nodes: 5, seconds: 5 },
   },
   {
     name: 'repeated join skips the learner step',
@@ -85,7 +82,6 @@ export const joiningBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['liveness'],
-    options: { ...faultyStart, nodes: 5 },
   },
   {
     name: 'rejoin under the old nonce',
@@ -99,7 +95,6 @@ export const joiningBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one data directory per node ID'],
-    options: { faults: ['rollback', 'bit-flip'], seconds: 20 },
   },
   {
     name: 'snapshot resumes after the last chunk sent',
@@ -113,7 +108,6 @@ export const joiningBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: [resumes],
-    options: brokenTransfers,
   },
   {
     name: 'snapshot resumes at the last acknowledgement',
@@ -141,6 +135,5 @@ export const joiningBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: [resumes],
-    options: brokenTransfers,
   },
 ];

@@ -1,12 +1,4 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt } from './settings.ts';
-
-const stalledChanges = {
-  nodes: 3,
-  seconds: 10,
-  faults: ['membership', 'stalled-change'],
-  faultEveryMs: 1_000,
-} as const;
 
 /** Changes of membership, and who a node is. */
 export const membershipBugs: readonly PlantedBug[] = [
@@ -22,7 +14,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a copy never displaces its original'],
-    options: { faults: ['copy', 'kill'] },
   },
   {
     name: 'copy admitted beside its original',
@@ -36,7 +27,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['a copy never displaces its original'],
-    options: { faults: ['copy', 'kill'] },
   },
   {
     name: 'learner counted in quorum',
@@ -52,7 +42,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority'],
-    options: { nodes: 5, seconds: 10, faults: ['membership', 'slow-disk', 'delay'] },
   },
   {
     name: 'two configuration changes at once',
@@ -66,7 +55,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one open configuration change'],
-    options: stalledChanges,
   },
   {
     name: 'change before the first commit of the term',
@@ -80,7 +68,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one open configuration change'],
-    options: stalledChanges,
   },
   {
     name: 'joint consensus asks the new majority only',
@@ -94,7 +81,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority'],
-    options: { nodes: 3, seconds: 10, faults: ['wipe', 'slow-disk', 'delay'] },
   },
   {
     name: 'configuration of a snapshot not taken over',
@@ -107,7 +93,7 @@ export const membershipBugs: readonly PlantedBug[] = [
         replace: 'new ConfChanger(core.tracker, core.log.lastIndex()).restore(core.tracker.confState());',
       },
     ],
-    foundBy: ['equal snapshots', 'liveness', 'committed is durable on a majority'],
+    foundBy: ['equal snapshots', 'liveness', 'committed is durable on a majority', 'equal states'],
   },
   {
     name: 'removed node votes',
@@ -149,7 +135,6 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority', 'leader completeness'],
-    options: aimedAt(['removals'], 5),
   },
   {
     name: 'wiped node keeps its id',
@@ -163,6 +148,5 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['one data directory per node ID'],
-    options: { nodes: 3, faults: ['wipe'] },
   },
 ];

@@ -23,8 +23,6 @@ export const memoryBugs: readonly PlantedBug[] = [
         replace: 'this.#passing.push(place);',
       },
     ],
-    setting: slowCheckpoints,
-    options: quiet,
     foundBy: signsOfLoss,
   },
   {
@@ -75,8 +73,6 @@ export const memoryBugs: readonly PlantedBug[] = [
           '    if (this.isWriting && entries.hasMark(by, marks.gone)) entries.remove(by);\n    else this.add(by);',
       },
     ],
-    setting: slowCheckpoints,
-    options: quiet,
     foundBy: signsOfLoss,
   },
 ];

@@ -16,7 +16,6 @@ export const overloadBugs: readonly PlantedBug[] = [
     for (const write of late) write.start(1_000, { reply() {}, fail() {} });`,
       },
     ],
-    options: { workload: 'overload', nodes: 3, faults: [] },
     foundBy,
   },
   {

@@ -14,7 +14,6 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'if (isAlone || core.config.checkQuorum || isConfirmedByAsker',
       },
     ],
-    options: aimedAt(['isolation']),
     foundBy: wrongReplies,
   },
   {
@@ -64,7 +63,6 @@ export const readBugs: readonly PlantedBug[] = [
         replace: "core.leadTransferee === NONE && core.tracker.isQuorumActive() ? String('held')",
       },
     ],
-    options: aimedAt(['isolation']),
     foundBy: wrongReplies,
   },
   {
@@ -82,7 +80,6 @@ export const readBugs: readonly PlantedBug[] = [
     source: 'etcd-io/raft#99, tikv#4688',
     breaks: 'a leader resumes its lease after an aborted transfer, whose target is then elected by a late request',
     patches: [{ file: 'packages/raft/src/leader.ts', find: '  core.lease.revoke();\n', replace: '' }],
-    options: { ...aimedAt(['late-transfer']), leaseReads: true },
     foundBy: [...wrongReplies, 'exclusive lease'],
   },
   {
@@ -107,7 +104,6 @@ export const readBugs: readonly PlantedBug[] = [
           '    else this.#waiting.push(read);',
       },
     ],
-    options: aimedAt(['clog', 'reordering']),
     foundBy: wrongReplies,
   },
   {
@@ -122,7 +118,6 @@ export const readBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: aimedAt(['slow-disk']),
   },
   {
     name: 'read retried under the same id',

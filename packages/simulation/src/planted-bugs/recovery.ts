@@ -15,7 +15,6 @@ export const recoveryBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'counters', nodes: 1, seconds: 20, faults: ['crash-at-effect', 'delay'], thresholds: [] },
   },
   {
     name: 'finished snapshot transfer keeps its slot',
@@ -82,7 +81,6 @@ export const recoveryBugs: readonly PlantedBug[] = [
     breaks: 'zeros over the last acknowledged writes pass for a torn write',
     patches: [{ file: 'packages/replica/src/driver/driver.ts', find: '    log.recordDurableEnd();\n', replace: '' }],
     foundBy: ['damage to an idle log is reported'],
-    options: { nodes: 1, seconds: 2, faults: [] },
   },
   {
     name: 'salvage trusts shifted revisions',

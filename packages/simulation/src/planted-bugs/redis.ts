@@ -1,6 +1,6 @@
 import { noPositionChecks } from './edges.ts';
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, shortTtls, wrongReplies } from './settings.ts';
+import { aimedAt, only, shortTtls, wrongReplies } from './settings.ts';
 
 const foundBy = wrongReplies;
 const sequencer = 'packages/replica/src/writes/sequencer.ts';
@@ -34,7 +34,6 @@ export const redisBugs: readonly PlantedBug[] = [
     this.#queue.push(unit);`,
       },
     ],
-    options: { workload: 'strings', faults: ['delay'] },
     foundBy,
   },
   {
@@ -54,7 +53,7 @@ export const redisBugs: readonly PlantedBug[] = [
       },
     ],
     options: { ...aimedAt(['slow-disk'], 1), workload: 'strings' },
-    setting: shortTtls,
+    setting: [...shortTtls, only(`commands: named(/^(psetex|exists) /), keys: 3`)],
     foundBy,
   },
   {
@@ -68,7 +67,6 @@ export const redisBugs: readonly PlantedBug[] = [
         replace: 'replaced.push({ identity: undefined,',
       },
     ],
-    options: { workload: 'strings', faults: ['loss', 'kill', 'transfer'] },
     foundBy,
   },
   {
@@ -113,7 +111,6 @@ export const redisBugs: readonly PlantedBug[] = [
     source: 'a request may run ahead of the log only if no unapplied entry changes what it reads',
     breaks: 'the leader overlooks the keys of native increments, and the replicas must refuse its effects',
     patches: [missesIncrements],
-    options: { workload: 'counters', faults: [] },
     foundBy: ['the leader knows its pending keys'],
   },
   {
@@ -124,7 +121,6 @@ export const redisBugs: readonly PlantedBug[] = [
       missesIncrements,
       { file: effectsCommand, find: 'const isCurrent = reads', replace: 'const isCurrent = []' },
     ],
-    options: { workload: 'counters', faults: [] },
     foundBy: wrongReplies,
   },
   {
@@ -132,7 +128,7 @@ export const redisBugs: readonly PlantedBug[] = [
     source: 'an entry whose keys are unknown may change any key',
     breaks: 'a new leader executes requests before it has applied the entries of earlier terms',
     patches: [{ file: pendingWrites, find: 'if (index > this.#knownIndex) this.#barrierIndex = index;', replace: '' }],
-    options: { workload: 'counters', faults: ['transfer', 'kill', 'slow-disk'], faultEveryMs: 500 },
+    options: { ...aimedAt(['transfer', 'slow-disk']), workload: 'counters', faultEveryMs: 200 },
     foundBy: ['the leader knows its pending keys'],
   },
   {
@@ -140,7 +136,6 @@ export const redisBugs: readonly PlantedBug[] = [
     source: 'an entry whose keys are unknown may change any key',
     breaks: 'the leader executes requests behind an entry that it has not decoded',
     patches: [{ file: pendingWrites, find: 'this.#barrierIndex = entry.index;', replace: 'continue;' }],
-    options: { workload: 'strings', faults: [], thresholds: ['replica.trackedEntryBytes'] },
     foundBy: ['the leader knows its pending keys'],
   },
 ];

@@ -37,7 +37,6 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['an entry is durable before it is acknowledged'],
-    options: { nodes: 3, seconds: 10, faults: ['slow-disk'] },
   },
   {
     name: 'leader counts its own entry before its fsync',
@@ -51,7 +50,6 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['committed is durable on a majority'],
-    options: { nodes: 3, seconds: 10, faults: ['slow-disk'] },
   },
   {
     name: 'commit by counting an entry of an old term',
@@ -114,7 +112,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     setting: [oneEntryPerMessage, probesFurtherBack],
-    options: { seconds: 60, faults: ['isolation', 'partition', 'one-way', 'crash', 'kill'] },
+    options: { ...aimedAt(['isolation', 'one-way', 'kill']), seconds: 20 },
     foundBy: ['state-machine safety'],
   },
   {
@@ -129,7 +127,6 @@ export const replicationBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['state-machine safety', 'a node stops only for its disk'],
-    options: { nodes: 3, seconds: 20, faults: ['isolation', 'partition', 'one-way', 'kill'] },
   },
   {
     name: 'old append acknowledged as new',
@@ -170,7 +167,6 @@ export const replicationBugs: readonly PlantedBug[] = [
           '  if (message.term !== 0 && message.term < core.term && !isTaken) {',
       },
     ],
-    options: aimedAt(['deposal']),
     foundBy: [
       'log matching',
       'an entry is durable before it is acknowledged',

@@ -21,7 +21,6 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: '',
       },
     ],
-    options: { workload: 'counters', nodes: 1, seconds: 10, faults: ['pause'], thresholds: [] },
     foundBy: wrongReplies,
   },
   {
@@ -41,7 +40,6 @@ export const requestBugs: readonly PlantedBug[] = [
     // What was under way`,
       },
     ],
-    options: { workload: 'counters', nodes: 3, seconds: 10, faults: ['stream-reset'], thresholds: [] },
     foundBy: wrongReplies,
   },
   {
@@ -55,7 +53,6 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: '    this.#ticket = undefined;',
       },
     ],
-    options: { workload: 'counters', nodes: 3, faults: ['delay'], thresholds: hedgesAtOnce },
     foundBy: wrongReplies,
   },
   {
@@ -69,7 +66,6 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: '    remote.submitWrite({ ...identity, clientId: identity.clientId.toReversed() },',
       },
     ],
-    options: { workload: 'counters', nodes: 3, faults: ['hung-disk', 'one-way'], thresholds: [] },
     foundBy: wrongReplies,
   },
   {
@@ -97,7 +93,6 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: 'undefined',
       },
     ],
-    options: { workload: 'tokens', nodes: 1, seconds: 20, faults: [] },
     foundBy: endedToken,
   },
   {
@@ -111,7 +106,6 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: 'this.#unexpired(principal.name) === undefined',
       },
     ],
-    options: { workload: 'tokens', nodes: 1, seconds: 20, faults: [] },
     foundBy: endedToken,
   },
   {
@@ -134,7 +128,6 @@ export const requestBugs: readonly PlantedBug[] = [
     // This node may not have applied`,
       },
     ],
-    options: { workload: 'tokens', nodes: 3, faults: ['delay', 'clog'] },
     foundBy: ['valid tokens are accepted'],
   },
 ];

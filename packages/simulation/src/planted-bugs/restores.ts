@@ -58,7 +58,6 @@ export const restoreBugs: readonly PlantedBug[] = [
         replace: "name === 'system' || name === 'stagedSessions' ?",
       },
     ],
-    options: { ...options, faults: ['kill', 'crash'] },
     foundBy: signsOfLoss,
   },
 ];

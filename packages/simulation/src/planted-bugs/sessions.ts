@@ -1,8 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, shortTtls, wrongReplies } from './settings.ts';
-
-/** Writes stay uncommitted while their session's time runs out. */
-const slowCommits = { nodes: 1, seconds: 10, faults: ['slow-disk'], faultEveryMs: 300, thresholds: [] } as const;
+import { aimedAt, only, wrongReplies } from './settings.ts';
 
 /** Exactly once, the expiry of sessions, and what commands do to several of them. */
 export const sessionBugs: readonly PlantedBug[] = [
@@ -18,7 +15,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['equal snapshots', 'equal states', 'equal replies'],
-    options: { ...aimedAt(['wipe', 'delay']), workload: 'callers', inputBytes: 300 },
   },
   {
     name: 'a write keeps the reads that it has stored',
@@ -32,7 +28,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['counted reads'],
-    options: { nodes: 1, seconds: 5, faults: [] },
   },
   {
     name: 'read counts missing from the snapshot',
@@ -45,8 +40,17 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'false',
       },
     ],
+    setting: [
+      // From version 5 on, members transfer blocks, so the upgrade is left to the end.
+      {
+        file: 'packages/simulation/src/faults/operation-faults.ts',
+        find: 'world.random.nemesis.chance(0.7)',
+        replace: 'false',
+      },
+      only(`callers: ['http', 'http'], operations: ['store', 'get', 'get', 'get'], keys: 24, burstMax: 12`),
+    ],
+    options: { ...aimedAt(['wipe', 'upgrade']), seconds: 10, faultEveryMs: 2_000 },
     foundBy: ['counted reads', 'equal replies', 'equal states'],
-    options: aimedAt(['wipe', 'delay']),
   },
   {
     name: 'retry applies twice',
@@ -60,7 +64,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: ['stream-reset'], faultEveryMs: 500 },
   },
   {
     name: 'expiry by local clock',
@@ -95,8 +98,6 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'if (expiresBetween(record, machine.logTimeMs, nowMs)) notFound(read, query.id);',
       },
     ],
-    setting: shortTtls,
-    options: slowCommits,
     foundBy: wrongReplies,
   },
   {
@@ -117,7 +118,6 @@ export const sessionBugs: readonly PlantedBug[] = [
     ],
     // The client table asserts that time does not go back.
     foundBy: ['sessions expire on time', ...wrongReplies, 'log time grows', 'a node stops only for its disk'],
-    options: aimedAt(['clock-jump'], 1),
   },
   {
     name: 'sessions live on after their time',
@@ -131,7 +131,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['sessions expire on time', ...wrongReplies],
-    options: { nodes: 1, seconds: 60, faults: [], thresholds: [] },
   },
   {
     name: 'sleep that does not count',
@@ -144,7 +143,6 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: 'this.#asleepMs += 0;',
       },
     ],
-    options: { nodes: 1, seconds: 20, faults: ['sleep'], faultEveryMs: 20_000, thresholds: [] },
     foundBy: ['sessions expire on time', ...wrongReplies],
   },
   {
@@ -159,8 +157,6 @@ export const sessionBugs: readonly PlantedBug[] = [
           'if (record === undefined || (isLive(record, times.timeMs) && record.expiresAt === null)) return 0;\n    changes.remove(record);',
       },
     ],
-    setting: shortTtls,
-    options: slowCommits,
     foundBy: wrongReplies,
   },
   {
@@ -175,7 +171,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'taken twice',
@@ -189,7 +184,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'log out everywhere forgets one',
@@ -203,7 +197,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'limit counted before the login',
@@ -217,7 +210,6 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
   {
     name: 'limit drops the newest',
@@ -231,6 +223,5 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: wrongReplies,
-    options: { workload: 'crowd', nodes: 1, seconds: 3, faults: [] },
   },
 ];

@@ -2,6 +2,7 @@ import type { FaultKind, ProfileOptions } from '../faults/profile.ts';
 import type { SourcePatch } from '../patching/source-patch.ts';
 
 const file = 'packages/simulation/src/faults/profile.ts';
+const requests = 'packages/simulation/src/mix/session-requests.ts';
 const inputs = 'packages/simulation/src/mix/inputs.ts';
 
 /** The checks of the model. Which of them meets a wrong reply first depends on the seed. */
@@ -42,4 +43,29 @@ export const manySalvages: readonly SourcePatch[] = [
     find: 'await trySalvage(world, disaster);',
     replace: 'for (let count = 0; count < 8; count += 1) await trySalvage(world, disaster);',
   },
+];
+
+/** The mix sends only these requests. */
+export function only(shape: string): SourcePatch {
+  return {
+    file: 'packages/simulation/src/mix/presets.ts',
+    find: '...presets[workload],',
+    replace: `...presets[workload], ${shape},`,
+  };
+}
+
+/** Sessions with very long or very many field names are stored, and then changed with these operations. */
+export function wideSessions(operation: string): SourcePatch[] {
+  return [
+    only(`callers: ['http'], operations: ['store', '${operation}'], burstMax: 2`),
+    { file: inputs, find: 'LARGE_INPUTS = 4', replace: 'LARGE_INPUTS = 100' },
+    { file: requests, find: 'random.chance(0.1) ? inputs.wideNames()', replace: 'true ? inputs.wideNames()' },
+    { file: requests, find: 'inputs.random.chance(0.02)', replace: 'true' },
+  ];
+}
+
+/** Followers that fall behind need a snapshot, which the memory engine sends session by session. */
+export const snapshotsOfRows: readonly SourcePatch[] = [
+  { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
+  { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
 ];

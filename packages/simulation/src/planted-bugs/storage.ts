@@ -14,8 +14,7 @@ export const storageBugs: readonly PlantedBug[] = [
         replace: '    Promise.resolve().then(',
       },
     ],
-    foundBy: ['durable stays durable', 'a node stops only for its disk'],
-    options: { nodes: 3, seconds: 10, faults: ['crash', 'crash-many'] },
+    foundBy: ['durable stays durable', 'a node stops only for its disk', 'nothing is thrown'],
   },
   {
     name: 'fsync failure taken as success',
@@ -42,8 +41,7 @@ export const storageBugs: readonly PlantedBug[] = [
         replace: '      await disk.rename(spare.path, path);',
       },
     ],
-    foundBy: ['durable stays durable', 'a node stops only for its disk'],
-    options: { nodes: 3, seconds: 10, faults: ['crash', 'crash-many'] },
+    foundBy: ['durable stays durable', 'a node stops only for its disk', 'recovery keeps the whole log'],
   },
   {
     name: 'bad checksum accepted',
@@ -90,8 +88,7 @@ export const storageBugs: readonly PlantedBug[] = [
         replace: '      this.#put(this.#frames.footer());',
       },
     ],
-    foundBy: ['durable stays durable', 'liveness', 'a node stops only for its disk'],
-    options: { workload: 'population', nodes: 1, seconds: 30, faults: ['crash'], thresholds: [] },
+    foundBy: ['durable stays durable', 'liveness', 'a node stops only for its disk', 'nothing is thrown'],
   },
   {
     name: 'snapshot install half done',
@@ -104,7 +101,6 @@ export const storageBugs: readonly PlantedBug[] = [
         replace: '.then(() => void (snapshot === undefined || work.installSnapshot(snapshot)))',
       },
     ],
-    options: { faults: ['slow-disk', 'crash', 'isolation'] },
     foundBy: ['a node stops only for its disk', 'equal states'],
   },
   {
@@ -118,7 +114,6 @@ export const storageBugs: readonly PlantedBug[] = [
         replace: '    state.version,\n    Math.max(1, state.appliedIndex - 1),',
       },
     ],
-    foundBy: [...wrongReplies, 'equal states', 'equal replies'],
-    options: { nodes: 3, seconds: 10, faults: ['kill', 'crash', 'crash-in-checkpoint'] },
+    foundBy: [...wrongReplies, 'equal states', 'equal replies', 'a node stops only for its disk'],
   },
 ];

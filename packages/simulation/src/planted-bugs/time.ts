@@ -14,7 +14,6 @@ export const timeBugs: readonly PlantedBug[] = [
         replace: 'undefined',
       },
     ],
-    options: { faults: ['clock-jump'], nodes: 3, seconds: 5, workload: 'sessions', faultEveryMs: 2_000 },
     foundBy: ['liveness'],
   },
   {
