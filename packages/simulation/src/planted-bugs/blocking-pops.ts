@@ -1,5 +1,5 @@
 import type { PlantedBug } from './planted-bug.ts';
-import { aimedAt, snapshotsOfRows, wrongReplies } from './settings.ts';
+import { aimedAt, only, snapshotsOfRows, wrongReplies } from './settings.ts';
 
 const waiters = 'packages/redis/src/blocking/waiters.ts';
 
@@ -20,11 +20,17 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     source: 'Jepsen: an indefinite error must not be reported as a definite one',
     breaks: 'a pop without a response in time fails with LOADING, although it may have taken an element',
     patches: [{ file: waiters, find: ': waiters, error, false);', replace: ': waiters, error, true);' }],
-    options: {
-      ...aimedAt(['hung-disk'], 1),
-      workload: 'queues',
-      seconds: 30,
-    },
+    // The disk hangs as a write arrives, for longer than its timeout.
+    setting: [
+      only(`commands: named(/^(blpop|rpush) /), forms: ['command'], keys: 2, burstMax: 2`),
+      { file: 'packages/simulation/src/faults/nemesis.ts', find: 'nemesis.pick(profile.triggers)', replace: "'write'" },
+      {
+        file: 'packages/simulation/src/faults/nemesis.ts',
+        find: 'lengthMs(kind, random.nemesis, profile.faultMs)',
+        replace: '4_000',
+      },
+    ],
+    options: { ...aimedAt(['hung-disk'], 1), workload: 'strings', seconds: 30, faultEveryMs: 5_000 },
     foundBy: wrongReplies,
   },
   {
