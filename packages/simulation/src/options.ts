@@ -3,15 +3,8 @@ import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { UsageError, wholeNumber } from './command-line.ts';
-import {
-  type FaultKind,
-  faultKinds,
-  INPUT_BYTES_MAX,
-  NODES_MAX,
-  type ProfileOptions,
-  type WorkloadKind,
-  workloadKinds,
-} from './faults/profile.ts';
+import { type FaultKind, faultKinds, type WorkloadKind, workloadKinds } from './faults/kinds.ts';
+import { INPUT_BYTES_MAX, NODES_MAX, type ProfileOptions } from './faults/profile.ts';
 import { thresholdNames } from './faults/thresholds.ts';
 import type { SeedRange } from './parallel.ts';
 import { SEED_MAX } from './world/random.ts';

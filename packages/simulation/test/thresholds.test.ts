@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { type ProfileOptions, workloadKinds } from '../src/faults/profile.ts';
+import { workloadKinds } from '../src/faults/kinds.ts';
+import type { ProfileOptions } from '../src/faults/profile.ts';
 import { loadSimulator } from '../src/patching/load-simulator.ts';
 import { checkSeed } from './run-seeds.ts';
 

@@ -2,7 +2,16 @@
  * Most bugs need a certain workload together with certain faults, which independent draws seldom combine. So each default
  * seed starts from such a combination, and adds faults and thresholds of its own.
  */
-import type { FaultKind, Profile, WorkloadKind } from './profile.ts';
+import type { FaultKind, WorkloadKind } from './kinds.ts';
+
+type Size =
+  | 'entries'
+  | 'tickMs'
+  | 'cleanupIntervalMs'
+  | `${'block' | 'checkpoint' | 'logSegment' | 'logKeep'}Bytes`
+  | 'inputBytesMax';
+/** Fields of a profile. */
+type Fixed = Partial<Record<Size, number> & Record<'awaitsLeader' | 'hasDiskEngine' | 'leaseReads', boolean>>;
 
 export interface Focus {
   readonly workload: WorkloadKind;
@@ -15,13 +24,13 @@ export interface Focus {
   /** These are always lowered. */
   readonly thresholds?: readonly string[];
   /** Replaces what the seed draws. */
-  readonly fixed?: Partial<Profile>;
+  readonly fixed?: Fixed;
 }
 
 /** Log entries decide what a run costs, while idle time costs almost nothing. */
-const quick = (entries: number): Partial<Profile> => ({ entries, tickMs: 50, awaitsLeader: true });
+const quick = (entries: number): Fixed => ({ entries, tickMs: 50, awaitsLeader: true });
 /** Frequent checkpoints, compactions and snapshot transfers. */
-const small = (entries: number): Partial<Profile> => ({
+const small = (entries: number): Fixed => ({
   ...quick(entries),
   ...{ hasDiskEngine: true, blockBytes: 256, checkpointBytes: 4_096, logSegmentBytes: 4_096, logKeepBytes: 4_096 },
 });

@@ -4,11 +4,11 @@ import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
 import { electionFaults } from './election-faults.ts';
 import type { Fault, Target } from './fault.ts';
+import type { FaultKind } from './kinds.ts';
 import { leaseFaults } from './lease-faults.ts';
 import { networkFaults } from './network-faults.ts';
 import { operationFaults } from './operation-faults.ts';
 import { processFaults } from './process-faults.ts';
-import type { FaultKind } from './profile.ts';
 
 /** The others are phases of a run. */
 type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'bootstrap'>;

@@ -1,5 +1,6 @@
 /** Which part of the mix a seed uses. What one kind of request hides, a seed without it shows (swarm testing). */
-import { isPreset, type Profile, type WorkloadKind } from '../faults/profile.ts';
+import { isPreset, type WorkloadKind } from '../faults/kinds.ts';
+import type { Profile } from '../faults/profile.ts';
 import type { Random } from '../world/random.ts';
 import type { Form } from './redis-caller.ts';
 import { type RedisCommand, redisCommands } from './redis-commands.ts';

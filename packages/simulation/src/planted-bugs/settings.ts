@@ -1,4 +1,5 @@
-import type { FaultKind, ProfileOptions } from '../faults/profile.ts';
+import type { FaultKind } from '../faults/kinds.ts';
+import type { ProfileOptions } from '../faults/profile.ts';
 import type { SourcePatch } from '../patching/source-patch.ts';
 
 const file = 'packages/simulation/src/faults/profile.ts';

@@ -1,0 +1,81 @@
+/** Every kind of fault. A seed uses some of them: what one fault hides, another seed without it shows (swarm testing). */
+export const faultKinds = [
+  'loss',
+  'duplication',
+  'reordering',
+  'delay',
+  'unnoticed',
+  'partition',
+  'isolation',
+  'one-way',
+  'clog',
+  'crash',
+  'kill',
+  'crash-at-effect',
+  'crash-in-checkpoint',
+  'crash-in-sync',
+  'crash-many',
+  'pause',
+  'sleep',
+  'clock-jump',
+  'clock-drift',
+  'fsync-error',
+  'disk-full',
+  'slow-disk',
+  'hung-disk',
+  'bit-flip',
+  'wipe',
+  'rollback',
+  'transfer',
+  'membership',
+  'upgrade',
+  'copy',
+  'lost-quorum',
+  'removals',
+  'bootstrap',
+  'crash-in-start',
+  'stream-reset',
+  'restart',
+  'move',
+  'engine-damage',
+  'memory-pressure',
+  'split-vote',
+  'deposal',
+  'stalled-change',
+  'early-election',
+  'late-transfer',
+  'crash-after-step',
+  'forwarding',
+] as const;
+export type FaultKind = (typeof faultKinds)[number];
+
+/** Parts of the mix: see `mix/presets.ts`. */
+const presets = [
+  'mix',
+  'sessions',
+  'crowd',
+  'reads',
+  'population',
+  'boundaries',
+  'counters',
+  'strings',
+  'collections',
+  'callers',
+] as const;
+type Preset = (typeof presets)[number];
+/** What the clients do. The others check what the model does not, and all but `restores` run beside a small mix. */
+export const workloadKinds = [
+  ...presets,
+  'restores',
+  'quotas',
+  'overload',
+  'queues',
+  'tokens',
+  'caching',
+  'late-writes',
+] as const;
+export type WorkloadKind = (typeof workloadKinds)[number];
+
+export function isPreset(workload: WorkloadKind): workload is Preset {
+  return presets.some((preset) => preset === workload);
+}
