@@ -30,7 +30,7 @@ describe('planted bugs', () => {
     this.timeout(180_000);
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
-    const { found, unproven } = await findBug({ ...some, setting: some.patches, patches: [] }, 1);
+    const { found, unproven } = await findBug({ ...some, setting: some.patches, patches: [] }, 2);
     assert.equal(found, undefined);
     assert.equal(unproven.length, 1);
   });
