@@ -71,8 +71,10 @@ export class RunningNode {
   }
 
   #checkTime(): void {
-    const { time, leader, isTimeInDoubt, profile, scheduler } = this.#world;
     const { replica } = this;
+    // The clocks may be stepped between its election and its first entry.
+    if (replica.raft.isLeader && !this.isServing()) this.#doubtFirstLeader();
+    const { time, leader, isTimeInDoubt, profile, scheduler } = this.#world;
     time.observe(replica);
     if (leader?.replica !== replica || !replica.raft.isLeader || isTimeInDoubt || profile.faults.has('clock-drift'))
       return;
@@ -88,9 +90,13 @@ export class RunningNode {
     if (lead === nodeId && term > (world.leader?.term ?? 0))
       world.leader = { replica: this.replica, term, life: this.#life };
     if (lead === nodeId) this.#fire('election');
-    // Who leads without ever having followed goes by the wall clocks (`replica/cluster-clock`).
-    if (lead === nodeId && !this.#hasFollowed && !world.time.canTellDowntime(world.clocks, this.replica))
-      world.isTimeInDoubt = true;
+    if (lead === nodeId) this.#doubtFirstLeader();
     this.#hasFollowed ||= lead !== NONE && lead !== nodeId;
+  }
+
+  /** Who leads without ever having followed goes by the wall clocks (`replica/cluster-clock`). */
+  #doubtFirstLeader(): void {
+    const world = this.#world;
+    if (!this.#hasFollowed && !world.time.canTellDowntime(world.clocks, this.replica)) world.isTimeInDoubt = true;
   }
 }
