@@ -29,11 +29,15 @@ const handshakeTimeoutMs = 10_000;
 /** How long replies that are on their way may take when the node stops. */
 const closeWithinMs = 1_000;
 const pollMs = 20;
-
 /**
  * Clients reconnect without an error if they find the connection closed before they send. A close right behind a reply
- * would cross their next command, and none can take a transaction along.
+ * would cross their next command, so a drain waits for a pause of this many polls.
  */
+const pausePolls = 4;
+/** The rest of `movingSeconds` is for clients that never pause, so that they are not cut off within a pipeline. */
+const pauseWaitMs = 1_500;
+
+/** No client can take a transaction along. */
 function isAtRest({ inputBytes, transaction, watched }: Connection): boolean {
   return inputBytes === 0 && transaction === undefined && watched.size === 0;
 }
@@ -125,21 +129,25 @@ export class RedisPort {
       connection.push(push, 0);
       this.#moving.add(connection);
     }
-    await this.#pollUntil(movingSeconds * 1_000, () => {
+    const restingPolls = new Map<Connection, number>();
+    await this.#pollUntil(movingSeconds * 1_000, (elapsedMs) => {
       for (const connection of open()) {
         // Clients move only once they have all replies. Those behind a load balancer can simply reconnect.
         if (this.#moving.has(connection) && connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
-        if (!this.#moving.has(connection) && (graceMs === undefined || isAtRest(connection))) connection.close();
+        const polls = isAtRest(connection) && connection.idleMs >= pollMs ? (restingPolls.get(connection) ?? 0) + 1 : 0;
+        restingPolls.set(connection, polls);
+        const mayClose = elapsedMs < pauseWaitMs ? polls >= pausePolls : isAtRest(connection);
+        if (!this.#moving.has(connection) && (graceMs === undefined || mayClose)) connection.close();
       }
       return open().every(({ isEnding }) => isEnding);
     });
     for (const connection of open()) connection.close();
   }
 
-  async #pollUntil(timeoutMs: number, isDone: () => boolean): Promise<void> {
+  async #pollUntil(timeoutMs: number, isDone: (elapsedMs: number) => boolean): Promise<void> {
     const { clock } = this.#backend.requests;
-    const untilMs = clock.monotonicMs() + timeoutMs;
-    while (!isDone() && clock.monotonicMs() < untilMs)
+    const startMs = clock.monotonicMs();
+    while (!isDone(clock.monotonicMs() - startMs) && clock.monotonicMs() < startMs + timeoutMs)
       await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
 

@@ -107,6 +107,17 @@ describe('the master that Sentinels name', () => {
     assert.deepEqual(await cluster.masters(), ['dialed']);
   });
 
+  it('is announced under a name that comes after many others', async () => {
+    await open();
+    const events = cluster.subscribe(others[0] ?? assert.fail(), 'sessions');
+    for (let count = 0; count < 100; count += 1) await cluster.masters(cluster.up, `old${count}`);
+    await cluster.masters([master], 'sessions');
+    await cluster.run(200);
+    master.kill();
+    await cluster.run(1_000);
+    assert.deepEqual(events, [`${master.name}>${(await cluster.master()).name}`]);
+  });
+
   it('is announced under a name that only another Sentinel was asked for, even one that has restarted since', async () => {
     await open();
     const [asked = assert.fail(), listening = assert.fail()] = others;
@@ -135,6 +146,19 @@ describe('the master that Sentinels name', () => {
     await cluster.complete(client.send('QUIT'));
     await cluster.run(1_000);
     assert.ok(isStopped);
+  });
+
+  it('closes a connection in a pause of its client, if it is drained', async () => {
+    await open();
+    const client = connectRedis(master);
+    await cluster.drain(master, 60_000);
+    await cluster.run(4_500);
+    for (let count = 1; count <= 40; count += 1) {
+      await cluster.run(30);
+      assert.equal(await cluster.complete(client.send('INCR', 'saves')), count);
+    }
+    await cluster.run(100);
+    assert.ok(client.isClosed);
   });
 
   it('is announced by a node that stops, and a drained one disconnects its clients after their requests', async () => {

@@ -149,7 +149,7 @@ export class SentinelGroup {
     const peer = this.#peer(from);
     peer.report = report;
     peer.silentTicks = 0;
-    for (const name of report.names ?? []) this.#ports.own?.masterNames.add(name);
+    this.#ports.own?.masterNames.learn(from, report.names ?? []);
     if (report.master !== undefined && supersedes(report.master, this.#master)) this.#choose(report.master);
     this.#decide();
   }
@@ -206,7 +206,7 @@ export class SentinelGroup {
 
   #report(): SentinelReport {
     const inService = this.#candidates().map(({ nodeId }) => nodeId);
-    return { ...this.#endpoints(), inService, master: this.#master, names: this.#ports.own?.masterNames.all };
+    return { ...this.#endpoints(), inService, master: this.#master, names: this.#ports.own?.masterNames.own };
   }
 
   #endpoints(): ReturnType<OwnListeners['endpoints']> {

@@ -8,12 +8,25 @@ export function isMasterName(name: string): boolean {
 
 /**
  * The names by which clients know the master. Nodes share them, because a client may ask one Sentinel and subscribe at
- * another. None is ever displaced, so that the exchange comes to rest and no client can remove the name of another.
+ * another. The first ones stay, so that no client can remove them. Beyond those, each node keeps what it was asked last.
  */
 export class MasterNames {
-  readonly all: string[] = [];
+  /** What this node reports to its peers. */
+  readonly own: string[] = [];
+  readonly #ofPeers = new Map<number, readonly string[]>();
+
+  get all(): string[] {
+    return [...this.own, ...[...this.#ofPeers.values()].flat()];
+  }
 
   add(name: string): void {
-    if (this.all.length < namesMax && isMasterName(name) && !this.all.includes(name)) this.all.push(name);
+    if (!isMasterName(name) || this.own.includes(name)) return;
+    if (this.own.push(name) > 2 * namesMax) this.own.splice(namesMax, 1);
+  }
+
+  /** A peer's names displace none, so that the exchange comes to rest. */
+  learn(nodeId: number, names: readonly string[]): void {
+    this.#ofPeers.set(nodeId, names);
+    for (const name of names) if (this.own.length < namesMax) this.add(name);
   }
 }
