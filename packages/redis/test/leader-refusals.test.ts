@@ -19,10 +19,10 @@ import { decodeOutput, encodeInput, encodeOutput } from '../src/execution/codec.
 import { Dispatcher } from '../src/execution/dispatcher.ts';
 import { Keyspace } from '../src/execution/keyspace.ts';
 import { redisExecutor } from '../src/execution/leader.ts';
-import { OutcomeUnknown } from '../src/execution/problems.ts';
+import { OutcomeUnknown, withoutRetry } from '../src/execution/problems.ts';
 import type { Outcome, Unit } from '../src/execution/unit.ts';
 import { decodeArguments, encodeArguments } from '../src/lua/abi.ts';
-import { ok } from '../src/protocol/reply.ts';
+import { ok, ReplyError } from '../src/protocol/reply.ts';
 import { encodeValue } from '../src/values/value.ts';
 
 const environment = { random: () => 0, subscriberCount: () => 0, info: () => '' };
@@ -241,28 +241,40 @@ describe('the messages that a script publishes', () => {
 });
 
 describe('large writes of many connections', () => {
-  it('wait for each other, so that none times out in flight, and small ones pass them', async () => {
+  /** Twenty large writes and a small one, each of which the cluster fails. Counts those that it gets at once, and in all. */
+  async function refuse(failure: Failure, done: (at: number, reply: string) => void): Promise<number[]> {
     const sent: ReplyTarget[] = [];
     const replica = testService({
       submitQuery: () => assert.fail('no query is sent'),
       submitWrite: (_identity, _code, _body, _timeoutMs, target) => void sent.push(target),
     });
-    const requester = new Requester(replica, localPrincipal('test'));
+    const requester = new Requester(replica, localPrincipal('test'), 0);
     const dispatcher = new Dispatcher(queueMicrotask, environment);
-    const ended: number[] = [];
-    for (const [i, sizeBytes] of [...Array(20).fill(1_048_576), 100].entries())
-      dispatcher.submit({
-        requester,
-        units: unitsOf(requester, [`SET k${i} v`]),
-        sizeBytes,
-        done: () => ended.push(i),
-      });
+    for (const [i, sizeBytes] of [...Array(20).fill(1_048_576), 100].entries()) {
+      const units = unitsOf(requester, [`SET k${i} v`]);
+      dispatcher.submit({ requester, units, sizeBytes, done: ([outcome]) => done(i, String(outcome?.reply)) });
+    }
     await new Promise(setImmediate);
-    assert.equal(sent.length, 9);
+    const atOnce = sent.length;
     for (const target of sent) {
-      target.fail(0, { code: 'VALIDATION', problem: 'refused', hint: '' });
+      target.fail(0, failure);
       await new Promise(setImmediate);
     }
+    return [atOnce, sent.length];
+  }
+
+  it('wait for each other, so that none times out in flight, and small ones pass them', async () => {
+    const ended: number[] = [];
+    assert.deepEqual(await refuse({ code: 'VALIDATION', problem: 'refused', hint: '' }, (i) => ended.push(i)), [9, 21]);
     assert.deepEqual(ended, [0, 1, 2, 3, 4, 5, 6, 7, 20, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
+  });
+
+  it('fail together in an outage', async () => {
+    const replies: string[] = [];
+    const problem = 'no quorum; nothing was written';
+    assert.deepEqual(await refuse({ code: 'NO_QUORUM', problem }, (_, reply) => replies.push(reply)), [9, 9]);
+    assert.deepEqual(replies, Array(21).fill(`ReplyError: LOADING ${problem}`));
+    const { message } = withoutRetry(new ReplyError(`LOADING ${problem}`));
+    assert.equal(message, 'ERR no quorum; nothing was written by this command');
   });
 });

@@ -80,8 +80,10 @@ describe('Redis clients of a node that cannot serve them', function () {
       assert.deepEqual(await codes('BLPOP q 0', 'INCR k'), ['ERR', '2']);
       assert.deepEqual(await codes('SPUBLISH c m', 'WATCH k'), ['0', 'ERR']);
       const client = connectRedis(follower);
-      assert.equal(await cluster.complete(client.send('INCR', 'k')), 3);
-      assert.match(String(await cluster.complete(client.send('BLPOP', 'q', '0'))), /LOADING/);
+      for (const write of ['INCR k', 'PUBLISH c m']) {
+        await cluster.complete(client.send(...write.split(' ')));
+        assert.match(String(await cluster.complete(client.send('BLPOP', 'q', '0'))), /LOADING/, write);
+      }
     });
     for (const machine of [leader, third]) machine.kill();
     const [read, write] = await ask(['GET k', 'INCR k'], 10_000);

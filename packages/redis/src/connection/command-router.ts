@@ -86,13 +86,13 @@ export class CommandRouter {
   /** Starts the command that waited for the earlier replies, if they have been sent. */
   onFlushed(): void {
     this.#meter.endBatch();
-    if (this.isIdle && this.#reader.waitingBytes === 0) this.#repeats.endPipeline();
     const next = this.#next;
     if (next !== undefined && this.#replies.length === 0) {
       this.#next = undefined;
       this.#session.sender.receivedAtMs = this.#session.sender.commandAtMs;
       next();
     }
+    if (this.isIdle && this.#reader.waitingBytes === 0) this.#repeats.endPipeline();
     if (this.waiter === undefined || !this.#session.isEnding) return;
     if (this.#ports.isClosing() || this.#session.idleMs > halfCloseMs) this.waiter.cancel();
     else this.waiter.unblock(undefined);

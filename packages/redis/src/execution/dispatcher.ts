@@ -38,7 +38,7 @@ export class Dispatcher {
   /** Units that wait in the pipelines of all connections. */
   openUnits = 0;
   readonly #slowRuns = new SlowRuns();
-  readonly #largeRuns: LargeRuns;
+  readonly #largeRuns: LargeRuns<Run>;
   readonly #environment: ExecutionEnvironment;
   readonly #soon: (run: () => void) => void;
   /** The runs for the leader that have arrived in this turn. */
@@ -47,25 +47,17 @@ export class Dispatcher {
   constructor(soon: (run: () => void) => void, environment: ExecutionEnvironment) {
     this.#environment = environment;
     this.#soon = soon;
-    this.#largeRuns = new LargeRuns(soon);
+    this.#largeRuns = new LargeRuns(soon, (run) => this.#write(run));
   }
 
   submit(run: Run): void {
-    const { requester, units, sizeBytes } = run;
+    const { requester, units } = run;
     if (units.every(isRead)) {
       const ids = plainGets(units);
       if (readsOnLeader(requester)) this.#forward(run, ids, ids && (() => this.#get(run, ids, false)));
       else if (ids !== undefined) this.#get(run, ids);
       else this.#read(run);
-    } else if (this.#largeRuns.isLarge(sizeBytes)) {
-      this.#largeRuns.add(sizeBytes, (end) => {
-        const done: OnOutcomes = (outcomes) => {
-          end();
-          run.done(outcomes);
-        };
-        this.#write({ ...run, done });
-      });
-    } else this.#write(run);
+    } else this.#largeRuns.add(run);
   }
 
   #write(run: Run): void {

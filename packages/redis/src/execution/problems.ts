@@ -22,6 +22,9 @@ export class LateWrite extends ReplyError {
 /** A queue was full, and nothing was written. */
 export class Overloaded extends ReplyError {}
 
+/** The cluster did not take the request in time, and nothing was written. */
+export class Unavailable extends ReplyError {}
+
 /** Libraries answer it by sending the whole pipeline again. */
 export function isLoading(reply: Reply): reply is ReplyError {
   return reply instanceof ReplyError && reply.message.startsWith('LOADING ');
@@ -29,7 +32,8 @@ export function isLoading(reply: Reply): reply is ReplyError {
 
 /** The same refusal as an error that libraries pass to the application. */
 export function withoutRetry({ message }: ReplyError): ReplyError {
-  return new ReplyError(`${message.replace('LOADING', 'ERR')}; nothing was written by this command`);
+  const problem = message.replace(/^LOADING |(;|, and) nothing was written$/g, '');
+  return new ReplyError(`ERR ${problem}; nothing was written by this command`);
 }
 
 export function pastKeyLimit(): Abort {
@@ -58,6 +62,7 @@ export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
   if (!isRequestError(error)) return new ReplyError(`ERR internal error: ${problemOf(error)}`);
   if (isLateWrite(error)) return new LateWrite();
   if (error.code === 'OVERLOADED') return new Overloaded(messageOf(error.failure));
+  if (error.code === 'NO_QUORUM' || error.code === 'NOT_READY') return new Unavailable(messageOf(error.failure));
   const isUnknown = !isRead && (error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error));
   return isUnknown ? new OutcomeUnknown() : new ReplyError(messageOf(error.failure));
 }
