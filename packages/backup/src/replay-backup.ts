@@ -38,8 +38,8 @@ export interface StateAtPoint
   extends Pick<StateFacts, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
   /** The last log entry that it includes whole. */
   readonly index: number;
-  /** Verified only once the iteration has ended. */
-  readonly chunks: AsyncIterable<RestoreChunk>;
+  /** Verified only once the iteration has ended. @param skipsPlain as for `checkedRestoreChunks` */
+  readonly chunks: (skipsPlain?: boolean) => AsyncIterable<RestoreChunk>;
   /** Set for a salvage. */
   readonly loss?: BackupLoss;
   readonly close: () => Promise<void>;
@@ -70,7 +70,7 @@ export async function stateAt(
       return salvaged(facts, await salvageCheckpoint(checkpoint, checksum), loss, close);
     }
     for (const problem of problems) throw needsSalvage(problem);
-    return { ...facts, chunks: checkedRestoreChunks(() => snapshotOf(machine), checksum, chunkBytes), close };
+    return { ...facts, chunks: chunksOf(() => snapshotOf(machine)), close };
   } catch (error) {
     await close();
     throw error;
@@ -84,15 +84,19 @@ async function stateOfFull(backup: BackupDirectory, full: BackupLink, salvage: b
   const { sizeBytes, wallOffsetMs } = await snapshotFacts(read(), checksum);
   const facts = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes };
   if (salvage) return salvaged(facts, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
-  async function* chunks(): AsyncGenerator<RestoreChunk> {
+  async function* chunks(skipsPlain?: boolean): AsyncGenerator<RestoreChunk> {
     let found = 0;
-    for await (const chunk of checkedRestoreChunks(read, checksum, chunkBytes)) {
+    for await (const chunk of chunksOf(read)(skipsPlain)) {
       found += chunk.sessions;
       yield chunk;
     }
     if (found !== sessions) throw wrongCount(full, found, sessions);
   }
-  return { ...facts, chunks: chunks(), close };
+  return { ...facts, chunks, close };
+}
+
+function chunksOf(readSnapshot: () => AsyncIterable<Uint8Array>): StateAtPoint['chunks'] {
+  return (skipsPlain) => checkedRestoreChunks(readSnapshot, checksum, chunkBytes, skipsPlain);
 }
 
 function salvaged(
@@ -105,7 +109,7 @@ function salvaged(
   return {
     ...facts,
     sessions: facts.sessions - dropped.length - unidentified,
-    chunks: checkedRestoreChunks(chunks, checksum, chunkBytes),
+    chunks: chunksOf(chunks),
     loss: { dropped, problems: [...problems, ...missing], lostWrites },
     close,
   };

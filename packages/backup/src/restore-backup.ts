@@ -105,12 +105,22 @@ export async function restoreBackup(
       onBlocking,
       cancellation,
     };
-    const chunks = shifted(state.chunks, shiftMs);
-    const outcome = await restoreSessions(client, chunks, plan, progressOf('restore', state.sessions));
+    // A cluster that tells its time also checks every session before it stages it. Only valid chunks can be shifted.
+    const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
+    const outcome = await restoreSessions(client, chunks, plan, progressOf('restore', state.sessions)).catch(
+      (error: unknown) => explainRefusal(error, state),
+    );
     return { ...outcome, ...source };
   } finally {
     await state.close();
   }
+}
+
+/** If the backup is the cause, our own check names the session and the next step. */
+async function explainRefusal(error: unknown, state: StateAtPoint): Promise<never> {
+  const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE'].includes(error.code);
+  if (isRefusal) for await (const _chunk of state.chunks());
+  throw error;
 }
 
 async function isInDoubt(client: BackupClient, { revision, index }: StateAtPoint): Promise<boolean> {

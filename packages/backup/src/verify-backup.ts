@@ -25,7 +25,7 @@ export async function verifyBackup(backup: BackupDirectory, links: BackupLinks, 
     try {
       const checking = step(logBytes, full.bytes, state.sessions);
       let sessions = 0;
-      for await (const chunk of state.chunks) {
+      for await (const chunk of state.chunks()) {
         sessions += chunk.sessions;
         checking.at(sessions, `${sessions} sessions`);
       }

@@ -3,10 +3,11 @@ import { encodeValue, type RequestError, storeCommand } from '@holdfast/protocol
 import { builtInVersions } from '@holdfast/sessions';
 import { type BackupDirectory, checksum } from '@holdfast/storage';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useRealNodes } from '../../node/test/real-nodes.ts';
 import { isHiddenId } from '../../sessions/src/bytes.ts';
 import { decodeRestoreChunk } from '../../sessions/src/restore/restore-chunk.ts';
 import { addition, additions, edit, effects } from '../../sessions/test/collection-harness.ts';
-import { linksOf, openBackup, type PointOptions, verifyBackup } from '../src/index.ts';
+import { linksOf, openBackup, type PointOptions, restoreBackup, verifyBackup } from '../src/index.ts';
 import { noProgress } from '../src/ports.ts';
 import { stateAt } from '../src/replay-backup.ts';
 import { restorePoint } from '../src/restore-point.ts';
@@ -18,6 +19,7 @@ const marked = `\ufeff${key}`;
 
 describe('backups of state machine version 3', () => {
   const directory = useTemporaryDirectory();
+  const { start } = useRealNodes({ listen: '127.0.0.1:0', diskReserveBytes: 0 });
   let backup: BackupDirectory;
   let cluster: FakeCluster;
   let versions: typeof builtInVersions & { hasExactText: boolean };
@@ -39,7 +41,7 @@ describe('backups of state machine version 3', () => {
     const state = await stateAt(backup, restorePoint(linksOf(backup, directory), point), noProgress, salvage);
     const ids: string[] = [];
     try {
-      for await (const { chunk } of state.chunks)
+      for await (const { chunk } of state.chunks())
         ids.push(...decodeRestoreChunk(chunk, 1, checksum).map(({ id }) => id));
     } finally {
       await state.close();
@@ -109,6 +111,17 @@ describe('backups of state machine version 3', () => {
       assert.deepEqual((await restored(false, { at: 3 })).ids, [kept, 'unrelated'].sort());
     });
   }
+
+  it('are refused whole, with the name of a session that the cluster rejects', async () => {
+    cluster.store(2 ** 52 + 1, 'created too late');
+    await takeBackup();
+    const node = await start('n1');
+    await assert.rejects(
+      restoreBackup(node.client(), directory),
+      /the session "?created too late"? in the backup cannot/,
+    );
+    assert.equal(await node.client().count(), 0);
+  });
 
   it('lose only the keys of a broken collection', async () => {
     await takeBackup();

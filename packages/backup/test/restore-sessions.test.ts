@@ -24,7 +24,7 @@ describe('uploading a restore', () => {
     async function* chunks() {
       for (let i = 0; i < 10; i++) {
         if (i === damagedAt) throw new Error('damaged');
-        yield { chunk: new Uint8Array(400_000), sessions: 1 };
+        yield { chunk: new Uint8Array(400_000), sessions: 1, hasCollections: false };
       }
     }
     const plan = {

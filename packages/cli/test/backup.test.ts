@@ -107,7 +107,7 @@ describe('the state of a backup at a moment', () => {
   async function sessionsAt(backup: BackupDirectory, options: Parameters<typeof restorePoint>[1]) {
     const state = await stateAt(backup, restorePoint(backup.links as unknown as BackupLinks, options), progress());
     let count = 0;
-    for await (const chunk of state.chunks) count += chunk.sessions;
+    for await (const chunk of state.chunks()) count += chunk.sessions;
     const { revision, logTimeMs, sessions } = state;
     await state.close();
     assert.equal(count, sessions);

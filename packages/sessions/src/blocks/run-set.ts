@@ -61,6 +61,7 @@ export class RunSet {
 
   /** Reads a block only if the index has the hash. */
   find(hash: number, key: Uint8Array, from: number, to: number): Row | undefined {
+    if (this.#index.size === 0) return undefined;
     this.#wantedKey = key;
     this.#wantedFrom = from;
     this.#wantedTo = to;
@@ -69,6 +70,11 @@ export class RunSet {
     if (this.#collisions < collisionsMax) return this.#found;
     const runs = this.runs.map((run) => run.view);
     return findInRuns(runs, hash % this.format.partitions, hash, key.subarray(from, to));
+  }
+
+  /** See `Entries.prefetch`. */
+  prefetch(hashes: Uint32Array): void {
+    this.#index.guess(hashes);
   }
 
   /** False if no row has this hash. It reads no block. */

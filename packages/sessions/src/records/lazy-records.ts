@@ -58,24 +58,26 @@ export class LazyRecords {
     const { table, hasLegacyFields } = this.#records;
     const { entries, stored, format } = table;
     const { bytes, view, length } = utf8OfId(id);
-    const place = entries.find(idHash, view, length);
+    let place = entries.find(idHash, view, length);
     this.#work?.charge(lookupBytes);
-    if (place !== 0) {
-      if (entries.hasMark(place, marks.gone)) return undefined;
-      entries.mark(place, marks.used);
-      const shard = idHash % format.partitions;
-      const slab = entries.slabOf(place);
-      const record = new StoredRecord(id, idHash, shard, place, slab, entries.valueAt(place), hasLegacyFields);
-      this.#work?.charge(entries.valueBytesOf(place) - record.sizeBytes);
-      return record;
+    if (place === 0) {
+      const row = stored.find(idHash, bytes, 0, length);
+      if (row === undefined) return undefined;
+      const rowBytes = row.end - row.valueAt;
+      const overflowBytes = overflowBytesOf(format, row);
+      if (overflowBytes > 0 || rowBytes > cachedRowBytesMax) {
+        const cold = new ColdRecord(id, row, hasLegacyFields, this.#read);
+        this.#work?.charge(rowBytes + overflowBytes - cold.sizeBytes);
+        return cold;
+      }
+      place = table.load(row);
     }
-    const row = stored.find(idHash, bytes, 0, length);
-    if (row === undefined) return undefined;
-    const rowBytes = row.end - row.valueAt;
-    const overflowBytes = overflowBytesOf(format, row);
-    const isSmall = overflowBytes === 0 && rowBytes <= cachedRowBytesMax;
-    const record = isSmall ? this.#records.get(id, idHash) : new ColdRecord(id, row, hasLegacyFields, this.#read);
-    this.#work?.charge(rowBytes + overflowBytes - (record?.sizeBytes ?? 0));
+    if (entries.hasMark(place, marks.gone)) return undefined;
+    entries.mark(place, marks.used);
+    const shard = idHash % format.partitions;
+    const slab = entries.slabOf(place);
+    const record = new StoredRecord(id, idHash, shard, place, slab, entries.valueAt(place), hasLegacyFields);
+    this.#work?.charge(entries.valueBytesOf(place) - record.sizeBytes);
     return record;
   }
 

@@ -5,8 +5,8 @@
  * each field u16 length, name and f64 revision, u32 collection size if flagged, then the data unless it is kept apart.
  */
 import { RequestError, setText } from '@holdfast/protocol';
-import { textOf, utf8Length, viewOf } from '../bytes.ts';
-import { type HashBytes, hashFields, hashId, hashLabels } from '../hash.ts';
+import { textOf, utf8Length } from '../bytes.ts';
+import { hashFields, hashId, hashLabels } from '../hash.ts';
 import { invariant } from '../invariant.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
@@ -47,12 +47,6 @@ export function isApart({ sizeBytes }: Pick<SessionRecord, 'sizeBytes'>): boolea
 
 /** Everything but the data; what lists and counts need. */
 export type SessionHead = Omit<SessionRecord, 'data'>;
-
-/** A decoded value; `data` is undefined when it is kept apart. */
-export interface DecodedSession {
-  readonly head: SessionHead;
-  readonly data: Uint8Array | undefined;
-}
 
 /** What a session takes without its data. */
 export function headBytesOf({ user, tags, fields, collectionBytes }: SessionRecord): number {
@@ -140,73 +134,76 @@ export function labelsEnd({ bytes, view }: ViewedBytes, start: number): number {
 const noTags: readonly string[] = [];
 
 /**
- * Decodes a session value; inline data is a view on `bytes`.
+ * Decodes the session value from `start` to `end`, without verifying its data, which is a view on `bytes`.
+ * @param dataEnd data that is kept apart follows the value, up to here
  * @throws {RequestError} CORRUPT; UPGRADE_REQUIRED for a format this version does not know
  */
-export function decodeSession(id: string, shards: number, bytes: Uint8Array): DecodedSession {
-  if (bytes[0] !== recordFormat) {
-    if (bytes.length === 0) throw damaged();
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `session ${id} is stored in format ${bytes[0]}` });
+export function decodeSession(
+  id: string,
+  shards: number,
+  { bytes, view }: ViewedBytes,
+  start: number,
+  end: number,
+  dataEnd: number,
+): SessionRecord {
+  if (start === end) throw damagedSession();
+  if (bytes[start] !== recordFormat) {
+    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `session ${id} is stored in format ${bytes[start]}` });
   }
   try {
-    const view = viewOf(bytes);
-    const set = view.getUint8(headAt.flags);
-    const sizeBytes = view.getUint32(headAt.sizeBytes);
-    let at: number = labelsAt;
-    const read = (length: number) => {
-      if (at + length > bytes.length) throw damaged();
+    const set = view.getUint8(start + headAt.flags);
+    const sizeBytes = view.getUint32(start + headAt.sizeBytes);
+    let at = start + labelsAt;
+    /** Returns where the skipped bytes begin. */
+    const skip = (length: number): number => {
       at += length;
-      return bytes.subarray(at - length, at);
+      if (at > end) throw damagedSession();
+      return at - length;
     };
-    const userBytes = read(view.getUint16(headAt.userBytes));
-    const user = (set & headFlags.user) === 0 ? null : textOf(userBytes);
+    const userAt = skip(view.getUint16(start + headAt.userBytes));
+    const user = (set & headFlags.user) === 0 ? null : textOf(bytes, userAt, at);
     const tags: string[] = [];
-    for (let left = view.getUint8(headAt.tags); left > 0; left--) tags.push(textOf(read(read(1)[0] ?? 0)));
+    for (let left = view.getUint8(start + headAt.tags); left > 0; left--)
+      tags.push(textOf(bytes, skip(view.getUint8(skip(1))), at));
     const fields: FieldRevision[] = [];
-    for (let left = view.getUint16(headAt.fields); left > 0; left--) {
-      const field = textOf(read(viewOf(read(2)).getUint16(0)));
-      fields.push({ field, revision: viewOf(read(8)).getFloat64(0) });
+    for (let left = view.getUint16(start + headAt.fields); left > 0; left--) {
+      const field = textOf(bytes, skip(view.getUint16(skip(2))), at);
+      fields.push({ field, revision: view.getFloat64(skip(8)) });
     }
-    const collectionBytes = (set & headFlags.collection) === 0 ? 0 : viewOf(read(4)).getUint32(0);
-    const data = (set & headFlags.apart) === 0 ? read(sizeBytes) : undefined;
-    if (at !== bytes.length) throw damaged();
+    const collectionBytes = (set & headFlags.collection) === 0 ? 0 : view.getUint32(skip(4));
+    const data = (set & headFlags.apart) === 0 ? bytes.subarray(skip(sizeBytes), at) : bytes.subarray(end, dataEnd);
+    if (at !== end) throw damagedSession();
     const idHash = hashId(id);
-    const head: SessionHead = {
+    // In the order of `withData`, so that all records have one shape.
+    return {
       id,
       shard: idHash % shards,
+      data,
       sizeBytes,
       collectionBytes,
-      createdAt: view.getFloat64(headAt.createdAt),
-      lastAccessedAt: view.getFloat64(headAt.lastAccessedAt),
-      expiresAt: (set & headFlags.expires) === 0 ? null : view.getFloat64(headAt.expiresAt),
-      ttlMs: (set & headFlags.ttl) === 0 ? null : view.getFloat64(headAt.ttlMs),
-      lifetimeMs: (set & headFlags.lifetime) === 0 ? null : view.getFloat64(headAt.lifetimeMs),
-      accessCount: view.getFloat64(headAt.accessCount),
-      createdRevision: view.getFloat64(headAt.createdRevision),
-      revision: view.getFloat64(headAt.revision),
+      createdAt: view.getFloat64(start + headAt.createdAt),
+      lastAccessedAt: view.getFloat64(start + headAt.lastAccessedAt),
+      expiresAt: (set & headFlags.expires) === 0 ? null : view.getFloat64(start + headAt.expiresAt),
+      ttlMs: (set & headFlags.ttl) === 0 ? null : view.getFloat64(start + headAt.ttlMs),
+      lifetimeMs: (set & headFlags.lifetime) === 0 ? null : view.getFloat64(start + headAt.lifetimeMs),
+      accessCount: view.getFloat64(start + headAt.accessCount),
+      createdRevision: view.getFloat64(start + headAt.createdRevision),
+      revision: view.getFloat64(start + headAt.revision),
       user,
       tags,
-      fieldsRevision: view.getFloat64(headAt.fieldsRevision),
+      fieldsRevision: view.getFloat64(start + headAt.fieldsRevision),
       fields,
       idHash,
-      dataHash: view.getUint32(headAt.dataHash),
+      dataHash: view.getUint32(start + headAt.dataHash),
       labelsHash: hashLabels(user, tags),
       fieldsHash: hashFields(fields),
     };
-    return { head, data };
   } catch (error) {
-    if (error instanceof RequestError) throw error;
-    throw damaged();
+    throw error instanceof RequestError ? error : damagedSession();
   }
 }
 
-/** @throws {RequestError} CORRUPT unless `found` is the data that the head describes */
-export function checkedData({ sizeBytes, dataHash }: SessionHead, found: Uint8Array, hashBytes: HashBytes): Uint8Array {
-  if (found.length !== sizeBytes || hashBytes(found, 0) >>> 0 !== dataHash) throw damaged();
-  return found;
-}
-
-function damaged(): RequestError {
+export function damagedSession(): RequestError {
   return new RequestError({
     code: 'CORRUPT',
     problem: 'the stored bytes of a session are damaged',

@@ -17,18 +17,20 @@ const checkedChunkBytes = 262_144;
 /**
  * Like `restoreChunks`. If the iteration ends without an error, a cluster accepts all chunks and their commit.
  * @param readSnapshot called again if there are too many pages of collections for one pass
+ * @param skipsPlain leaves the check of chunks without collections to the cluster
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export async function* checkedRestoreChunks(
   readSnapshot: () => AsyncIterable<Uint8Array>,
   hashBytes: HashBytes,
   chunkBytes: number,
+  skipsPlain = false,
 ): AsyncGenerator<RestoreChunk> {
   const collections = new CollectionCheck();
   let isFirstPass = true;
   do {
     for await (const next of restoreChunks(readSnapshot(), hashBytes, chunkBytes)) {
-      checkChunk(next.chunk, collections, hashBytes);
+      if (next.hasCollections || (isFirstPass && !skipsPlain)) checkChunk(next.chunk, collections, hashBytes);
       if (isFirstPass) yield next;
     }
     isFirstPass = false;

@@ -12,7 +12,7 @@ import { isHiddenId, viewOf } from '../bytes.ts';
 import { CollectionAudit } from '../collections/collection-audit.ts';
 import { collectionIdOf } from '../collections/record-ids.ts';
 import type { HashBytes } from '../hash.ts';
-import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
+import { decodeSessionAt } from '../snapshots/snapshot-items.ts';
 import type { SessionRecord } from '../types.ts';
 import { isCounter, summarize } from './page-summary.ts';
 
@@ -48,7 +48,7 @@ export function decodeRestoreChunk(chunk: Uint8Array, shards: number, hashBytes:
     at = start + (start <= chunk.length ? view.getUint32(at) : 0);
     if (at > chunk.length) throw invalidChunk('it ends within a session');
     try {
-      records.push(decodeSessionItem(chunk.subarray(start, at), shards, hashBytes));
+      records.push(decodeSessionAt({ bytes: chunk, view }, start, at, shards, hashBytes));
     } catch (error) {
       // These are a client's bytes, so this node is not damaged.
       throw error instanceof RequestError ? invalidChunk(error.message) : error;

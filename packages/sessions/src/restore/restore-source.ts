@@ -14,6 +14,7 @@ const rangeSize = 256;
 export interface RestoreChunk {
   readonly chunk: Uint8Array;
   readonly sessions: number;
+  readonly hasCollections: boolean;
 }
 
 /**
@@ -29,7 +30,11 @@ export async function* restoreChunks(
   const ranges = new Map<number, number>();
   let group: Uint8Array[] = [];
   let bytes = 0;
-  const chunkOfGroup = (): RestoreChunk => ({ chunk: encodeRestoreChunk(group), sessions: countSessions(group) });
+  const chunkOfGroup = (): RestoreChunk => ({
+    chunk: encodeRestoreChunk(group),
+    sessions: countSessions(group),
+    hasCollections: group.some(isOfCollection),
+  });
   for await (const items of sessionBatches(snapshot, hashBytes)) {
     for (const original of items) {
       const short = withoutFieldRevisions(original);

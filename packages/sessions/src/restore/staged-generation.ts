@@ -7,6 +7,7 @@ import type { HashBytes } from '../hash.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { Contents } from '../records/contents.ts';
+import { groupLength } from '../records/record-store.ts';
 import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
@@ -62,7 +63,19 @@ export class StagedGeneration {
   }
 
   add(records: readonly SessionRecord[]): void {
-    for (const record of records) this.#target.add(record);
+    const { staged } = this.#ports.contents;
+    for (let from = 0; from < records.length; from += groupLength) {
+      const group = records.slice(from, from + groupLength);
+      staged.records.table.prefetch(
+        group.map(({ idHash }) => idHash),
+        true,
+      );
+      staged.rosters.table.prefetch(
+        group.map(({ user }) => hashId(user ?? '')),
+        true,
+      );
+      for (const record of group) this.#target.add(record);
+    }
   }
 
   /** Carries over the live changes that outlast the commit: all of them in a merge, and otherwise only deletions. */

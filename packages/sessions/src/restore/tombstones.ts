@@ -152,7 +152,7 @@ export class Tombstones {
 
   /** The tombstones of the revocations that `missed` was given for such a session. */
   revocationsOf(id: string, user: string, timeMs: number): Tombstone[] {
-    if (this.mark(markIds.ofUser(user), timeMs) === undefined) return [];
+    if (this.#table.isEmpty || this.mark(markIds.ofUser(user), timeMs) === undefined) return [];
     const prefixes = [''];
     for (const character of charactersOf(id)) prefixes.push(prefixes.at(-1) + character);
     return prefixes.flatMap((prefix) => this.mark(markIds.ofRevocation(user, prefix), timeMs) ?? []);
@@ -178,7 +178,7 @@ export class Tombstones {
 
   /** Of the last deletion of a session, unless it is too old. */
   get({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, timeMs: number): Tombstone | undefined {
-    const value = this.#table.get(utf8OfId(id), idHash);
+    const value = this.#table.isEmpty ? undefined : this.#table.get(utf8OfId(id), idHash);
     if (value === undefined) return undefined;
     const found = decodeTombstone(value);
     const ageMs = timeMs - found.untilMs + tombstoneRetention.value;

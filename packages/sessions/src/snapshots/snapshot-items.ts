@@ -6,8 +6,7 @@
 import { limits, RequestError } from '@holdfast/protocol';
 import { textOf, viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
-import { checkedData, decodeSession } from '../records/record-codec.ts';
-import { withData } from '../records/session-record.ts';
+import { damagedSession, decodeSession, headAt, headFlags, type ViewedBytes } from '../records/record-codec.ts';
 import type { SessionRecord } from '../types.ts';
 
 export const itemKinds = {
@@ -123,21 +122,34 @@ export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGene
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export function decodeSessionItem(item: Uint8Array, shards: number, hashBytes: HashBytes): SessionRecord {
-  if (item.length < 6) throw damagedSnapshot('a session is too short');
-  const view = viewOf(item);
-  const idEnd = 6 + view.getUint16(0);
-  const valueEnd = idEnd + view.getUint32(2);
-  if (valueEnd > item.length) throw damagedSnapshot('a session is too short');
+  return decodeSessionAt({ bytes: item, view: viewOf(item) }, 0, item.length, shards, hashBytes);
+}
+
+/** Like `decodeSessionItem`, for one of many items in a buffer. */
+export function decodeSessionAt(
+  source: ViewedBytes,
+  start: number,
+  end: number,
+  shards: number,
+  hashBytes: HashBytes,
+): SessionRecord {
+  const { bytes, view } = source;
+  if (end - start < 6) throw damagedSnapshot('a session is too short');
+  const idEnd = start + 6 + view.getUint16(start);
+  const valueEnd = idEnd + view.getUint32(start + 2);
+  if (valueEnd > end) throw damagedSnapshot('a session is too short');
   let id: string;
   try {
-    id = textOf(item.subarray(6, idEnd));
+    id = textOf(bytes, start + 6, idEnd);
   } catch {
     throw damagedSnapshot('the id of a session is not text');
   }
-  const { head, data } = decodeSession(id, shards, item.subarray(idEnd, valueEnd));
-  if (data !== undefined && valueEnd < item.length)
+  const record = decodeSession(id, shards, source, idEnd, valueEnd, end);
+  if (valueEnd < end && (view.getUint8(idEnd + headAt.flags) & headFlags.apart) === 0)
     throw damagedSnapshot(`session ${id} is longer than its declared size`);
-  return withData(head, checkedData(head, data ?? item.slice(valueEnd), hashBytes));
+  const { data, sizeBytes, dataHash } = record;
+  if (data.length !== sizeBytes || hashBytes(data, 0) >>> 0 !== dataHash) throw damagedSession();
+  return record;
 }
 
 export function damagedSnapshot(problem: string): RequestError {

@@ -1,7 +1,7 @@
 import { copyBytes } from '@holdfast/base';
 import type { BlockIo } from '../blocks/block-io.ts';
 import { Compactor } from '../blocks/compactor.ts';
-import { noKey } from '../blocks/row.ts';
+import { noKey, type Row } from '../blocks/row.ts';
 import { RunSet } from '../blocks/run-set.ts';
 import { viewOf } from '../bytes.ts';
 import { hashIdAt } from '../hash.ts';
@@ -51,6 +51,11 @@ export class Table implements TableParts {
     this.compactors = [new Compactor(this.stored), new Compactor(this.overflow)];
   }
 
+  /** No lookup finds anything. Deleted keys count until a checkpoint. */
+  get isEmpty(): boolean {
+    return this.entries.currentBytes === 0 && this.stored.runs.length === 0;
+  }
+
   get(key: Key, hash = hashIdAt(key.view, 0, key.length)): Uint8Array | undefined {
     const place = this.find(hash, key.bytes, key.view, 0, key.length);
     return place === 0 ? undefined : this.entries.valueOf(place);
@@ -69,18 +74,35 @@ export class Table implements TableParts {
   find(hash: number, bytes: Uint8Array, view: DataView, from: number, to: number): Place {
     const { entries } = this;
     const place = entries.find(hash, view, to - from, from);
-    if (place === 0) return this.#load(hash, bytes, from, to);
+    if (place === 0) {
+      const row = this.stored.find(hash, bytes, from, to);
+      return row === undefined ? 0 : this.load(row);
+    }
     if (entries.hasMark(place, marks.gone)) return 0;
     entries.mark(place, marks.used);
     return place;
   }
 
-  /** Speeds up the next lookups of these hashes. */
-  prefetch(hashes: readonly number[]): void {
-    if (hashes.length < prefetchedMin || this.entries.currentBytes === 0) return;
-    const copy = prefetched.subarray(0, hashes.length);
-    for (let i = 0; i < copy.length; i += 1) copy[i] = hashes[i] as number;
-    this.entries.prefetch(copy);
+  /** Caches a row of `stored` that has no entry. */
+  load(row: Row): Place {
+    const { entries } = this;
+    const { hash, bytes: key, keyAt, valueAt } = row;
+    const hasOverflow = overflowBytesOf(this.format, row) > 0;
+    const rest = hasOverflow ? checkedOverflow(this, row, this.overflow.find(hash, key, keyAt, valueAt)) : noKey;
+    const inlineBytes = row.end - valueAt;
+    const place = entries.make(hash, key, valueAt - keyAt, inlineBytes + rest.length, keyAt);
+    const { bytes } = entries.slabOf(place);
+    copyBytes(row.bytes, valueAt, row.end, bytes, entries.valueAt(place));
+    if (hasOverflow) bytes.set(rest, entries.valueAt(place) + inlineBytes);
+    entries.add(place);
+    return place;
+  }
+
+  /** Speeds up the next lookups of these hashes. @param areCold most of them have no entry */
+  prefetch(hashes: readonly number[], areCold = false): void {
+    if (hashes.length < prefetchedMin) return;
+    if (this.entries.currentBytes > 0) this.entries.prefetch(scratchCopyOf(hashes));
+    if (areCold) this.stored.prefetch(scratchCopyOf(hashes));
   }
 
   /** Allocates an entry for `insert`. Views are frozen first, because they see every entry that is older than they are. */
@@ -159,19 +181,10 @@ export class Table implements TableParts {
     if (format.expiryOf === undefined || entries.hasMark(place, marks.gone)) return;
     this.changes.noteExpiry(place, format.expiryOf(entries.slabOf(place).view, entries.valueAt(place)));
   }
+}
 
-  #load(hash: number, key: Uint8Array, from: number, to: number): Place {
-    const row = this.stored.find(hash, key, from, to);
-    if (row === undefined) return 0;
-    const { entries } = this;
-    const hasOverflow = overflowBytesOf(this.format, row) > 0;
-    const rest = hasOverflow ? checkedOverflow(this, row, this.overflow.find(hash, key, from, to)) : noKey;
-    const inlineBytes = row.end - row.valueAt;
-    const place = entries.make(hash, key, to - from, inlineBytes + rest.length, from);
-    const { bytes } = entries.slabOf(place);
-    copyBytes(row.bytes, row.valueAt, row.end, bytes, entries.valueAt(place));
-    if (hasOverflow) bytes.set(rest, entries.valueAt(place) + inlineBytes);
-    entries.add(place);
-    return place;
-  }
+function scratchCopyOf(hashes: readonly number[]): Uint32Array {
+  const copy = prefetched.subarray(0, hashes.length);
+  for (let i = 0; i < copy.length; i += 1) copy[i] = hashes[i] as number;
+  return copy;
 }
