@@ -56,4 +56,21 @@ describe('sessions that are due', () => {
     assert.deepEqual(await machine.dueIds(2 * minuteMs, 100), []);
     assert.ok(engine.reads < 20, `${engine.reads} reads`);
   });
+
+  it("are removed with one read for each block of their users' rosters, although the block cache holds fewer", async () => {
+    // Every row gets a block of its own, except that two rosters share one.
+    const node = await Driven.open({ blocks: { blockBytes: 64 } });
+    const ids = Array.from({ length: 8_000 }, (_, i) => `s${i}`);
+    const userOf = (i: number) => `user ${1_000 + ((i * 2_001) % ids.length)}`;
+    const stores = ids.map((id, i) => store(id, { ttlMs: minuteMs, user: userOf(i) }));
+    for (let from = 0; from < ids.length; from += 1_000) node.applyAll(1_000, stores.slice(from, from + 1_000));
+    await node.machine.flush();
+    node.machine.cache.retire();
+    while (node.machine.cache.evictRetired() > 0);
+    node.machine.cache.resize(2 ** 28);
+    node.engine.reads = 0;
+    for (let from = 0; from < ids.length; from += 250)
+      node.done(2 * minuteMs, { type: 'expire', ids: ids.slice(from, from + 250) });
+    assert.equal(node.engine.reads, 1.5 * ids.length);
+  });
 });

@@ -2,9 +2,9 @@ import { invariant } from '../invariant.ts';
 import { endOfGroup } from '../memory/expiry-bounds.ts';
 import { PlaceTable } from '../memory/place-table.ts';
 import type { Pacer } from '../pacer.ts';
-import type { BlockIo } from './block-io.ts';
+import type { Block, BlockIo } from './block-io.ts';
 import { type Directory, ordinalBits, ordinalMask } from './directory.ts';
-import { noKey, type Row, type RowFormat } from './row.ts';
+import { noKey, Row, type RowFormat } from './row.ts';
 import { findInRuns, type RunView } from './run-cursor.ts';
 import { Segment } from './segment.ts';
 
@@ -40,6 +40,10 @@ export class RunSet {
   readonly io: BlockIo;
   readonly format: RowFormat;
   runs: Run[] = [];
+  /** Lookups retain this many bytes of the blocks that they read, until `releaseBlocks`. */
+  retainedBytesMax = 0;
+  readonly #retained = new Map<number, Block>();
+  #retainedBytes = 0;
   /** By slot. Slot 0 is unused, so that no location is 0. */
   readonly #segments: (Segment | undefined)[] = [undefined];
   readonly #freeSlots: number[] = [];
@@ -70,6 +74,12 @@ export class RunSet {
     if (this.#collisions < collisionsMax) return this.#found;
     const runs = this.runs.map((run) => run.view);
     return findInRuns(runs, hash % this.format.partitions, hash, key.subarray(from, to));
+  }
+
+  releaseBlocks(): void {
+    this.#retained.clear();
+    this.#retainedBytes = 0;
+    this.retainedBytesMax = 0;
   }
 
   /** See `Entries.prefetch`. */
@@ -156,10 +166,23 @@ export class RunSet {
   }
 
   #endsSearch(location: number): boolean {
-    this.#found = this.#segmentOf(location).rowAt(location & ordinalMask);
+    const segment = this.#segmentOf(location);
+    const ordinal = location & ordinalMask;
+    this.#found = segment.point(new Row(), this.#read(segment, segment.directory.blockOf(ordinal)), ordinal);
     if (this.#found.compareKey(this.#wantedKey, this.#wantedFrom, this.#wantedTo) === 0) return true;
     this.#collisions += 1;
     return this.#collisions === collisionsMax;
+  }
+
+  #read(segment: Segment, offset: number): Block {
+    const retained = this.#retained.get(segment.firstBlock + offset);
+    if (retained !== undefined) return retained;
+    const block = segment.readBlock(offset, true);
+    if (this.#retainedBytes + block.bytes.length <= this.retainedBytesMax) {
+      this.#retained.set(block.number, block);
+      this.#retainedBytes += block.bytes.length;
+    }
+    return block;
   }
 
   #segmentOf(location: number): Segment {

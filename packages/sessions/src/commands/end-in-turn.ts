@@ -13,14 +13,18 @@ const endedBytesMax = new Threshold('sessions.endedBytes', limits.endedBytesPerC
  * @param end ends what stands at one place of the list, if it is there; its answer is the bytes of data that ended
  * @returns how many at the end of the list were not looked at
  */
-export function endInTurn<T>({ isAtomic, work }: Context, items: readonly T[], end: (item: T) => number): number {
+export function endInTurn<T>(
+  { isAtomic, work }: Context,
+  items: readonly T[],
+  end: (item: T, at: number) => number,
+): number {
   let endedBytes = 0;
   const from = work.bytes;
   const isSpent = () =>
     endedBytesMax.isReachedBy(endedBytes) || (work.isEnforced && entryWorkBytes.isReachedBy(work.bytes - from));
   for (const [at, item] of items.entries()) {
     if (isAtomic !== true && isSpent()) return items.length - at;
-    endedBytes += end(item);
+    endedBytes += end(item, at);
   }
   return 0;
 }

@@ -2,6 +2,7 @@
 
 import type { ExpireCommand, RequestOf, SystemAnswers } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
+import { groupLength } from '../records/record-store.ts';
 import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, notFound } from './context.ts';
@@ -76,10 +77,14 @@ export function runDelete(context: Context, { ids }: RequestOf<'delete'>): Reply
 }
 
 export function runExpire(context: Context, command: ExpireCommand): Reply {
-  const { state, changes, times } = context;
+  const { state, changes, times, contents } = context;
+  const { records, rosters } = contents.live;
   let removed = 0;
-  const left = endInTurn(context, command.ids, (id) => {
-    const record = changes.peek(id, hashId(id));
+  rosters.expectRemovals(command.ids.length);
+  const hashes = command.ids.map(hashId);
+  const left = endInTurn(context, command.ids, (id, at) => {
+    if (at % groupLength === 0) records.table.prefetch(hashes.slice(at, at + groupLength), true);
+    const record = changes.peek(id, hashes[at] as number);
     if (record === undefined || isLive(record, times.timeMs)) return 0;
     changes.remove(record);
     removed += 1;

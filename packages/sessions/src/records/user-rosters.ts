@@ -21,6 +21,9 @@ export interface Roster {
 
 export const rosterAt = { untracked: 0, count: 4, ids: 6 } as const;
 export const idLengthBytes = 2;
+const retainedBytesPerRemoval = 1_024;
+/** Times the cache of the rosters. That is a quarter of the session cache, which only a mass expiry reaches. */
+const retainedFactorMax = 4;
 const empty: Roster = { ids: [], untracked: 0 };
 
 /** Tracked and untracked sessions. */
@@ -46,6 +49,13 @@ export class UserRosters {
   /** Frees and evicts entries. */
   tidy(): void {
     this.table.entries.tidy();
+  }
+
+  /** An expiry visits users in random order. So that it reads each block once, blocks stay until the next checkpoint. */
+  expectRemovals(sessions: number): void {
+    const { stored, entries } = this.table;
+    const wantedBytes = stored.retainedBytesMax + sessions * retainedBytesPerRemoval;
+    stored.retainedBytesMax = Math.min(wantedBytes, retainedFactorMax * entries.memoryBytes);
   }
 
   get(user: string): Roster {

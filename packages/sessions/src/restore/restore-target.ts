@@ -6,7 +6,7 @@ import { allChanged } from '../commands/field-revisions.ts';
 import type { HashBytes } from '../hash.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import type { RecordStore } from '../records/record-store.ts';
-import { isLive } from '../records/session-record.ts';
+import { isLive, type WritableRecord } from '../records/session-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
@@ -48,7 +48,8 @@ export class RestoreTarget {
     const { restore, totals, hashBytes } = this.#ports;
     const isHidden = isHiddenId(decoded.id);
     const offset = isHidden || decoded.collectionBytes > 0 ? restore.collections?.firstId : undefined;
-    const record = offset === undefined ? decoded : renumbered(decoded, offset, totals.counters.shards, hashBytes);
+    const record: WritableRecord =
+      offset === undefined ? decoded : renumbered(decoded, offset, totals.counters.shards, hashBytes);
     if (isHidden) {
       this.reclaimer.adopt(record);
       return;
@@ -61,7 +62,14 @@ export class RestoreTarget {
     }
     if (before !== undefined) this.#freePages(before);
     const { revision } = restore;
-    this.replace(before, Object.assign(record, { createdRevision: revision, revision }, allChanged(revision)));
+    const { fieldsRevision, fields, fieldsHash } = allChanged(revision);
+    // Several times faster than `Object.assign`.
+    record.createdRevision = revision;
+    record.revision = revision;
+    record.fieldsRevision = fieldsRevision;
+    record.fields = fields;
+    record.fieldsHash = fieldsHash;
+    this.replace(before, record);
     restore.restored += 1;
   }
 

@@ -161,6 +161,7 @@ export class TableStore {
     for (const name of tableNames) {
       const [table, changes] = [tables[name], frozen[name]];
       if (changes !== undefined) this.#writtenBytes[name] += await writeChanges(table, changes, pacer);
+      table.stored.releaseBlocks();
       if (table.format.discardsExpired) await table.stored.removeExpired(logTimeMs, pacer);
     }
     await this.#manifest.commit(state, runSetsOf(tables, state));
