@@ -1,6 +1,6 @@
 /** Parses the durations, sizes and times in options and query parameters. */
 import { durationUnits } from '@holdfast/base';
-import { excerpt, RequestError } from '@holdfast/protocol';
+import { excerpt, invalid } from '@holdfast/protocol';
 
 const durationPart = /(\d{1,15}(?:\.\d{1,6})?)(us|ms|s|m|h|d)/g;
 const unitsMs: Readonly<Record<string, number>> = { us: 0.001, ...durationUnits };
@@ -17,11 +17,10 @@ export function parseDurationMs(text: string, what = 'the duration'): number {
     parts.reduce((sum, [, number, unit = '']) => sum + Number(number) * (unitsMs[unit] ?? 0), 0),
   );
   if (text !== '' && text.replace(durationPart, '') === '' && durationMs !== undefined) return durationMs;
-  throw new RequestError({
-    code: 'VALIDATION',
-    problem: `${what} ${excerpt(text)} is not a duration`,
-    hint: 'write a number and a unit, such as 500ms, 30s, 15m, 12h or 7d',
-  });
+  throw invalid(
+    `${what} ${excerpt(text)} is not a duration`,
+    'write a number and a unit, such as 500ms, 30s, 15m, 12h or 7d',
+  );
 }
 
 /**
@@ -34,11 +33,10 @@ export function parseSizeBytes(text: string, what = 'the size'): number {
   const [, number, unit = 'b'] = /^(\d{1,15}(?:\.\d{1,6})?)(?:([kmgt])i?)?b?$/.exec(text.toLowerCase()) ?? [];
   const sizeBytes = rounded(Number(number) * 1_024 ** 'bkmgt'.indexOf(unit));
   if (sizeBytes !== undefined) return sizeBytes;
-  throw new RequestError({
-    code: 'VALIDATION',
-    problem: `${what} ${excerpt(text)} is not a size`,
-    hint: 'write a number of bytes with an optional suffix, such as 10k, 512MB or 2Gi',
-  });
+  throw invalid(
+    `${what} ${excerpt(text)} is not a size`,
+    'write a number of bytes with an optional suffix, such as 10k, 512MB or 2Gi',
+  );
 }
 
 /** Undefined if the result is out of range. Nothing is rounded to 0, which turns many settings off. */
@@ -58,9 +56,5 @@ export function parseTimeMs(text: string, what: string): number {
   const zoned = iso !== null && iso[1] !== undefined && iso[4] === undefined ? `${text}Z` : text;
   const timeMs = iso === null ? Number.NaN : Date.parse(zoned);
   if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
-  throw new RequestError({
-    code: 'VALIDATION',
-    problem: `${what} ${text} is not a time`,
-    hint: 'write it as 2026-11-23T06:20:00Z, or as milliseconds since 1970',
-  });
+  throw invalid(`${what} ${text} is not a time`, 'write it as 2026-11-23T06:20:00Z, or as milliseconds since 1970');
 }

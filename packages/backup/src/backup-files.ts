@@ -81,14 +81,12 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
   // Where nodes take backups by themselves each has a directory below.
   const below = backup.remaining.others.filter(isBackupName);
   const [newest] = below.slice(-1);
-  throw new RequestError({
-    code: 'VALIDATION',
-    problem: `there is no backup in ${directory}${newest === undefined ? '' : `, but its subdirectories contain ${below.length}`}`,
-    hint:
-      newest === undefined
-        ? 'create one with holdfast backup create DIR'
-        : `specify one of them, such as ${resolve(directory, newest)}`,
-  });
+  throw invalid(
+    `there is no backup in ${directory}${newest === undefined ? '' : `, but its subdirectories contain ${below.length}`}`,
+    newest === undefined
+      ? 'create one with holdfast backup create DIR'
+      : `specify one of them, such as ${resolve(directory, newest)}`,
+  );
 }
 
 /** Returns the total size of the data files in bytes. */

@@ -1,5 +1,5 @@
 import { formatBytes } from '@holdfast/base';
-import { type BackupBegun, limits, RequestError } from '@holdfast/protocol';
+import { type BackupBegun, invalid, limits, RequestError } from '@holdfast/protocol';
 import { countSessions, readLogRange, sessionBatches } from '@holdfast/sessions';
 import { awaitedLater, type BackupDirectory, type BackupLink, type BackupWriter, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';
@@ -64,11 +64,10 @@ function refuseWrong(begun: BackupBegun, backup: BackupDirectory, before: Backup
   // The next node that was asked may have been another.
   if (before !== undefined) refuseCluster(before, begun);
   if (begun.isSealed && !backup.isSealing) {
-    throw new RequestError({
-      code: 'VALIDATION',
-      problem: 'a backup of an encrypted cluster requires an encryption key',
-      hint: "add --encryption-key-file; the backup's key can differ from the nodes' keys",
-    });
+    throw invalid(
+      'a backup of an encrypted cluster requires an encryption key',
+      "add --encryption-key-file; the backup's key can differ from the nodes' keys",
+    );
   }
 }
 

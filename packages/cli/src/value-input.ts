@@ -1,7 +1,7 @@
 /** Where a session's value comes from: the argument, a file, or standard input. */
 import { open } from 'node:fs/promises';
 import { readJson } from '@holdfast/api-json';
-import { limits, RequestError } from '@holdfast/protocol';
+import { limits, RequestError, tooLarge } from '@holdfast/protocol';
 import { reasonOf } from '@holdfast/storage';
 import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
@@ -30,7 +30,7 @@ export async function readValue(io: Io, argument: string | undefined, options: I
   const { bytes, source } = await readBytes(io, argument, options);
   if (options.raw) {
     if (bytes.length <= limits.valueBytesMax) return bytes;
-    throw tooLarge(bytes.length);
+    throw tooLarge('the session data', bytes.length, limits.valueBytesMax);
   }
   return parseJson(bytes, source, options);
 }
@@ -51,7 +51,7 @@ async function readBytes(
     if (options.json !== true) io.stderr.write('reading the value from standard input until end of file\n');
   }, noticeAfterMs);
   const bytes = await io.stdin.readAll(inputBytesMax).finally(() => clearTimeout(notice));
-  if (bytes === undefined) throw tooLarge(inputBytesMax + 1);
+  if (bytes === undefined) throw tooLarge('the session data', inputBytesMax + 1, limits.valueBytesMax);
   if (argument === undefined && bytes.length === 0) throw noValue();
   return { bytes, source: 'standard input' };
 }
@@ -64,7 +64,7 @@ async function readInputFile(path: string): Promise<Uint8Array> {
   try {
     await using file = await open(path);
     const { size } = await file.stat();
-    if (size > inputBytesMax) throw tooLarge(size);
+    if (size > inputBytesMax) throw tooLarge('the session data', size, limits.valueBytesMax);
     return await file.readFile();
   } catch (error) {
     if (error instanceof RequestError) throw error;
@@ -84,13 +84,4 @@ function parseJson(bytes: Uint8Array, source: string, { raw }: InputOptions): un
   // Only where it is an option, it is false or true.
   const otherwise = `a JSON string needs double quotes ${quotes}${raw === undefined ? '' : '; use --raw to store raw bytes'}`;
   return readJson(bytes, source, otherwise);
-}
-
-function tooLarge(sizeBytes: number): RequestError {
-  return new RequestError({
-    code: 'TOO_LARGE',
-    what: 'the session data',
-    sizeBytes,
-    sizeBytesMax: limits.valueBytesMax,
-  });
 }

@@ -4,6 +4,7 @@ import {
   encodeCommandBody,
   encodeQuery,
   idsOf,
+  invalid,
   isWrite,
   keptBytesMaxOf,
   type Query,
@@ -106,11 +107,10 @@ export class Client extends Operations implements AsyncDisposable {
 
   #repeat(request: OpenRequest, requestId: string, signal: AbortSignal | undefined): Promise<unknown> {
     if (!request.isWrite) {
-      throw new RequestError({
-        code: 'VALIDATION',
-        problem: `${request.operation} does not accept a request id; request ids are only for retrying writes`,
-        hint: 'omit the request id',
-      });
+      throw invalid(
+        `${request.operation} does not accept a request id; request ids are only for retrying writes`,
+        'omit the request id',
+      );
     }
     const id = parseRequestId(requestId);
     // Else a dispatcher of its own, which nobody would close, would send it.

@@ -1,4 +1,4 @@
-import { excerpt, limits, RequestError } from '@holdfast/protocol';
+import { excerpt, invalid, limits } from '@holdfast/protocol';
 
 /** A write's identity in print: `HEX:BORN:SEQUENCE`, or `HEX:SEQUENCE` for a client id whose birth is not known. */
 export interface RequestId {
@@ -15,11 +15,10 @@ export function parseRequestId(text: string): RequestId {
   const sequence = Number(digits);
   const bornMs = born === undefined ? undefined : Number(born);
   if (match === null || !Number.isSafeInteger(sequence) || sequence < 1 || !Number.isSafeInteger(bornMs ?? 0)) {
-    throw new RequestError({
-      code: 'VALIDATION',
-      problem: `${excerpt(String(text), 80)} is not a request id`,
-      hint: 'use the request id from the OUTCOME_UNKNOWN error: 32 hexadecimal digits and two numbers, separated by colons',
-    });
+    throw invalid(
+      `${excerpt(String(text), 80)} is not a request id`,
+      'use the request id from the OUTCOME_UNKNOWN error: 32 hexadecimal digits and two numbers, separated by colons',
+    );
   }
   return { clientId: Uint8Array.from(Buffer.from(hex, 'hex')), bornMs, sequence };
 }

@@ -1,5 +1,5 @@
 /** Addresses of nodes, as people write them. */
-import { excerpt, problemOf, RequestError } from '@holdfast/protocol';
+import { excerpt, invalid, problemOf } from '@holdfast/protocol';
 import { parseHostPort } from '@holdfast/transport/host-port';
 
 /** Where a node listens unless it is told otherwise. */
@@ -46,8 +46,4 @@ function nodeAddress(given: unknown): string {
 
 function shown(value: unknown): string {
   return typeof value === 'string' ? excerpt(value, 80) : String(value);
-}
-
-function invalid(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
 }

@@ -1,4 +1,4 @@
-import { credentialsMax, RequestError } from '@holdfast/protocol';
+import { credentialsMax, invalid } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
 import { nodeAddresses } from './node-addresses.ts';
@@ -123,8 +123,4 @@ export function checkSignal(signal: AbortSignal | undefined): void {
   const { aborted, addEventListener } = Object(signal) as Partial<AbortSignal>;
   if (typeof aborted === 'boolean' && typeof addEventListener === 'function') return;
   throw invalid('the signal is not an AbortSignal', 'pass the signal property of an AbortController');
-}
-
-function invalid(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
 }

@@ -5,11 +5,11 @@ import {
   type EventPlace,
   type Failure,
   formatPlace,
+  invalid,
   isRequestError,
   isRetryable,
   parsePlace,
   placeAfter,
-  RequestError,
   type RequestOf,
   type SessionEvent,
   type SessionMetadata,
@@ -200,7 +200,7 @@ function namedPlace({ from, fromRevision }: WatchOptions): EventPlace | undefine
   if (from === undefined) return fromRevision === undefined ? undefined : { revision: fromRevision, order: 0 };
   if (fromRevision === undefined) return parsePlace(from);
   const problem = 'fromRevision and from are mutually exclusive';
-  throw new RequestError({ code: 'VALIDATION', problem, hint: 'specify only one of them' });
+  throw invalid(problem, 'specify only one of them');
 }
 
 function toEvent<T>({ data, ...place }: SessionEvent): WatchEvent<T> {

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { splitHostPort } from '@holdfast/base';
 import { type ListenerSlots, listenAt, OpenSockets, ServedCertificate } from '@holdfast/frontend';
-import { limits, problemOf, RequestError } from '@holdfast/protocol';
+import { invalid, limits, problemOf } from '@holdfast/protocol';
 import type { HttpBackend } from './backend.ts';
 import { clusterRoutes } from './cluster/cluster-routes.ts';
 import { dashboard } from './dashboard/dashboard.ts';
@@ -85,7 +85,7 @@ export class HttpPort {
       const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
       const problem = `HTTP cannot listen on ${settings.listen}: ${isTaken ? 'the port is in use' : problemOf(error)}`;
       const hint = 'choose another --http HOST:PORT, or --http none';
-      if (settings.isOptional !== true) throw new RequestError({ code: 'VALIDATION', problem, hint });
+      if (settings.isOptional !== true) throw invalid(problem, hint);
       backend.report('warn', `${problem}; ${hint}`);
       return undefined;
     }

@@ -1,5 +1,5 @@
 import { Client, type ClientApi } from '@holdfast/client';
-import { limits, RequestError } from '@holdfast/protocol';
+import { invalid, limits } from '@holdfast/protocol';
 
 /** Methods that older clients lack. */
 type LaterMethod = 'persist' | 'clusterNowMs';
@@ -72,8 +72,4 @@ const neededHint = "pass { client } with a Holdfast Client, or { nodes: ['127.0.
 function shown(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 40));
   return typeof value === 'object' && value !== null ? 'an object' : String(value);
-}
-
-function invalid(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
 }

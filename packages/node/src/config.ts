@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import { isLoopback, splitHostPort } from '@holdfast/base';
 import type { HttpSettings } from '@holdfast/http';
-import { type BackupStatus, RequestError } from '@holdfast/protocol';
+import { type BackupStatus, invalid } from '@holdfast/protocol';
 import { isMasterName, type RedisSettings } from '@holdfast/redis';
 import type { Codec } from '@holdfast/storage';
 
@@ -142,10 +142,10 @@ export function checkConfig(config: NodeConfig): void {
   const { uncommittedBytesMax, unappliedBytesMax, snapshotBytesPerSecond = 0 } = config;
   const { compressionThresholdBytes, diskReserveBytes, backupLogBytesMax } = config;
   if (diskReserveBytes !== undefined && !isWhole(diskReserveBytes, 0, Number.MAX_SAFE_INTEGER)) {
-    refuse(`invalid --disk-reserve: ${diskReserveBytes} bytes`, 'specify a size such as 64M, or 0');
+    throw invalid(`invalid --disk-reserve: ${diskReserveBytes} bytes`, 'specify a size such as 64M, or 0');
   }
   if (shards !== undefined && !isWhole(shards, 1, SHARDS_MAX)) {
-    refuse(`invalid --shards: ${shards}`, `specify an integer from 1 to ${SHARDS_MAX}`);
+    throw invalid(`invalid --shards: ${shards}`, `specify an integer from 1 to ${SHARDS_MAX}`);
   }
   const { memoryBytesMax = 0 } = config;
   if (
@@ -153,64 +153,70 @@ export function checkConfig(config: NodeConfig): void {
     memoryBytesMax !== 'auto' &&
     !isWhole(memoryBytesMax, MEMORY_BYTES_MIN, Number.MAX_SAFE_INTEGER)
   ) {
-    refuse(`invalid --max-memory: ${memoryBytesMax} bytes`, 'specify at least 192M, such as 2G, or 0 for no limit');
+    throw invalid(
+      `invalid --max-memory: ${memoryBytesMax} bytes`,
+      'specify at least 192M, such as 2G, or 0 for no limit',
+    );
   }
   if (
     sessionMemoryBytes !== undefined &&
     !isWhole(sessionMemoryBytes, SESSION_MEMORY_BYTES_MIN, Number.MAX_SAFE_INTEGER)
   ) {
-    refuse(`invalid --session-memory: ${sessionMemoryBytes} bytes`, 'specify at least 1M, such as 1G');
+    throw invalid(`invalid --session-memory: ${sessionMemoryBytes} bytes`, 'specify at least 1M, such as 1G');
   }
   if (logKeepBytes !== undefined && !isWhole(logKeepBytes, LOG_KEEP_BYTES_MIN, Number.MAX_SAFE_INTEGER)) {
-    refuse(`invalid --log-keep-size: ${logKeepBytes} bytes`, 'specify at least 1M');
+    throw invalid(`invalid --log-keep-size: ${logKeepBytes} bytes`, 'specify at least 1M');
   }
   if (backupLogBytesMax !== undefined && !isWhole(backupLogBytesMax, 0, Number.MAX_SAFE_INTEGER)) {
-    refuse(`invalid --backup-log-limit: ${backupLogBytesMax} bytes`, 'specify a size such as 1G, or 0');
+    throw invalid(`invalid --backup-log-limit: ${backupLogBytesMax} bytes`, 'specify a size such as 1G, or 0');
   }
   if (
     snapshotBytesPerSecond !== 0 &&
     !isWhole(snapshotBytesPerSecond, SNAPSHOT_BYTES_PER_SECOND_MIN, Number.MAX_SAFE_INTEGER)
   ) {
-    refuse(
+    throw invalid(
       `invalid --snapshot-rate: ${snapshotBytesPerSecond} bytes per second`,
       'specify at least 1M, or 0 for no limit',
     );
   }
   if (cleanupIntervalMs !== undefined && !isWhole(cleanupIntervalMs, 0, CLEANUP_INTERVAL_MS_MAX)) {
-    refuse(`invalid --cleanup-interval: ${cleanupIntervalMs} ms`, 'specify 0 or a duration such as 10s, at most 24d');
+    throw invalid(
+      `invalid --cleanup-interval: ${cleanupIntervalMs} ms`,
+      'specify 0 or a duration such as 10s, at most 24d',
+    );
   }
   if (
     compressionThresholdBytes !== undefined &&
     !isWhole(compressionThresholdBytes, 1, COMPRESSION_THRESHOLD_BYTES_MAX)
   ) {
-    refuse(
+    throw invalid(
       `invalid --compression-threshold: ${compressionThresholdBytes} bytes`,
       'specify a size from 1 to 16M, such as 1k',
     );
   }
   for (const bytes of [uncommittedBytesMax, unappliedBytesMax]) {
     if (bytes === undefined || isWhole(bytes, WAITING_BYTES_MIN, Number.MAX_SAFE_INTEGER)) continue;
-    refuse(`invalid limit for uncommitted or unapplied writes: ${bytes} bytes`, 'specify at least 4M');
+    throw invalid(`invalid limit for uncommitted or unapplied writes: ${bytes} bytes`, 'specify at least 4M');
   }
   if (config.slowlogThresholdMs !== undefined && !(config.slowlogThresholdMs >= 0)) {
-    refuse(`invalid --slowlog-threshold: ${config.slowlogThresholdMs} ms`, 'specify a duration such as 100ms');
+    throw invalid(`invalid --slowlog-threshold: ${config.slowlogThresholdMs} ms`, 'specify a duration such as 100ms');
   }
   for (const option of ['tickMs', 'backupEveryMs'] as const) {
     const durationMs = config[option] ?? 0;
-    if (!(durationMs >= 0)) refuse(`invalid ${option}: ${durationMs}`, 'specify a number of milliseconds');
+    if (!(durationMs >= 0)) throw invalid(`invalid ${option}: ${durationMs}`, 'specify a number of milliseconds');
   }
   if (name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/.test(name)) {
-    refuse(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');
+    throw invalid(`"${name}" is not a valid node name`, 'use 1 to 63 letters, digits, dots, dashes or underscores');
   }
   for (const address of [listen, config.redis?.listen]) {
     if (address !== undefined && !isNear(address) && token === undefined) refuseOpen(address);
   }
   for (const { database, sizeBytesMax, unusedMsMax = 1 } of config.redis?.caches ?? []) {
     if (!(Number.isInteger(database) && database >= 1 && database <= 15)) {
-      refuse(`database ${database} cannot be a cache`, 'choose 1 to 15: database 0 holds the sessions');
+      throw invalid(`database ${database} cannot be a cache`, 'choose 1 to 15: database 0 holds the sessions');
     }
     if (!(sizeBytesMax > 0 && unusedMsMax > 0)) {
-      refuse(
+      throw invalid(
         `the limits of cache ${database} are not valid`,
         'specify sizeBytesMax and unusedMsMax as positive numbers',
       );
@@ -218,7 +224,7 @@ export function checkConfig(config: NodeConfig): void {
   }
   const masterName = config.redis?.sentinelName;
   if (masterName !== undefined && !isMasterName(masterName)) {
-    refuse(
+    throw invalid(
       `${JSON.stringify(masterName)} is not a valid master name`,
       'use 1 to 128 characters without spaces, commas or =',
     );
@@ -229,13 +235,13 @@ export function checkConfig(config: NodeConfig): void {
   };
   for (const [option, address] of Object.entries(redisAddresses)) {
     if (address === undefined || /^(?!0\.0\.0\.0:|\[::\]:)\S+:[1-9]\d*$/.test(address)) continue;
-    refuse(
+    throw invalid(
       `${option} ${address} is not an address that clients can connect to`,
       'specify the HOST:PORT at which clients reach this node',
     );
   }
   if (advertise !== undefined && /:0$/.test(advertise)) {
-    refuse(`--advertise ${advertise} has port 0`, 'specify the port at which other nodes reach this node');
+    throw invalid(`--advertise ${advertise} has port 0`, 'specify the port at which other nodes reach this node');
   }
 }
 
@@ -259,7 +265,7 @@ function isNear(address: string): boolean {
 }
 
 function refuseOpen(listen: string): never {
-  refuse(
+  throw invalid(
     `listening on ${listen} without a token would allow unauthenticated remote access`,
     "specify --token-file with the cluster's root secret, or listen on 127.0.0.1",
   );
@@ -267,8 +273,4 @@ function refuseOpen(listen: string): never {
 
 function isWhole(value: number, min: number, max: number): boolean {
   return Number.isSafeInteger(value) && value >= min && value <= max;
-}
-
-function refuse(problem: string, hint: string): never {
-  throw new RequestError({ code: 'VALIDATION', problem, hint });
 }

@@ -66,6 +66,14 @@ export class RequestError extends Error {
   }
 }
 
+export function invalid(problem: string, hint: string): RequestError {
+  return new RequestError({ code: 'VALIDATION', problem, hint });
+}
+
+export function tooLarge(what: string, sizeBytes: number, sizeBytesMax: number): RequestError {
+  return new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
+}
+
 /**
  * Tests for a `RequestError`. Unlike `instanceof`, it also recognizes errors from another installed copy of this
  * package.

@@ -25,7 +25,6 @@ export * from './frames/proof.ts';
 export * from './frames/token-format.ts';
 export * from './frames/wire.ts';
 export * from './id-map.ts';
-export { invalid, tooLarge } from './limits/check-values.ts';
 export * from './limits/limits.ts';
 export * from './load-shedder.ts';
 export * from './operations/ambiguous-text.ts';

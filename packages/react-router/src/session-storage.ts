@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { RequestError } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import {
   checkSwitch,
   type Duration,
@@ -69,11 +69,10 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
     if (known !== undefined) return known;
     // Without the state that was read, a commit could only replace the session, and might undo a logout.
     if (session.id !== '') {
-      throw new RequestError({
-        code: 'VALIDATION',
-        problem: 'the session has an ID but was not read from this storage',
-        hint: 'commit the object that getSession returned, not a copy',
-      });
+      throw invalid(
+        'the session has an ID but was not read from this storage',
+        'commit the object that getSession returned, not a copy',
+      );
     }
     const chain = new SaveChain(randomBytes(ID_BYTES).toString('base64url'));
     chains.set(session, chain);

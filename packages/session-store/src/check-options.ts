@@ -1,17 +1,13 @@
 /** Checks of options, when a store is made: applications in plain JavaScript have no others. */
 
 import { parseDurationMs } from '@holdfast/api-json';
-import { excerpt, limits, RequestError } from '@holdfast/protocol';
+import { excerpt, invalid, limits } from '@holdfast/protocol';
 
 /** A number in the option's unit, or a string with a unit, such as `30m`. */
 export type Duration = number | string;
 
 /** Sessions live for a day where neither cookie nor option says how long. */
 export const DEFAULT_TTL_MS = 86_400_000;
-
-export function invalid(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
-}
 
 /** By its methods, not by its class: a client may come from another copy of its package. @throws {RequestError} VALIDATION */
 export function checkClient(client: unknown): void {

@@ -1,5 +1,13 @@
 import type { ClientApi } from '@holdfast/client';
-import { type ConflictPolicy, type Failure, legacyLimits, limits, type UserLimit, utf8Bytes } from '@holdfast/protocol';
+import {
+  type ConflictPolicy,
+  type Failure,
+  invalid,
+  legacyLimits,
+  limits,
+  type UserLimit,
+  utf8Bytes,
+} from '@holdfast/protocol';
 import {
   amountOf,
   checkChoice,
@@ -8,7 +16,6 @@ import {
   checkSwitch,
   type Duration,
   durationOf,
-  invalid,
   told,
 } from './check-options.ts';
 import { type UserName, userNameOf } from './user-name.ts';

@@ -1,4 +1,5 @@
-import { invalid, told } from './check-options.ts';
+import { invalid } from '@holdfast/protocol';
+import { told } from './check-options.ts';
 
 /** Identifies a session's user. Other types, such as numbers and database ids, are converted to strings. */
 export type UserName = string | number | bigint | { toString(): string };

@@ -1,6 +1,6 @@
 import type { Client } from '@holdfast/client';
 import { type AnyClient, KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
-import { RequestError } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import type { Driver, TransactionOptions } from 'unstorage';
 
 /** `prefix` defaults to `unstorage:`. */
@@ -75,5 +75,5 @@ function ttlOf(seconds: unknown): number | undefined {
   const ttlMs = ttlMsOf(seconds, 1_000);
   if (ttlMs === undefined || ttlMs >= 0) return ttlMs || undefined;
   const problem = `the time to live is ${String(seconds)}`;
-  throw new RequestError({ code: 'VALIDATION', problem, hint: 'use a positive number of seconds' });
+  throw invalid(problem, 'use a positive number of seconds');
 }

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { finished } from 'node:stream';
-import { RequestError } from '@holdfast/protocol';
+import { RequestError, tooLarge } from '@holdfast/protocol';
 import { ClientBuffers } from './client-buffers.ts';
 
 /** What all bodies take that are held at once. */
@@ -32,7 +32,7 @@ export class Bodies {
    */
   async read(request: IncomingMessage, sizeBytesMax: number): Promise<Uint8Array> {
     const told = Number(request.headers['content-length'] ?? 0);
-    if (told > sizeBytesMax) throw tooLarge(told, sizeBytesMax);
+    if (told > sizeBytesMax) throw tooLarge('the body', told, sizeBytesMax);
     ClientBuffers.of(request.socket)?.expectBody(told);
     const chunks: Buffer[] = [];
     await new Promise<void>((resolve, reject) => {
@@ -52,7 +52,7 @@ export class Bodies {
         chunks.push(chunk);
         this.#uploads.delete(end);
         this.#uploads.add(end);
-        if (sizeBytes > sizeBytesMax) end(tooLarge(sizeBytes, sizeBytesMax));
+        if (sizeBytes > sizeBytesMax) end(tooLarge('the body', sizeBytes, sizeBytesMax));
         else this.#makeRoom();
         this.#onChunk(chunk.length);
       };
@@ -93,8 +93,4 @@ export async function dropRest(request: IncomingMessage): Promise<void> {
     });
     request.resume();
   });
-}
-
-function tooLarge(sizeBytes: number, sizeBytesMax: number): RequestError {
-  return new RequestError({ code: 'TOO_LARGE', what: 'the body', sizeBytes, sizeBytesMax });
 }

@@ -1,4 +1,4 @@
-import { RequestError } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import type { Method, Route } from './route.ts';
 
 interface Found {
@@ -48,10 +48,6 @@ function decode(word: string): string {
   try {
     return decodeURIComponent(word);
   } catch {
-    throw new RequestError({
-      code: 'VALIDATION',
-      problem: `"${word}" in the path is not percent-encoded UTF-8`,
-      hint: 'encode it, as encodeURIComponent does',
-    });
+    throw invalid(`"${word}" in the path is not percent-encoded UTF-8`, 'encode it, as encodeURIComponent does');
   }
 }

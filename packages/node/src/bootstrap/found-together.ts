@@ -1,6 +1,6 @@
 /** Binds the founding of a cluster by several nodes to this node's directory, network and clock. */
 
-import { RequestError } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
 import type { Agreement, DataDirectory, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
@@ -88,9 +88,8 @@ export async function refuseToFoundAlone(directory: DataDirectory): Promise<void
   const agreement = await directory.readAgreement();
   if (agreement === null) return;
   const whom = agreement.founders.map(({ name, address }) => `${name} (${address})`).join(', ');
-  throw new RequestError({
-    code: 'VALIDATION',
-    problem: `${directory.path} belongs to an unfinished cluster bootstrap with ${whom}`,
-    hint: 'restart with the same --join and --expect, or use an empty data directory',
-  });
+  throw invalid(
+    `${directory.path} belongs to an unfinished cluster bootstrap with ${whom}`,
+    'restart with the same --join and --expect, or use an empty data directory',
+  );
 }

@@ -1,5 +1,5 @@
 /** What no waiting puts right: it is told at once, and the start ends. */
-import { RequestError } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import type { Found } from './ask-around.ts';
 import type { Candidate } from './rules.ts';
 
@@ -10,11 +10,14 @@ import type { Candidate } from './rules.ts';
 export function checkExpect(expect: number, join: readonly string[]): void {
   const names = new Set(join).size;
   if (expect > names) {
-    refuse(`--expect is ${expect}, but --join lists only ${names}`, 'list all nodes in --join, including this one');
+    throw invalid(
+      `--expect is ${expect}, but --join lists only ${names}`,
+      'list all nodes in --join, including this one',
+    );
   }
   if (2 * expect > names) return;
   const least = Math.floor(names / 2) + 1;
-  refuse(
+  throw invalid(
     `--expect ${expect} is not a majority of ${names} nodes, so two separate clusters could form`,
     `specify at least --expect ${least}; ${names} is recommended`,
   );
@@ -28,7 +31,7 @@ export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
     if (who !== 'self' && 'problem' in who) continue;
     const peerId = who === 'self' ? self.peerId : who.peerId;
     if ((nodes.get(name) ?? peerId) !== peerId) {
-      refuse(
+      throw invalid(
         `${name} resolves to more than one node`,
         'with --expect, list a separate address for each node in --join',
       );
@@ -42,18 +45,14 @@ export function refuseMistakes(self: Candidate, found: readonly Found[]): void {
   const [one, other] = [...clusters];
   if (one === undefined || other === undefined) return;
   const problem = `the node at ${one[1]} belongs to cluster ${one[0]}, but the node at ${other[1]} belongs to cluster ${other[0]}`;
-  refuse(problem, 'list only nodes of the same cluster in --join');
+  throw invalid(problem, 'list only nodes of the same cluster in --join');
 }
 
 function refuseTwin(self: Candidate, { name, address }: Candidate, place: string): void {
   if (name === self.name) {
-    refuse(`the node at ${place} is also named ${name}`, 'use a unique --name for each node, or omit it');
+    throw invalid(`the node at ${place} is also named ${name}`, 'use a unique --name for each node, or omit it');
   }
   if (address === self.address) {
-    refuse(`the node at ${place} also advertises ${address}`, 'give each node its own --advertise HOST:PORT');
+    throw invalid(`the node at ${place} also advertises ${address}`, 'give each node its own --advertise HOST:PORT');
   }
-}
-
-function refuse(problem: string, hint: string): never {
-  throw new RequestError({ code: 'VALIDATION', problem, hint });
 }

@@ -11,6 +11,7 @@ import {
   type Failure,
   failureOf,
   frameKinds,
+  invalid,
   isQueryCode,
   legacyLimits,
   limits,
@@ -18,7 +19,6 @@ import {
   operationCodes,
   plainBytes,
   type ReplyTarget,
-  RequestError,
   replyHeadBytes,
   type WireReply,
   type WireRequest,
@@ -202,11 +202,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     for (const request of requests) {
       if (this.#open.has(request.number)) {
         const problem = `request number ${request.number} is already in use`;
-        throw new RequestError({
-          code: 'VALIDATION',
-          problem,
-          hint: 'use a unique number for each pending request on a connection',
-        });
+        throw invalid(problem, 'use a unique number for each pending request on a connection');
       }
       const { number, body } = request;
       this.#open.set(number, body.length);

@@ -17,6 +17,7 @@ import {
   encodeWelcome,
   type Hello,
   handshakeProof,
+  invalid,
   isSameProof,
   nodeProof,
   nonceBytes,
@@ -164,9 +165,5 @@ function identityOf({ clientId, bornMs }: Hello, logTimeMs: number): Pick<Accept
 }
 
 function unexpectedFrame(): never {
-  throw new RequestError({
-    code: 'VALIDATION',
-    problem: 'unexpected frame in the handshake',
-    hint: 'authenticate once, and wait for the welcome',
-  });
+  throw invalid('unexpected frame in the handshake', 'authenticate once, and wait for the welcome');
 }

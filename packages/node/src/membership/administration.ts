@@ -1,5 +1,5 @@
 import { formatDuration } from '@holdfast/base';
-import { type Answers, type DrainQuery, type MembersQuery, RequestError } from '@holdfast/protocol';
+import { type Answers, type DrainQuery, invalid, type MembersQuery, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import { bestHeir, type Replica, type TransferOutcome } from '@holdfast/replica';
 import type { PeerQueries } from '../rpc/peer-query.ts';
@@ -44,7 +44,7 @@ export class Administration {
     const { replica, queries, drainHere, happenings } = this.#ports;
     const member = replica.machine.member(nodeId);
     if (member === undefined)
-      throw refused(`node ${nodeId} is not a member`, 'specify an id shown by holdfast members');
+      throw invalid(`node ${nodeId} is not a member`, 'specify an id shown by holdfast members');
     if (nodeId === replica.raft.id) drainHere(forMs);
     else await queries.ask(nodeId, { kind: 'drain', forMs });
     const how =
@@ -80,11 +80,11 @@ export class Administration {
     if (wanted !== null && raft.lead === wanted) return { leader: this.#nameOf(wanted) };
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'only the leader can step down' });
     if (wanted !== null && !machine.conf.voters.includes(wanted)) {
-      throw refused(`${this.#nameOf(wanted)} is not a voter`, 'choose a voter shown by holdfast status');
+      throw invalid(`${this.#nameOf(wanted)} is not a voter`, 'choose a voter shown by holdfast status');
     }
     const to = wanted ?? bestHeir(raft.status(), isReachable);
     if (to === undefined)
-      throw refused('no other voter is available to become leader', 'start or add a voter; see holdfast status');
+      throw invalid('no other voter is available to become leader', 'start or add a voter; see holdfast status');
     const outcome = await replica.transferLeadership(to);
     if (outcome === 'done') return { leader: this.#nameOf(to) };
     throw new RequestError({ code: 'NO_QUORUM', problem: this.#problemOf(outcome, to) });
@@ -116,8 +116,4 @@ export class Administration {
   #nameOf(nodeId: NodeId): string {
     return this.#ports.replica.machine.member(nodeId)?.name ?? `node ${nodeId}`;
   }
-}
-
-function refused(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
 }

@@ -1,4 +1,4 @@
-import { RequestError } from '@holdfast/protocol';
+import { invalid, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
@@ -113,12 +113,12 @@ export class Admission {
     const owner = directory.byPeerId(peerId);
     if (owner !== undefined && owner.name !== name && othersOfName(machine(), name, peerId).length > 0) {
       const problem = `this node is named ${name}, but its peer.key belongs to member ${owner.name}`;
-      throw new RequestError({ code: 'VALIDATION', problem, hint: 'use the name and the key of the same member' });
+      throw invalid(problem, 'use the name and the key of the same member');
     }
     const occupant = running.find((member) => member.address === address);
     if (occupant !== undefined) {
       const problem = `this node advertises ${address}, but member ${occupant.name} is already running at that address`;
-      throw new RequestError({ code: 'VALIDATION', problem, hint: "specify this node's own address with --advertise" });
+      throw invalid(problem, "specify this node's own address with --advertise");
     }
   }
 
@@ -154,9 +154,8 @@ export function othersOfName(
 }
 
 export function takenName({ name, address }: Pick<Member, 'name' | 'address'>): RequestError {
-  return new RequestError({
-    code: 'VALIDATION',
-    problem: `the member at ${address} is already named ${name}`,
-    hint: 'choose a different --name; to replace that member, stop it first',
-  });
+  return invalid(
+    `the member at ${address} is already named ${name}`,
+    'choose a different --name; to replace that member, stop it first',
+  );
 }

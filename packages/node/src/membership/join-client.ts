@@ -1,6 +1,6 @@
 /** How a new node becomes a member: asks one of the addresses it was given until it has an id. */
 
-import { type Failure, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
+import { type Failure, invalid, isRetryable, problemOf, proof, RequestError, verifyProof } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Clock, CopyGuard } from '@holdfast/replica';
 import { builtInVersions } from '@holdfast/sessions';
@@ -166,12 +166,12 @@ function dialFailure(error: unknown, address: string): RequestError {
     });
   }
   if (code === 'INVALID_ADDRESS') {
-    return new RequestError({ code: 'VALIDATION', problem, hint: 'specify a running member with --join HOST:PORT' });
+    return invalid(problem, 'specify a running member with --join HOST:PORT');
   }
   if (code === 'WRONG_PEER') {
     const failure = 'failure' in Object(error) ? (Object(error).failure as { expected?: unknown }) : {};
     if (failure.expected === null) return isSelf(address);
-    return new RequestError({ code: 'VALIDATION', problem, hint: 'check the peer id in the address' });
+    return invalid(problem, 'check the peer id in the address');
   }
   return new RequestError(unreachable(address, error), { cause: error });
 }
@@ -182,10 +182,6 @@ class SelfError extends RequestError {}
 function isSelf(address: string): RequestError {
   const hint = 'specify the address of another running node with --join';
   return new SelfError({ code: 'VALIDATION', problem: `${address} is this node's own address`, hint });
-}
-
-function invalid(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
 }
 
 function unreachable(address: string, error: unknown): Failure {

@@ -1,5 +1,14 @@
 /** Peer messages are msgpack arrays. Readers ignore trailing values at every level, so a message can gain fields. */
-import { decodeArray, encodeArray, Fields, limits, type Packed, parts, RequestError } from '@holdfast/protocol';
+import {
+  decodeArray,
+  encodeArray,
+  Fields,
+  limits,
+  type Packed,
+  parts,
+  RequestError,
+  tooLarge,
+} from '@holdfast/protocol';
 
 export type Part<T> = parts.Part<T>;
 export const { boolean, bytes, bytesOrNull, choice, each, integer, members, text, textOrNull } = parts;
@@ -19,7 +28,7 @@ export function message<T>(what: string, sizeBytesMax: number, part: Part<T>): M
     encode: (value) => encodeArray(valuesOf(part, value)),
     decode(frame) {
       const sizeBytes = frame.length;
-      if (sizeBytes > sizeBytesMax) throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
+      if (sizeBytes > sizeBytesMax) throw tooLarge(what, sizeBytes, sizeBytesMax);
       return part.read(new Fields(decodeArray(frame, what, packLimits), what), what);
     },
   };

@@ -1,5 +1,5 @@
 /** What a start is told must fit what the data directory knows. */
-import { RequestError } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import { engineModuleName, isBuiltIn, type NodeRecord, StorageError } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import type { NodeConfig } from '../config.ts';
@@ -9,18 +9,16 @@ import type { Platform } from '../platform.ts';
 export function refuseChanges({ backend, shards, dataDirectory }: NodeConfig, known: NodeRecord | undefined): void {
   if (known === undefined) return;
   if (backend !== undefined && backendName(backend) !== known.backend) {
-    throw new RequestError({
-      code: 'VALIDATION',
-      problem: `${dataDirectory} uses backend ${known.backend}, not ${backend}`,
-      hint: 'omit --backend, or start a new node with another data directory',
-    });
+    throw invalid(
+      `${dataDirectory} uses backend ${known.backend}, not ${backend}`,
+      'omit --backend, or start a new node with another data directory',
+    );
   }
   if (shards !== undefined && shards !== known.shards) {
-    throw new RequestError({
-      code: 'VALIDATION',
-      problem: `the cluster was created with ${known.shards} shards; the shard count cannot be changed to ${shards}`,
-      hint: 'omit --shards',
-    });
+    throw invalid(
+      `the cluster was created with ${known.shards} shards; the shard count cannot be changed to ${shards}`,
+      'omit --shards',
+    );
   }
 }
 
@@ -33,11 +31,10 @@ export function backendName(backend: string): string {
 export function addressOf({ advertise }: NodeConfig, known: NodeRecord | undefined, host: Host): string {
   const address = advertise ?? known?.advertise ?? host.address ?? '';
   if (/^(0\.0\.0\.0|\[::\]):/.test(address)) {
-    throw new RequestError({
-      code: 'VALIDATION',
-      problem: `the node listens on ${address}, which is not an address that other nodes can connect to`,
-      hint: 'specify a reachable address with --advertise HOST:PORT',
-    });
+    throw invalid(
+      `the node listens on ${address}, which is not an address that other nodes can connect to`,
+      'specify a reachable address with --advertise HOST:PORT',
+    );
   }
   return address;
 }

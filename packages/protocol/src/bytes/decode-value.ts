@@ -1,5 +1,5 @@
 /** Session data from bytes, of any version of Holdfast and of programs that wrote them by themselves. */
-import { invalid } from '../limits/check-values.ts';
+import { invalid } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { scan } from './pack.ts';
 import { deeperKey, originalText, signByte } from './stored-text.ts';

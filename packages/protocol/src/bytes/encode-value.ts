@@ -1,7 +1,6 @@
 /** Session data as bytes: JSON's kinds of values, and dates, bytes and integers of 64 bits. */
 import { types } from 'node:util';
-import { problemOf } from '../errors.ts';
-import { invalid } from '../limits/check-values.ts';
+import { invalid, problemOf } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { Packer } from './packer.ts';
 import { deeperKey, storedName, storedText } from './stored-text.ts';

@@ -1,24 +1,19 @@
 /** Pieces of bodies that are laid out by hand: texts and tags. */
-import { RequestError } from '../errors.ts';
+import { tooLarge } from '../errors.ts';
 import { float64At, setText, textAt } from './in-place.ts';
 import { malformed } from './pack.ts';
 
 /** UTF-8 bytes of a text that has a length of one or two bytes before it. @throws {RequestError} TOO_LARGE */
 export function layoutBytes(what: string, text: string, sizeBytesMax: 0xff | 0xffff): number {
   const sizeBytes = text === '' ? 0 : Buffer.byteLength(text);
-  if (sizeBytes > sizeBytesMax) throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
+  if (sizeBytes > sizeBytesMax) throw tooLarge(what, sizeBytes, sizeBytesMax);
   return sizeBytes;
 }
 
 /** Bytes of all tags with their lengths. @throws {RequestError} TOO_LARGE */
 export function tagsBytes(tags: readonly string[]): number {
   if (tags.length > 0xff) {
-    throw new RequestError({
-      code: 'TOO_LARGE',
-      what: 'the list of tags',
-      sizeBytes: tags.length,
-      sizeBytesMax: 0xff,
-    });
+    throw tooLarge('the list of tags', tags.length, 0xff);
   }
   let total = 0;
   for (const tag of tags) total += 1 + layoutBytes('a tag', tag, 0xff);

@@ -3,7 +3,7 @@
  * patch does not name keeps the very bytes its writer chose.
  */
 
-import { RequestError } from '../errors.ts';
+import { invalid, type RequestError, tooLarge } from '../errors.ts';
 import { checkItems } from '../limits/check-items.ts';
 import { limits } from '../limits/limits.ts';
 import { textAt } from './in-place.ts';
@@ -90,7 +90,7 @@ function join(head: readonly number[], parts: readonly Uint8Array[], sizeBytesMa
   for (const part of parts) sizeBytes += part.length;
   if (sizeBytes > sizeBytesMax) {
     const what = 'the session data with these fields';
-    throw new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
+    throw tooLarge(what, sizeBytes, sizeBytesMax);
   }
   const joined = passingBytes(sizeBytes);
   let at = 0;
@@ -151,9 +151,8 @@ function encodeText(text: string): Uint8Array {
 }
 
 function notFields(problem: string): RequestError {
-  return new RequestError({
-    code: 'VALIDATION',
-    problem: `the session data has no fields: ${problem}`,
-    hint: 'fields can be changed where the data is an object; replace other data as a whole, with store',
-  });
+  return invalid(
+    `the session data has no fields: ${problem}`,
+    'fields can be changed where the data is an object; replace other data as a whole, with store',
+  );
 }

@@ -3,7 +3,7 @@
  * no extensions, no maps, no records, bounded depth and item count, lengths that fit, sound UTF-8. So decoding cannot
  * run code, reach a prototype, allocate more than the bytes deserve, or differ between two versions of Node.
  */
-import { RequestError } from '../errors.ts';
+import { invalid, type RequestError } from '../errors.ts';
 import { unpackerOf } from './legacy-text.ts';
 import { Packer } from './packer.ts';
 
@@ -54,11 +54,7 @@ export function decodeArray(bytes: Uint8Array, what: string, limits = defaultLim
 
 /** The error for bytes that are not what they should be. */
 export function malformed(what: string, problem: string): RequestError {
-  return new RequestError({
-    code: 'VALIDATION',
-    problem: `${what} is malformed: ${problem}`,
-    hint: 'use a client and nodes of the same version of Holdfast',
-  });
+  return invalid(`${what} is malformed: ${problem}`, 'use a client and nodes of the same version of Holdfast');
 }
 
 const tooShort = 'it ends too early';

@@ -8,7 +8,7 @@
  */
 
 import { plainBytes } from '../bytes/in-place.ts';
-import { RequestError } from '../errors.ts';
+import { RequestError, tooLarge } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { machineVersionMax } from '../operations/lookup.ts';
 import type { BatchCommand, BatchHeader, RequestIdentity } from './wire.ts';
@@ -36,12 +36,7 @@ export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand
   let total = batchHeadBytes;
   for (const command of commands) total += batchCommandBytes(command);
   if (total > limits.entryBytesMax || commands.length > limits.itemsPerFrameMax) {
-    throw new RequestError({
-      code: 'TOO_LARGE',
-      what: `a batch of ${commands.length} commands`,
-      sizeBytes: total,
-      sizeBytesMax: limits.entryBytesMax,
-    });
+    throw tooLarge(`a batch of ${commands.length} commands`, total, limits.entryBytesMax);
   }
   const payload = new Uint8Array(total);
   const view = new DataView(payload.buffer);

@@ -5,7 +5,7 @@
 
 import { malformed } from '../bytes/pack.ts';
 import { passingBytes } from '../bytes/passing-bytes.ts';
-import { RequestError } from '../errors.ts';
+import { RequestError, tooLarge } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
 import type { WireReply, WireRequest } from './wire.ts';
@@ -177,12 +177,7 @@ class ItemWriter {
       if (size <= gatherBytesMax) gathered += size;
     }
     if (total > limits.frameBytesMax || count > limits.itemsPerFrameMax) {
-      throw new RequestError({
-        code: 'TOO_LARGE',
-        what: `a frame of ${count} ${kind}`,
-        sizeBytes: total,
-        sizeBytesMax: limits.frameBytesMax,
-      });
+      throw tooLarge(`a frame of ${count} ${kind}`, total, limits.frameBytesMax);
     }
     this.#buffer = passingBytes(gathered);
     this.#view = new DataView(this.#buffer.buffer, this.#buffer.byteOffset, gathered);

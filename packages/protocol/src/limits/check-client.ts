@@ -2,19 +2,11 @@
 
 import { fieldValueProblem } from '../bytes/map-fields.ts';
 import { excerpt } from '../bytes/text.ts';
+import { invalid, tooLarge } from '../errors.ts';
 import type { FieldValue } from '../operations/shared/field-changes.ts';
 import type { Labels } from '../operations/shared/labels.ts';
 import { checkItems } from './check-items.ts';
-import {
-  checkBytes,
-  checkHowMany,
-  checkList,
-  checkObject,
-  checkTags,
-  checkText,
-  invalid,
-  tooLarge,
-} from './check-values.ts';
+import { checkBytes, checkHowMany, checkList, checkObject, checkTags, checkText } from './check-values.ts';
 import { limits } from './limits.ts';
 
 /** msgpack's mark of bytes whose length takes four bytes, and what the mark and that length take. */

@@ -1,5 +1,5 @@
 import { readLength, scanValue, tooManyItems } from '../bytes/pack.ts';
-import { invalid } from './check-values.ts';
+import { invalid } from '../errors.ts';
 import { legacyLimits, limits } from './limits.ts';
 
 const scanLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };

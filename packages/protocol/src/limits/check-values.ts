@@ -5,7 +5,7 @@
 
 import { formatDuration } from '@holdfast/base';
 import { excerpt, isWellFormed, utf8Bytes } from '../bytes/text.ts';
-import { RequestError } from '../errors.ts';
+import { invalid, type RequestError, tooLarge } from '../errors.ts';
 import { limits } from './limits.ts';
 
 /** @throws {RequestError} VALIDATION, TOO_LARGE */
@@ -93,14 +93,6 @@ export function checkHowMany(
 
 export function checkCount(value: number, what: string): void {
   if (!Number.isSafeInteger(value) || value < 0) throw invalid(`${what} is ${value}`, 'use a non-negative integer');
-}
-
-export function invalid(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
-}
-
-export function tooLarge(what: string, sizeBytes: number, sizeBytesMax: number): RequestError {
-  return new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
 }
 
 /** An empty prefix is every id, and no mistake. */

@@ -1,8 +1,8 @@
 /** Bodies of requests and answers: what stands in frames and, for commands, the same bytes in the log. */
 
-import { RequestError } from '../errors.ts';
+import { RequestError, tooLarge } from '../errors.ts';
 import { checkData } from '../limits/check-client.ts';
-import { checkText, tooLarge } from '../limits/check-values.ts';
+import { checkText } from '../limits/check-values.ts';
 import { legacyLimits, limits } from '../limits/limits.ts';
 import { definitionOf, definitionOfCode } from './lookup.ts';
 import type { Answers, Command, CommandType, Operation, Query, SystemAnswers } from './table.ts';

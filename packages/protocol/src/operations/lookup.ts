@@ -1,7 +1,7 @@
 /** What follows from the definitions of operations: their codes, and how each is to be treated. */
 
 import { excerpt } from '../bytes/text.ts';
-import { invalid } from '../limits/check-values.ts';
+import { invalid } from '../errors.ts';
 import type { Query as QueryDefinition, SystemWrite, Write } from './definition.ts';
 import { scopedDelete, scopedWrite } from './internal/scoped.ts';
 import {

@@ -1,4 +1,4 @@
-import { RequestError } from '@holdfast/protocol';
+import { invalid, RequestError } from '@holdfast/protocol';
 import type { ConfChange, ConfChangeSingle, ConfState, NodeId, RawNode } from '@holdfast/raft';
 import type { Clock } from '../time/clock.ts';
 import { bestHeir } from './heirs.ts';
@@ -62,7 +62,7 @@ export class Membership {
    */
   async addLearner(nodeId: NodeId, timeoutMs: number): Promise<void> {
     if (this.#ports.isRemoved(nodeId)) {
-      throw refused(`node ${nodeId} was removed from the cluster`, 'start it with an empty data directory and --join');
+      throw invalid(`node ${nodeId} was removed from the cluster`, 'start it with an empty data directory and --join');
     }
     const change = changeOf({ type: 'ConfChangeAddLearnerNode', nodeId });
     const isDone = () => isMember(this.#ports.conf(), nodeId);
@@ -107,7 +107,7 @@ export class Membership {
       this.#checkLeaving(oldId, newId);
       // With the arguments swapped, this would remove the successor and keep the lost member.
       if (conf().voters.includes(newId) && !this.#isReachable(newId)) {
-        throw refused(
+        throw invalid(
           `node ${newId} is down and cannot replace a member`,
           'name the lost member first: replace OLD NEW',
         );
@@ -125,7 +125,7 @@ export class Membership {
   /** @throws {RequestError} VALIDATION unless that node may vote */
   #checkCandidate(nodeId: NodeId): void {
     if (this.#ports.conf().voters.includes(nodeId) || this.#hasCaughtUp(nodeId)) return;
-    throw refused(`node ${nodeId} has not caught up yet`, 'retry when it has caught up; see holdfast status');
+    throw invalid(`node ${nodeId} has not caught up yet`, 'retry when it has caught up; see holdfast status');
   }
 
   /** Proposes a change until it has taken effect. Raft drops a proposal during a leadership transfer, for example. */
@@ -249,23 +249,23 @@ export class Membership {
     if (isRemoved(nodeId)) return;
     const name = member(nodeId)?.name ?? `node ${nodeId}`;
     if (!isMember(conf(), nodeId))
-      throw refused(`${name} is not a member`, 'choose a member shown by holdfast members');
+      throw invalid(`${name} is not a member`, 'choose a member shown by holdfast members');
     const { voters } = conf();
     if (!voters.includes(nodeId)) return;
     const rest = new Set(voters.filter((id) => id !== nodeId));
     if (newId !== undefined) rest.add(newId);
     if (rest.size === 0)
-      throw refused(
+      throw invalid(
         `${name} is the last voter`,
         'a cluster needs at least one voter; to shut the cluster down, stop the node',
       );
     const reachable = [...rest].filter((id) => this.#isReachable(id));
     if (reachable.length <= rest.size / 2) {
       const problem = `removing ${name} would lose the quorum: only ${reachable.length} of ${rest.size} voters would be reachable`;
-      throw refused(problem, 'start the unreachable voters first, or add members');
+      throw invalid(problem, 'start the unreachable voters first, or add members');
     }
     if (nodeId === raft.id && voters.length > 1 && this.#heir() === undefined) {
-      throw refused('no other voter is available to become leader', 'start or add a voter; see holdfast status');
+      throw invalid('no other voter is available to become leader', 'start or add a voter; see holdfast status');
     }
   }
 }
@@ -280,8 +280,4 @@ function isJoint(conf: ConfState): boolean {
 
 function changeOf(...changes: readonly ConfChangeSingle[]): ConfChange {
   return { transition: 'auto', changes, context: new Uint8Array(0) };
-}
-
-function refused(problem: string, hint: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint });
 }

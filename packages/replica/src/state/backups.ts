@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import { type Answers, type BackupPlace, limits, RequestError } from '@holdfast/protocol';
+import { type Answers, type BackupPlace, invalid, limits, RequestError } from '@holdfast/protocol';
 import { type LogEntry, logRangeChunks, type SessionMachine, type StateFacts } from '@holdfast/sessions';
 import { awaitedLater } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
@@ -182,5 +182,5 @@ export class Backups {
 }
 
 function refused(problem: string): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem, hint: 'restart the backup' });
+  return invalid(problem, 'restart the backup');
 }

@@ -1,5 +1,5 @@
 /** List cursors: the id of the last item (see `positionOf` for long ones), and a check that it is ours and of this filter. */
-import { type ListFilter, RequestError } from '@holdfast/protocol';
+import { invalid, type ListFilter } from '@holdfast/protocol';
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
 import { finish, murmur3 } from '../hash.ts';
 
@@ -19,11 +19,10 @@ export function encodeCursor(id: string, filter: ListFilter, secret: string): st
 export function decodeCursor(cursor: string, filter: ListFilter, secret: string): string {
   const id = idOf(cursor);
   if (id !== undefined && cursor.slice(0, 16) === checkOf(id, filter, secret)) return id;
-  throw new RequestError({
-    code: 'VALIDATION',
-    problem: 'the cursor is not valid for this query',
-    hint: "use the previous page's cursor with the same filters, or omit the cursor to start again",
-  });
+  throw invalid(
+    'the cursor is not valid for this query',
+    "use the previous page's cursor with the same filters, or omit the cursor to start again",
+  );
 }
 
 function idOf(cursor: string): string | undefined {

@@ -1,5 +1,13 @@
 /** `list` and `count`, each over a point-in-time view taken at the call. */
-import { type Answers, type ListFilter, type ListItem, limits, RequestError, type RequestOf } from '@holdfast/protocol';
+import {
+  type Answers,
+  invalid,
+  type ListFilter,
+  type ListItem,
+  limits,
+  type RequestError,
+  type RequestOf,
+} from '@holdfast/protocol';
 import type { Row } from '../blocks/row.ts';
 import { compareBytes, copyOf, hiddenIdByte, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
 import { nativeData } from '../collections/native-data.ts';
@@ -201,9 +209,8 @@ async function pageOf(
 }
 
 function noShard(shard: number, shards: number): RequestError {
-  return new RequestError({
-    code: 'VALIDATION',
-    problem: `shard ${shard} does not exist: this cluster has shards 0-${shards - 1}`,
-    hint: 'run holdfast stats to list the shards',
-  });
+  return invalid(
+    `shard ${shard} does not exist: this cluster has shards 0-${shards - 1}`,
+    'run holdfast stats to list the shards',
+  );
 }

@@ -13,7 +13,8 @@ import {
   text,
   trailing,
 } from '../../bytes/parts.ts';
-import { checkCount, checkText, tooLarge } from '../../limits/check-values.ts';
+import { tooLarge } from '../../errors.ts';
+import { checkCount, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query, write } from '../definition.ts';
 

@@ -1,6 +1,7 @@
 /** Limits on the sessions of a scope. They apply to its keys, whichever token writes them. */
+
 import { answer, boolean, each, integer, integerOrNull, members, nested, request, text } from '../../bytes/parts.ts';
-import { invalid } from '../../limits/check-values.ts';
+import { invalid } from '../../errors.ts';
 import { query, write } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 import { checkScope } from './tokens.ts';

@@ -1,4 +1,5 @@
 /** The replicated token table. Only verifiers reach a node: the caller generates the token and keeps it. */
+
 import {
   answer,
   boolean,
@@ -13,9 +14,10 @@ import {
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
+import { invalid } from '../../errors.ts';
 import type { Verifier } from '../../frames/handshake-proofs.ts';
 import { isTokenName } from '../../frames/token-format.ts';
-import { checkText, invalid } from '../../limits/check-values.ts';
+import { checkText } from '../../limits/check-values.ts';
 import { query, write } from '../definition.ts';
 
 export const tokenRoles = ['monitor', 'read', 'app', 'admin'] as const;

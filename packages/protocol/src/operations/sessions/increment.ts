@@ -1,7 +1,8 @@
 import { answer, boolean, integerOrNull, number, request, text } from '../../bytes/parts.ts';
 import { storedName } from '../../bytes/stored-text.ts';
+import { invalid } from '../../errors.ts';
 import { checkField } from '../../limits/check-client.ts';
-import { checkId, checkTtl, invalid } from '../../limits/check-values.ts';
+import { checkId, checkTtl } from '../../limits/check-values.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 import { part } from '../txn-part.ts';
 

@@ -11,7 +11,8 @@ import {
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
-import { checkText, invalid } from '../../limits/check-values.ts';
+import { invalid } from '../../errors.ts';
+import { checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query } from '../definition.ts';
 import { checkFilter, filter, type ListFilter } from '../shared/list-filter.ts';

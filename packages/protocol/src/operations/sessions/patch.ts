@@ -1,6 +1,7 @@
 import { integerOrNull, request, text, texts } from '../../bytes/parts.ts';
+import { invalid } from '../../errors.ts';
 import { checkChanges } from '../../limits/check-client.ts';
-import { checkCount, checkId, invalid } from '../../limits/check-values.ts';
+import { checkCount, checkId } from '../../limits/check-values.ts';
 import { type FieldChanges, type FieldValue, fieldsOf, fieldValues } from '../shared/field-changes.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';

@@ -1,5 +1,6 @@
 import { request, text } from '../../bytes/parts.ts';
-import { checkId, checkText, invalid } from '../../limits/check-values.ts';
+import { invalid } from '../../errors.ts';
+import { checkId, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';

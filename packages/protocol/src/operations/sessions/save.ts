@@ -12,8 +12,9 @@ import {
   texts,
 } from '../../bytes/parts.ts';
 import { storedName } from '../../bytes/stored-text.ts';
+import { invalid } from '../../errors.ts';
 import { checkChanges, checkField, checkLabels } from '../../limits/check-client.ts';
-import { checkCount, checkHowMany, checkId, checkLifetime, checkTtl, invalid } from '../../limits/check-values.ts';
+import { checkCount, checkHowMany, checkId, checkLifetime, checkTtl } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { write } from '../definition.ts';
 import { type FieldChanges, type FieldValue, fieldsOf, fieldValues } from '../shared/field-changes.ts';

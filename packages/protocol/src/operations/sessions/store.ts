@@ -1,6 +1,7 @@
 import { encodeValue } from '../../bytes/encode-value.ts';
+import { invalid } from '../../errors.ts';
 import { checkData, checkLabels } from '../../limits/check-client.ts';
-import { checkCount, checkId, checkLifetime, checkTtl, invalid } from '../../limits/check-values.ts';
+import { checkCount, checkId, checkLifetime, checkTtl } from '../../limits/check-values.ts';
 import type { UserLimit } from '../shared/labels.ts';
 import { metadataAnswer } from '../shared/session-body.ts';
 import { decodeStoreBody, encodeStoreBody, type StoreCommand } from '../shared/store-body.ts';

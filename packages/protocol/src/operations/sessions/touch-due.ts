@@ -1,5 +1,6 @@
 import { answer, boolean, integerOrNull, number, request, text } from '../../bytes/parts.ts';
-import { checkId, checkTtl, invalid } from '../../limits/check-values.ts';
+import { invalid } from '../../errors.ts';
+import { checkId, checkTtl } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 

@@ -14,7 +14,8 @@ import {
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
-import { checkCount, checkId, checkPrefix, checkText, invalid } from '../../limits/check-values.ts';
+import { invalid } from '../../errors.ts';
+import { checkCount, checkId, checkPrefix, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query } from '../definition.ts';
 import type { EventPlace } from '../shared/event-place.ts';

@@ -1,5 +1,5 @@
 /** Where an event stands among all, and how that is written down by those who want to go on behind it. */
-import { invalid } from '../../limits/check-values.ts';
+import { invalid } from '../../errors.ts';
 
 export interface EventPlace {
   /** Of the command that did it; several events may share it, as in a transaction or a sweep. */

@@ -1,7 +1,8 @@
 /** Which sessions a list, a count or a deletion means. */
 
 import { integerOrNull, members, optional, type Part, textOrNull } from '../../bytes/parts.ts';
-import { checkCount, checkObject, checkPrefix, checkText, invalid } from '../../limits/check-values.ts';
+import { invalid } from '../../errors.ts';
+import { checkCount, checkObject, checkPrefix, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 
 /** All conditions must hold. Sizes in bytes of data, times in ms since 1970; `before` and `after` are exclusive. */
