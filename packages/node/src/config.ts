@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import { isLoopback, splitHostPort } from '@holdfast/base';
 import type { HttpSettings } from '@holdfast/http';
-import { type BackupStatus, invalid } from '@holdfast/protocol';
+import { type BackupStatus, invalid, limits } from '@holdfast/protocol';
 import { isMasterName, type RedisSettings } from '@holdfast/redis';
 import type { Codec } from '@holdfast/storage';
 
@@ -124,7 +124,6 @@ export const defaults = {
   slowlogThresholdMs: 100,
 } as const;
 
-const SHARDS_MAX = 4_096;
 const COMPRESSION_THRESHOLD_BYTES_MAX = 16 * 1_048_576;
 const MEMORY_BYTES_MIN = 192 * 1_048_576;
 const SESSION_MEMORY_BYTES_MIN = 1_048_576;
@@ -138,65 +137,33 @@ const CLEANUP_INTERVAL_MS_MAX = 24 * 86_400_000;
 
 /** @throws {RequestError} VALIDATION, naming what is wrong and what would be right */
 export function checkConfig(config: NodeConfig): void {
-  const { shards, sessionMemoryBytes, logKeepBytes, cleanupIntervalMs, name, listen, advertise, token } = config;
-  const { uncommittedBytesMax, unappliedBytesMax, snapshotBytesPerSecond = 0 } = config;
-  const { compressionThresholdBytes, diskReserveBytes, backupLogBytesMax } = config;
-  if (diskReserveBytes !== undefined && !isWhole(diskReserveBytes, 0, Number.MAX_SAFE_INTEGER)) {
-    throw invalid(`invalid --disk-reserve: ${diskReserveBytes} bytes`, 'specify a size such as 64M, or 0');
+  const { name, listen, advertise, token, memoryBytesMax, snapshotBytesPerSecond } = config;
+  checkBytes('--disk-reserve', config.diskReserveBytes, 0, 'specify a size such as 64M, or 0');
+  if (!isWhole(config.shards, 1, limits.shardsMax)) {
+    throw invalid(`invalid --shards: ${config.shards}`, `specify an integer from 1 to ${limits.shardsMax}`);
   }
-  if (shards !== undefined && !isWhole(shards, 1, SHARDS_MAX)) {
-    throw invalid(`invalid --shards: ${shards}`, `specify an integer from 1 to ${SHARDS_MAX}`);
+  if (memoryBytesMax !== 0 && memoryBytesMax !== 'auto') {
+    const hint = 'specify at least 192M, such as 2G, or 0 for no limit';
+    checkBytes('--max-memory', memoryBytesMax, MEMORY_BYTES_MIN, hint);
   }
-  const { memoryBytesMax = 0 } = config;
-  if (
-    memoryBytesMax !== 0 &&
-    memoryBytesMax !== 'auto' &&
-    !isWhole(memoryBytesMax, MEMORY_BYTES_MIN, Number.MAX_SAFE_INTEGER)
-  ) {
-    throw invalid(
-      `invalid --max-memory: ${memoryBytesMax} bytes`,
-      'specify at least 192M, such as 2G, or 0 for no limit',
-    );
+  const { sessionMemoryBytes, cleanupIntervalMs, compressionThresholdBytes: thresholdBytes } = config;
+  checkBytes('--session-memory', sessionMemoryBytes, SESSION_MEMORY_BYTES_MIN, 'specify at least 1M, such as 1G');
+  checkBytes('--log-keep-size', config.logKeepBytes, LOG_KEEP_BYTES_MIN, 'specify at least 1M');
+  checkBytes('--backup-log-limit', config.backupLogBytesMax, 0, 'specify a size such as 1G, or 0');
+  if (snapshotBytesPerSecond !== 0 && !isWhole(snapshotBytesPerSecond, SNAPSHOT_BYTES_PER_SECOND_MIN)) {
+    const problem = `invalid --snapshot-rate: ${snapshotBytesPerSecond} bytes per second`;
+    throw invalid(problem, 'specify at least 1M, or 0 for no limit');
   }
-  if (
-    sessionMemoryBytes !== undefined &&
-    !isWhole(sessionMemoryBytes, SESSION_MEMORY_BYTES_MIN, Number.MAX_SAFE_INTEGER)
-  ) {
-    throw invalid(`invalid --session-memory: ${sessionMemoryBytes} bytes`, 'specify at least 1M, such as 1G');
+  if (!isWhole(cleanupIntervalMs, 0, CLEANUP_INTERVAL_MS_MAX)) {
+    const problem = `invalid --cleanup-interval: ${cleanupIntervalMs} ms`;
+    throw invalid(problem, 'specify 0 or a duration such as 10s, at most 24d');
   }
-  if (logKeepBytes !== undefined && !isWhole(logKeepBytes, LOG_KEEP_BYTES_MIN, Number.MAX_SAFE_INTEGER)) {
-    throw invalid(`invalid --log-keep-size: ${logKeepBytes} bytes`, 'specify at least 1M');
+  if (!isWhole(thresholdBytes, 1, COMPRESSION_THRESHOLD_BYTES_MAX)) {
+    const problem = `invalid --compression-threshold: ${thresholdBytes} bytes`;
+    throw invalid(problem, 'specify a size from 1 to 16M, such as 1k');
   }
-  if (backupLogBytesMax !== undefined && !isWhole(backupLogBytesMax, 0, Number.MAX_SAFE_INTEGER)) {
-    throw invalid(`invalid --backup-log-limit: ${backupLogBytesMax} bytes`, 'specify a size such as 1G, or 0');
-  }
-  if (
-    snapshotBytesPerSecond !== 0 &&
-    !isWhole(snapshotBytesPerSecond, SNAPSHOT_BYTES_PER_SECOND_MIN, Number.MAX_SAFE_INTEGER)
-  ) {
-    throw invalid(
-      `invalid --snapshot-rate: ${snapshotBytesPerSecond} bytes per second`,
-      'specify at least 1M, or 0 for no limit',
-    );
-  }
-  if (cleanupIntervalMs !== undefined && !isWhole(cleanupIntervalMs, 0, CLEANUP_INTERVAL_MS_MAX)) {
-    throw invalid(
-      `invalid --cleanup-interval: ${cleanupIntervalMs} ms`,
-      'specify 0 or a duration such as 10s, at most 24d',
-    );
-  }
-  if (
-    compressionThresholdBytes !== undefined &&
-    !isWhole(compressionThresholdBytes, 1, COMPRESSION_THRESHOLD_BYTES_MAX)
-  ) {
-    throw invalid(
-      `invalid --compression-threshold: ${compressionThresholdBytes} bytes`,
-      'specify a size from 1 to 16M, such as 1k',
-    );
-  }
-  for (const bytes of [uncommittedBytesMax, unappliedBytesMax]) {
-    if (bytes === undefined || isWhole(bytes, WAITING_BYTES_MIN, Number.MAX_SAFE_INTEGER)) continue;
-    throw invalid(`invalid limit for uncommitted or unapplied writes: ${bytes} bytes`, 'specify at least 4M');
+  for (const bytes of [config.uncommittedBytesMax, config.unappliedBytesMax]) {
+    checkBytes('limit for uncommitted or unapplied writes', bytes, WAITING_BYTES_MIN, 'specify at least 4M');
   }
   if (config.slowlogThresholdMs !== undefined && !(config.slowlogThresholdMs >= 0)) {
     throw invalid(`invalid --slowlog-threshold: ${config.slowlogThresholdMs} ms`, 'specify a duration such as 100ms');
@@ -271,6 +238,11 @@ function refuseOpen(listen: string): never {
   );
 }
 
-function isWhole(value: number, min: number, max: number): boolean {
-  return Number.isSafeInteger(value) && value >= min && value <= max;
+function checkBytes(option: string, bytes: number | undefined, min: number, hint: string): void {
+  if (!isWhole(bytes, min)) throw invalid(`invalid ${option}: ${bytes} bytes`, hint);
+}
+
+/** An option that was omitted passes. */
+function isWhole(value: number | undefined, min: number, max = Number.MAX_SAFE_INTEGER): boolean {
+  return value === undefined || (Number.isSafeInteger(value) && value >= min && value <= max);
 }
