@@ -1,8 +1,10 @@
 /** What all commands share: strict parsing, and the options of everything that talks to a cluster. */
+import { type Answers, type ClientCommand, checkCommand, type Request } from '@holdfast/protocol';
 import { Command, Option } from 'commander';
 import { ExitWith, exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
 import type { Io, SessionClient } from './io.ts';
+import { Output } from './output.ts';
 import { addressList, durationOption, pathOption, usageError } from './parse.ts';
 import { readSecrets } from './token-file.ts';
 import { version } from './version.ts';
@@ -76,7 +78,7 @@ export function warningsOf(io: Io, { json }: { readonly json?: true }): (warning
 export async function withClient(
   io: Io,
   options: ClusterOptions,
-  action: (client: SessionClient) => Promise<void>,
+  action: (client: SessionClient, output: Output) => Promise<void>,
 ): Promise<void> {
   const nodes =
     options.node === undefined
@@ -86,7 +88,7 @@ export async function withClient(
   const secrets = tokenFile === undefined ? undefined : await readSecrets(tokenFile, warningsOf(io, options));
   const client = await io.connect({ nodes, timeoutMs: options.timeout, token: secrets && (() => secrets) });
   try {
-    await action(client);
+    await action(client, new Output(io, options.json === true, client));
   } finally {
     await client.close();
   }
@@ -107,6 +109,19 @@ export function writeCommand(io: Io, name: string): Command {
     'retry an earlier request without applying it twice',
     requestId,
   );
+}
+
+/** Checks a write before anything is dialled, sends it, and has its answer printed. */
+export function sendWrite<O extends ClientCommand['type']>(
+  io: Io,
+  options: WriteOptions,
+  command: Extract<Request, { type: O }> & ClientCommand,
+  print: (output: Output, answer: Answers[O], client: SessionClient) => void,
+): Promise<void> {
+  checkCommand(command);
+  return withClient(io, options, async (client, output) => {
+    print(output, await client.execute<O>(command, writeOptions(options)), client);
+  });
 }
 
 /** What `execute` takes beside the request. */

@@ -9,7 +9,7 @@ import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { type Cell, Output, text } from '../output.ts';
+import { type Cell, type Output, text } from '../output.ts';
 import { isRequestError } from '../request-error.ts';
 import { findingLines, healthOf } from '../verdict.ts';
 
@@ -22,10 +22,9 @@ export function statusCommand(io: Io): Command {
     .description('Shows the cluster status as seen by the queried node. Works without a quorum.')
     .option('--check', 'fail unless sessions can be read and written within --timeout')
     .action(async (options: StatusOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const problem = options.check === true ? await problemOfService(client) : undefined;
         const status = await client.execute<'status'>({ type: 'status' });
-        const output = new Output(io, options.json === true, client);
         const { verdict } = await healthOf(client, status, output.nowMs);
         if (output.json) output.document({ ...statusDocument(status), verdict });
         else printStatus(output, status, verdict, output.nowMs);
@@ -133,9 +132,8 @@ export function membersCommand(io: Io): Command {
   return clusterCommand(io, 'members')
     .description('Lists the cluster members and their roles.')
     .action(async (options: ClusterOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const { items } = await client.execute<'members'>({ type: 'members' });
-        const output = new Output(io, options.json === true);
         if (output.json) {
           output.document({ items });
           return;
@@ -158,9 +156,8 @@ export function checkCommand(io: Io): Command {
   return clusterCommand(io, 'check')
     .description('Compares the data of all nodes at the same log index. Exits with 9 if it differs.')
     .action(async (options: ClusterOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const report = await client.execute<'check'>({ type: 'check' });
-        const output = new Output(io, options.json === true);
         if (output.json) output.document(checkDocument(report));
         else printCheck(output, report);
         if (!report.equal) throw new ExitWith(exitCodes.corrupt);

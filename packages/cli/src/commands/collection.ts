@@ -3,7 +3,7 @@ import { checkQuery, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
-import { type Cell, Output, text } from '../output.ts';
+import { type Cell, text } from '../output.ts';
 import { integerOption } from '../parse.ts';
 
 interface CollectionOptions extends ClusterOptions {
@@ -23,9 +23,8 @@ export function collectionCommand(io: Io): Command {
       const { offset, limit, stale = false } = options;
       const query = { type: 'read-members', id, offset, limit, stale } as const;
       checkQuery(query);
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const page = membersDocument(query, await client.execute<'read-members'>(query));
-        const output = new Output(io, options.json === true, client);
         if (output.json) return output.document(page);
         const { type, count, items, nextOffset } = page;
         const head = Object.keys(items[0] ?? {}).map((name) => name.toUpperCase());

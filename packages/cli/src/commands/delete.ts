@@ -3,7 +3,7 @@ import { checkCommand, checkQuery, type ListFilter, limits } from '@holdfast/pro
 import type { Command } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import type { Io } from '../io.ts';
-import { Output } from '../output.ts';
+import type { Output } from '../output.ts';
 import { usageError } from '../parse.ts';
 
 interface DeleteOptions extends WriteOptions {
@@ -43,9 +43,9 @@ function once(flag: string): (value: string, previous: string | undefined) => st
 async function deleteIds(io: Io, ids: readonly string[], options: DeleteOptions): Promise<void> {
   const command = { type: 'delete', ids } as const;
   checkCommand(command);
-  await withClient(io, options, async (client) => {
+  await withClient(io, options, async (client, output) => {
     const deleted = await client.delete(ids, writeOptions(options));
-    print(new Output(io, options.json === true), deleted, ` of ${ids.length}`);
+    print(output, deleted, ` of ${ids.length}`);
   });
 }
 
@@ -61,8 +61,7 @@ async function deleteMany(io: Io, options: DeleteOptions): Promise<void> {
     throw usageError('the prefix is empty, which matches every session', 'specify at least one character');
   const filter: ListFilter = user === undefined ? { prefix: prefix ?? '' } : { user };
   checkQuery({ type: 'count', filter });
-  await withClient(io, options, async (client) => {
-    const output = new Output(io, options.json === true);
+  await withClient(io, options, async (client, output) => {
     let steps = 0;
     const onProgress = (deleted: number) => {
       steps += 1;

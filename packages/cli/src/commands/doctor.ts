@@ -6,7 +6,7 @@ import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
-import { Output } from '../output.ts';
+import type { Output } from '../output.ts';
 import { findingLines, healthOf } from '../verdict.ts';
 
 interface DoctorOptions extends ClusterOptions {
@@ -30,9 +30,8 @@ export function doctorCommand(io: Io): Command {
     )
     .option('--strict', 'also exit with 10 on notices and on checks that lack data')
     .action(async (options: DoctorOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const status = await client.execute<'status'>({ type: 'status' });
-        const output = new Output(io, options.json === true, client);
         const health = withClientClock(await healthOf(client, status, output.nowMs), io.nowMs() - output.nowMs);
         if (output.json) output.document({ clusterId: status.clusterId, ...health });
         else print(output, health);

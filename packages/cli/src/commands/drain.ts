@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { Output } from '../output.ts';
+import type { Output } from '../output.ts';
 import { durationOption } from '../parse.ts';
 import { isRequestError } from '../request-error.ts';
 import { unknownMember } from './membership.ts';
@@ -32,8 +32,7 @@ export function drainCommand(io: Io): Command {
       DRAINED_MS,
     )
     .action(async (named: string, options: DrainOptions) => {
-      await withClient(io, options, async (client) => {
-        const output = new Output(io, options.json === true);
+      await withClient(io, options, async (client, output) => {
         const { nodes, leader } = await client.execute<'status'>({ type: 'status' });
         const node = nodes.find((one) => one.name === named || one.address === named);
         if (node === undefined) throw unknownMember(named, nodes);

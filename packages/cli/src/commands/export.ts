@@ -17,7 +17,7 @@ import {
   urlOf,
   withTlsOptions,
 } from '../migration/migration-command.ts';
-import { Output, text } from '../output.ts';
+import { type Output, text } from '../output.ts';
 import { integerOption, usageError } from '../parse.ts';
 
 interface ExportFlags extends MigrationFlags {
@@ -66,10 +66,10 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
     throw usageError('--db and the URL name different databases', 'keys keep their database; name it only once');
   const migration = new Migration(io, flags);
   migration.handleSignals();
-  await withClient(io, flags, async (client) => {
+  await withClient(io, flags, async (client, output) => {
     const target = { ...address, database };
     const report = await migration.run((options) => runExport(client, { ...options, target, replace: flags.replace }));
-    print(new Output(io, flags.json === true, client), report);
+    print(output, report);
     migration.exit(report.obstacles.length === 0);
   });
 }

@@ -4,7 +4,6 @@ import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printMetadata } from '../metadata.ts';
-import { Output } from '../output.ts';
 import { printSession } from '../session-output.ts';
 
 interface GetOptions extends ClusterOptions {
@@ -28,9 +27,8 @@ export function getCommand(io: Io): Command {
     .action(async (id: string, options: GetOptions) => {
       const query = { type: 'get', id, stale: options.stale === true } as const;
       checkQuery(query);
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const session = await client.execute<'get'>(query);
-        const output = new Output(io, options.json === true, client);
         printSession(output, session, client.decodeValue(session.data), options.raw === true);
       });
     });
@@ -43,9 +41,9 @@ export function metaCommand(io: Io): Command {
     .action(async (id: string, options: ClusterOptions) => {
       const query = { type: 'meta', id, stale: false } as const;
       checkQuery(query);
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const metadata = await client.execute<'meta'>(query);
-        printMetadata(new Output(io, options.json === true, client), id, metadata);
+        printMetadata(output, id, metadata);
       });
     });
 }

@@ -16,7 +16,7 @@ import {
   urlOf,
   withTlsOptions,
 } from '../migration/migration-command.ts';
-import { Output, text } from '../output.ts';
+import { type Output, text } from '../output.ts';
 import { usageError } from '../parse.ts';
 
 interface ImportFlags extends MigrationFlags {
@@ -55,11 +55,11 @@ async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<voi
   const { source: sourceName, again, allowMassDelete } = flags;
   const migration = new Migration(io, flags);
   if (flags.follow === true) migration.handleSignals();
-  await withClient(io, flags, async (client) => {
+  await withClient(io, flags, async (client, output) => {
     const report = await migration.run((options) =>
       runImport(client, { ...options, source, sourceName, again, allowMassDelete }),
     );
-    print(new Output(io, flags.json === true, client), report);
+    print(output, report);
     migration.exit(report.skipped.length === 0);
   });
 }

@@ -1,11 +1,10 @@
 /** `increment ID FIELD`: adds to a number in one session. */
 
 import { metadataDocument } from '@holdfast/api-json';
-import { checkCommand, incrementCommand as commandOfIncrement } from '@holdfast/protocol';
+import { incrementCommand as commandOfIncrement } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
+import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
-import { Output } from '../output.ts';
 import { durationOption, usageError } from '../parse.ts';
 
 interface IncrementOptions extends WriteOptions {
@@ -31,10 +30,7 @@ export function incrementCommand(io: Io): Command {
         field,
         options.ttl === undefined ? settings : { ...settings, ttlMs: options.ttl },
       );
-      checkCommand(command);
-      await withClient(io, options, async (client) => {
-        const { value, metadata } = await client.execute<'increment'>(command, writeOptions(options));
-        const output = new Output(io, options.json === true, client);
+      await sendWrite(io, options, command, (output, { value, metadata }) => {
         if (output.json)
           output.document({ id, field, value, metadata: metadataDocument(metadata, output.wallOffsetMs) });
         else output.line(`${value}`);

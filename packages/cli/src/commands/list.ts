@@ -5,7 +5,7 @@ import { checkQuery, decodeStored, type ListFilter, type ListItem, limits } from
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { Output, size, text } from '../output.ts';
+import { size, text } from '../output.ts';
 import { durationOption, integerOption, sizeOption, timeOption } from '../parse.ts';
 
 interface FilterOptions extends ClusterOptions, Omit<ListFilter, 'sizeBytesMin' | 'sizeBytesMax'> {
@@ -93,12 +93,11 @@ export function listCommand(io: Io): Command {
         withData: options.data === true,
       } as const;
       checkQuery(query);
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const { items, cursor } = await client.execute<'list'>({
           ...query,
           filter: await filterByCluster(io, client, options),
         });
-        const output = new Output(io, options.json === true, client);
         if (output.json) {
           output.document({
             items: items.map((item) => ({ ...itemDocument(item, output.wallOffsetMs), ...dataDocument(item) })),
@@ -135,12 +134,11 @@ export function countCommand(io: Io): Command {
     .action(async (options: FilterOptions) => {
       const query = { type: 'count', filter: filterOf(options, 0) } as const;
       checkQuery(query);
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const { count } = await client.execute<'count'>({
           ...query,
           filter: await filterByCluster(io, client, options),
         });
-        const output = new Output(io, options.json === true, client);
         if (output.json) output.document({ count });
         else output.line(`${count}`);
       });

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { Output } from '../output.ts';
+import type { Output } from '../output.ts';
 import { usageError } from '../parse.ts';
 
 interface StepDownOptions extends ClusterOptions {
@@ -18,10 +18,9 @@ export function stepDownCommand(io: Io): Command {
     )
     .option('--to <name>', 'name, address or id of the new leader (see holdfast members)')
     .action(async (options: StepDownOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const to = options.to === undefined ? null : (await memberOf(client, options.to)).nodeId;
         const { leader } = await client.execute<'step-down'>({ type: 'step-down', to });
-        const output = new Output(io, options.json === true);
         if (output.json) output.document({ leader });
         else output.line(`${printable(leader)} is the leader`);
       });
@@ -36,10 +35,10 @@ export function promoteCommand(io: Io): Command {
     )
     .argument('<name>', 'name, address or id of the node (see holdfast members)')
     .action(async (name: string, options: ClusterOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const learner = await memberOf(client, name);
         const { items } = await client.execute<'promote-member'>({ type: 'promote-member', nodeId: learner.nodeId });
-        tell(io, options, items, { added: nameAndId(learner) }, `${told(learner)} is a voter`);
+        tell(output, items, { added: nameAndId(learner) }, `${told(learner)} is a voter`);
       });
     });
 }
@@ -52,10 +51,10 @@ export function removeCommand(io: Io): Command {
     )
     .argument('<name>', 'name, address or id of the node (see holdfast members)')
     .action(async (name: string, options: ClusterOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const old = await memberOf(client, name);
         const { items } = await client.execute<'remove-member'>({ type: 'remove-member', nodeId: old.nodeId });
-        tell(io, options, items, { removed: nameAndId(old) }, `removed ${told(old)}`);
+        tell(output, items, { removed: nameAndId(old) }, `removed ${told(old)}`);
       });
     });
 }
@@ -69,21 +68,20 @@ export function replaceCommand(io: Io): Command {
     .argument('<old>', 'name, address or id of the lost node (see holdfast members)')
     .argument('<new>', 'name, address or id of the replacement')
     .action(async (oldName: string, newName: string, options: ClusterOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const [old, added] = [await memberOf(client, oldName), await memberOf(client, newName)];
         if (old.nodeId === added.nodeId)
           throw usageError('a node cannot replace itself', 'specify two different nodes');
         const query = { type: 'replace-member', oldId: old.nodeId, newId: added.nodeId } as const;
         const { items } = await client.execute<'replace-member'>(query);
         const change = { removed: nameAndId(old), added: nameAndId(added) };
-        tell(io, options, items, change, `${told(added)} replaced ${told(old)} as a voter`);
+        tell(output, items, change, `${told(added)} replaced ${told(old)} as a voter`);
       });
     });
 }
 
 /** What became of the members: `change` and all of them as a document, or `line` and how many vote. */
-function tell(io: Io, { json }: ClusterOptions, items: readonly MemberInfo[], change: object, line: string): void {
-  const output = new Output(io, json === true);
+function tell(output: Output, items: readonly MemberInfo[], change: object, line: string): void {
   if (output.json) output.document({ ...change, items });
   else output.line(`${line}; ${votersOf(items)}`);
 }

@@ -1,17 +1,12 @@
 /** `patch ID JSON` and `save ID JSON --base-revision N`: change top-level fields of one session. */
 
 import { metadataDocument } from '@holdfast/api-json';
-import {
-  type ConflictPolicy,
-  checkCommand,
-  patchCommand as commandOfPatch,
-  saveCommand as commandOfSave,
-} from '@holdfast/protocol';
+import { type ConflictPolicy, patchCommand as commandOfPatch, saveCommand as commandOfSave } from '@holdfast/protocol';
 import { Argument, type Command, Option } from 'commander';
-import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
+import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
-import { Output, text } from '../output.ts';
+import { text } from '../output.ts';
 import { collect, durationOption, integerOption, usageError } from '../parse.ts';
 import { readValue } from '../value-input.ts';
 
@@ -35,11 +30,7 @@ export function patchCommand(io: Io): Command {
     .action(async (id: string, value: string | undefined, options: PatchOptions) => {
       const set = await readFields(io, value, options);
       const command = commandOfPatch(id, { set, unset: options.unset ?? [] }, options.ifRevision);
-      checkCommand(command);
-      await withClient(io, options, async (client) => {
-        const metadata = await client.execute<'patch'>(command, writeOptions(options));
-        printChange(new Output(io, options.json === true, client), 'patched', id, metadata);
-      });
+      await sendWrite(io, options, command, (output, metadata) => printChange(output, 'patched', id, metadata));
     });
 }
 
@@ -70,10 +61,7 @@ export function saveCommand(io: Io): Command {
       };
       const changes = { set, unset: options.unset ?? [] };
       const command = commandOfSave(id, baseRevision, changes, { ...ends, conflict });
-      checkCommand(command);
-      await withClient(io, options, async (client) => {
-        const { metadata, conflicts } = await client.execute<'save'>(command, writeOptions(options));
-        const output = new Output(io, options.json === true, client);
+      await sendWrite(io, options, command, (output, { metadata, conflicts }) => {
         const saved = metadata !== null;
         if (output.json) {
           output.document({

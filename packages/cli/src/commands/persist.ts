@@ -1,10 +1,8 @@
 /** `persist ID`: takes the time to live of one session away. */
-import { checkCommand } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
+import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
-import { Output } from '../output.ts';
 
 export function persistCommand(io: Io): Command {
   return writeCommand(io, 'persist')
@@ -14,10 +12,6 @@ export function persistCommand(io: Io): Command {
     .argument('<id>', 'session id')
     .action(async (id: string, options: WriteOptions) => {
       const command = { type: 'persist', id } as const;
-      checkCommand(command);
-      await withClient(io, options, async (client) => {
-        const metadata = await client.execute<'persist'>(command, writeOptions(options));
-        printChange(new Output(io, options.json === true, client), 'persisted', id, metadata);
-      });
+      await sendWrite(io, options, command, (output, metadata) => printChange(output, 'persisted', id, metadata));
     });
 }

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, newCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { Output, text } from '../output.ts';
+import { text } from '../output.ts';
 import { integerOption, usageError } from '../parse.ts';
 import {
   changeQuota,
@@ -49,18 +49,16 @@ export function quotaCommand(io: Io): Command {
 function setQuota(io: Io, token: string | undefined, options: ScopeOptions & QuotaOptions): Promise<void> {
   if (!hasQuotaOptions(options))
     throw usageError('nothing to set', 'specify --max-sessions, --max-bytes or --evict-after');
-  return withClient(io, options, async (client) => {
+  return withClient(io, options, async (client, output) => {
     const limits = await changeQuota(client, await findScope(client, token, options), options);
-    const output = new Output(io, options.json === true);
     if (output.json) output.document(limits);
     else output.line(`quota for ${printable(describeScope(limits))}: ${describeLimits(limits)}`);
   });
 }
 
 function printQuotas(io: Io, options: ClusterOptions): Promise<void> {
-  return withClient(io, options, async (client) => {
+  return withClient(io, options, async (client, output) => {
     const items = await listQuotas(client);
-    const output = new Output(io, options.json === true);
     if (output.json) return output.document({ items });
     output.table(
       ['PREFIX', 'DB', ...quotaColumns, 'EVICTED'],
@@ -75,12 +73,11 @@ function printQuotas(io: Io, options: ClusterOptions): Promise<void> {
 }
 
 function removeQuota(io: Io, token: string | undefined, options: ScopeOptions): Promise<void> {
-  return withClient(io, options, async (client) => {
+  return withClient(io, options, async (client, output) => {
     const scope = await findScope(client, token, options);
     const unlimited = { sessionsMax: null, sizeBytesMax: null, evictAfterMs: null };
     const existed = await sendQuota(client, { ...scope, ...unlimited });
     if (!existed) throw usageError(`there is no quota for ${describeScope(scope)}`, 'see holdfast quota list');
-    const output = new Output(io, options.json === true);
     if (output.json) output.document({ ...scope, removed: true });
     else output.line(`removed the quota for ${printable(describeScope(scope))}`);
   });

@@ -1,10 +1,8 @@
 /** `regenerate ID NEWID`: gives one session another id. */
-import { checkCommand } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
+import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
-import { Output } from '../output.ts';
 
 export function regenerateCommand(io: Io): Command {
   return writeCommand(io, 'regenerate')
@@ -13,10 +11,8 @@ export function regenerateCommand(io: Io): Command {
     .argument('<new-id>', 'new session id; must not be in use')
     .action(async (id: string, newId: string, options: WriteOptions) => {
       const command = { type: 'regenerate', id, newId } as const;
-      checkCommand(command);
-      await withClient(io, options, async (client) => {
-        const metadata = await client.execute<'regenerate'>(command, writeOptions(options));
-        printChange(new Output(io, options.json === true, client), 'regenerated as', newId, metadata);
-      });
+      await sendWrite(io, options, command, (output, metadata) =>
+        printChange(output, 'regenerated as', newId, metadata),
+      );
     });
 }

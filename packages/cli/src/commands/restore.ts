@@ -16,7 +16,7 @@ import { type ClusterOptions, clusterCommand, warningsOf, withClient } from '../
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
-import { Output, text } from '../output.ts';
+import { type Output, text } from '../output.ts';
 import { integerOption, pathOption, timeOption, usageError } from '../parse.ts';
 
 interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
@@ -58,7 +58,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
     const backup = await openBackup(directory, options);
     for (const remark of remarksOn(backup, directory, linksOf(backup, directory))) io.stderr.write(`${remark}\n`);
   }
-  await withClient(io, options, async (client) => {
+  await withClient(io, options, async (client, output) => {
     if (options.replace && !options.yes) await refuseUnasked(client);
     const restored = await restoreBackup(client, directory, {
       ...options,
@@ -67,7 +67,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
       progressOf: (part, total) => new Progress(io, part, total, isShown),
       cancellation: () => abortOnStop(io, isShown),
     });
-    printOutcome(new Output(io, options.json === true, client), restored, options);
+    printOutcome(output, restored, options);
   });
 }
 

@@ -4,7 +4,7 @@ import { type ClientTraffic, RequestError, type SlowEntry, type SlowReason } fro
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
-import { type Cell, Output, size, text } from '../output.ts';
+import { type Cell, type Output, size, text } from '../output.ts';
 import { integerOption } from '../parse.ts';
 import { isRequestError } from '../request-error.ts';
 
@@ -31,10 +31,9 @@ export function slowlogCommand(io: Io): Command {
     .option('--token-name <name>', 'only the requests of this token')
     .option('--reset', 'empty the slow log of all nodes after printing it; needs the role admin')
     .action(async (options: SlowlogOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const { limit, tokenName: token = null, reset = false } = options;
         const { page } = await client.execute<'slowlog'>({ type: 'slowlog', limit, token, reset }).catch(explainOld);
-        const output = new Output(io, options.json === true);
         if (output.json) {
           output.document(page);
           return;
@@ -95,10 +94,9 @@ export function clientsCommand(io: Io): Command {
         'CPU is the share of one core spent executing their Redis commands and scripts. Works without a quorum.',
     )
     .action(async (options: ClusterOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const { tokens, clients } = (await client.execute<'overview'>({ type: 'overview' })).overview;
         if (clients === undefined) throw tooOld('traffic by client');
-        const output = new Output(io, options.json === true);
         if (output.json) output.document({ tokens, clients });
         else {
           output.table(

@@ -4,16 +4,15 @@ import { type Answers, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { type Cell, Output, size, text } from '../output.ts';
+import { type Cell, type Output, size, text } from '../output.ts';
 
 export function statsCommand(io: Io): Command {
   return clusterCommand(io, 'stats')
     .description('Prints exact totals, session counts per shard, and storage statistics of the queried node.')
     .action(async (options: ClusterOptions) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const stats = await client.execute<'stats'>({ type: 'stats' });
         const { totalSessions, totalSizeBytes, conflictsTotal, shardDistribution, backendStats } = stats;
-        const output = new Output(io, options.json === true);
         if (output.json) {
           output.document({ totalSessions, totalSizeBytes, conflictsTotal, shardDistribution, backendStats });
           return;
@@ -50,12 +49,11 @@ export function cleanupCommand(io: Io): Command {
         '--timeout, waits as long as the cluster responds.',
     )
     .action(async (options: ClusterOptions, command: Command) => {
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const { removed, removedSinceLastCleanup } =
           command.getOptionValueSource('timeout') === 'default'
             ? await cleanUpWhileResponsive(client)
             : await client.execute<'cleanup'>({ type: 'cleanup' });
-        const output = new Output(io, options.json === true);
         if (output.json) {
           output.document({ removed, removedSinceLastCleanup });
           return;

@@ -4,7 +4,6 @@ import { Argument, type Command, Option } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
-import { Output } from '../output.ts';
 import { collect, durationOption, integerOption, usageError } from '../parse.ts';
 import { readValue } from '../value-input.ts';
 
@@ -74,11 +73,11 @@ export function storeCommand(io: Io): Command {
       // All but the data first: nothing is read or loaded for a command that cannot be.
       checkCommand(command);
       const data = await readValue(io, value, { raw: options.raw === true, json: options.json });
-      await withClient(io, options, async (client) => {
+      await withClient(io, options, async (client, output) => {
         const complete = { ...command, data: client.encodeValue(data) };
         checkCommand(complete);
         const metadata = await client.execute<'store'>(complete, writeOptions(options));
-        printChange(new Output(io, options.json === true, client), 'stored', id, metadata);
+        printChange(output, 'stored', id, metadata);
       });
     });
 }

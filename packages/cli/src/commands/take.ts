@@ -1,9 +1,7 @@
 /** `take ID`: reads and deletes one session. */
-import { checkCommand } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
-import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
+import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
-import { Output } from '../output.ts';
 import { printSession } from '../session-output.ts';
 
 interface TakeOptions extends WriteOptions {
@@ -24,11 +22,8 @@ export function takeCommand(io: Io): Command {
     )
     .action(async (id: string, options: TakeOptions) => {
       const command = { type: 'take', id } as const;
-      checkCommand(command);
-      await withClient(io, options, async (client) => {
-        const session = await client.execute<'take'>(command, writeOptions(options));
-        const output = new Output(io, options.json === true, client);
-        printSession(output, session, client.decodeValue(session.data), options.raw === true);
-      });
+      await sendWrite(io, options, command, (output, session, client) =>
+        printSession(output, session, client.decodeValue(session.data), options.raw === true),
+      );
     });
 }

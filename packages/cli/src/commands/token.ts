@@ -12,7 +12,7 @@ import {
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { Output, text } from '../output.ts';
+import { type Output, text } from '../output.ts';
 import { durationOption, integerOption, usageError } from '../parse.ts';
 import {
   changeQuota,
@@ -75,7 +75,7 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
   if (scope === undefined && hasQuotaOptions(options))
     throw usageError('a quota needs a scope', 'add --prefix or --db; --db 0 covers all native sessions');
   const token = formatToken(name, randomBytes(tokenSecretBytes));
-  return withClient(io, options, async (client) => {
+  return withClient(io, options, async (client, output) => {
     const info = await client.execute<'create-token'>({
       type: 'create-token',
       name,
@@ -92,7 +92,6 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
         throw error;
       });
     }
-    const output = new Output(io, options.json === true, client);
     if (output.json) output.document({ ...documentOf(info, output), token });
     else output.line(token);
     if (!output.json) await warnOfOpenNodes(client, warningsOf(io, options));
@@ -108,11 +107,10 @@ async function warnOfOpenNodes(client: SessionClient, warn: (warning: string) =>
 }
 
 function listTokens(io: Io, options: ClusterOptions): Promise<void> {
-  return withClient(io, options, async (client) => {
+  return withClient(io, options, async (client, output) => {
     const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
     const quotas = await listQuotas(client);
     const quota = (token: TokenInfo) => quotaOf(quotas, scopeOf(token));
-    const output = new Output(io, options.json === true, client);
     const stateOf = (token: TokenInfo): string =>
       isTokenExpired(token, output.nowMs - output.wallOffsetMs) ? 'expired' : 'active';
     if (output.json) {
@@ -137,11 +135,10 @@ function listTokens(io: Io, options: ClusterOptions): Promise<void> {
 }
 
 function revokeToken(io: Io, name: string, options: ClusterOptions): Promise<void> {
-  return withClient(io, options, async (client) => {
+  return withClient(io, options, async (client, output) => {
     const { revoked } = await client.execute<'revoke-token'>({ type: 'revoke-token', name });
     // A mistyped name must not look like a revocation.
     if (!revoked) throw usageError(`there is no token named ${name}`, 'see holdfast token list');
-    const output = new Output(io, options.json === true);
     if (output.json) output.document({ name, revoked });
     else output.line(`revoked ${name}`);
   });

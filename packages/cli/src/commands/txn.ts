@@ -1,12 +1,11 @@
 /** `txn -f FILE|-`: guards and operations on several sessions, all or nothing. */
 
 import { readTransaction, txnDocument } from '@holdfast/api-json';
-import { checkCommand, txnCommand as commandOfTxn } from '@holdfast/protocol';
+import { txnCommand as commandOfTxn } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
+import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import type { Io } from '../io.ts';
-import { Output } from '../output.ts';
 import { readValue } from '../value-input.ts';
 
 interface TxnOptions extends WriteOptions {
@@ -35,10 +34,8 @@ with 4 if a guard failed.
     .action(async (options: TxnOptions) => {
       const document = await readValue(io, options.file === '-' ? '-' : `@${options.file}`, { json: options.json });
       const command = commandOfTxn(readTransaction(document));
-      checkCommand(command);
-      await withClient(io, options, async (client) => {
-        const answer = await client.execute<'txn'>(command, writeOptions(options));
-        new Output(io, options.json === true).document(txnDocument(command, answer, client.wallOffsetMs()));
+      await sendWrite(io, options, command, (output, answer) => {
+        output.document(txnDocument(command, answer, output.wallOffsetMs));
         if (!answer.succeeded) throw new ExitWith(exitCodes.conflict);
       });
     });
