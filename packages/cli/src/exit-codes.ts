@@ -54,10 +54,6 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   INTERNAL: exitCodes.unexpected,
 };
 
-export function exitCodeOf(code: FailureCode): number {
-  return exitCodeByFailure[code];
-}
-
 /** Thrown by a command whose result is printed already and is no success. */
 export class ExitWith extends Error {
   override readonly name = 'ExitWith';

@@ -1,8 +1,8 @@
 /** The outside world as commands see it. `process-io.ts` is the real one; tests bring their own. */
 
-import type { WatchEvent, WatchOptions } from '@holdfast/client';
+import type { Client, WatchEvent, WatchOptions } from '@holdfast/client';
 import type { EmbeddedNode, NodeConfig, RunningNode } from '@holdfast/node';
-import type { Answers, BackupStatus, ListFilter, Operation, Request } from '@holdfast/protocol';
+import type { BackupStatus } from '@holdfast/protocol';
 
 /** Where text or bytes go. Writing never fails: a reader that went away is noticed elsewhere. */
 export interface OutputStream {
@@ -33,38 +33,24 @@ export interface ConnectOptions {
   readonly token: (() => readonly Uint8Array[]) | undefined;
 }
 
-export interface WriteOptions {
-  /** Of an earlier attempt, as OUTCOME_UNKNOWN names it. */
-  readonly requestId?: string;
-  readonly timeoutMs?: number;
-}
-
-export interface DeleteManyOptions {
-  readonly onProgress?: (deleted: number) => void;
-}
-
 /** The part of the client that commands use. Nothing is dialled before the first request. */
-export interface SessionClient {
-  /** @throws {RequestError} */
-  execute<O extends Operation>(request: Extract<Request, { type: O }>, options?: WriteOptions): Promise<Answers[O]>;
-  /** Deletes sessions by id, in several steps if they have much data; resolves to how many were there. */
-  delete(ids: readonly string[], options?: WriteOptions): Promise<number>;
-  /** Deletes every session of a user; `onProgress` hears after each step how many so far. */
-  deleteByUser(user: string, options?: DeleteManyOptions): Promise<number>;
-  /** Deletes every session that matches. */
-  deleteMatching(filter: ListFilter, options?: DeleteManyOptions): Promise<number>;
+export interface SessionClient
+  extends Pick<
+    Client,
+    | 'execute'
+    | 'delete'
+    | 'deleteByUser'
+    | 'deleteMatching'
+    | 'encodeValue'
+    | 'decodeValue'
+    | 'clusterNowMs'
+    | 'wallOffsetMs'
+    | 'close'
+  > {
   /** What happens to sessions; `begin` resolves to the first revision that is told, `position` is where to go on. */
   watch(
     options: WatchOptions,
   ): AsyncIterable<WatchEvent<unknown>> & { begin(): Promise<number>; readonly position: string | undefined };
-  /** A session's data as it is stored, from any JSON value or bytes. */
-  encodeValue(value: unknown): Uint8Array;
-  decodeValue(data: Uint8Array): unknown;
-  /** The cluster's time, in which sessions expire; undefined before the first answer. */
-  clusterNowMs(): number | undefined;
-  /** The members' wall clock time minus that time. */
-  wallOffsetMs(): number;
-  close(): Promise<void>;
 }
 
 /** What `start` hands to the node. Absent settings are the node's to choose. */

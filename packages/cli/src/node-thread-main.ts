@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { startNode } from '@holdfast/node';
 import type { BackupStatus } from '@holdfast/protocol';
-import { type FromThread, logEntry, type ThreadError, type ThreadSettings, type ToThread } from './node-thread.ts';
+import type { FromThread, ThreadError, ThreadSettings, ToThread } from './node-thread.ts';
 
 const starting = new AbortController();
 let backup: BackupStatus | null = null;
@@ -13,7 +13,7 @@ const running = startNode({
   ...(workerData as ThreadSettings),
   signal: starting.signal,
   backupStatus: () => backup,
-  log: (level, message, fields) => tell(logEntry(level, message, fields)),
+  log: (...entry) => tell({ type: 'log', entry }),
 });
 
 parentPort?.on('message', (message: ToThread) => {

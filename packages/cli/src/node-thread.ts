@@ -3,7 +3,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { type BackupStatus, type Failure, RequestError } from '@holdfast/protocol';
-import type { LogLevel, NodeSettings, StartedNode } from './io.ts';
+import type { NodeSettings, StartedNode } from './io.ts';
 
 /**
  * Short-lived objects get this much before they are looked through, instead of Node's 48 MB. What came from the network
@@ -105,9 +105,4 @@ function asError({ message, stack, failure }: ThreadError): Error {
   const error = new Error(message);
   if (stack !== undefined) error.stack = stack;
   return error;
-}
-
-/** The part of a log call that can cross. */
-export function logEntry(level: LogLevel, message: string, fields: Parameters<NodeSettings['log']>[2]): FromThread {
-  return { type: 'log', entry: [level, message, fields] };
 }

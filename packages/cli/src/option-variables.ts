@@ -1,9 +1,8 @@
 /** Options from the environment: `--token-file` from HOLDFAST_TOKEN_FILE. What stands on the command line wins. */
-import { RequestError } from '@holdfast/protocol';
+import { isRequestError, RequestError } from '@holdfast/protocol';
 import { type Command, InvalidArgumentError, type Option } from 'commander';
 import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
-import { isRequestError } from './request-error.ts';
 
 /** Makes an action that takes the options which were not given from the environment, and names their variables in errors. */
 export function withVariables<Options extends object>(

@@ -1,12 +1,11 @@
 /** Says what went wrong and what to do next: two lines on stderr, or one JSON document. */
-import { describe, type Failure, hintFor, isRetryable, problemOf } from '@holdfast/protocol';
+import { describe, type Failure, hintFor, isRequestError, isRetryable, problemOf } from '@holdfast/protocol';
 import { CommanderError } from 'commander';
 import { commandLike, commandTable } from './command-table.ts';
-import { exitCodeOf, exitCodes } from './exit-codes.ts';
+import { exitCodeByFailure, exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
 import type { Io } from './io.ts';
 import type { NodeFailed } from './local-cluster.ts';
-import { isRequestError } from './request-error.ts';
 
 interface Report {
   readonly code: string;
@@ -51,7 +50,7 @@ function ofFailure(failure: Failure, command: string | undefined): Report {
     message: describe(failure),
     hint,
     retryable: isRetryable(failure),
-    exitCode: exitCodeOf(failure.code),
+    exitCode: exitCodeByFailure[failure.code],
     ...(failure.code === 'OUTCOME_UNKNOWN' ? { requestId: failure.requestId } : {}),
   };
 }

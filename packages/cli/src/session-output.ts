@@ -2,6 +2,7 @@
 
 import { sessionDocument, toJson } from '@holdfast/api-json';
 import type { Session } from '@holdfast/protocol';
+import { Option } from 'commander';
 import type { Output } from './output.ts';
 
 /** @param data of the session, decoded */
@@ -13,4 +14,9 @@ export function printSession(output: Output, session: Session, data: unknown, ra
   } else {
     output.document(toJson(data));
   }
+}
+
+export function rawOption(): Option {
+  const description = 'print the bytes stored with --raw: exact in a pipe or file, escaped on a terminal';
+  return new Option('--raw', description).conflicts('json');
 }

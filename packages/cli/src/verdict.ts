@@ -1,8 +1,7 @@
 import { type Health, judge, judgedStatus } from '@holdfast/monitoring';
-import type { CheckFinding, ClusterStatus, Overview } from '@holdfast/protocol';
+import { type CheckFinding, type ClusterStatus, isRequestError, type Overview } from '@holdfast/protocol';
 import { printable } from './format.ts';
 import type { SessionClient } from './io.ts';
-import { isRequestError } from './request-error.ts';
 
 /** The health of the cluster according to the queried node. Without its overview, the rules run here on its status. */
 export async function healthOf(client: SessionClient, status: ClusterStatus, nowMs: number): Promise<Health> {

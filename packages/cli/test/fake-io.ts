@@ -1,5 +1,5 @@
 /** An outside world made of values: commands run in it without a process, a clock or a network. */
-import type { WatchEvent, WatchOptions } from '@holdfast/client';
+import type { DeleteManyOptions, RequestOptions, WatchEvent, WatchOptions } from '@holdfast/client';
 import {
   type Answers,
   type ListFilter,
@@ -10,7 +10,6 @@ import {
 } from '@holdfast/protocol';
 import type {
   ConnectOptions,
-  DeleteManyOptions,
   Io,
   NodeProcess,
   NodeSettings,
@@ -18,7 +17,6 @@ import type {
   SessionClient,
   StartedNode,
   StopReason,
-  WriteOptions,
 } from '../src/io.ts';
 import { run } from '../src/run.ts';
 
@@ -46,7 +44,7 @@ export interface Result {
 export class FakeIo implements Io {
   readonly #stdout: Buffer[] = [];
   readonly #stderr: string[] = [];
-  readonly requests: { request: Request; options: WriteOptions | undefined }[] = [];
+  readonly requests: { request: Request; options: RequestOptions | undefined }[] = [];
   readonly deletions: ListFilter[] = [];
   /** What deletions of many tell of their progress. */
   deletionSteps: readonly number[] = [0];
@@ -115,13 +113,13 @@ export class FakeIo implements Io {
     return {
       execute: async <O extends Request['type']>(
         request: Extract<Request, { type: O }>,
-        requestOptions?: WriteOptions,
+        requestOptions?: RequestOptions,
       ): Promise<Answers[O]> => {
         this.requests.push({ request, options: requestOptions });
         if (request.type === 'overview') return this.#overviewNow() as Answers[O];
         return this.answer(request) as Answers[O];
       },
-      delete: async (ids: readonly string[], requestOptions?: WriteOptions) => {
+      delete: async (ids: readonly string[], requestOptions?: RequestOptions) => {
         this.requests.push({ request: { type: 'delete', ids }, options: requestOptions });
         return (this.answer({ type: 'delete', ids }) as Answers['delete']).deleted;
       },

@@ -3,7 +3,7 @@ export { boundsMs, Durations } from './durations.ts';
 export type { EventLoopMeter } from './event-loop-meter.ts';
 export { type NodeFacts, parseFacts } from './facts.ts';
 export type { Gauges, MemberGauges, PeerGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
-export { type JudgedCluster, type JudgedNode, judgedStatus, type TokenLifetime } from './health/cluster.ts';
+export { isVoter, type JudgedCluster, type JudgedNode, judgedStatus, type TokenLifetime } from './health/cluster.ts';
 export { isShortOfCpu } from './health/cpu.ts';
 export { type Health, judge, withClientClock } from './health/judgement.ts';
 export { quorumMargin } from './health/quorum.ts';

@@ -1,16 +1,21 @@
 /** `status`, `members` and `check`: the cluster itself. */
 
 import { formatTime } from '@holdfast/base';
-import { quorumMargin } from '@holdfast/monitoring';
-import type { BackupStatus, CheckReport, ClusterStatus, NodeStatus, Verdict } from '@holdfast/protocol';
-import { isStalled } from '@holdfast/protocol';
+import { isVoter, quorumMargin } from '@holdfast/monitoring';
+import {
+  type BackupStatus,
+  type CheckReport,
+  type ClusterStatus,
+  isRequestError,
+  isStalled,
+  type Verdict,
+} from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { type Cell, type Output, text } from '../output.ts';
-import { isRequestError } from '../request-error.ts';
 import { findingLines, healthOf } from '../verdict.ts';
 
 interface StatusOptions extends ClusterOptions {
@@ -122,10 +127,6 @@ function backupCell(output: Output, backup: BackupStatus | null, nowMs: number):
   if (backup === null) return text(null);
   if (isStalled(backup, nowMs)) return text('stalled');
   return backup.problem === null ? output.time(backup.timeMs) : text('failed');
-}
-
-function isVoter({ role }: NodeStatus): boolean {
-  return role === 'leader' || role === 'follower';
 }
 
 export function membersCommand(io: Io): Command {

@@ -1,7 +1,8 @@
 /** `dev`: a local cluster of real processes, with a session to show for it. */
+
 import { resolve } from 'node:path';
 import type { TemporaryDirectory } from '@holdfast/backup';
-import type { RequestOf } from '@holdfast/protocol';
+import { storeCommand } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { defaultPort, newCommand } from '../command.ts';
 import { exitAfter, exitCodes } from '../exit-codes.ts';
@@ -87,20 +88,7 @@ async function bringUp(io: Io, cluster: LocalCluster): Promise<void> {
   const reader = await io.connect({ nodes: [last.address], timeoutMs: 10_000, token: undefined });
   try {
     const value = { greeting: 'Hello from Holdfast', at: new Date(io.nowMs()).toISOString() };
-    const command: RequestOf<'store'> = {
-      type: 'store',
-      id,
-      data: writer.encodeValue(value),
-      ttlMs: null,
-      lifetimeMs: null,
-      user: null,
-      tags: [],
-      userLimit: null,
-      ifAbsent: false,
-      ifRevision: null,
-      keepTtl: false,
-    };
-    await writer.execute<'store'>(command);
+    await writer.execute<'store'>(storeCommand(id, writer.encodeValue(value), {}));
     io.stdout.write(`stored through ${first.name}: ${id} ${JSON.stringify(value)}\n`);
     const { data } = await reader.execute<'get'>({ type: 'get', id, stale: false });
     io.stdout.write(`read through ${last.name}:   ${id} ${JSON.stringify(reader.decodeValue(data))}\n`);

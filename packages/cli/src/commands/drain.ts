@@ -1,14 +1,13 @@
 /** `drain`: a node is about to be stopped. */
 
 import { formatDuration } from '@holdfast/base';
-import { describe, type NodeStatus, RequestError } from '@holdfast/protocol';
+import { describe, isRequestError, type NodeStatus, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
 import type { Output } from '../output.ts';
 import { durationOption } from '../parse.ts';
-import { isRequestError } from '../request-error.ts';
 import { unknownMember } from './membership.ts';
 
 const DRAINED_MS = 600_000;

@@ -1,10 +1,10 @@
 /** `get ID` and `meta ID`: reads one session, or what is known of it. */
 import { checkQuery } from '@holdfast/protocol';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printMetadata } from '../metadata.ts';
-import { printSession } from '../session-output.ts';
+import { printSession, rawOption } from '../session-output.ts';
 
 interface GetOptions extends ClusterOptions {
   readonly stale?: true;
@@ -18,12 +18,7 @@ export function getCommand(io: Io): Command {
     )
     .argument('<id>', 'session id')
     .option('--stale', "read the node's local copy without a quorum; faster, but possibly stale")
-    .addOption(
-      new Option(
-        '--raw',
-        'print the bytes stored with --raw: exact in a pipe or file, escaped on a terminal',
-      ).conflicts('json'),
-    )
+    .addOption(rawOption())
     .action(async (id: string, options: GetOptions) => {
       const query = { type: 'get', id, stale: options.stale === true } as const;
       checkQuery(query);

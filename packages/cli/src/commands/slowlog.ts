@@ -1,12 +1,11 @@
 /** `slowlog` and `clients`: who keeps the cluster busy. */
 import { formatBytes, formatTime } from '@holdfast/base';
-import { type ClientTraffic, RequestError, type SlowEntry, type SlowReason } from '@holdfast/protocol';
+import { type ClientTraffic, isRequestError, RequestError, type SlowEntry, type SlowReason } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
 import { type Cell, type Output, size, text } from '../output.ts';
 import { integerOption } from '../parse.ts';
-import { isRequestError } from '../request-error.ts';
 
 interface SlowlogOptions extends ClusterOptions {
   readonly limit: number;

@@ -1,5 +1,6 @@
 /** `start`: runs one node until it is asked to stop. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupSchedule } from '@holdfast/backup';
 import { pathProblem } from '@holdfast/base';
 import type { Command } from 'commander';
@@ -62,7 +63,7 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
   const ended = await Promise.race([stopAsked, node.failed]);
   if (ended instanceof Error) {
     // Its data is safe already; what is left to do may hang on the very fault.
-    await Promise.race([stop().catch(() => undefined), delay(stopAfterFailureMs)]);
+    await Promise.race([stop().catch(() => undefined), sleep(stopAfterFailureMs)]);
     throw ended;
   }
   await stop();
@@ -70,10 +71,6 @@ async function runNode(io: Io, options: StartOptions): Promise<void> {
 }
 
 const stopAfterFailureMs = 2_000;
-
-function delay(durationMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, durationMs));
-}
 
 /** Undefined: this node takes no backups. Else its parts are loaded only now: a start must be quick. */
 async function scheduleOf(

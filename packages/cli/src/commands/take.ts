@@ -1,8 +1,8 @@
 /** `take ID`: reads and deletes one session. */
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
-import { printSession } from '../session-output.ts';
+import { printSession, rawOption } from '../session-output.ts';
 
 interface TakeOptions extends WriteOptions {
   readonly raw?: true;
@@ -14,12 +14,7 @@ export function takeCommand(io: Io): Command {
       'Atomically reads and deletes a session, and prints its data. Only one of several concurrent callers receives it.',
     )
     .argument('<id>', 'session id')
-    .addOption(
-      new Option(
-        '--raw',
-        'print the bytes stored with --raw: exact in a pipe or file, escaped on a terminal',
-      ).conflicts('json'),
-    )
+    .addOption(rawOption())
     .action(async (id: string, options: TakeOptions) => {
       const command = { type: 'take', id } as const;
       await sendWrite(io, options, command, (output, session, client) =>

@@ -1,13 +1,12 @@
 /** `top`: the cluster as it is now, until it is stopped. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, type Overview, RequestError } from '@holdfast/protocol';
+import { describe, isRequestError, type Overview, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io, Screen, SessionClient, StopReason } from '../io.ts';
 import { integerOption } from '../parse.ts';
-import { isRequestError } from '../request-error.ts';
 import { pictureOf } from '../top/picture.ts';
 
 const EVERY_MS = 1_000;

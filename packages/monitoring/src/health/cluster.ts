@@ -74,7 +74,7 @@ export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number): Ju
   return { atMs, leader, sessionBytes: 0, nodes: nodes.map((node) => ({ ...unknown, ...node })) };
 }
 
-export function isVoter({ role }: JudgedNode): boolean {
+export function isVoter({ role }: Pick<JudgedNode, 'role'>): boolean {
   return role === 'leader' || role === 'follower';
 }
 
