@@ -1,30 +1,26 @@
 /** Inputs of the health rules that alerts need too. */
-import { counter, type Metric, sample } from './metric.ts';
+import { counter, gauge, type Metric, nodeGauge, sample } from './metric.ts';
 
 export const healthMetrics: readonly Metric[] = [
   certificateTime('holdfast_certificate_not_before_timestamp_seconds', 'NotBefore', 'becomes valid'),
   certificateTime('holdfast_certificate_not_after_timestamp_seconds', 'NotAfter', 'expires'),
   tokenTime('holdfast_token_created_timestamp_seconds', 'createdAtMs', 'was created'),
   tokenTime('holdfast_token_expiry_timestamp_seconds', 'expiresAtMs', 'expires'),
-  {
-    name: 'holdfast_stores_refused',
-    type: 'gauge',
-    help: '1 while the cluster refuses writes that add data, for lack of disk space or memory.',
-    read: ({ gauges: { member } }) => sample(member?.refusesStores),
-  },
-  {
-    name: 'holdfast_event_loop_idle_seconds_total',
-    type: 'counter',
-    help: 'Time that the main thread spent waiting for events. Its rate falls to 0 as the node runs out of CPU.',
-    read: ({ meters }) => sample(meters.eventLoop.idleMs() / 1_000),
-  },
-  {
-    name: 'holdfast_slow_requests_total',
-    type: 'counter',
-    help: 'Requests that qualified for the slow log, by reason: execution, size or latency.',
-    read: ({ meters }) =>
-      Object.entries(meters.requests.slowLog.counts).flatMap(([reason, count]) => sample(count, { reason })),
-  },
+  gauge(
+    'holdfast_stores_refused',
+    '1 while the cluster refuses writes that add data, for lack of disk space or memory.',
+    (member) => member.refusesStores,
+  ),
+  counter(
+    'holdfast_event_loop_idle_seconds_total',
+    'Time that the main thread spent waiting for events. Its rate falls to 0 as the node runs out of CPU.',
+    (meters) => meters.eventLoop.idleMs() / 1_000,
+  ),
+  counter(
+    'holdfast_slow_requests_total',
+    'Requests that qualified for the slow log, by reason: execution, size or latency.',
+    (meters) => Object.entries(meters.requests.slowLog.counts).flatMap(([reason, count]) => sample(count, { reason })),
+  ),
   counter(
     'holdfast_slow_execution_seconds_total',
     'Time spent executing Redis commands and scripts that took 10 ms or more.',
@@ -35,43 +31,33 @@ export const healthMetrics: readonly Metric[] = [
     'Lua scripts that this node aborted for exceeding a limit. Scripts that may write run on the leader.',
     ({ requests }) => requests.slowLog.abortedScripts,
   ),
-  {
-    name: 'holdfast_advertised_address_reachable',
-    type: 'gauge',
-    help: '1 if this node can open a TCP connection to the advertised address of a running member, including its own.',
-    read({ meters }) {
+  nodeGauge(
+    'holdfast_advertised_address_reachable',
+    '1 if this node can open a TCP connection to the advertised address of a running member, including its own.',
+    ({ meters }) => {
       const { reachableAddresses = [], unreachableAddresses = [] } = meters.facts.current;
       const addresses = new Set([...reachableAddresses, ...unreachableAddresses]);
       return [...addresses].flatMap((address) => sample(reachableAddresses.includes(address), { address }));
     },
-  },
-  {
-    name: 'holdfast_memory_anonymous_bytes',
-    type: 'gauge',
-    help: 'Resident memory without mapped files, which the kernel can reclaim. Linux only.',
-    read: ({ gauges }) => sample(gauges.process.anonymousMemoryBytes),
-  },
+  ),
+  nodeGauge(
+    'holdfast_memory_anonymous_bytes',
+    'Resident memory without mapped files, which the kernel can reclaim. Linux only.',
+    ({ gauges }) => gauges.process.anonymousMemoryBytes,
+  ),
 ];
 
 function certificateTime(name: string, bound: 'NotBefore' | 'NotAfter', event: string): Metric {
-  return {
-    name,
-    type: 'gauge',
-    help: `Unix time at which the TLS certificate of the listener ${event}.`,
-    read: ({ meters }) =>
-      (['http', 'redis'] as const).flatMap((listener) => {
-        const timeMs = meters.facts.current[`${listener}Certificate${bound}Ms`];
-        return timeMs === undefined ? [] : sample(timeMs / 1_000, { listener });
-      }),
-  };
+  return nodeGauge(name, `Unix time at which the TLS certificate of the listener ${event}.`, ({ meters }) =>
+    (['http', 'redis'] as const).flatMap((listener) => {
+      const timeMs = meters.facts.current[`${listener}Certificate${bound}Ms`];
+      return timeMs === undefined ? [] : sample(timeMs / 1_000, { listener });
+    }),
+  );
 }
 
 function tokenTime(name: string, field: 'createdAtMs' | 'expiresAtMs', event: string): Metric {
-  return {
-    name,
-    type: 'gauge',
-    help: `Unix time at which the token ${event}. Only for tokens that have an expiry.`,
-    read: ({ gauges: { member } }) =>
-      member?.tokens.flatMap((token) => sample(token[field] / 1_000, { token: token.name })) ?? [],
-  };
+  return gauge(name, `Unix time at which the token ${event}. Only for tokens that have an expiry.`, (member) =>
+    member.tokens.flatMap((token) => sample(token[field] / 1_000, { token: token.name })),
+  );
 }

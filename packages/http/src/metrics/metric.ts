@@ -27,19 +27,29 @@ export interface Metric {
 
 /** Undefined: not known now. */
 type Value = number | boolean | null | undefined;
+/** One value, or several that are told apart by their labels. */
+export type Reading = Value | readonly Sample[];
 
-export function counter(name: string, help: string, read: (meters: Meters) => number): Metric {
-  return { name, help, type: 'counter', read: ({ meters }) => [{ value: read(meters) }] };
+export function metric(type: Metric['type'], name: string, help: string, read: (look: Look) => Reading): Metric {
+  return { name, help, type, read: (look) => samplesOf(read(look)) };
+}
+
+function samplesOf(reading: Reading): readonly Sample[] {
+  return typeof reading === 'object' && reading !== null ? reading : sample(reading);
+}
+
+export function counter(name: string, help: string, read: (meters: Meters) => Reading): Metric {
+  return metric('counter', name, help, ({ meters }) => read(meters));
+}
+
+/** Of what is known from the start of the process on. */
+export function nodeGauge(name: string, help: string, read: (look: Look) => Reading): Metric {
+  return metric('gauge', name, help, read);
 }
 
 /** Of what is known once the node has opened its disk. */
-export function gauge(name: string, help: string, read: (member: MemberGauges) => Value): Metric {
-  return {
-    name,
-    help,
-    type: 'gauge',
-    read: ({ gauges: { member } }) => (member === undefined ? [] : sample(read(member))),
-  };
+export function gauge(name: string, help: string, read: (member: MemberGauges) => Reading): Metric {
+  return nodeGauge(name, help, ({ gauges: { member } }) => member && read(member));
 }
 
 export function sample(value: Value, labels: Labels = {}): readonly Sample[] {
@@ -52,16 +62,11 @@ export function histogram(
   help: string,
   read: (meters: Meters) => Durations | readonly (readonly [Labels, Durations])[],
 ): Metric {
-  return {
-    name,
-    help,
-    type: 'histogram',
-    read: ({ meters }) => {
-      const durations = read(meters);
-      if (!Array.isArray(durations)) return buckets(name, {}, durations as Durations);
-      return durations.flatMap(([labels, one]) => buckets(name, labels, one));
-    },
-  };
+  return metric('histogram', name, help, ({ meters }) => {
+    const durations = read(meters);
+    if (!Array.isArray(durations)) return buckets(name, {}, durations as Durations);
+    return durations.flatMap(([labels, one]) => buckets(name, labels, one));
+  });
 }
 
 function buckets(name: string, labels: Labels, { counts, sumMs }: Durations): readonly Sample[] {

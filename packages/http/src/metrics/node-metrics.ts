@@ -1,49 +1,39 @@
 /** All that `/metrics` tells. Names are used in rules and dashboards: none may change. */
 import { type BackupStatus, isStalled } from '@holdfast/protocol';
 import { healthMetrics } from './health-metrics.ts';
-import { counter, gauge, histogram, type Metric, sample } from './metric.ts';
+import { counter, gauge, histogram, type Metric, metric, nodeGauge, sample } from './metric.ts';
 import { redisMetrics } from './redis-metrics.ts';
 import { resourceMetrics } from './resource-metrics.ts';
 
 const about: readonly Metric[] = [
-  {
-    name: 'holdfast_build_info',
-    type: 'gauge',
-    help: 'Always 1. The label carries the Holdfast version.',
-    read: ({ gauges }) => sample(1, { version: gauges.process.version }),
-  },
-  {
-    name: 'holdfast_node_info',
-    type: 'gauge',
-    help: 'Always 1. The labels carry the node name and cluster ID.',
-    read: ({ gauges: { member } }) =>
-      member === undefined ? [] : sample(1, { node: member.name, cluster: member.clusterId }),
-  },
-  {
-    name: 'holdfast_serving',
-    type: 'gauge',
-    help: '1 if the node accepts requests; 0 while it is starting, stopping or removed.',
-    read: ({ gauges: { member } }) => sample(member?.isServing === true),
-  },
+  nodeGauge('holdfast_build_info', 'Always 1. The label carries the Holdfast version.', ({ gauges }) =>
+    sample(1, { version: gauges.process.version }),
+  ),
+  gauge('holdfast_node_info', 'Always 1. The labels carry the node name and cluster ID.', (member) =>
+    sample(1, { node: member.name, cluster: member.clusterId }),
+  ),
+  nodeGauge(
+    'holdfast_serving',
+    '1 if the node accepts requests; 0 while it is starting, stopping or removed.',
+    ({ gauges: { member } }) => member?.isServing === true,
+  ),
 ];
 
 const requests: readonly Metric[] = [
-  {
-    name: 'holdfast_requests_total',
-    type: 'counter',
-    help: 'Client requests completed by this node, by operation and outcome (ok or an error code).',
-    read: ({ meters }) =>
+  counter(
+    'holdfast_requests_total',
+    'Client requests completed by this node, by operation and outcome (ok or an error code).',
+    (meters) =>
       meters.requests.counts().map(({ operation, outcome, count }) => ({
         value: count,
         labels: { operation, outcome },
       })),
-  },
-  {
-    name: 'holdfast_requests_shed_total',
-    type: 'counter',
-    help: 'Requests that this node refused as not executed, because of overload.',
-    read: ({ meters }) => sample(meters.requests.shedRequests),
-  },
+  ),
+  counter(
+    'holdfast_requests_shed_total',
+    'Requests that this node refused as not executed, because of overload.',
+    (meters) => meters.requests.shedRequests,
+  ),
   histogram(
     'holdfast_read_duration_seconds',
     'Latency of single-session reads, including failed ones.',
@@ -104,32 +94,18 @@ const cluster: readonly Metric[] = [
 ];
 
 const peers: readonly Metric[] = [
-  {
-    name: 'holdfast_clock_error_seconds',
-    type: 'gauge',
-    help: "Wall clock of this node minus the cluster's time.",
-    read: ({ gauges: { member } }) => sample(seconds(member?.clockErrorMs ?? null)),
-  },
-  {
-    name: 'holdfast_peer_up',
-    type: 'gauge',
-    help: '1 if this node is connected to the peer.',
-    read: ({ gauges: { member } }) => member?.peers.flatMap(({ name, isUp }) => sample(isUp, { peer: name })) ?? [],
-  },
-  {
-    name: 'holdfast_peer_round_trip_seconds',
-    type: 'gauge',
-    help: 'Minimum round-trip time to the peer over the last minute.',
-    read: ({ gauges: { member } }) =>
-      member?.peers.flatMap(({ name, roundTripMs }) => sample(seconds(roundTripMs), { peer: name })) ?? [],
-  },
-  {
-    name: 'holdfast_peer_clock_offset_seconds',
-    type: 'gauge',
-    help: 'Wall clock of the peer minus the wall clock of this node.',
-    read: ({ gauges: { member } }) =>
-      member?.peers.flatMap(({ name, clockOffsetMs }) => sample(seconds(clockOffsetMs), { peer: name })) ?? [],
-  },
+  gauge('holdfast_clock_error_seconds', "Wall clock of this node minus the cluster's time.", (member) =>
+    seconds(member.clockErrorMs),
+  ),
+  gauge('holdfast_peer_up', '1 if this node is connected to the peer.', (member) =>
+    member.peers.flatMap(({ name, isUp }) => sample(isUp, { peer: name })),
+  ),
+  gauge('holdfast_peer_round_trip_seconds', 'Minimum round-trip time to the peer over the last minute.', (member) =>
+    member.peers.flatMap(({ name, roundTripMs }) => sample(seconds(roundTripMs), { peer: name })),
+  ),
+  gauge('holdfast_peer_clock_offset_seconds', 'Wall clock of the peer minus the wall clock of this node.', (member) =>
+    member.peers.flatMap(({ name, clockOffsetMs }) => sample(seconds(clockOffsetMs), { peer: name })),
+  ),
 ];
 
 const sessions: readonly Metric[] = [
@@ -162,12 +138,11 @@ const disk: readonly Metric[] = [
     'Fsync latency of the write-ahead log, excluding time for which the node was too busy to notice the result.',
     ({ logSyncs }) => logSyncs.durations,
   ),
-  {
-    name: 'holdfast_log_sync_running_seconds',
-    type: 'gauge',
-    help: 'Duration of the log fsync in progress, or 0. Grows while the disk is stalled.',
-    read: ({ meters }) => sample(meters.logSyncs.runningMs / 1_000),
-  },
+  nodeGauge(
+    'holdfast_log_sync_running_seconds',
+    'Duration of the log fsync in progress, or 0. Grows while the disk is stalled.',
+    ({ meters }) => meters.logSyncs.runningMs / 1_000,
+  ),
   gauge('holdfast_log_size_bytes', 'Size of the write-ahead log on disk.', ({ logBytes }) => logBytes),
   histogram(
     'holdfast_engine_write_duration_seconds',
@@ -180,15 +155,11 @@ const disk: readonly Metric[] = [
     ({ unwrittenBytes }) => unwrittenBytes,
   ),
   gauge('holdfast_disk_free_bytes', 'Free space on the data volume.', (member) => member.diskFreeBytes),
-  {
-    name: 'holdfast_disk_state',
-    type: 'gauge',
-    help: '1 for the current state of the data volume: ok, low (below --disk-reserve) or full.',
-    read: ({ gauges: { member } }) =>
-      member === undefined
-        ? []
-        : (['ok', 'low', 'full'] as const).flatMap((state) => sample(member.disk === state, { state })),
-  },
+  gauge(
+    'holdfast_disk_state',
+    '1 for the current state of the data volume: ok, low (below --disk-reserve) or full.',
+    (member) => (['ok', 'low', 'full'] as const).flatMap((state) => sample(member.disk === state, { state })),
+  ),
 ];
 
 /** Of nodes that take backups by themselves. */
@@ -209,13 +180,12 @@ const backups: readonly Metric[] = [
   gauge('holdfast_backup_running', '1 while a backup is running on this node.', ({ backup }) =>
     ofBackup(backup, ({ runningMs }) => runningMs !== null),
   ),
-  {
-    name: 'holdfast_backup_stalled',
-    type: 'gauge',
-    help: '1 if the running backup has made no progress for 5 minutes.',
-    read: ({ gauges: { member, process } }) =>
+  nodeGauge(
+    'holdfast_backup_stalled',
+    '1 if the running backup has made no progress for 5 minutes.',
+    ({ gauges: { member, process } }) =>
       member === undefined ? [] : sample(ofBackup(member.backup, (backup) => isStalled(backup, process.wallMs))),
-  },
+  ),
 ];
 
 const processes: readonly Metric[] = [
@@ -224,45 +194,41 @@ const processes: readonly Metric[] = [
     'Event loop delay, which adds to the latency of every request.',
     ({ eventLoop }) => eventLoop.delays,
   ),
-  {
-    name: 'holdfast_memory_limit_bytes',
-    type: 'gauge',
-    help: 'Memory limit of the container, or total memory of the machine.',
-    read: ({ gauges }) => sample(gauges.process.memoryBytesMax),
-  },
+  nodeGauge(
+    'holdfast_memory_limit_bytes',
+    'Memory limit of the container, or total memory of the machine.',
+    ({ gauges }) => gauges.process.memoryBytesMax,
+  ),
   // Known by these names from every process that Prometheus watches.
-  {
-    name: 'process_start_time_seconds',
-    type: 'gauge',
-    help: 'Unix time at which the process started.',
-    read: ({ gauges }) => sample(gauges.process.startedAtMs / 1_000),
-  },
-  {
-    name: 'process_resident_memory_bytes',
-    type: 'gauge',
-    help: 'Resident memory, including mapped files.',
-    read: ({ gauges }) => sample(gauges.process.memoryBytes),
-  },
-  {
-    name: 'process_cpu_seconds_total',
-    type: 'counter',
-    help: 'User and system CPU time used by the process.',
-    read: ({ gauges }) => sample(gauges.process.processorMs / 1_000),
-  },
+  nodeGauge(
+    'process_start_time_seconds',
+    'Unix time at which the process started.',
+    ({ gauges }) => gauges.process.startedAtMs / 1_000,
+  ),
+  nodeGauge(
+    'process_resident_memory_bytes',
+    'Resident memory, including mapped files.',
+    ({ gauges }) => gauges.process.memoryBytes,
+  ),
+  metric(
+    'counter',
+    'process_cpu_seconds_total',
+    'User and system CPU time used by the process.',
+    ({ gauges }) => gauges.process.processorMs / 1_000,
+  ),
 ];
 
 export const nodeMetrics: readonly Metric[] = [
   ...about,
   ...requests,
-  {
-    name: 'holdfast_token_requests_total',
-    type: 'counter',
-    help: 'Requests by token name and outcome (ok, forbidden, error), over all protocols.',
-    read: ({ meters }) =>
+  counter(
+    'holdfast_token_requests_total',
+    'Requests by token name and outcome (ok, forbidden, error), over all protocols.',
+    (meters) =>
       [...meters.requests.byToken].flatMap(([token, counts]) =>
         Object.entries(counts).flatMap(([outcome, count]) => sample(count, { token, outcome })),
       ),
-  },
+  ),
   ...redisMetrics,
   ...cluster,
   ...peers,

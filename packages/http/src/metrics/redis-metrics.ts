@@ -1,12 +1,11 @@
-import { counter, type Metric, sample } from './metric.ts';
+import { counter, type Metric, nodeGauge, sample } from './metric.ts';
 
 export const redisMetrics: readonly Metric[] = [
-  {
-    name: 'holdfast_redis_connections',
-    type: 'gauge',
-    help: 'Open connections to the Redis port. They are included in holdfast_client_connections.',
-    read: ({ meters }) => sample(meters.redis.connections),
-  },
+  nodeGauge(
+    'holdfast_redis_connections',
+    'Open connections to the Redis port. They are included in holdfast_client_connections.',
+    ({ meters }) => meters.redis.connections,
+  ),
   counter(
     'holdfast_redis_connections_accepted_total',
     'Connections accepted by the Redis port.',
@@ -17,12 +16,9 @@ export const redisMetrics: readonly Metric[] = [
     'Connections rejected by the Redis port at its connection limit.',
     ({ redis }) => redis.rejectedConnections,
   ),
-  {
-    name: 'holdfast_redis_commands_total',
-    type: 'counter',
-    help: 'Redis commands accepted by this node, by command.',
-    read: ({ meters }) => [...meters.redis.commands].flatMap(([command, { calls }]) => sample(calls, { command })),
-  },
+  counter('holdfast_redis_commands_total', 'Redis commands accepted by this node, by command.', (meters) =>
+    [...meters.redis.commands].flatMap(([command, { calls }]) => sample(calls, { command })),
+  ),
   counter(
     'holdfast_redis_errors_total',
     'Error replies to Redis clients, including unknown commands and failed authentication.',

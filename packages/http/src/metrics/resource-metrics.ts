@@ -1,14 +1,14 @@
 /** The memory budget, connection limits and quotas. */
 import type { ListenerCounts, MemoryMeter, MemoryStep } from '@holdfast/monitoring';
 import type { QuotaInfo } from '@holdfast/protocol';
-import { counter, type Metric, sample } from './metric.ts';
+import { counter, type Metric, metric, nodeGauge, type Reading, sample } from './metric.ts';
 
 const memorySteps: readonly MemoryStep[] = ['ok', 'shrinking-caches', 'disconnecting-clients', 'refusing-writes'];
 
 export const resourceMetrics: readonly Metric[] = [
-  budget('holdfast_memory_budget_bytes', 'The memory budget (--max-memory).', ({ limitBytes }) => sample(limitBytes)),
-  budget('holdfast_memory_used_bytes', 'Memory that counts against the budget.', ({ usedBytes }) => sample(usedBytes)),
-  budget('holdfast_memory_client_bytes', 'Memory in the buffers of clients.', ({ clientBytes }) => sample(clientBytes)),
+  budget('holdfast_memory_budget_bytes', 'The memory budget (--max-memory).', ({ limitBytes }) => limitBytes),
+  budget('holdfast_memory_used_bytes', 'Memory that counts against the budget.', ({ usedBytes }) => usedBytes),
+  budget('holdfast_memory_client_bytes', 'Memory in the buffers of clients.', ({ clientBytes }) => clientBytes),
   budget('holdfast_memory_step', '1 for what the node currently does to stay within its budget.', ({ step: current }) =>
     memorySteps.flatMap((step) => sample(step === current, { step })),
   ),
@@ -47,23 +47,14 @@ export const resourceMetrics: readonly Metric[] = [
 ];
 
 /** Absent on a node without a budget. */
-function budget(name: string, help: string, read: (memory: MemoryMeter) => ReturnType<Metric['read']>): Metric {
-  return {
-    name,
-    type: 'gauge',
-    help,
-    read: ({ meters }) => (Number.isFinite(meters.memory.limitBytes) ? read(meters.memory) : []),
-  };
+function budget(name: string, help: string, read: (memory: MemoryMeter) => Reading): Metric {
+  return nodeGauge(name, help, ({ meters }) => (Number.isFinite(meters.memory.limitBytes) ? read(meters.memory) : []));
 }
 
 function listeners(name: string, type: Metric['type'], help: string, field: keyof ListenerCounts): Metric {
-  return {
-    name,
-    type,
-    help,
-    read: ({ meters }) =>
-      [...meters.connections.listeners].flatMap(([listener, counts]) => sample(counts[field], { listener })),
-  };
+  return metric(type, name, help, ({ meters }) =>
+    [...meters.connections.listeners].flatMap(([listener, counts]) => sample(counts[field], { listener })),
+  );
 }
 
 function quotas(
@@ -72,11 +63,7 @@ function quotas(
   help: string,
   read: (quota: QuotaInfo, labels: Pick<QuotaInfo, 'prefix' | 'db'>) => ReturnType<Metric['read']>,
 ): Metric {
-  return {
-    name,
-    type,
-    help,
-    read: ({ gauges }) =>
-      gauges.member?.quotas.flatMap((quota) => read(quota, { prefix: quota.prefix, db: quota.db })) ?? [],
-  };
+  return metric(type, name, help, ({ gauges }) =>
+    gauges.member?.quotas.flatMap((quota) => read(quota, { prefix: quota.prefix, db: quota.db })),
+  );
 }
