@@ -88,21 +88,6 @@ export function isRequestError(error: unknown): error is RequestError {
 /** One sentence: what happened. */
 export function describe(failure: Failure): string {
   switch (failure.code) {
-    case 'VALIDATION':
-    case 'NO_QUORUM':
-    case 'NOT_READY':
-    case 'OVERLOADED':
-    case 'NO_SPACE':
-    case 'QUOTA_EXCEEDED':
-    case 'BACKUP_GAP':
-    case 'RESULT_DROPPED':
-    case 'NOT_AUTHORISED':
-    case 'FORBIDDEN':
-    case 'UPGRADE_REQUIRED':
-    case 'CORRUPT':
-    case 'NOT_SUPPORTED':
-    case 'INTERNAL':
-      return failure.problem;
     case 'TOO_LARGE':
       return `${failure.what} is ${failure.sizeBytes} bytes; the limit is ${failure.sizeBytesMax}`;
     case 'NOT_FOUND':
@@ -126,6 +111,8 @@ export function describe(failure: Failure): string {
     case 'WRONG_CLUSTER':
       // Applications log the message without the hint.
       return `expected cluster ${failure.expected}, found ${failure.actual}; if the cluster was replaced, restart its clients`;
+    default:
+      return failure.problem;
   }
 }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isWellFormed, legacyLimits, utf8Bytes } from '@holdfast/protocol';
+import { legacyLimits, utf8Bytes } from '@holdfast/protocol';
 
 /** What the cluster calls the sessions of one store. */
 export class SessionIds {
@@ -18,7 +18,7 @@ export class SessionIds {
   of(sessionId: string): string {
     if (this.#isHashed) return this.prefix + createHash('sha256').update(sessionId).digest('base64url');
     const id = this.prefix + sessionId;
-    if (id !== '' && utf8Bytes(id) <= legacyLimits.idBytesMax && isWellFormed(id)) return id;
+    if (id !== '' && utf8Bytes(id) <= legacyLimits.idBytesMax && id.isWellFormed()) return id;
     return this.prefix + createHash('sha256').update(sessionId, 'utf16le').digest('base64url');
   }
 

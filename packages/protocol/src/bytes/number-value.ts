@@ -2,18 +2,15 @@
  * Numbers as msgpack values, both ways and laid out here: every node must make the same bytes of a sum, whatever
  * library it runs.
  */
-
-/** Numbers are copied here, because creating a view costs more than decoding. */
-const scratch = new DataView(new ArrayBuffer(9));
+import { Unpacker } from './unpack.ts';
 
 /** The number in a msgpack value; undefined for anything else and for whole numbers that a double cannot hold. */
 export function decodeNumber(value: Uint8Array): number | undefined {
   const token = value[0] ?? 0xc0;
   if (value.length === 1) return token < 0x80 ? token : token >= 0xe0 ? token - 0x100 : undefined;
   if (value.length !== 1 + sizeOf(token)) return undefined;
-  for (let at = 1; at < value.length; at += 1) scratch.setUint8(at, value[at] ?? 0);
-  const decoded = read(scratch, token);
-  return decoded !== undefined && Number.isInteger(decoded) && !Number.isSafeInteger(decoded) ? undefined : decoded;
+  const decoded = new Unpacker(value).value() as number;
+  return Number.isInteger(decoded) && !Number.isSafeInteger(decoded) ? undefined : decoded;
 }
 
 /** The shortest msgpack value: whole numbers of up to 32 bits as such, all others as doubles, as msgpackr has them. */
@@ -48,33 +45,6 @@ function sizeOf(token: number): number {
   if (token === 0xca) return 4;
   if (token === 0xcb) return 8;
   return token >= 0xcc && token <= 0xd3 ? 1 << (token & 3) : Number.NaN;
-}
-
-function read(view: DataView, token: number): number | undefined {
-  switch (token) {
-    case 0xca:
-      return view.getFloat32(1);
-    case 0xcb:
-      return view.getFloat64(1);
-    case 0xcc:
-      return view.getUint8(1);
-    case 0xcd:
-      return view.getUint16(1);
-    case 0xce:
-      return view.getUint32(1);
-    case 0xcf:
-      return Number(view.getBigUint64(1));
-    case 0xd0:
-      return view.getInt8(1);
-    case 0xd1:
-      return view.getInt16(1);
-    case 0xd2:
-      return view.getInt32(1);
-    case 0xd3:
-      return Number(view.getBigInt64(1));
-    default:
-      return undefined;
-  }
 }
 
 function sized(token: number, bytes: number, write: (view: DataView) => void): Uint8Array {

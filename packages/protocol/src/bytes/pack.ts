@@ -3,9 +3,11 @@
  * no extensions, no maps, no records, bounded depth and item count, lengths that fit, sound UTF-8. So decoding cannot
  * run code, reach a prototype, allocate more than the bytes deserve, or differ between two versions of Node.
  */
+
 import { invalid, type RequestError } from '../errors.ts';
 import { unpackerOf } from './legacy-text.ts';
 import { Packer } from './packer.ts';
+import { textOfBytes } from './text.ts';
 
 export type Packed = null | boolean | number | string | Uint8Array | readonly Packed[];
 
@@ -201,21 +203,13 @@ export function readLength(bytes: Uint8Array, at: number, size: 1 | 2 | 4): numb
   return length;
 }
 
-const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
 function isUtf8(bytes: Uint8Array, from: number, to: number): boolean {
   let i = from;
   for (; i + 4 <= to; i += 4) {
     if (((bytes[i] ?? 0) | (bytes[i + 1] ?? 0) | (bytes[i + 2] ?? 0) | (bytes[i + 3] ?? 0)) >= 0x80) break;
   }
   for (; i < to; i++) {
-    if ((bytes[i] ?? 0) < 0x80) continue;
-    try {
-      strict.decode(bytes.subarray(i, to));
-      return true;
-    } catch {
-      return false;
-    }
+    if ((bytes[i] ?? 0) >= 0x80) return textOfBytes(bytes.subarray(i, to)) !== undefined;
   }
   return true;
 }

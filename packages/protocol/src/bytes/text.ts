@@ -5,11 +5,6 @@ export function utf8Bytes(text: string): number {
   return Buffer.byteLength(text, 'utf8');
 }
 
-/** False for text with half of a surrogate pair, which has no UTF-8 form and would not survive a round trip. */
-export function isWellFormed(text: string): boolean {
-  return text.isWellFormed();
-}
-
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Text of UTF-8 bytes; undefined when they are not UTF-8. */

@@ -11,6 +11,7 @@ import { plainBytes } from '../bytes/in-place.ts';
 import { RequestError, tooLarge } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { machineVersionMax } from '../operations/lookup.ts';
+import { isCount } from './frames.ts';
 import type { BatchCommand, BatchHeader, RequestIdentity } from './wire.ts';
 
 const batchFormat = 1;
@@ -166,10 +167,6 @@ function readIdentity(clientId: Uint8Array, view: DataView, at: number): Request
     throw damaged('a request id contains an invalid number');
   }
   return identity;
-}
-
-function isCount(value: number): boolean {
-  return value >= 0 && Number.isSafeInteger(value);
 }
 
 function damaged(problem: string): RequestError {

@@ -155,7 +155,7 @@ function openItems(frame: Uint8Array, kind: FrameKind): DataView {
   return new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
 }
 
-function isCount(value: number): boolean {
+export function isCount(value: number): boolean {
   return value >= 0 && Number.isSafeInteger(value);
 }
 

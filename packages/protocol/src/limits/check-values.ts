@@ -4,7 +4,7 @@
  */
 
 import { formatDuration } from '@holdfast/base';
-import { excerpt, isWellFormed, utf8Bytes } from '../bytes/text.ts';
+import { excerpt, utf8Bytes } from '../bytes/text.ts';
 import { invalid, type RequestError, tooLarge } from '../errors.ts';
 import { limits } from './limits.ts';
 
@@ -49,7 +49,7 @@ export function checkText(text: string, what: string, bytesMax: number): void {
     const sizeBytes = utf8Bytes(text);
     if (sizeBytes > bytesMax) throw tooLarge(what, sizeBytes, bytesMax);
   }
-  if (!isWellFormed(text)) {
+  if (!text.isWellFormed()) {
     throw invalid(
       `${what} ${excerpt(text)} is not sound Unicode text`,
       'half of a surrogate pair cannot be stored; remove it',
