@@ -6,6 +6,7 @@ import { KeyInUseError } from '../rpc/envelope.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { isLearner, isVoter } from '../status/cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
+import { memberFields } from './known-members.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 import { oldJoiner } from './old-releases.ts';
 
@@ -66,12 +67,7 @@ export class Admission {
       { timeoutMs: TIMEOUT_MS },
     );
     await membership.addLearner(nodeId, TIMEOUT_MS);
-    const members = machine().members.map((member) => ({
-      nodeId: member.nodeId,
-      peerId: member.peerId,
-      address: member.address,
-      name: member.name,
-    }));
+    const members = machine().members.map(memberFields);
     return {
       clusterId,
       nodeId,

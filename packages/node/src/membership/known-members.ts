@@ -23,8 +23,9 @@ export class KnownMembers {
   /** @param configurationIndex log index at which they were so */
   note(members: readonly KnownMember[], configurationIndex: number): void {
     const { members: before } = this.#record;
-    if (members.length === 0 || JSON.stringify(members.map(fields)) === JSON.stringify(before.map(fields))) return;
-    this.#record = { ...this.#record, members: members.map(fields), configurationIndex };
+    const now = members.map(memberFields);
+    if (now.length === 0 || JSON.stringify(now) === JSON.stringify(before.map(memberFields))) return;
+    this.#record = { ...this.#record, members: now, configurationIndex };
     this.#keepAddresses(before.map(({ address }) => address));
     this.#save();
   }
@@ -63,7 +64,8 @@ export class KnownMembers {
   }
 }
 
-function fields({ nodeId, peerId, address, name }: KnownMember): KnownMember {
+/** Without whatever else the object holds. */
+export function memberFields({ nodeId, peerId, address, name }: KnownMember): KnownMember {
   return { nodeId, peerId, address, name };
 }
 

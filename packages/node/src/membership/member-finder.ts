@@ -5,6 +5,7 @@ import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { PlacesOf } from '../clients/places.ts';
+import type { MemberIdentity } from '../member/identity.ts';
 import { compareEpoch, qualifiedClusterId } from '../recovery/epoch.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
@@ -20,12 +21,7 @@ const restMs = 1_000;
 export interface MemberFinderPorts {
   readonly host: Host;
   readonly clock: Clock;
-  readonly self: {
-    readonly clusterId: string;
-    readonly epoch: number;
-    readonly nodeId: NodeId;
-    readonly address: string;
-  };
+  readonly self: Pick<MemberIdentity, 'clusterId' | 'epoch' | 'nodeId' | 'address'>;
   readonly raft: { readonly lead: NodeId };
   readonly directory: MemberDirectory;
   readonly queries: Pick<PeerQueries, 'ask'>;

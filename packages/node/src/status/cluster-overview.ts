@@ -4,6 +4,7 @@ import { describe, type NodeOverview, type Overview, type Verdict } from '@holdf
 import type { NodeId } from '@holdfast/raft';
 import type { Replica, Timer } from '@holdfast/replica';
 import type { Gossip } from '@holdfast/transport';
+import type { MemberIdentity } from '../member/identity.ts';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { AddressProbes, type AddressProbesPorts } from './address-probes.ts';
@@ -22,13 +23,7 @@ const LOOK_EVERY_MS = 1_000;
 const LOOKS_PER_TELLING = 2;
 
 export interface ClusterOverviewPorts extends OwnFiguresPorts, PeerFactsPorts, AddressProbesPorts {
-  readonly self: {
-    readonly clusterId: string;
-    readonly epoch: number;
-    readonly nodeId: NodeId;
-    readonly name: string;
-    readonly bootCounter: number;
-  };
+  readonly self: MemberIdentity;
   readonly replica: Pick<Replica, 'machine' | 'diskFreeBytes' | 'storeRefusal' | 'clusterClock'>;
   readonly log: Logger;
   readonly gossip: Gossip | undefined;

@@ -2,6 +2,7 @@ import type { BackupStatus, ClusterStatus, DiskRoom, MemberInfo, NodeStatus } fr
 import type { ConfState, NodeId, RawNode } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
+import type { MemberIdentity } from '../member/identity.ts';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import type { NodeDescriptor, NodeDescriptors, NodeView } from './node-descriptors.ts';
 
@@ -16,15 +17,7 @@ export interface SeenNode extends NodeView {
 }
 
 export interface ClusterViewPorts {
-  readonly self: {
-    readonly clusterId: string;
-    readonly nodeId: NodeId;
-    readonly name: string;
-    readonly peerId: string;
-    readonly address: string;
-    readonly bootCounter: number;
-    readonly version: string;
-  };
+  readonly self: Omit<MemberIdentity, 'epoch' | 'nonce'>;
   readonly raft: RawNode;
   readonly machine: () => SessionMachine;
   readonly diskRoom: () => DiskRoom;

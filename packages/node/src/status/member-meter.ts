@@ -5,7 +5,6 @@ import type { Clock, Replica, Timer } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { EventLoopWatch } from './event-loop-watch.ts';
 import { RoundTrips } from './round-trips.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 
@@ -29,13 +28,12 @@ export interface MemberMeterPorts {
 export class MemberMeter {
   readonly #ports: MemberMeterPorts;
   readonly #roundTrips: RoundTrips;
-  readonly #eventLoop: EventLoopWatch;
+  #probeTimer: Timer | undefined;
   #timer: Timer | undefined;
 
   constructor(ports: MemberMeterPorts) {
     this.#ports = ports;
     const { clock, meters, queries, isLinkUp } = ports;
-    this.#eventLoop = new EventLoopWatch(clock, meters.eventLoop);
     meters.facts.provide('clock', () => ({ clockErrorMs: this.#clockErrorMs() }));
     this.#roundTrips = new RoundTrips({
       clock,
@@ -48,13 +46,14 @@ export class MemberMeter {
   }
 
   start(): void {
-    this.#eventLoop.start();
+    this.#probeEventLoop();
     this.#roundTrips.start();
     this.#turnLater();
   }
 
   close(): void {
-    this.#eventLoop.close();
+    this.#probeTimer?.cancel();
+    this.#ports.meters.eventLoop.cancelProbe();
     this.#roundTrips.close();
     this.#timer?.cancel();
   }
@@ -123,6 +122,16 @@ export class MemberMeter {
     const roundTripsMs = others.map(({ nodeId }) => this.#roundTrips.shortestMs(nodeId) ?? Number.POSITIVE_INFINITY);
     const slowestMs = roundTripsMs.sort((a, b) => a - b)[needed - 1] ?? 0;
     return Number.isFinite(slowestMs) ? slowestMs : 0;
+  }
+
+  /** Measures how much later than asked for a timer runs: so long whoever wants something of this node waits in any case. */
+  #probeEventLoop(): void {
+    const { clock, meters } = this.#ports;
+    meters.eventLoop.expectProbe(clock.monotonicMs());
+    this.#probeTimer = clock.after(meters.eventLoop.probeEveryMs, () => {
+      meters.eventLoop.probed(clock.monotonicMs());
+      this.#probeEventLoop();
+    });
   }
 
   #turnLater(): void {
