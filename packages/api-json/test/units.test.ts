@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatDuration, formatSize } from '@holdfast/base';
+import { formatDuration } from '@holdfast/base';
 import fc from 'fast-check';
 import { parseDurationMs, parseSizeBytes } from '../src/index.ts';
 
@@ -50,9 +50,8 @@ describe('durations and sizes', () => {
     fc.assert(
       fc.property(fc.nat(), (value) => {
         assert.equal(parseDurationMs(formatDuration(value)), value);
-        assert.equal(parseSizeBytes(formatSize(value)), value);
       }),
     );
-    assert.deepEqual([formatDuration(90_000), formatDuration(3_600_000), formatSize(4_194_304)], ['90s', '1h', '4M']);
+    assert.deepEqual([formatDuration(90_000), formatDuration(3_600_000)], ['90s', '1h']);
   });
 });

@@ -1,7 +1,6 @@
-/** Durations (`500ms 30s 15m 12h 7d`) and sizes (`10k 4M`) as people write them. */
+/** Durations (`500ms 30s 15m 12h 7d`) and sizes as people write them. */
 
 export const durationUnits = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
-export const sizeUnits = { '': 1, k: 1_024, M: 1_024 ** 2, G: 1_024 ** 3 } as const;
 
 /** The largest unit that leaves no remainder: 90,000 is `90s`, 3,600,000 is `1h`. */
 export function formatDuration(durationMs: number): string {
@@ -11,15 +10,6 @@ export function formatDuration(durationMs: number): string {
     }
   }
   return `${durationMs}ms`;
-}
-
-/** The largest unit that leaves no remainder: 4,194,304 is `4M`, 1,500 is `1500`. */
-export function formatSize(sizeBytes: number): string {
-  for (const unit of ['G', 'M', 'k'] as const) {
-    if (sizeBytes >= sizeUnits[unit] && sizeBytes % sizeUnits[unit] === 0)
-      return `${sizeBytes / sizeUnits[unit]}${unit}`;
-  }
-  return `${sizeBytes}`;
 }
 
 /** 512 B, 1.5 KiB, 3.0 MiB. */

@@ -24,7 +24,6 @@ export const startingNode: HttpBackend = {
       startedAtMs: 0,
       memoryBytes: 0,
       memoryBytesMax: 0,
-      heapBytes: 0,
       processorMs: 0,
     },
     member: undefined,

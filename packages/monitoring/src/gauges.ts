@@ -21,7 +21,6 @@ export interface ProcessGauges {
   readonly anonymousMemoryBytes?: number | undefined;
   /** What the machine has, or the container that limits this process. */
   readonly memoryBytesMax: number;
-  readonly heapBytes: number;
   /** Used so far. */
   readonly processorMs: number;
   /** The part of that in the kernel. */

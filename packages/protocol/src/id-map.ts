@@ -13,10 +13,6 @@ export class IdMap<V> {
   /** Callers look up one id several times in a row. */
   #lastKey: LongKey | undefined;
 
-  get size(): number {
-    return this.#values.size;
-  }
-
   has(id: string): boolean {
     return this.#values.has(this.#keyOf(id));
   }

@@ -48,9 +48,7 @@ for (const [title, envelope] of [
       disk.crash(() => 0);
       const files = await open(disk);
       assert.deepEqual(files.newest(), meta);
-      assert.deepEqual(files.metaBytes(meta), Uint8Array.of(1, 2, 3));
       assert.deepEqual(await chunksOf(files), sampleChunks());
-      assert.deepEqual(await files.verify(meta), { chunks: 3, sizeBytes: 6_000 });
     });
 
     it('take any chunks', async () => {
@@ -89,7 +87,7 @@ for (const [title, envelope] of [
         countdown = Number.POSITIVE_INFINITY;
         const again = await open(disk);
         if (isCommitted) assert.deepEqual(again.newest(), meta);
-        if (again.newest() !== undefined) await again.verify(meta);
+        if (again.newest() !== undefined) await chunksOf(again);
         assert.deepEqual(again.damaged, []);
         assert.ok(!(await disk.list(directory)).some((name) => name.endsWith('.partial')));
       }
@@ -105,7 +103,7 @@ for (const [title, envelope] of [
         disk.corrupt(path, at, 1 << (at % 8));
         const files = await open(disk);
         const isNoticed =
-          files.damaged.length === 1 || (await files.verify(meta).catch((error) => error.code)) === 'SNAPSHOT_DAMAGED';
+          files.damaged.length === 1 || (await chunksOf(files).catch((error) => error.code)) === 'SNAPSHOT_DAMAGED';
         assert.ok(isNoticed, `byte ${at}`);
         disk.corrupt(path, at, 1 << (at % 8));
       }
@@ -121,11 +119,11 @@ for (const [title, envelope] of [
       const file = await disk.open(path, { create: false });
       for (const size of [whole.length - 1, whole.length - 36, whole.length - 2_000, whole.length + 8]) {
         await file.truncate(size);
-        await assert.rejects(files.verify(meta), { code: 'SNAPSHOT_DAMAGED' }, `${size}`);
+        await assert.rejects(chunksOf(files), { code: 'SNAPSHOT_DAMAGED' }, `${size}`);
         await file.truncate(0);
         file.writeSync([whole], 0);
       }
-      await files.verify(meta);
+      await chunksOf(files);
     });
 
     it('are offered newest first, and older ones removed on demand', async () => {
@@ -142,7 +140,7 @@ for (const [title, envelope] of [
         [200, 300],
       );
       assert.equal((await disk.list(directory)).length, 2);
-      await assert.rejects(files.verify({ ...meta, index: 100 }), { code: 'SNAPSHOT_MISSING' });
+      await assert.rejects(chunksOf(files, { ...meta, index: 100 }), { code: 'SNAPSHOT_MISSING' });
     });
 
     it('of another cluster are refused', async () => {
@@ -237,7 +235,7 @@ describe('the envelope of snapshot files', () => {
     );
     await files.removeOfOlderKeys(200);
     assert.deepEqual(files.keyIds, [young.id]);
-    await files.verify({ ...meta, index: 150 });
+    await chunksOf(files, { ...meta, index: 150 });
   });
 
   it('notices a chunk of another file, or of another place in its own, under right checksums', async () => {

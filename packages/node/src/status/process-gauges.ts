@@ -1,5 +1,4 @@
 import { openSync, readFileSync, readSync } from 'node:fs';
-import { getHeapStatistics } from 'node:v8';
 import type { ProcessGauges } from '@holdfast/monitoring';
 import { version } from '../version.ts';
 import { machineMemoryBytes } from './memory-limits.ts';
@@ -15,7 +14,6 @@ export function processGauges(): ProcessGauges {
     memoryBytes: residentMemoryBytes(),
     anonymousMemoryBytes: anonymousMemoryBytes(),
     memoryBytesMax: machineMemoryBytes(),
-    heapBytes: getHeapStatistics().used_heap_size,
     processorMs: (user + system) / 1_000,
     systemProcessorMs: system / 1_000,
     peakMemoryBytes: process.resourceUsage().maxRSS * 1_024,

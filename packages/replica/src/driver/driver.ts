@@ -123,17 +123,9 @@ export class Driver {
     this.#durableEndTimer?.cancel();
   }
 
-  get raft(): RawNode {
-    return this.#ports.raft;
-  }
-
   /** What this node has promised since it started. */
   get promised(): Promised {
     return this.#promise.promised;
-  }
-
-  get lead(): NodeId {
-    return this.#lead;
   }
 
   /** Messages of one frame of one peer. `logTimeMs` is the sender's log time. */

@@ -99,7 +99,7 @@ export function platformOf(world: World, hardware: Hardware, life: Life, hooks: 
     process: {
       gauges: () => ({
         ...{ wallMs: clock.wallMs(), version: 'simulated', startedAtMs, processorMs: 0 },
-        ...{ memoryBytes, anonymousMemoryBytes: memoryBytes, memoryBytesMax, heapBytes: memoryBytes },
+        ...{ memoryBytes, anonymousMemoryBytes: memoryBytes, memoryBytesMax },
       }),
       memoryBytes: () => memoryBytes,
       anonymousMemoryBytes: () => memoryBytes,

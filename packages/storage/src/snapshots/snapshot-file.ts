@@ -67,11 +67,6 @@ export class SnapshotWriter {
     return writer;
   }
 
-  /** Bytes of the file so far. */
-  get sizeBytes(): number {
-    return this.#position;
-  }
-
   /**
    * Adds a chunk of at most 256 KiB. Wait for each before the next, and do not modify it afterwards.
    * @throws {StorageError} `NO_SPACE`, `IO`; the file is gone then.

@@ -17,7 +17,6 @@ const PLAIN: SnapshotEnvelope = {
 
 interface Found {
   readonly meta: SnapshotMeta;
-  readonly metaBytes: Uint8Array;
   readonly keyId: string | undefined;
 }
 
@@ -57,9 +56,9 @@ export class SnapshotFiles {
       if (TEMPORARY_NAME.test(name)) await disk.remove(path);
       if (!SNAPSHOT_NAME.test(name)) continue;
       try {
-        const { meta, metaBytes, sealedWith } = await readSnapshotHeader(disk, path, clusterId, envelope);
+        const { meta, sealedWith } = await readSnapshotHeader(disk, path, clusterId, envelope);
         if (nameOf(meta) !== name) throw damagedName(path);
-        files.#add({ meta, metaBytes, keyId: sealedWith?.keyId });
+        files.#add({ meta, keyId: sealedWith?.keyId });
       } catch (error) {
         if (!(error instanceof StorageError) || error.code !== 'SNAPSHOT_DAMAGED') throw error;
         files.#damaged.push(error);
@@ -74,7 +73,7 @@ export class SnapshotFiles {
   }
 
   /**
-   * Begins a new snapshot. `metaBytes` are the caller's own and come back with `metaBytes()`.
+   * Begins a new snapshot. `metaBytes` go into its header.
    * @throws {StorageError} `NO_SPACE`, `IO`
    */
   create(
@@ -88,7 +87,7 @@ export class SnapshotFiles {
     const keyId = this.#envelope.keyring?.newest.id;
     const envelope = { ...this.#envelope, compression };
     return SnapshotWriter.begin(this.#disk, temporaryPath, this.#pathOf(meta), header, envelope, () =>
-      this.#add({ meta, metaBytes, keyId }),
+      this.#add({ meta, keyId }),
     );
   }
 
@@ -121,28 +120,12 @@ export class SnapshotFiles {
     return this.#found.at(-1)?.meta;
   }
 
-  metaBytes(meta: SnapshotMeta): Uint8Array | undefined {
-    return this.#found.find((found) => isSame(found.meta, meta))?.metaBytes;
-  }
-
   /**
-   * The chunks, each proved. Only a complete iteration proves the whole: before something is replaced by them, call
-   * `verify`.
+   * The chunks, each proved. Only a complete iteration proves the whole.
    * @throws {StorageError} `SNAPSHOT_DAMAGED`, `SNAPSHOT_MISSING`, `IO`
    */
   read(meta: SnapshotMeta): AsyncGenerator<Uint8Array> {
     return readSnapshot(this.#disk, this.#pathOf(meta), this.#clusterId, this.#envelope);
-  }
-
-  /** Reads all of it. @throws {StorageError} as `read` */
-  async verify(meta: SnapshotMeta): Promise<{ readonly chunks: number; readonly sizeBytes: number }> {
-    let chunks = 0;
-    let sizeBytes = 0;
-    for await (const chunk of this.read(meta)) {
-      chunks += 1;
-      sizeBytes += chunk.length;
-    }
-    return { chunks, sizeBytes };
   }
 
   /** Removes snapshots below `index`, and damaged files. */
