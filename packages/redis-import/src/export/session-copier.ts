@@ -1,6 +1,8 @@
 /** Makes keys of the target equal to their sessions, one page at a time. */
+
 import { invalid, type ListItem, type SessionMetadata } from '@holdfast/protocol';
 import { databaseSign } from '@holdfast/redis/values';
+import { batches } from '../batches.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import type { Change } from './change-feed.ts';
 import type { ExportContext } from './context.ts';
@@ -57,7 +59,8 @@ export class SessionCopier {
     }
     // A copy may have expired before the touch reached it.
     written.push(...(await this.#setExpiry(touched)));
-    for (const batch of batches(written)) await this.#write(await Promise.all(batch.map((key) => this.#read(key))));
+    for (const batch of batches(written, batchBytesMax, ({ metadata }) => metadata?.sizeBytes ?? 0))
+      await this.#write(await Promise.all(batch.map((key) => this.#read(key))));
   }
 
   /**
@@ -171,19 +174,4 @@ export function missingDatabase(address: string, database: number): Error {
 
 function expiryOf({ metadata }: Located): number | null {
   return metadata?.expiresAt ?? null;
-}
-
-function* batches(keys: readonly Located[]): Generator<Located[]> {
-  let batch: Located[] = [];
-  let bytes = 0;
-  for (const key of keys) {
-    const sizeBytes = key.metadata?.sizeBytes ?? 0;
-    if (batch.length > 0 && bytes + sizeBytes > batchBytesMax) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(key);
-    bytes += sizeBytes;
-  }
-  if (batch.length > 0) yield batch;
 }

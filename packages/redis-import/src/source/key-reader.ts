@@ -2,8 +2,10 @@
  * Reads keys and encodes them as the Redis port does. Replies count against the source's `maxmemory` and can cause
  * evictions, so only one batch of bounded size is in flight.
  */
+
 import { limits } from '@holdfast/protocol';
 import { encodeText, ReplyError } from '@holdfast/redis/values';
+import { batches } from '../batches.ts';
 import { RedisClock } from '../clocks.ts';
 import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
 import { RedisUnavailable } from '../redis/errors.ts';
@@ -77,7 +79,8 @@ export class KeyReader implements SourceClock {
       const unread = sized.filter((entry) => !isReadable(entry));
       if (unread.length > 0) yield unread.map(withoutValue);
       const changed: Buffer[] = [];
-      for (const batch of batches(sized.filter(isReadable))) yield await this.#readBatch(batch, changed);
+      for (const batch of batches(sized.filter(isReadable), batchBytesMax, ({ bytes }) => bytes))
+        yield await this.#readBatch(batch, changed);
       remaining = changed;
     }
   }
@@ -135,20 +138,6 @@ function withoutValue({ key, type, isTooLarge }: SizedKey): SourceKey {
   if (type === 'none') return { key, expiresAt: null };
   if (!isTooLarge) return { key, expiresAt: null, skipReason: type };
   return { key, expiresAt: null, ...(type === 'string' ? tooLarge : collectionTooLarge) };
-}
-
-function* batches(entries: readonly SizedKey[]): Generator<SizedKey[]> {
-  let batch: SizedKey[] = [];
-  let bytes = 0;
-  for (const entry of entries) {
-    if (batch.length > 0 && bytes + entry.bytes > batchBytesMax) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(entry);
-    bytes += entry.bytes;
-  }
-  if (batch.length > 0) yield batch;
 }
 
 function needsScan({ bytes }: SizedKey): boolean {
