@@ -133,7 +133,8 @@ function encodeMapHead(fields: number): readonly number[] {
   return [0xdf, fields >>> 24, (fields >>> 16) & 0xff, (fields >>> 8) & 0xff, fields & 0xff];
 }
 
-function textHead(length: number): readonly number[] {
+/** What MessagePack puts before a string of this many bytes. */
+export function textHead(length: number): readonly number[] {
   if (length <= 0x1f) return [0xa0 | length];
   if (length <= 0xff) return [0xd9, length];
   if (length <= 0xffff) return [0xda, length >>> 8, length & 0xff];

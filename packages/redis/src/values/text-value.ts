@@ -1,6 +1,6 @@
 /** Strings of Redis as msgpack values, both ways: text as text, so that every tool shows it, and other bytes as bytes. */
 import { isUtf8 } from 'node:buffer';
-import { decodeStored, legacyLimits, limits, passingBytes } from '@holdfast/protocol';
+import { decodeStored, legacyLimits, limits, passingBytes, textHead } from '@holdfast/protocol';
 
 /** What msgpack puts before the longest string. Of bytes it does not count against the limit, of text it does. */
 const headBytesMax = 5;
@@ -28,21 +28,10 @@ function isJustWithin(bytesMax: number, length: number): boolean {
   return length > bytesMax - headBytesMax && length <= bytesMax;
 }
 
-function textHead(length: number): readonly number[] {
-  if (length <= 0x1f) return [0xa0 | length];
-  if (length <= 0xff) return [0xd9, length];
-  if (length <= 0xffff) return [0xda, length >>> 8, length & 0xff];
-  return [0xdb, ...lengthOf4(length)];
-}
-
 function bytesHead(length: number): readonly number[] {
   if (length <= 0xff) return [0xc4, length];
   if (length <= 0xffff) return [0xc5, length >>> 8, length & 0xff];
-  return [0xc6, ...lengthOf4(length)];
-}
-
-function lengthOf4(length: number): readonly number[] {
-  return [length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff];
+  return [0xc6, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff];
 }
 
 /** The bytes of a value that is text or bytes, as a view; undefined for any other. */
