@@ -243,12 +243,12 @@ export class Gateways {
   }
 
   readonly #health = (): Health => {
-    const health = this.#current.member?.observation.health ?? 'not_ready';
+    const health = this.#current.member?.observation.readiness.health ?? 'not_ready';
     return this.#isClosing && health === 'ready' ? 'draining' : health;
   };
 
   get #graceMs(): number | undefined {
-    return this.#current.member?.observation.drainGraceMs;
+    return this.#current.member?.observation.readiness.drainGraceMs;
   }
 
   #keepCaches(node: ServingNode): CacheKeeper {

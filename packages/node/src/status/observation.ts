@@ -1,9 +1,7 @@
 import type { Logger } from '@holdfast/base';
-import type { Probe } from '@holdfast/http';
 import type { MemberGauges } from '@holdfast/monitoring';
 import type { Failure, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import type { Health } from '@holdfast/redis';
 import type { Replica } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
 import type { MemberParts } from '../member-parts.ts';
@@ -34,9 +32,9 @@ export interface ObservationPorts {
 
 /** All that operators, load balancers and monitoring are told of this node and its cluster. */
 export class Observation {
+  readonly readiness: Readiness;
   readonly #overview: ClusterOverview;
   readonly #meter: MemberMeter;
-  readonly #readiness: Readiness;
   readonly #replica: Replica;
 
   constructor(ports: ObservationPorts) {
@@ -53,7 +51,7 @@ export class Observation {
       backupEveryMs: process.backupEveryMs,
       isServing: isReady,
     });
-    this.#readiness = new Readiness({
+    this.readiness = new Readiness({
       clock: environment.clock,
       notReady: () => notReady() ?? replica.notReady,
       storeRefusal: () => replica.storeRefusal,
@@ -71,7 +69,7 @@ export class Observation {
       gossip: host.gossip,
       raft,
       process,
-      drainedUntilMs: () => this.#readiness.drainedUntilMs,
+      drainedUntilMs: () => this.readiness.drainedUntilMs,
       distance: (nodeId) => this.#meter.distance(nodeId),
     });
   }
@@ -102,22 +100,9 @@ export class Observation {
     return this.#replica.machine.census;
   }
 
-  get health(): Health {
-    return this.#readiness.health;
-  }
-
-  get drainGraceMs(): number | undefined {
-    return this.#readiness.drainGraceMs;
-  }
-
-  /** One line why no requests should be sent to this node; undefined when it is ready. */
-  problem(probe: Probe): Promise<string | undefined> {
-    return this.#readiness.problem(probe);
-  }
-
   /** This node is about to be stopped. @param forMs until it takes requests again if it is not; 0: at once */
   drain(forMs: number): void {
-    this.#readiness.drain(forMs);
+    this.readiness.drain(forMs);
     this.#overview.changed();
   }
 }
