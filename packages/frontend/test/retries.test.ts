@@ -11,7 +11,7 @@ import {
 } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { localPrincipal, Requester, type RequestService } from '../src/index.ts';
-import { testService } from './test-service.ts';
+import { attachSink, testService } from './test-service.ts';
 
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
 const overloaded: Failure = { code: 'OVERLOADED', problem: 'full' };
@@ -135,7 +135,7 @@ describe('a request that the node retries', () => {
   });
 
   it('does not use a client id that was created while the node was starting', async () => {
-    service.attach(sink, () => (refusal === undefined ? 5_000_000 : 0));
+    attachSink(service, sink, () => (refusal === undefined ? 5_000_000 : 0));
     refusal = notReady;
     void write();
     await clock.pass(200);

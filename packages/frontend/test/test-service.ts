@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { Meters } from '@holdfast/monitoring';
 import type { RequestSink } from '@holdfast/protocol';
 import { systemClock } from '../../node/src/system-clock.ts';
-import { RequestService, type RequestServicePorts } from '../src/requests/request-service.ts';
+import { type FailoverSink, RequestService, type RequestServicePorts } from '../src/requests/request-service.ts';
 
 /** Without a sink it answers like a node that is starting. */
 export function testService(sink?: RequestSink, ports: Partial<RequestServicePorts> = {}): RequestService {
@@ -14,6 +14,18 @@ export function testService(sink?: RequestSink, ports: Partial<RequestServicePor
     log: () => {},
     ...ports,
   });
-  if (sink !== undefined) service.attach(sink, () => 1_000);
+  if (sink !== undefined) attachSink(service, sink);
   return service;
+}
+
+/** A member without peers or state. */
+export function attachSink(service: RequestService, sink: RequestSink, birthTimeMs = (): number => 1_000): void {
+  const failover: FailoverSink = {
+    isForwarding: false,
+    failOver: () => Promise.resolve(),
+    submitView: (_query, _timeoutMs, target) => target.fail(0, { code: 'NOT_READY', problem: 'there is no state' }),
+    submitWrite: (...write) => sink.submitWrite(...write),
+    submitQuery: (...query) => sink.submitQuery(...query),
+  };
+  service.attach({ local: sink, failover, state: service.state, birthTimeMs });
 }

@@ -22,7 +22,7 @@ function newNode() {
     const send = (count: number, timeoutMs = 5_000, operation = 'store'): void => {
       const deadlineMs = clock.monotonicMs() + timeoutMs;
       for (let i = 0; i < count; i += 1) {
-        queue.add({ operation, sizeBytes: 10, timeoutMs, deadlineMs, target, number: 0, start });
+        queue.add({ operation, sizeBytes: 10, cost: 1, timeoutMs, deadlineMs, target, number: 0, start });
       }
     };
     return { queue, counts, send };

@@ -66,17 +66,8 @@ export class RequestMeter {
     }
   }
 
-  served(operationCode: number, tookMs: number, count = 1): void {
-    this.#served[operationCode] = (this.#served[operationCode] ?? 0) + count;
-    this.#durations[operationCode]?.add(tookMs, count);
-  }
-
-  failed(operationCode: number, failureCode: FailureCode, tookMs: number, count = 1): void {
-    let counts = this.#failed.get(failureCode);
-    if (counts === undefined) {
-      counts = new Float64Array(CODES);
-      this.#failed.set(failureCode, counts);
-    }
+  count(operationCode: number, failureCode: FailureCode | undefined, tookMs: number, count = 1): void {
+    const counts = failureCode === undefined ? this.#served : this.#failedWith(failureCode);
     counts[operationCode] = (counts[operationCode] ?? 0) + count;
     this.#durations[operationCode]?.add(tookMs, count);
   }
@@ -107,6 +98,12 @@ export class RequestMeter {
   failedWrites(failureCode: FailureCode): number {
     const counts = this.#failed.get(failureCode);
     return counts?.reduce((sum, count, code) => (this.#durations[code] === this.writes ? sum + count : sum), 0) ?? 0;
+  }
+
+  #failedWith(failureCode: FailureCode): Float64Array {
+    const counts = this.#failed.get(failureCode) ?? new Float64Array(CODES);
+    this.#failed.set(failureCode, counts);
+    return counts;
   }
 
   #doneOf(kind: Durations): number {

@@ -49,13 +49,9 @@ export class SlowLog {
     return Math.min(EXECUTION_MS, this.latencyMs);
   }
 
-  isSlowOrLarge(durationMs: number, sizeBytes: number): boolean {
-    return durationMs >= this.latencyMs || sizeBytes >= LARGE_BYTES;
-  }
-
   /** Counts a request that has ended, and returns whether to `add` it. */
   admits({ name }: Caller, durationMs: number, sizeBytes: number, nowMs: number): boolean {
-    if (!this.isSlowOrLarge(durationMs, sizeBytes)) return false;
+    if (durationMs < this.latencyMs && sizeBytes < LARGE_BYTES) return false;
     const reason = reasonOf(sizeBytes);
     this.counts[reason] += 1;
     if (nowMs >= this.#admittedUntilMs) {

@@ -7,10 +7,7 @@ export interface Caller {
   readonly address: string;
 }
 
-/** Listeners add to these directly. */
 class Counts {
-  /** Its interval is over, so `Traffic.of` has another for this caller. */
-  isClosed = false;
   requests = 0;
   errors = 0;
   receivedBytes = 0;
@@ -45,7 +42,7 @@ export class Traffic {
     this.#fromMs = nowMs();
   }
 
-  /** Valid until it `isClosed`. */
+  /** Valid until the next `turn`. */
   of(caller: Caller): Counts {
     if (caller !== this.#lastCaller) {
       this.#lastCaller = caller;
@@ -58,7 +55,6 @@ export class Traffic {
   turn(): void {
     this.#earlier = [...this.#earlier, { fromMs: this.#fromMs, clients: this.#totals() }].slice(-INTERVALS_KEPT);
     this.#fromMs = this.#nowMs();
-    for (const byAddress of this.#current.values()) for (const counts of byAddress.values()) counts.isClosed = true;
     this.#current = new Map();
     this.#size = 0;
     this.#lastCaller = undefined;

@@ -96,21 +96,21 @@ describe('a node under load', () => {
       });
       return findings().map(({ code }) => code);
     };
-    const refuse = () => requests.failed(operationCodes.store, 'OVERLOADED', 1);
+    const refuse = () => requests.count(operationCodes.store, 'OVERLOADED', 1);
     assert.deepEqual(codesAfter(refuse), ['writes-failing']);
     assert.deepEqual(
       codesAfter(() => {
         refuse();
-        requests.served(operationCodes.store, 1);
+        requests.count(operationCodes.store, undefined, 1);
       }),
       ['writes-refused'],
     );
     assert.deepEqual(
-      codesAfter(() => requests.failed(operationCodes.store, 'VALIDATION', 1)),
+      codesAfter(() => requests.count(operationCodes.store, 'VALIDATION', 1)),
       [],
     );
     const complete = (tookMs: number) => {
-      for (let i = 0; i < 100; i += 1) requests.served(operationCodes.store, tookMs);
+      for (let i = 0; i < 100; i += 1) requests.count(operationCodes.store, undefined, tookMs);
     };
     assert.deepEqual(
       codesAfter(() => {
@@ -123,7 +123,7 @@ describe('a node under load', () => {
       codesAfter(() => complete(6_000)),
       ['at-capacity'],
     );
-    const timeOut = () => requests.failed(operationCodes.store, 'OUTCOME_UNKNOWN', 3_000);
+    const timeOut = () => requests.count(operationCodes.store, 'OUTCOME_UNKNOWN', 3_000);
     assert.deepEqual(codesAfter(timeOut), ['writes-failing']);
     node.meters.leaderChanges += 1;
     node.sampler.sample();

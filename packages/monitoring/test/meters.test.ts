@@ -12,12 +12,12 @@ describe('the meters of a node', () => {
 
   it('count requests by operation and outcome, and time reads and writes', () => {
     const { requests } = meters;
-    requests.served(operationCodes.get, 3);
-    requests.failed(operationCodes.get, 'NOT_FOUND', 3);
-    requests.served(operationCodes.store, 8);
-    requests.failed(250, 'NOT_SUPPORTED', 0);
+    requests.count(operationCodes.get, undefined, 3);
+    requests.count(operationCodes.get, 'NOT_FOUND', 3);
+    requests.count(operationCodes.store, undefined, 8);
+    requests.count(250, 'NOT_SUPPORTED', 0);
     // Waits for something to happen.
-    requests.served(operationCodes.watch, 10_000);
+    requests.count(operationCodes.watch, undefined, 10_000);
     const told = requests.counts().filter(({ count }) => count > 0);
     assert.deepEqual(told.map(({ operation, outcome, count }) => `${operation} ${outcome} ${count}`).sort(), [
       'get NOT_FOUND 1',
@@ -32,11 +32,11 @@ describe('the meters of a node', () => {
 
   it('count as done what has an answer, though it be no, and not what the cluster could not do', () => {
     const { requests } = meters;
-    requests.served(operationCodes.get, 1);
-    requests.failed(operationCodes.get, 'NOT_FOUND', 1);
-    requests.failed(operationCodes.get, 'NO_QUORUM', 1);
-    requests.failed(operationCodes.store, 'CONFLICT', 1);
-    requests.failed(operationCodes.store, 'NO_SPACE', 1);
+    requests.count(operationCodes.get, undefined, 1);
+    requests.count(operationCodes.get, 'NOT_FOUND', 1);
+    requests.count(operationCodes.get, 'NO_QUORUM', 1);
+    requests.count(operationCodes.store, 'CONFLICT', 1);
+    requests.count(operationCodes.store, 'NO_SPACE', 1);
     assert.deepEqual(requests.done, { reads: 2, writes: 1 });
   });
 

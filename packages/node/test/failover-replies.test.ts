@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { localPrincipal, Requester } from '@holdfast/frontend';
-import type { Failure, LocalState, Operation, ReplyTarget, RequestIdentity, RequestSink } from '@holdfast/protocol';
+import type { Failure, Operation, ReplyTarget, RequestIdentity, RequestSink } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
 import { Failover } from '../src/requests/failover.ts';
@@ -30,7 +30,7 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
   const failover = new Failover({
     clock,
     log: () => {},
-    local: sink('local'),
+    local: { ...sink('local'), submitView: () => assert.fail('no view was read') },
     remote: { sink: hasPeer ? sink('peer') : undefined, connect: () => Promise.resolve() },
     isEnabled: () => true,
     probe: () => new Promise(() => {}),
@@ -41,8 +41,7 @@ async function resultsOf(steps: readonly Step[], hasPeer = true): Promise<object
     fail: (_number, failure) => results.push(failure.code === 'OUTCOME_UNKNOWN' ? unknown : failure),
   };
   const service = testService(undefined, { clock });
-  const state = { isForwarding: () => failover.isForwarding, failOver: () => failover.failOver('TIMEOUT') };
-  service.attach(failover, () => 0, state as LocalState);
+  service.attach({ local: failover, failover, state: service.state, birthTimeMs: () => 0 });
   const request = { type: 'execute', commands: 1, reads: 0, input: new Uint8Array(100) } as const;
   new Requester(service, localPrincipal('test'), 3_000).send(request, caller);
   await clock.pass(2_995);

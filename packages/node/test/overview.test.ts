@@ -55,7 +55,7 @@ describe('the overview of a cluster', () => {
     } = cluster.node(2).internals;
     const codes: string[] = [];
     const reply = { reply: () => {}, fail: (_: number, failure: { code: string }) => codes.push(failure.code) };
-    requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 1_000, reply, 0);
+    requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 1_000, reply);
     await cluster.run(1_000);
     assert.deepEqual([codes, meters.requests.reads.count], [['NOT_FOUND'], 1]);
   });
@@ -68,7 +68,7 @@ describe('the overview of a cluster', () => {
     } = cluster.node(2).internals;
     const reply = { reply: () => {}, fail: () => {} };
     for (let i = 0; i < 50; i += 1) {
-      requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 100, reply, i);
+      requests.submitQuery(localPrincipal('test'), { type: 'get', id: 'nobody', stale: false }, 100, reply);
       await cluster.run(100);
     }
     assert.ok(meters.requests.reads.count > 30);

@@ -124,10 +124,6 @@ export interface ChangeObserver {
 
 /** Direct access to the local replica. */
 export interface LocalState {
-  /** The local replica is unavailable. Everything but views is forwarded to a peer. */
-  isForwarding?(): boolean;
-  /** Reports that the local replica is slow. Resolves after an attempt to connect to a peer. */
-  failOver?(): Promise<void>;
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
   visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;
@@ -137,9 +133,9 @@ export interface LocalState {
    */
   totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>>;
   /** Replaces the observer, which gets every change after the returned revision. Undefined ends the reports. */
-  observe?(observer: ChangeObserver | undefined): number;
+  observe(observer: ChangeObserver | undefined): number;
   /** Removes the sessions that have expired by then. False: some remain during a mass expiry, hidden from reads. */
-  removeExpired?(untilMs: number): Promise<boolean>;
+  removeExpired(untilMs: number): Promise<boolean>;
   /** Of a recent event. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index, the state machine version there, and how many replicas besides the leader are certain to have it. */

@@ -1,11 +1,11 @@
 /** The border between the connection to a client and the node's proposals and reads: no promise per request crosses it. */
-import { type Failure, isRequestError, problemOf } from './errors.ts';
+import { type Failure, isRequestError, problemOf, RequestError } from './errors.ts';
 import type { RequestIdentity } from './frames/wire.ts';
 import type { Operation, Query } from './operations/table.ts';
 
 /** Where the answer to a request goes. One per connection; the number tells its requests apart. */
 export interface ReplyTarget {
-  /** When a write's timeout began, so that a pause on its way to the log counts. Default: when it is submitted. */
+  /** When the request's timeout began, so that a pause on its way counts. Default: when it is submitted. */
   readonly sinceMs?: number | undefined;
   /** Answers request `number`. `answer` is the object of `Answers[operation]`; it is encoded before the turn ends. */
   reply(number: number, operation: Operation, answer: object): void;
@@ -31,6 +31,16 @@ export interface RequestSink<Q extends Query = Query> {
     replyNumber: number,
   ): void;
   submitQuery(query: Q, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void;
+}
+
+/** The answer to one request, as a promise. @throws {RequestError} */
+export function answerTo<Answer>(submit: (target: ReplyTarget) => void): Promise<Answer> {
+  return new Promise((resolve, reject) =>
+    submit({
+      reply: (_number, _operation, answer) => resolve(answer as Answer),
+      fail: (_number, failure) => reject(new RequestError(failure)),
+    }),
+  );
 }
 
 /** Any error as the failure that a reply carries. */

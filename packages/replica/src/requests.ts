@@ -1,20 +1,18 @@
-import type {
-  ChangeCause,
-  ChangeObserver,
-  GroupTotals,
-  LocalState,
-  ReplyTarget,
-  RequestSink,
-  SessionVisitor,
-  ViewQuery,
-} from '@holdfast/protocol';
 import {
+  type ChangeCause,
+  type ChangeObserver,
   type Failure,
+  type GroupTotals,
   isAlwaysAnswered,
   isLinearizable,
+  type LocalState,
   type Operation,
+  type ReplyTarget,
   type RequestIdentity,
+  type RequestSink,
+  type SessionVisitor,
   type StateQuery,
+  type ViewQuery,
 } from '@holdfast/protocol';
 import { logicalBytes, type SessionMachine } from '@holdfast/sessions';
 import type { ChangeReports } from './reads/change-reports.ts';
@@ -72,7 +70,7 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
 
   submitQuery(query: StateQuery, timeoutMs: number, reply: ReplyTarget, replyNumber: number): void {
     const { reads, queries, nowMs, notReady } = this.#ports;
-    const read = { query, deadlineMs: nowMs() + timeoutMs, target: reply, number: replyNumber };
+    const read = { query, deadlineMs: (reply.sinceMs ?? nowMs()) + timeoutMs, target: reply, number: replyNumber };
     const failure = isAlwaysAnswered(query) ? undefined : notReady();
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else if (isLinearizable(query)) reads.submit(read);
@@ -81,7 +79,7 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
 
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void {
     const { reads, queries, nowMs } = this.#ports;
-    const read = { query, deadlineMs: nowMs() + timeoutMs, target, number: 0 };
+    const read = { query, deadlineMs: (target.sinceMs ?? nowMs()) + timeoutMs, target, number: 0 };
     if (query.stale) queries.serveLocally(read);
     else reads.submit(read);
   }

@@ -2,12 +2,13 @@
 import {
   type Answers,
   affectedUsers,
+  answerTo,
   type ClientCommand,
+  isDeletion,
   type ListedUser,
   limits,
   narrowToScope,
   operationCodes,
-  RequestError,
   type RequestSink,
   type Scope,
   type ScopedCommand,
@@ -25,25 +26,13 @@ export async function scopedCommand(
   timeoutMs: number,
 ): Promise<ScopedCommand> {
   const users = await Promise.all(affectedUsers(command).map((user) => listUser(sink, scope, user, timeoutMs)));
-  const isDeletion = command.type === 'delete-by-user' || command.type === 'revoke-sessions';
-  const type = isDeletion ? 'scoped-delete' : 'scoped-write';
+  const type = isDeletion(command.type) ? 'scoped-delete' : 'scoped-write';
   return { type, prefix: scope.prefix, db: scope.db, users, operationCode: operationCodes[command.type], body };
 }
 
-function listUser(sink: RequestSink, scope: Scope, user: string, timeoutMs: number): Promise<ListedUser> {
+async function listUser(sink: RequestSink, scope: Scope, user: string, timeoutMs: number): Promise<ListedUser> {
   const filter = { ...narrowToScope(scope, {}), user };
-  return new Promise((resolve, reject) => {
-    sink.submitQuery(
-      { type: 'list', filter, limit: limits.sessionsPerUserMax, cursor: null },
-      timeoutMs,
-      {
-        reply(_number, _operation, answer) {
-          const { items, cursor } = answer as Answers['list'];
-          resolve({ user, ids: items.map(({ id }) => id), isComplete: cursor === null });
-        },
-        fail: (_number, failure) => reject(new RequestError(failure)),
-      },
-      0,
-    );
-  });
+  const query = { type: 'list', filter, limit: limits.sessionsPerUserMax, cursor: null } as const;
+  const { items, cursor } = await answerTo<Answers['list']>((target) => sink.submitQuery(query, timeoutMs, target, 0));
+  return { user, ids: items.map(({ id }) => id), isComplete: cursor === null };
 }

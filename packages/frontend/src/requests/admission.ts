@@ -67,7 +67,6 @@ export class Admission {
   }
 
   start(share: Share, cost: number): void {
-    if (cost === 0) return;
     if (share.inFlight === 0) this.#activeShares += 1;
     share.inFlight += cost;
     this.#inFlight += cost;
@@ -76,7 +75,6 @@ export class Admission {
 
   /** @param servedCost the part of it that the cluster has executed */
   finish(share: Share, cost: number, servedCost: number): void {
-    if (cost === 0) return;
     share.inFlight -= cost;
     this.#inFlight -= cost;
     if (share.inFlight < 0) throw new Error('a connection has finished more writes than it started');

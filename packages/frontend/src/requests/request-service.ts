@@ -12,6 +12,7 @@ import {
   type ExecuteCommand,
   encodeCommandBody,
   type Failure,
+  type FailureCode,
   failureOf,
   invalid,
   type LocalState,
@@ -24,7 +25,6 @@ import {
   RequestError,
   type RequestIdentity,
   type RequestSink,
-  type SessionEffect,
   sessionEffect,
   type ViewQuery,
   type WireRequest,
@@ -34,11 +34,12 @@ import { scopedIdentity } from '../authorization/scoped-identity.ts';
 import { scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
 import { Resources } from '../resources/resources.ts';
-import { Admission } from './admission.ts';
+import { Admission, writeCost } from './admission.ts';
 import { AuditLog } from './audit-log.ts';
 import { IdentityPools } from './identity-pool.ts';
 import { PauseWatch } from './pause-watch.ts';
-import { Recorder, type RecorderPorts, Submission } from './submission.ts';
+import { Recorder, type RecorderPorts } from './recorder.ts';
+import { Submission } from './submission.ts';
 import { WriteQueue } from './write-queue.ts';
 
 export interface RequestServicePorts extends RecorderPorts {
@@ -47,6 +48,26 @@ export interface RequestServicePorts extends RecorderPorts {
   /** Default: no memory budget and no descriptor limit. */
   readonly resources?: Resources;
 }
+
+/** Takes the requests of HTTP and Redis callers, whom a peer serves while the local replica cannot. */
+export interface FailoverSink extends RequestSink, Pick<LocalState, 'submitView'> {
+  /** The local replica is unavailable. Everything but views is forwarded to a peer. */
+  readonly isForwarding: boolean;
+  /** Reports that the local replica is slow or unavailable. Resolves after an attempt to connect to a peer. */
+  failOver(code: FailureCode): Promise<void>;
+}
+
+/** The member that serves the requests. */
+interface AttachedMember {
+  /** For native clients, which fail over themselves. */
+  readonly local: RequestSink;
+  readonly failover: FailoverSink;
+  readonly state: Omit<LocalState, 'submitView'>;
+  /** The cluster time at which a new client id is created. */
+  birthTimeMs(): number;
+}
+
+export type ListenerWrite = ClientCommand | ExecuteCommand | EffectsCommand | RefreshCommand;
 
 /** A native client numbers and retries its writes itself. */
 interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'bornMs'> {
@@ -67,18 +88,23 @@ const LATE_WARNING_EVERY_MS = 10_000;
 
 const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
 const paused: Failure = { code: 'NOT_READY', problem: 'this node was paused for longer than the timeout of the write' };
-const detached: RequestSink = {
+const refusing: FailoverSink = {
+  isForwarding: false,
+  failOver: () => Promise.resolve(),
+  submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
   submitWrite: (_identity, _code, _body, _timeoutMs, target, number) => target.fail(number, starting),
   submitQuery: (_query, _timeoutMs, target, number) => target.fail(number, starting),
 };
-const noState: LocalState = {
-  submitView: (_query, _timeoutMs, target) => target.fail(0, starting),
+const noState: AttachedMember['state'] = {
+  observe: () => 0,
+  removeExpired: () => Promise.resolve(true),
   visitIds: () => Promise.reject(new RequestError(starting)),
   totals: () => Promise.reject(new RequestError(starting)),
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
   wallOffsetMs: () => 0,
 };
+const detached: AttachedMember = { local: refusing, failover: refusing, state: noState, birthTimeMs: () => 0 };
 
 /**
  * The only way from a listener to the replica. It checks every request against the limits, authorizes it, and records its
@@ -94,15 +120,12 @@ export class RequestService {
   readonly pauses: PauseWatch;
   /** Retry identities for callers whose protocol has none. */
   readonly identities: IdentityPools;
-  readonly #recorder: Recorder;
+  readonly recorder: Recorder;
   readonly #soon: RecorderPorts['soon'];
   readonly #closing = new AbortController();
   readonly #log: Logger;
   #warnedOfLateAtMs = Number.NEGATIVE_INFINITY;
-  #nativeSink = detached;
-  #sink = detached;
-  #state = noState;
-  #birthTimeMs = (): number => 0;
+  #member = detached;
 
   constructor(ports: RequestServicePorts) {
     const { clock, randomBytes, meter, log } = ports;
@@ -114,8 +137,8 @@ export class RequestService {
     this.#soon = ports.soon;
     this.#log = log;
     this.audit = new AuditLog(clock, log);
-    this.#recorder = new Recorder(ports, this.audit);
-    this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#birthTimeMs() });
+    this.recorder = new Recorder(ports);
+    this.identities = new IdentityPools({ randomBytes, birthTimeMs: () => this.#member.birthTimeMs() });
   }
 
   /** Aborts when the node stops for good. */
@@ -123,8 +146,12 @@ export class RequestService {
     return this.#closing.signal;
   }
 
-  get state(): Omit<LocalState, 'submitView'> {
-    return this.#state;
+  get state(): AttachedMember['state'] {
+    return this.#member.state;
+  }
+
+  get failover(): Pick<FailoverSink, 'isForwarding' | 'failOver'> {
+    return this.#member.failover;
   }
 
   /** The client has gone, so only the log can tell that its write was dropped. */
@@ -134,21 +161,13 @@ export class RequestService {
     this.#log('warn', 'dropped writes that waited too long, because their clients have closed their connections');
   }
 
-  /**
-   * Directs requests to a member.
-   * @param birthTimeMs the cluster time at which a new client id is created
-   * @param nativeSink for native clients, which fail over themselves
-   */
-  attach(sink: RequestSink, birthTimeMs: () => number, state = noState, nativeSink = sink): void {
-    this.#nativeSink = nativeSink;
-    this.#state = state;
-    this.#sink = sink;
-    this.#birthTimeMs = birthTimeMs;
+  attach(member: AttachedMember): void {
+    this.#member = member;
   }
 
   /** Releases a member that has stopped. */
   detach(): void {
-    this.attach(detached, () => 0);
+    this.#member = detached;
   }
 
   /** Ends watches and retries. Requests in progress still get their outcome. */
@@ -165,13 +184,13 @@ export class RequestService {
   /** Submits a request of the native protocol. A write's bytes go into the log as they are. */
   submitEncoded(client: NativeClient, wire: WireRequest, target: ReplyTarget, writes: WriteQueue): void {
     const { number, operationCode, body, sequence, lowestUnanswered } = wire;
-    const submission = new Submission(this.#recorder, client.principal, operationCode, target).native(body);
+    const submission = new Submission(this, client.principal, operationCode, target).native(body);
     const timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
     const definition = definitionOfCode(operationCode);
     try {
       if (definition?.kind === 'query') {
         const query = admit(submission, definition, decodeQuery(operationCode, body));
-        this.#nativeSink.submitQuery(query, timeoutMs, submission, number);
+        this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
         if (sequence < 1 || lowestUnanswered < 1) {
@@ -186,11 +205,12 @@ export class RequestService {
         writes.add({
           operation: command.type,
           sizeBytes: body.length,
+          cost: writeCost(body.length),
           timeoutMs,
           deadlineMs: submission.startedAtMs + timeoutMs,
           target: submission,
           number,
-          start: (leftMs, started) => this.#propose(this.#nativeSink, write, leftMs, started),
+          start: (leftMs, started) => propose(this.#member.local, write, leftMs, started),
         });
       } else {
         submission.fail(number, {
@@ -210,73 +230,49 @@ export class RequestService {
     failure: Failure,
     target: ReplyTarget,
   ): void {
-    new Submission(this.#recorder, principal, operationCode, target).native(body).fail(number, failure);
+    new Submission(this, principal, operationCode, target).native(body).fail(number, failure);
   }
 
-  /** Makes one attempt. A `Requester` adds retries. */
-  submitQuery(principal: Principal, query: Query, timeoutMs: number, target: ReplyTarget, number: number): void {
-    const definition = definitionOf(query.type) as ClientDefinition;
-    const submission = new Submission(this.#recorder, principal, definition.code, target);
-    try {
-      this.#sink.submitQuery(admit(submission, definition, query), timeoutMs, submission, number);
-    } catch (error) {
-      submission.fail(number, failureOf(error));
+  /** Makes one attempt. A `Requester` adds retries. The commands that read from a view authorize their own keys. */
+  submitQuery(principal: Principal, query: Query | ViewQuery, timeoutMs: number, target: ReplyTarget): void {
+    const { failover } = this.#member;
+    if (query.type === 'view') {
+      const submission = new Submission(this, principal, operationCodes.get, target);
+      submission.commands = query.commands;
+      submission.failureIn = query.failureIn;
+      failover.submitView(query, timeoutMs, submission);
+      return;
     }
-  }
-
-  /** Makes one attempt. A `Requester` adds the identity and retries. */
-  submitWrite(
-    principal: Principal,
-    identity: RequestIdentity,
-    command: ClientCommand,
-    timeoutMs: number,
-    target: ReplyTarget,
-  ): void {
-    const definition = definitionOf(command.type) as ClientDefinition;
-    const submission = new Submission(this.#recorder, principal, definition.code, target);
+    const definition = definitionOf(query.type) as ClientDefinition;
+    const submission = new Submission(this, principal, definition.code, target);
     try {
-      admit(submission, definition, command);
-      const write = prepare(principal, identity, command, encodeCommandBody(command), 0);
-      this.#propose(this.#sink, write, timeoutMs, submission);
+      failover.submitQuery(admit(submission, definition, query), timeoutMs, submission, 0);
     } catch (error) {
       submission.fail(0, failureOf(error));
     }
   }
 
-  /** Makes one attempt. The commands that read from the view authorize their own keys. */
-  submitView(principal: Principal, query: ViewQuery, timeoutMs: number, target: ReplyTarget): void {
-    const submission = new Submission(this.#recorder, principal, operationCodes.get, target);
-    submission.commands = query.commands;
-    submission.failureIn = query.failureIn;
-    this.#state.submitView(query, timeoutMs, submission);
-  }
-
-  /** Makes one attempt. The commands in an `execute` request are authorized as the leader executes them. */
-  submitExecution(
+  /**
+   * Makes one attempt. A `Requester` adds the identity and retries. The commands in an `execute` request are authorized as
+   * the leader executes them.
+   */
+  submitWrite(
     principal: Principal,
     identity: RequestIdentity,
-    command: ExecuteCommand | EffectsCommand | RefreshCommand,
+    command: ListenerWrite,
     timeoutMs: number,
     target: ReplyTarget,
   ): void {
     const operations = operationsOf(command);
-    const counted = (command.type === 'effects' ? operations[0]?.type : undefined) ?? 'txn';
-    const submission = new Submission(this.#recorder, principal, operationCodes[counted], target);
+    const counted = (command.type === 'refresh' ? undefined : operations[0]?.type) ?? 'txn';
+    const submission = new Submission(this, principal, operationCodes[counted], target);
     submission.commands = command.type === 'execute' ? command.commands : operations.length;
     if (command.type === 'execute') submission.reads = command.reads;
     try {
       for (const operation of operations)
         admit(submission, definitionOf(operation.type) as ClientDefinition, operation);
-      const { scope } = principal;
-      const scoped = scope === undefined ? identity : scopedIdentity(scope, identity);
-      this.#sink.submitWrite(
-        scoped,
-        operationCodes[command.type],
-        encodeCommandBody(command),
-        timeoutMs,
-        submission,
-        0,
-      );
+      const write = prepare(principal, identity, command, encodeCommandBody(command), 0);
+      propose(this.#member.failover, write, timeoutMs, submission);
     } catch (error) {
       submission.fail(0, failureOf(error));
     }
@@ -288,49 +284,40 @@ export class RequestService {
     this.audit.refusal(name, address, describe(failure));
     return new RequestError(failure);
   }
+}
 
-  /** Never throws. */
-  #propose(sink: RequestSink, write: PreparedWrite, timeoutMs: number, target: ReplyTarget): void {
-    const { identity, operationCode, body, number, scoped } = write;
-    try {
-      if (scoped === undefined) sink.submitWrite(identity, operationCode, body, timeoutMs, target, number);
-      else void this.#proposeScoped(sink, write, scoped, timeoutMs, target);
-    } catch (error) {
-      target.fail(number, failureOf(error));
-    }
+/** Never throws. The timeout counts from `target.sinceMs`, so it includes the listing of a scope's sessions. */
+function propose(sink: RequestSink, write: PreparedWrite, timeoutMs: number, target: ReplyTarget): void {
+  const { identity, operationCode, body, number, scoped } = write;
+  if (scoped !== undefined) {
+    scopedCommand(sink, scoped.scope, scoped.command, body, timeoutMs)
+      .then((command) =>
+        sink.submitWrite(identity, operationCodes[command.type], encodeCommandBody(command), timeoutMs, target, number),
+      )
+      .catch((error) => target.fail(number, failureOf(error)));
+    return;
   }
-
-  async #proposeScoped(
-    sink: RequestSink,
-    { identity, body, number }: PreparedWrite,
-    scoped: NonNullable<PreparedWrite['scoped']>,
-    timeoutMs: number,
-    target: ReplyTarget,
-  ): Promise<void> {
-    const deadlineMs = this.clock.monotonicMs() + timeoutMs;
-    try {
-      const command = await scopedCommand(sink, scoped.scope, scoped.command, body, timeoutMs);
-      const leftMs = Math.max(1, deadlineMs - this.clock.monotonicMs());
-      sink.submitWrite(identity, operationCodes[command.type], encodeCommandBody(command), leftMs, target, number);
-    } catch (error) {
-      target.fail(number, failureOf(error));
-    }
+  try {
+    sink.submitWrite(identity, operationCode, body, timeoutMs, target, number);
+  } catch (error) {
+    target.fail(number, failureOf(error));
   }
 }
 
 function prepare(
   { scope }: Principal,
   identity: RequestIdentity,
-  command: ClientCommand,
+  command: ListenerWrite,
   body: Uint8Array,
   number: number,
 ): PreparedWrite {
+  const isScoped = scope !== undefined && isClientCommand(command) && affectedUsers(command).length > 0;
   return {
     identity: scope === undefined ? identity : scopedIdentity(scope, identity),
     operationCode: operationCodes[command.type],
     body,
     number,
-    scoped: scope === undefined || affectedUsers(command).length === 0 ? undefined : { scope, command },
+    scoped: isScoped ? { scope, command } : undefined,
   };
 }
 
@@ -342,8 +329,13 @@ function admit<R extends Request>(submission: Submission, definition: ClientDefi
   return authorized;
 }
 
-/** The writes by which a listener's own request is checked and authorized. */
-function operationsOf(command: ExecuteCommand | EffectsCommand | RefreshCommand): readonly SessionEffect[] {
+function isClientCommand(command: ListenerWrite): command is ClientCommand {
+  return definitionOf(command.type).kind === 'write';
+}
+
+/** The writes by which a listener's request is checked and authorized. */
+function operationsOf(command: ListenerWrite): readonly ClientCommand[] {
   if (command.type === 'refresh') return [{ type: 'touch', id: command.id, ttlMs: command.ttlMs }];
-  return command.type === 'effects' ? command.operations.map(sessionEffect) : [];
+  if (command.type === 'effects') return command.operations.map(sessionEffect);
+  return command.type === 'execute' ? [] : [command];
 }

@@ -3,6 +3,7 @@ import { Operations, type ReadAnswer } from '@holdfast/client/internal';
 import {
   type AccessLevel,
   type Answers,
+  answerTo,
   encodeAnswer,
   invalid,
   isQuick,
@@ -23,7 +24,7 @@ import { type ListenerRequest, payloadBytes, RetriedRequest } from './retried-re
 const GRACE_MS = 300;
 
 /**
- * The request service, bound to one principal. It has the methods of a client, but no connection and no state, so a listener
+ * The request service, bound to one principal. It has the methods of a client, but no connection, so a listener
  * can create one for each request. Concurrent requests are not ordered.
  */
 export class Requester extends Operations {
@@ -31,6 +32,8 @@ export class Requester extends Operations {
   readonly principal: Principal;
   /** Undefined for the node's own work. */
   readonly sender: Sender | undefined;
+  /** See `ViewQuery.history`. */
+  readonly history: { readBytes: number | undefined } = { readBytes: undefined };
   readonly #timeoutMs: number;
 
   /** @param timeoutMs the default for each request */
@@ -70,13 +73,7 @@ export class Requester extends Operations {
 
   /** Like `send`, with a promise. */
   request<Answer>(request: ListenerRequest, others?: readonly Requester[]): Promise<Answer> {
-    return new Promise((resolve, reject) => {
-      const target: ReplyTarget = {
-        reply: (_number, _operation, answer) => resolve(answer as Answer),
-        fail: (_number, failure) => reject(new RequestError(failure)),
-      };
-      this.send(request, target, others);
-    });
+    return answerTo((target) => this.send(request, target, others));
   }
 
   protected submit(

@@ -5,8 +5,6 @@ import {
   bornTooLateMs,
   type ClientCommand,
   type EffectsAnswer,
-  type EffectsCommand,
-  type ExecuteCommand,
   type Failure,
   failoverAfterMs,
   isWrite,
@@ -17,7 +15,6 @@ import {
   type Operation,
   type Query,
   quickWriteBytesMax,
-  type RefreshCommand,
   type ReplyTarget,
   type Request,
   sessionEffect,
@@ -27,10 +24,10 @@ import {
 import type { Principal } from '../principal.ts';
 import type { Ticket } from './identity-pool.ts';
 import { lateWrite, type Sender } from './late-writes.ts';
-import type { RequestService } from './request-service.ts';
+import type { ListenerWrite, RequestService } from './request-service.ts';
 
 /** What clients can send, and what only a listener in this process can. */
-export type ListenerRequest = Request | ViewQuery | ExecuteCommand | EffectsCommand | RefreshCommand;
+export type ListenerRequest = Query | ViewQuery | ListenerWrite;
 
 /** On whose behalf a request is made. */
 interface Origin {
@@ -70,7 +67,6 @@ export class RetriedRequest implements ReplyTarget {
   readonly #origin: Origin;
   readonly #others: readonly Origin[] | undefined;
   readonly #service: RequestService;
-  readonly #principal: Principal;
   readonly #request: ListenerRequest;
   readonly #target: ReplyTarget;
   readonly #timeoutMs: number;
@@ -92,7 +88,6 @@ export class RetriedRequest implements ReplyTarget {
     this.#origin = origin;
     this.#others = others;
     this.#service = origin.service;
-    this.#principal = origin.principal;
     this.#request = request;
     this.#timeoutMs = timeoutMs;
     this.#target = target;
@@ -143,17 +138,11 @@ export class RetriedRequest implements ReplyTarget {
   #attempt(nowMs: number): void {
     const service = this.#service;
     const request = this.#request;
-    const leftMs = Math.max(1, this.#deadlineMs - nowMs);
     this.#openAttempts += 1;
-    if (request.type === 'view') {
-      service.submitView(this.#principal, request, leftMs, this);
-      return;
-    }
-    if (!isWrite(request)) {
-      service.submitQuery(this.#principal, request, leftMs, this, 0);
-      return;
-    }
-    if (service.pauses.delayMs(nowMs) > 0)
+    if (request.type === 'view' || !isWrite(request)) {
+      this.sinceMs = nowMs;
+      service.submitQuery(this.#origin.principal, request, Math.max(1, this.#deadlineMs - nowMs), this);
+    } else if (service.pauses.delayMs(nowMs) > 0)
       service.pauses.afterCatchUp({
         isLate: (atMs) => this.#isLate(atMs),
         resume: (mustRefuse) => this.#resume(nowMs, mustRefuse),
@@ -179,7 +168,7 @@ export class RetriedRequest implements ReplyTarget {
     return this.#origin.isLate(nowMs) || this.#others?.some((other) => other.isLate(nowMs)) === true;
   }
 
-  #write(request: Exclude<ListenerRequest, Query | ViewQuery>, nowMs: number): void {
+  #write(request: ListenerWrite, nowMs: number): void {
     const service = this.#service;
     const isLate = this.#isLate(nowMs);
     if (isLate) service.noteLateWrite(nowMs);
@@ -193,7 +182,7 @@ export class RetriedRequest implements ReplyTarget {
       1,
       Math.min(this.#deadlineMs - nowMs, this.#origin.sender ? attemptMs : Number.POSITIVE_INFINITY),
     );
-    this.#ticket ??= service.identities.begin(this.#principal.name, keptBytesMaxOf(request), nowMs);
+    this.#ticket ??= service.identities.begin(this.#origin.principal.name, keptBytesMaxOf(request), nowMs);
     if (this.#ticket === undefined) {
       this.fail(0, windowsFull);
       return;
@@ -206,22 +195,20 @@ export class RetriedRequest implements ReplyTarget {
       lowestUnanswered: identity.lowestUnanswered(sequence),
     };
     const isQuickExecution = request.type === 'execute' && request.input.length <= quickWriteBytesMax;
-    if (isQuickExecution && leftMs > hedgeAfterMs.value && service.state.isForwarding?.() === false) {
+    if (isQuickExecution && leftMs > hedgeAfterMs.value && !service.failover.isForwarding) {
       this.#hedgeTimer = service.clock.after(hedgeAfterMs.value, () => void this.#hedge());
     }
     this.#isSubmitting = true;
-    if (request.type === 'execute' || request.type === 'effects' || request.type === 'refresh') {
-      service.submitExecution(this.#principal, numbered, request, leftMs, this);
-    } else service.submitWrite(this.#principal, numbered, request, leftMs, this);
+    service.submitWrite(this.#origin.principal, numbered, request, leftMs, this);
     this.#isSubmitting = false;
   }
 
   async #hedge(): Promise<void> {
-    const { clock, state } = this.#service;
+    const { clock, failover } = this.#service;
     const timer = this.#hedgeTimer;
-    await state.failOver?.();
+    await failover.failOver('TIMEOUT');
     const nowMs = clock.monotonicMs();
-    if (timer !== this.#hedgeTimer || state.isForwarding?.() !== true || nowMs >= this.#deadlineMs) return;
+    if (timer !== this.#hedgeTimer || !failover.isForwarding || nowMs >= this.#deadlineMs) return;
     hedgeAfterMs.hits += 1;
     this.#attempt(nowMs);
   }
@@ -236,9 +223,9 @@ export class RetriedRequest implements ReplyTarget {
   }
 
   #retry(failure: Failure): void {
-    const { clock, closing, state } = this.#service;
+    const { clock, closing, failover } = this.#service;
     const request = this.#request;
-    const fallsBack = request.type === 'view' && request.hasFallback === true && state.isForwarding?.() === true;
+    const fallsBack = request.type === 'view' && request.hasFallback === true && failover.isForwarding;
     const delayMs = backoffMs(this.#retries++);
     if (!closing.aborted && !fallsBack && clock.monotonicMs() + delayMs < this.#deadlineMs) {
       clock.after(delayMs, () => this.#attempt(clock.monotonicMs()));
@@ -261,7 +248,7 @@ export class RetriedRequest implements ReplyTarget {
     const { identities } = this.#service;
     const { identity, sequence } = this.#ticket;
     const clusterTimeMs = aheadMs === undefined ? undefined : identities.bornMs(identity) - aheadMs;
-    identities.retire(this.#principal.name, identity, clusterTimeMs);
+    identities.retire(this.#origin.principal.name, identity, clusterTimeMs);
     identity.answered(sequence, 0);
     this.#ticket = undefined;
   }

@@ -1,10 +1,10 @@
 /** What the slow log needs to know of native and HTTP requests. */
-import { type Answers, definitionOf, type Operation, type Request } from '@holdfast/protocol';
+import { type Answers, definitionOf, definitionOfCode, type Operation, type Request } from '@holdfast/protocol';
 
 /** Only requests on sessions are logged. A watch waits by design, and administration is in the audit log. */
-export function belongsInSlowLog(operation: string): boolean {
-  const definition = definitionOf(operation);
-  if (definition.kind === 'system write' || operation === 'watch') return false;
+export function belongsInSlowLog(operationCode: number): boolean {
+  const definition = definitionOfCode(operationCode);
+  if (definition === undefined || definition.kind === 'system write' || definition.type === 'watch') return false;
   return definition.keys === 'named' || definition.keys === 'filter' || definition.keys === 'user';
 }
 

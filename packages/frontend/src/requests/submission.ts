@@ -1,10 +1,10 @@
-import type { Clock } from '@holdfast/base';
-import { isErrorCode, type Mark, type RequestMeter } from '@holdfast/monitoring';
+import { isErrorCode, type Mark } from '@holdfast/monitoring';
 import {
   decodeCommandBody,
   decodeQuery,
   definitionOfCode,
   type Failure,
+  isQueryCode,
   isShed,
   type Operation,
   operationCodes,
@@ -15,141 +15,104 @@ import {
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
 import type { AuditLog } from './audit-log.ts';
+import type { MeteredRequest, Recorder, RecorderPorts, RequestDescription } from './recorder.ts';
 import { belongsInSlowLog, dataBytes, firstIdOf } from './slow-requests.ts';
 
-export interface RecorderPorts {
-  readonly clock: Clock;
-  readonly meter: RequestMeter;
-  /** Runs at the end of this turn of the event loop. */
-  readonly soon: (run: () => void) => void;
+interface SubmissionPorts extends Omit<RecorderPorts, 'soon'> {
+  readonly audit: AuditLog;
+  readonly recorder: Recorder;
 }
 
-/** One request in progress. It has its outcome recorded, and passes it on. */
-export class Submission implements ReplyTarget {
+const noBody = new Uint8Array(0);
+
+/** One attempt in progress. It has its outcome recorded, and passes it on. */
+export class Submission implements ReplyTarget, MeteredRequest {
   readonly principal: Principal;
-  readonly operationCode: number;
   readonly startedAtMs: number;
   /** Set for an authorized administrative request. */
   audited: Request | undefined;
-  failure: Failure | undefined;
   failureIn: ViewQuery['failureIn'];
   /** The number of client commands that it carries. */
   commands = 1;
   /** How many of them are reads that were pipelined with writes. */
   reads = 0;
-  /** Set for a request of the native protocol. The other listeners count their traffic and slow requests themselves. */
-  body: Uint8Array | undefined;
+  caller: Principal | undefined;
   start: Mark | undefined;
   sentBytes = 0;
-  readonly #recorder: Recorder;
+  readonly #ports: SubmissionPorts;
+  readonly #operationCode: number;
   readonly #target: ReplyTarget;
+  #body: Uint8Array = noBody;
+  #failure: Failure | undefined;
 
-  constructor(recorder: Recorder, principal: Principal, operationCode: number, target: ReplyTarget) {
+  constructor(ports: SubmissionPorts, principal: Principal, operationCode: number, target: ReplyTarget) {
     this.principal = principal;
-    this.operationCode = operationCode;
-    this.startedAtMs = recorder.nowMs();
-    this.#recorder = recorder;
+    this.startedAtMs = target.sinceMs ?? ports.clock.monotonicMs();
+    this.#ports = ports;
+    this.#operationCode = operationCode;
     this.#target = target;
   }
 
-  get sinceMs(): number | undefined {
-    return this.#target.sinceMs;
+  get sinceMs(): number {
+    return this.startedAtMs;
   }
 
-  /** Marks it as a request of the native protocol. */
+  get receivedBytes(): number {
+    return this.#body.length;
+  }
+
+  get isError(): boolean {
+    return isErrorCode(this.#failure?.code);
+  }
+
+  /** In the native protocol, an attempt is a whole request. The other listeners record their requests themselves. */
   native(body: Uint8Array): this {
-    this.body = body;
-    this.start = this.#recorder.mark(this.startedAtMs);
+    this.caller = this.principal;
+    this.#body = body;
+    if (belongsInSlowLog(this.#operationCode)) this.start = this.#ports.meter.timeline.mark(this.startedAtMs);
     return this;
   }
 
   reply(number: number, operation: Operation, answer: object): void {
-    if (this.body !== undefined) this.sentBytes = dataBytes(operation, answer);
-    this.failure = this.failureIn?.(answer);
-    this.#recorder.record(this);
+    if (this.caller !== undefined) this.sentBytes = dataBytes(operation, answer);
+    this.#end(this.failureIn?.(answer));
     this.#target.reply(number, operation, redact(this.principal, operation, answer));
   }
 
   fail(number: number, failure: Failure): void {
-    this.failure = failure;
-    this.#recorder.record(this);
+    if (isShed(failure)) this.#ports.meter.shedRequests += 1;
+    this.#end(failure);
     this.#target.fail(number, failure);
   }
-}
 
-/** Records completed requests in the audit log and the metrics. */
-export class Recorder {
-  readonly #ports: RecorderPorts;
-  readonly #audit: AuditLog;
-  #completed: Submission[] = [];
-
-  constructor(ports: RecorderPorts, audit: AuditLog) {
-    this.#ports = ports;
-    this.#audit = audit;
-  }
-
-  nowMs(): number {
-    return this.#ports.clock.monotonicMs();
-  }
-
-  mark(nowMs: number): Mark {
-    return this.#ports.meter.timeline.mark(nowMs);
-  }
-
-  record(submission: Submission): void {
-    const { principal, audited, failure } = submission;
-    if (failure !== undefined && isShed(failure)) this.#ports.meter.shedRequests += 1;
-    if (failure?.code === 'FORBIDDEN') this.#audit.refusal(principal.name, principal.address, failure.problem);
-    else if (audited !== undefined) this.#audit.operation(principal, audited, failure?.code ?? 'ok');
-    if (this.#completed.push(submission) === 1) this.#ports.soon(this.#measure);
-  }
-
-  /** Latency lasts until the end of the turn, when its replies are sent together. */
-  readonly #measure = (): void => {
+  measure(durationMs: number): void {
     const { meter } = this.#ports;
-    const nowMs = this.nowMs();
-    for (const submission of this.#completed) {
-      const { principal, operationCode, startedAtMs, failure, commands, reads } = submission;
-      this.#measureNative(submission, nowMs);
-      this.#count(operationCodes.get, failure, nowMs - startedAtMs, reads);
-      this.#count(operationCode, failure, nowMs - startedAtMs, commands - reads);
-      if (commands > 0) meter.countForToken(principal.name, failure?.code, commands);
-    }
-    this.#completed = [];
-  };
-
-  #count(operationCode: number, failure: Failure | undefined, tookMs: number, count: number): void {
-    if (count === 0) return;
-    if (failure === undefined) this.#ports.meter.served(operationCode, tookMs, count);
-    else this.#ports.meter.failed(operationCode, failure.code, tookMs, count);
+    const code = this.#failure?.code;
+    if (this.reads > 0) meter.count(operationCodes.get, code, durationMs, this.reads);
+    if (this.commands > this.reads) meter.count(this.#operationCode, code, durationMs, this.commands - this.reads);
+    if (this.commands > 0) meter.countForToken(this.principal.name, code, this.commands);
   }
 
-  #measureNative(submission: Submission, nowMs: number): void {
-    const { principal: caller, operationCode, body, start, sentBytes, failure } = submission;
-    if (body === undefined || start === undefined) return;
-    const { traffic, slowLog } = this.#ports.meter;
-    const counts = traffic.of(caller);
-    counts.requests += 1;
-    counts.receivedBytes += body.length;
-    counts.sentBytes += sentBytes;
-    if (isErrorCode(failure?.code)) counts.errors += 1;
-    const durationMs = nowMs - submission.startedAtMs;
-    const sizeBytes = body.length + sentBytes;
-    if (!slowLog.isSlowOrLarge(durationMs, sizeBytes)) return;
-    const definition = definitionOfCode(operationCode);
-    if (definition === undefined || !belongsInSlowLog(definition.type)) return;
-    if (!slowLog.admits(caller, durationMs, sizeBytes, nowMs)) return;
-    const isWrite = definition.kind === 'write';
-    const what = { operation: definition.type, id: idIn(operationCode, body, isWrite), outcome: failure?.code ?? 'ok' };
-    const atMs = this.#ports.clock.wallMs();
-    slowLog.add({ ...what, protocol: 'native', atMs, caller, durationMs, sizeBytes }, start, isWrite);
+  describe(): RequestDescription {
+    const code = this.#operationCode;
+    const what = { operation: definitionOfCode(code)?.type ?? '', id: idIn(code, this.#body) };
+    return { ...what, protocol: 'native', outcome: this.#failure?.code ?? 'ok', isWrite: !isQueryCode(code) };
+  }
+
+  #end(failure: Failure | undefined): void {
+    const { principal, audited } = this;
+    const { audit, recorder } = this.#ports;
+    this.#failure = failure;
+    if (failure?.code === 'FORBIDDEN') audit.refusal(principal.name, principal.address, failure.problem);
+    else if (audited !== undefined) audit.operation(principal, audited, failure?.code ?? 'ok');
+    recorder.add(this);
   }
 }
 
 /** Decodes a request again, as few are logged and keeping all of them decoded would cost memory. */
-function idIn(operationCode: number, body: Uint8Array, isWrite: boolean): string | undefined {
+function idIn(operationCode: number, body: Uint8Array): string | undefined {
   try {
-    return firstIdOf((isWrite ? decodeCommandBody : decodeQuery)(operationCode, body) as Request);
+    return firstIdOf((isQueryCode(operationCode) ? decodeQuery : decodeCommandBody)(operationCode, body) as Request);
   } catch {
     // It was refused as malformed.
     return undefined;

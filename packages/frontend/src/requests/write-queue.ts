@@ -9,7 +9,7 @@ import {
   retryRules,
   sampleMs,
 } from '@holdfast/protocol';
-import { type Admission, type Share, writeCost } from './admission.ts';
+import type { Admission, Share } from './admission.ts';
 
 /** Of all connections. Beyond it, writes wait in their clients, which retry them. */
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
@@ -28,6 +28,8 @@ const shed = notExecuted('the node receives more writes than the cluster can com
 export interface QueuedWrite {
   readonly operation: string;
   readonly sizeBytes: number;
+  /** See `writeCost`. */
+  readonly cost: number;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
   readonly target: ReplyTarget;
@@ -107,7 +109,7 @@ export class WriteQueue implements Share {
       else if (room <= 0) waiting.push(write);
       else {
         starting.push(write);
-        room -= writeCost(write.sizeBytes);
+        room -= write.cost;
       }
     }
     for (const { timeoutMs } of late) shedder.missed(Math.max(timeoutMs, defaultTimeoutMs.value));
@@ -130,9 +132,8 @@ export class WriteQueue implements Share {
   };
 
   #start(write: QueuedWrite, leftMs: number): void {
-    const cost = writeCost(write.sizeBytes);
-    this.#ports.admission.start(this, cost);
-    write.start(leftMs, new StartedWrite(this, cost, write.target));
+    this.#ports.admission.start(this, write.cost);
+    write.start(leftMs, new StartedWrite(this, write.cost, write.deadlineMs - leftMs, write.target));
   }
 
   #refuse({ sizeBytes, target, number }: QueuedWrite, failure: Failure): void {
@@ -142,12 +143,14 @@ export class WriteQueue implements Share {
 }
 
 class StartedWrite implements ReplyTarget {
+  readonly sinceMs: number;
   readonly #queue: WriteQueue;
   /** 0 once it is answered. */
   #cost: number;
   readonly #target: ReplyTarget;
 
-  constructor(queue: WriteQueue, cost: number, target: ReplyTarget) {
+  constructor(queue: WriteQueue, cost: number, sinceMs: number, target: ReplyTarget) {
+    this.sinceMs = sinceMs;
     this.#queue = queue;
     this.#cost = cost;
     this.#target = target;

@@ -1,4 +1,4 @@
-import type { LocalState, Overview } from '@holdfast/protocol';
+import type { Overview } from '@holdfast/protocol';
 import { ClientHandler } from '../clients/client-handler.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { Failover } from '../requests/failover.ts';
@@ -57,7 +57,8 @@ export class ClientServices {
       hasPeers: () => directory.members().length > 1,
       findLeader: () => readThrough(replica, LEADER_PROBE_MS),
     };
-    parts.requests.attach(failover, () => replica.clusterClock.nowMs(), localStateOf(context, failover), reception);
+    const birthTimeMs = (): number => replica.clusterClock.nowMs();
+    parts.requests.attach({ local: reception, failover, state: replica.requests, birthTimeMs });
     authenticator.useTokens(tokenSourceOf(context, failover));
     this.native = new ClientHandler({
       host,
@@ -104,23 +105,4 @@ function clientBirthTimeMs({ replica, isServing }: MemberContext, clientWallMs: 
   const nowMs = clusterClock.nowMs();
   const confirmedMs = clientWallMs === undefined ? 0 : clientWallMs - clusterClock.wallOffsetMs;
   return isServing() ? nowMs : Math.max(machine.logTimeMs, Math.min(nowMs, confirmedMs));
-}
-
-function localStateOf({ replica: { requests }, notReady }: MemberContext, failover: Failover): LocalState {
-  return {
-    isForwarding: () => failover.isForwarding,
-    failOver: () => failover.failOver('TIMEOUT'),
-    visitIds: (prefix, nowMs, visit) => requests.visitIds(prefix, nowMs, visit),
-    totals: (groupOf, sweepUntilMs) => requests.totals(groupOf, sweepUntilMs),
-    observe: (observer) => requests.observe(observer),
-    removeExpired: (untilMs) => requests.removeExpired(untilMs),
-    causeOf: (id, revision) => requests.causeOf(id, revision),
-    committed: () => requests.committed(),
-    wallOffsetMs: () => requests.wallOffsetMs(),
-    submitView(query, timeoutMs, target) {
-      const failure = notReady();
-      if (failure === undefined) requests.submitView(query, failover.attemptMs(timeoutMs), failover.observe(target));
-      else target.fail(0, failure);
-    },
-  };
 }

@@ -1,4 +1,5 @@
 import { type Clock, type Logger, Threshold, type Timer } from '@holdfast/base';
+import type { FailoverSink } from '@holdfast/frontend';
 import {
   definitionOf,
   type Failure,
@@ -12,6 +13,7 @@ import {
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
+  type ViewQuery,
 } from '@holdfast/protocol';
 import { isUnavailable } from './forwarding-connection.ts';
 
@@ -23,7 +25,7 @@ const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
 export interface FailoverPorts {
   readonly clock: Clock;
   readonly log: Logger;
-  readonly local: RequestSink;
+  readonly local: RequestSink & Pick<FailoverSink, 'submitView'>;
   /** A connection to another member. */
   readonly remote: { readonly sink: RequestSink | undefined; connect(): Promise<void> };
   /** False while the node starts or stops. */
@@ -37,7 +39,7 @@ export interface FailoverPorts {
  * snapshot, has a hung disk or cannot reach the leader. Native clients change nodes themselves.
  * It only routes: `RetriedRequest` repeats a request that fails here.
  */
-export class Failover implements RequestSink {
+export class Failover implements FailoverSink {
   readonly #ports: FailoverPorts;
   #isSuspect = false;
   #timer: Timer | undefined;
@@ -62,8 +64,8 @@ export class Failover implements RequestSink {
     if (remote === undefined) {
       // An `execute` request is hedged instead of being cut short.
       const isQuickWrite = operationCode !== operationCodes.execute && body.length <= quickWriteBytesMax;
-      const attemptMs = isQuickWrite ? this.attemptMs(timeoutMs) : timeoutMs;
-      this.#ports.local.submitWrite(identity, operationCode, body, attemptMs, this.observe(target), number);
+      const localMs = isQuickWrite ? attemptMs(timeoutMs) : timeoutMs;
+      this.#ports.local.submitWrite(identity, operationCode, body, localMs, this.#observe(target), number);
       return;
     }
     let isSent = false;
@@ -83,22 +85,11 @@ export class Failover implements RequestSink {
     if (!isReplicated(query) || !canBeEncoded(query)) local.submitQuery(query, timeoutMs, target, number);
     else if (remote !== undefined) remote.submitQuery(query, timeoutMs, target, number);
     else
-      local.submitQuery(
-        query,
-        isQuick(query.type) ? this.attemptMs(timeoutMs) : timeoutMs,
-        this.observe(target),
-        number,
-      );
+      local.submitQuery(query, isQuick(query.type) ? attemptMs(timeoutMs) : timeoutMs, this.#observe(target), number);
   }
 
-  /** The timeout of a local attempt, which leaves time for a peer to answer. */
-  attemptMs(timeoutMs: number): number {
-    return localAttemptMs.isExceededBy(timeoutMs) ? localAttemptMs.value : timeoutMs;
-  }
-
-  /** Wraps the target of a local attempt. */
-  observe(target: ReplyTarget): ReplyTarget {
-    return new LocalAttempt(target, this.#onFailure);
+  submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void {
+    this.#ports.local.submitView(query, attemptMs(timeoutMs), this.#observe(target));
   }
 
   close(): void {
@@ -122,10 +113,14 @@ export class Failover implements RequestSink {
   }
 
   /** The failure is passed on after the connection attempt, so that the retry can use it. */
-  readonly #onFailure = (failure: Failure, passOn: () => void): void => {
-    if (isUnavailable(failure) && this.#ports.isEnabled()) void this.failOver(failure.code).then(passOn);
-    else passOn();
+  readonly #onFailure: OnFailure = (target, number, failure) => {
+    if (!isUnavailable(failure) || !this.#ports.isEnabled()) target.fail(number, failure);
+    else void this.failOver(failure.code).then(() => target.fail(number, failure));
   };
+
+  #observe(target: ReplyTarget): ReplyTarget {
+    return new LocalAttempt(target, this.#onFailure);
+  }
 
   async #probe(): Promise<void> {
     const { probe, clock, log, remote, isEnabled } = this.#ports;
@@ -141,11 +136,13 @@ export class Failover implements RequestSink {
   }
 }
 
+type OnFailure = (target: ReplyTarget, number: number, failure: Failure) => void;
+
 class LocalAttempt implements ReplyTarget {
   readonly #target: ReplyTarget;
-  readonly #onFailure: (failure: Failure, passOn: () => void) => void;
+  readonly #onFailure: OnFailure;
 
-  constructor(target: ReplyTarget, onFailure: (failure: Failure, passOn: () => void) => void) {
+  constructor(target: ReplyTarget, onFailure: OnFailure) {
     this.#target = target;
     this.#onFailure = onFailure;
   }
@@ -159,8 +156,13 @@ class LocalAttempt implements ReplyTarget {
   }
 
   fail(number: number, failure: Failure): void {
-    this.#onFailure(failure, () => this.#target.fail(number, failure));
+    this.#onFailure(this.#target, number, failure);
   }
+}
+
+/** The timeout of a local attempt, which leaves time for a peer to answer. */
+function attemptMs(timeoutMs: number): number {
+  return localAttemptMs.isExceededBy(timeoutMs) ? localAttemptMs.value : timeoutMs;
 }
 
 /** The encoding of a filter omits the condition that keeps a token for database 0 out of the other databases. */

@@ -1,5 +1,5 @@
 import type { Probe } from '@holdfast/http';
-import { describe, type Failure, RequestError, type Verdict } from '@holdfast/protocol';
+import { answerTo, describe, type Failure, type RequestError, type Verdict } from '@holdfast/protocol';
 import type { Health } from '@holdfast/redis';
 import type { Clock, Replica } from '@holdfast/replica';
 
@@ -26,15 +26,9 @@ export interface ReadinessPorts {
 
 /** A linearizable read. It needs no log entry, so it does not depend on free disk space. */
 export function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const fail = (_: number, failure: Failure): void =>
-      failure.code === 'NOT_FOUND' ? resolve() : reject(new RequestError(failure));
-    requests.submitQuery(
-      { type: 'get', id: 'holdfast:readiness-probe', stale: false },
-      timeoutMs,
-      { reply: () => resolve(), fail },
-      0,
-    );
+  const query = { type: 'get', id: 'holdfast:readiness-probe', stale: false } as const;
+  return answerTo<void>((target) => requests.submitQuery(query, timeoutMs, target, 0)).catch((error: RequestError) => {
+    if (error.code !== 'NOT_FOUND') throw error;
   });
 }
 

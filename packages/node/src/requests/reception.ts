@@ -12,6 +12,7 @@ import {
   RequestError,
   type RequestIdentity,
   type RequestSink,
+  type ViewQuery,
 } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
 import { legacyQueryFailure, legacyWriteFailure } from '../clients/size-limits.ts';
@@ -69,6 +70,12 @@ export class Reception implements RequestSink {
         (error) => reply.fail(replyNumber, failureOf(error)),
       );
     }
+  }
+
+  submitView(query: ViewQuery, timeoutMs: number, reply: ReplyTarget): void {
+    const failure = this.#ports.notReady();
+    if (failure !== undefined) reply.fail(0, failure);
+    else this.#ports.replica.requests.submitView(query, timeoutMs, reply);
   }
 
   /** A replica that is not ready does not know the version, and refuses the request itself. */

@@ -1,5 +1,12 @@
 import type { TokenSource } from '@holdfast/frontend';
-import { type Answers, type Failure, RequestError, type RequestSink, type TokenInfo } from '@holdfast/protocol';
+import {
+  type Answers,
+  answerTo,
+  type Failure,
+  RequestError,
+  type RequestSink,
+  type TokenInfo,
+} from '@holdfast/protocol';
 import type { MemberContext } from '../member/context.ts';
 import type { Failover } from './failover.ts';
 
@@ -35,18 +42,11 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
   };
 }
 
-function listIds(sink: RequestSink): Promise<Set<string>> {
-  return new Promise((resolve, reject) => {
-    sink.submitQuery(
-      { type: 'list-tokens' },
-      SYNC_TIMEOUT_MS,
-      {
-        reply: (_number, _operation, answer) => resolve(new Set((answer as Answers['list-tokens']).items.map(idOf))),
-        fail: (_number, failure) => reject(new RequestError(failure)),
-      },
-      0,
-    );
-  });
+async function listIds(sink: RequestSink): Promise<Set<string>> {
+  const { items } = await answerTo<Answers['list-tokens']>((target) =>
+    sink.submitQuery({ type: 'list-tokens' }, SYNC_TIMEOUT_MS, target, 0),
+  );
+  return new Set(items.map(idOf));
 }
 
 /** A name can be used again. */

@@ -16,7 +16,7 @@ const sizeCommands = { list: Buffer.from('llen'), zset: Buffer.from('zcard') };
 
 /** One linearizable read. */
 export async function readSizes(requester: Requester, queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
-  const isForwarding = (): boolean => requester.service.state.isForwarding?.() === true;
+  const isForwarding = (): boolean => requester.service.failover.isForwarding;
   if (!isForwarding()) {
     try {
       return await readView(requester, (view) => new Map(queues.map((queue) => [queue, sizeIn(view, queue)])));

@@ -98,7 +98,7 @@ export async function allKeys(database: Database, search: Search): Promise<Encod
     }
     count += 1;
   };
-  const isLocal = database.requester.service.state.isForwarding?.() !== true;
+  const isLocal = !database.requester.service.failover.isForwarding;
   if (search.type === undefined && isLocal) await visitLocalKeys(database, search, add);
   else {
     for await (const items of pagesOf(database, search)) {

@@ -1,6 +1,6 @@
 /** Commands on strings. */
 
-import { limits } from '@holdfast/protocol';
+import { limits, textAt } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { tooLong } from '../execution/problems.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -60,19 +60,25 @@ function set(keyspace: Keyspace, call: Call): Reply {
 
 function plainSet(call: Call): Call['plainSet'] {
   if (call.args.length === 3) return { value: call.bytes(2), ttlMs: undefined };
-  const unit = call.args.length === 5 ? call.word(3) : '';
+  const unit = call.args.length === 5 ? textOf(call.bytes(3)).toUpperCase() : '';
   return unit === 'EX' || unit === 'PX'
-    ? plainSetFor(call.bytes(2), call.word(4), unit === 'EX' ? 1_000 : 1)
+    ? plainSetFor(call.bytes(2), call.bytes(4), unit === 'EX' ? 1_000 : 1)
     : undefined;
 }
 
 function plainSetex(call: Call): Call['plainSet'] {
-  return plainSetFor(call.bytes(3), call.word(2), 1_000);
+  return plainSetFor(call.bytes(3), call.bytes(2), 1_000);
 }
 
 /** Nine digits of seconds are within the limit of a time to live. */
-function plainSetFor(value: Buffer, time: string, unitMs: number): Call['plainSet'] {
+function plainSetFor(value: Buffer, digits: Buffer, unitMs: number): Call['plainSet'] {
+  const time = textOf(digits);
   return /^[1-9]\d{0,8}$/.test(time) ? { value, ttlMs: Number(time) * unitMs } : undefined;
+}
+
+/** Cheaper than `Call.word` for short arguments. */
+function textOf(bytes: Buffer): string {
+  return textAt(bytes, 0, bytes.length) ?? '';
 }
 
 function setWithTime(unit: TimeUnit): KeyCommand['run'] {

@@ -1,4 +1,4 @@
-import type { RequestService } from '@holdfast/frontend';
+import { type RequestService, writeCost } from '@holdfast/frontend';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { Waiters } from '../blocking/waiters.ts';
 import { type BlockingPop, Call } from '../commands/call.ts';
@@ -9,13 +9,13 @@ import type { Dispatcher } from '../execution/dispatcher.ts';
 import { Abort } from '../execution/interruptions.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import { LateWrite, OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
-import type { Outcome, Unit } from '../execution/unit.ts';
+import { areReads, type Outcome, type Unit } from '../execution/unit.ts';
 import type { Publication } from '../messages/channels.ts';
 import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
-import { CommandMeter } from './command-meter.ts';
+import { CommandMeter, type MeteredCommand } from './command-meter.ts';
 import { halfCloseMs } from './redis-sender.ts';
 import { authorize, needsQuorum, noQuorum, whyNot } from './refusal.ts';
 import { RepeatGuard } from './repeat-guard.ts';
@@ -68,9 +68,14 @@ export class CommandRouter {
     return this.#replies.length === 0 && this.#next === undefined && this.waiter === undefined;
   }
 
+  /** The commands that are taken next have just been read from the socket. */
+  onRead(): void {
+    this.#meter.takenAtMs = this.#session.sender.lastReadAtMs;
+  }
+
   /** Starts the pipeline's next run. */
   advance(isClientGone: boolean): void {
-    this.#meter.endBatch();
+    this.#meter.takenAtMs = Number.NaN;
     if (isClientGone) {
       this.#pipeline.skipReads();
       this.waiter?.cancel();
@@ -85,7 +90,7 @@ export class CommandRouter {
 
   /** Starts the command that waited for the earlier replies, if they have been sent. */
   onFlushed(): void {
-    this.#meter.endBatch();
+    this.#meter.takenAtMs = Number.NaN;
     const next = this.#next;
     if (next !== undefined && this.#replies.length === 0) {
       this.#next = undefined;
@@ -107,7 +112,7 @@ export class CommandRouter {
 
   /** Handles the request that the reader returned last. */
   take(args: readonly Buffer[]): void {
-    const [name = Buffer.alloc(0)] = args;
+    const name = args[0] ?? Buffer.alloc(0);
     const command = commandOf(name);
     this.#session.tracker?.onRequest(command?.name);
     this.#meter.received(command?.name, this.#reader.requestBytes);
@@ -216,7 +221,7 @@ export class CommandRouter {
       this.#alone(async () => inParts(call), [call]);
     } else {
       const calls = [call];
-      this.#enter(calls, undefined, requestBytes, this.#open(requestBytes, calls));
+      this.#enter(calls, undefined, requestBytes, this.#open(this.#meter.start(calls)));
     }
   }
 
@@ -224,16 +229,15 @@ export class CommandRouter {
   #block(call: Call, pop: BlockingPop): void {
     if (call.hasTooManyKeys) throw pastKeyLimit();
     const { requestBytes: sizeBytes } = this.#reader;
-    let { arrival } = this.#meter;
+    let command = this.#meter.start([call]);
     const onWake = (): void => {
-      this.#meter.endBatch();
-      arrival = this.#meter.arrival;
+      this.#meter.takenAtMs = Number.NaN;
+      command = this.#meter.start([call]);
     };
     const onDone = (reply: Reply | undefined): void => {
       this.waiter = undefined;
-      this.#meter.endBatch();
       if (reply === undefined) this.#session.close();
-      else this.#open(sizeBytes, [call], false, arrival)(reply);
+      else this.#open(command)(reply);
     };
     this.#next = () => {
       this.waiter = this.#ports.waiters.add({
@@ -265,7 +269,7 @@ export class CommandRouter {
   #execute(transaction: Transaction): void {
     const { calls, watched, sizeBytes, refusal } = transaction;
     if (!transaction.hasDeferred && refusal === undefined) {
-      const settle = this.#open(sizeBytes, calls);
+      const settle = this.#open(this.#meter.start(calls, sizeBytes));
       this.#enter(calls, watched, sizeBytes, (result) => settle(transaction.replyOf(result)));
       return;
     }
@@ -318,6 +322,7 @@ export class CommandRouter {
       version: this.#session.version,
       tracking: tracked?.tracking,
       sizeBytes,
+      cost: areReads(calls) ? 0 : writeCost(sizeBytes),
       receivedAtMs: this.#session.sender.commandAtMs,
       settle,
     });
@@ -334,28 +339,19 @@ export class CommandRouter {
 
   /** Its reply comes before the messages that it causes. */
   #await(run: () => Promise<Reply>, calls?: Unit['calls'], isAlone = false): void {
-    const settle = this.#open(this.#reader.requestBytes, calls, isAlone);
+    const settle = this.#open(this.#meter.start(calls), isAlone);
     run().then(settle, (error) => settle(replyErrorOf(error, false)));
   }
 
-  /**
-   * Reserves the position of the current command's reply, and returns the function that fills it.
-   * @param calls for the slow log, which leaves out commands without them
-   */
-  #open(
-    sizeBytes: number,
-    calls: Unit['calls'] | undefined,
-    isAlone = false,
-    arrival = this.#meter.arrival,
-  ): (reply: Reply) => void {
-    const slot = this.#replies.open(this.#session.version, sizeBytes);
-    const { current } = this.#meter;
+  /** Reserves the position of the current command's reply, and returns the function that fills it. */
+  #open(command: MeteredCommand, isAlone = false): (reply: Reply) => void {
+    const slot = this.#replies.open(this.#session.version, command.queuedBytes + command.receivedBytes);
     const writes = this.#repeats.opened();
     return (reply) => {
       this.#repeats.settled(writes, reply);
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;
-      this.#replies.settle(slot, reply, this.#meter.completed(current, arrival, calls, sizeBytes, reply));
+      this.#replies.settle(slot, reply, this.#meter.replied(reply, command));
       if (!(reply instanceof OutcomeUnknown || reply instanceof LateWrite)) return;
       this.discard();
       this.#session.close();
@@ -363,6 +359,6 @@ export class CommandRouter {
   }
 
   #answer(reply: Reply): void {
-    this.#replies.add(reply, this.#session.version, this.#meter.replied(this.#meter.current, reply));
+    this.#replies.add(reply, this.#session.version, this.#meter.replied(reply));
   }
 }

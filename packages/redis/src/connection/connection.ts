@@ -219,6 +219,7 @@ export class Connection implements ClientSession, BufferHolder {
   /** Writes the replies that are there, as far as none before them is missing. */
   flush(writer: ReplyWriter): void {
     if (this.#isClosed) return;
+    this.#ports.requests.recorder.flush();
     const pending = this.#replies.length;
     this.#drain(writer);
     if (this.tracker !== undefined) {
@@ -251,15 +252,18 @@ export class Connection implements ClientSession, BufferHolder {
   #received(sizeBytes: number): void {
     const { resources } = this.#ports.requests;
     const overheadBefore = this.#commandOverheadBytes;
+    this.#router.onRead();
     this.#readOn();
     resources.memory.allocated(sizeBytes + this.#commandOverheadBytes - overheadBefore);
   }
 
   #readOn(): void {
+    let isStarved = false;
     try {
       for (let count = 1; this.#mayRead(); count += 1) {
         this.#socket.reader.isTrusted = this.principal !== undefined;
         const args = this.#socket.reader.next();
+        isStarved = args === undefined;
         if (args === undefined) break;
         if (args.length > 0) this.#take(args);
         if (count === abandonedPerTurn && this.#socket.isClosed) this.#yieldTurn();
@@ -271,7 +275,7 @@ export class Connection implements ClientSession, BufferHolder {
     }
     const { isCatchingUp } = this.#ports.requests.pauses;
     if (!isCatchingUp) this.#backlogBytes = 0;
-    this.#socket.regulate(this.#mayRead(), isCatchingUp);
+    this.#socket.regulate(isStarved, isCatchingUp);
     if (!this.#socket.isCongested) this.#router.advance(this.#socket.isClosed);
   }
 

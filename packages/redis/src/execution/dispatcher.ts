@@ -1,6 +1,13 @@
 import { PassingMap, Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
-import { describe, type EffectsAnswer, isRequestError, limits, RequestError } from '@holdfast/protocol';
+import {
+  describe,
+  type EffectsAnswer,
+  isRequestError,
+  limits,
+  type RefreshAnswer,
+  RequestError,
+} from '@holdfast/protocol';
 import { deleteMany } from '../commands/many-keys.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { decodeOutput, encodeInput } from './codec.ts';
@@ -8,9 +15,9 @@ import { Abort, ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
 import { LargeRuns } from './large-runs.ts';
 import { afterPause, mustPause } from './pacing.ts';
-import { plainRefresh, refreshTtl } from './plain-expiry.ts';
-import { forwardGet, getStrings, mayReadMuch, plainGets } from './plain-gets.ts';
-import { plainStores, setString } from './plain-strings.ts';
+import { plainRefresh } from './plain-expiry.ts';
+import { forwardGet, LocalGets, mayReadMuch, plainGets } from './plain-gets.ts';
+import { plainStores } from './plain-strings.ts';
 import { isOwnFault, isResultDropped, LateWrite, OutcomeUnknown, pastByteLimit, replyErrorOf } from './problems.ts';
 import { readView, writeEffects } from './requests.ts';
 import { executeRun } from './run.ts';
@@ -22,7 +29,7 @@ export const runUnits = new Threshold('redis.runUnits', 1_024, [1, 4]);
 export const runBytes = new Threshold('redis.runBytes', 524_288, [16, 256]);
 
 /** Consecutive units of one connection. */
-interface Run {
+export interface Run {
   readonly requester: Requester;
   readonly units: readonly Unit[];
   readonly sizeBytes: number;
@@ -32,6 +39,7 @@ interface Run {
 }
 
 const succeeded: Outcome = { reply: ok };
+const oneSucceeded = [succeeded];
 
 /** Decides where a run is executed, for all connections of a node. */
 export class Dispatcher {
@@ -62,33 +70,35 @@ export class Dispatcher {
 
   #write(run: Run): void {
     const { requester, units, done } = run;
-    const refresh = plainRefresh(requester, units);
-    if (refresh !== undefined) {
-      refreshTtl(
-        requester,
-        refresh,
-        (reply) => done([{ reply }]),
-        () => this.#sendToLeader(run),
-      );
-      return;
-    }
     const stores = plainStores(units);
-    if (stores?.length === 1 && stores[0] !== undefined) setString(requester, stores[0], (reply) => done([{ reply }]));
-    else if (stores === undefined) this.#sendToLeader(run);
+    const write = stores?.length === 1 ? stores[0] : plainRefresh(requester, units);
+    if (write !== undefined) {
+      requester.send(write, {
+        reply: (_, __, answer) => done(stores ? oneSucceeded : [{ reply: Number((answer as RefreshAnswer).isFound) }]),
+        fail: (_, failure) => this.#writeFailed(run, new RequestError(failure), stores === undefined),
+      });
+    } else if (stores === undefined) this.#sendToLeader(run);
     else {
       writeEffects(requester, stores).then(
         () => done(units.map(() => succeeded)),
-        (error) => (isOwnFault(error) ? this.#sendToLeader(run) : done(failed(units, error))),
+        (error) => this.#writeFailed(run, error, true),
       );
     }
   }
 
+  /** @param mayExecute if the commands themselves were refused, executing them gives the replies */
+  #writeFailed(run: Run, error: unknown, mayExecute: boolean): void {
+    if (mayExecute && isOwnFault(error)) this.#sendToLeader(run);
+    else run.done(failed(run.units, error));
+  }
+
   #get(run: Run, ids: readonly string[], mayForward = true): void {
     const { requester, units, done } = run;
-    getStrings(requester, ids, done, (_, failure) => {
+    const gets = new LocalGets(requester, ids, done, (_, failure) => {
       if (mayForward && readsOnLeader(requester)) this.#forward(run, ids);
       else done(failed(units, new RequestError(failure)));
     });
+    requester.send(gets, gets);
   }
 
   /** @param ids of a run of GETs */
@@ -224,8 +234,8 @@ export async function executeOnLeader(requester: Requester, units: readonly Unit
 }
 
 /** While the local replica is unavailable, reads are executed like writes. */
-function readsOnLeader({ service: { state } }: Requester): boolean {
-  return state.isForwarding?.() === true;
+function readsOnLeader({ service }: Requester): boolean {
+  return service.failover.isForwarding;
 }
 
 function failed(units: readonly Unit[], error: unknown): Outcome[] {

@@ -1,10 +1,10 @@
-import { type Requester, type RequestService, type Share, writeCost } from '@holdfast/frontend';
+import type { Requester, RequestService, Share } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
-import { type Dispatcher, runBytes, runUnits } from './dispatcher.ts';
+import { type Dispatcher, type Run, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
 import { Overloaded } from './problems.ts';
 import type { RunHistory } from './slow-runs.ts';
-import { isRead, type Outcome, type Unit } from './unit.ts';
+import type { Outcome, Unit } from './unit.ts';
 
 const discarded: Outcome = {
   reply: new ReplyError('ERR not executed: the outcome of an earlier command is unknown, and nothing was written'),
@@ -22,16 +22,14 @@ function onlyReadsKeys({ calls }: Unit): boolean {
 interface QueuedUnit extends Unit {
   readonly requester: Requester;
   readonly sizeBytes: number;
+  /** See `writeCost`. 0 for a read, which needs no admission. */
+  readonly cost: number;
   readonly receivedAtMs: number;
   readonly settle: (outcome: Outcome) => void;
 }
 
 function isOverloaded({ reply }: Outcome): boolean {
   return reply instanceof Overloaded;
-}
-
-function costOf(unit: QueuedUnit): number {
-  return isRead(unit) ? 0 : writeCost(unit.sizeBytes);
 }
 
 /**
@@ -45,6 +43,7 @@ export class Pipeline implements Share, RunHistory {
   readonly #dispatcher: Dispatcher;
   readonly #service: RequestService;
   #queue: QueuedUnit[] = [];
+  #run: Run | undefined;
   /** The length of the run in flight. */
   #running = 0;
   /** Of the units behind that run. */
@@ -77,7 +76,7 @@ export class Pipeline implements Share, RunHistory {
   /** Starts the next run, unless one is in flight. */
   advance(isAlone = false): void {
     const first = this.#queue[0];
-    if (first === undefined) this.#service.admission.setWaiting(this, false);
+    if (first === undefined) this.#setWaiting(false);
     else if (this.#running === 0) this.#start(first, isAlone);
   }
 
@@ -85,36 +84,41 @@ export class Pipeline implements Share, RunHistory {
     const { admission } = this.#service;
     const { requester } = first;
     const units = [first];
-    let { sizeBytes } = first;
-    let cost = costOf(first);
-    const room = admission.roomOf(this);
+    let { sizeBytes, cost } = first;
+    const room = this.#waitingCost === 0 ? Number.POSITIVE_INFINITY : admission.roomOf(this);
     for (const unit of this.#queue) {
       if (unit === first) continue;
       const isFull = isAlone || runUnits.isReachedBy(units.length) || runBytes.isExceededBy(sizeBytes + unit.sizeBytes);
       if (isFull || cost >= room || unit.requester !== requester) break;
       units.push(unit);
       sizeBytes += unit.sizeBytes;
-      cost += costOf(unit);
+      cost += unit.cost;
     }
     if (requester.sender !== undefined) requester.sender.receivedAtMs = first.receivedAtMs;
     this.#running = units.length;
     this.#waitingBytes -= sizeBytes;
     this.#waitingCost -= cost;
-    admission.setWaiting(this, cost >= room);
-    admission.start(this, cost);
-    const done = (outcomes: readonly Outcome[]): void => {
-      // Redis under overload is slow and refuses nothing, and applications are written for that.
-      const mustWait = outcomes.every(isOverloaded) && !this.#isAbandoned && !this.#service.closing.aborted;
-      if (mustWait) this.#service.clock.after(retryAfterMs, submit);
-      else this.#done(outcomes);
-    };
-    const submit = (): void => this.#dispatcher.submit({ requester, units, sizeBytes, done, history: this });
-    submit();
+    this.#setWaiting(cost >= room);
+    if (cost > 0) admission.start(this, cost);
+    this.#run = { requester, units, sizeBytes, done: this.#onOutcomes, history: this };
+    this.#dispatcher.submit(this.#run);
+  }
+
+  /** Redis under overload is slow and refuses nothing, and applications are written for that. */
+  readonly #onOutcomes = (outcomes: readonly Outcome[]): void => {
+    const { clock, closing } = this.#service;
+    const mustWait = outcomes.every(isOverloaded) && !this.#isAbandoned && !closing.aborted;
+    if (mustWait) clock.after(retryAfterMs, () => this.#dispatcher.submit(this.#run as Run));
+    else this.#done(outcomes);
+  };
+
+  #setWaiting(isWaiting: boolean): void {
+    if (isWaiting !== this.isWaiting) this.#service.admission.setWaiting(this, isWaiting);
   }
 
   #countWaiting(unit: QueuedUnit, sign: 1 | -1): void {
     this.#waitingBytes += sign * unit.sizeBytes;
-    this.#waitingCost += sign * costOf(unit);
+    this.#waitingCost += sign * unit.cost;
   }
 
   /** Settles units that were taken from behind the run in flight. */
@@ -135,21 +139,21 @@ export class Pipeline implements Share, RunHistory {
   /** Refuses the units that are not in flight. */
   discard(): void {
     this.#isAbandoned = true;
-    this.#service.admission.setWaiting(this, false);
+    this.#setWaiting(false);
     this.#drop(this.#queue.splice(this.#running), discarded);
   }
 
   #done(outcomes: readonly Outcome[]): void {
     const last = this.#queue[outcomes.length - 1];
     // A read that went to the leader with writes may have exceeded the limits of the log. Alone, it runs locally.
-    const repeatsLast =
-      this.#running > 1 && outcomes.at(-1)?.reply instanceof Abort && last !== undefined && isRead(last);
+    const repeatsLast = this.#running > 1 && outcomes.at(-1)?.reply instanceof Abort && last?.cost === 0;
     const count = outcomes.length - Number(repeatsLast);
     this.#account(count, outcomes[0]?.reply instanceof ReplyError);
     let units = this.#queue;
     if (count === units.length) this.#queue = [];
     else units = units.splice(0, count);
     this.#dispatcher.openUnits -= units.length;
+    this.#run = undefined;
     this.#running = 0;
     let at = 0;
     for (const outcome of outcomes) units[at++]?.settle(outcome);
@@ -162,8 +166,8 @@ export class Pipeline implements Share, RunHistory {
     for (let at = 0; at < this.#running; at += 1) {
       const unit = this.#queue[at] as QueuedUnit;
       if (at >= count) this.#countWaiting(unit, 1);
-      else if (!hasFailed) servedCost += costOf(unit);
+      else if (!hasFailed) servedCost += unit.cost;
     }
-    this.#service.admission.finish(this, this.inFlight, servedCost);
+    if (this.inFlight > 0) this.#service.admission.finish(this, this.inFlight, servedCost);
   }
 }

@@ -1,8 +1,6 @@
 /** An unconditional EXPIRE or PEXPIRE, the most frequent write of a session store. The leader need not execute it. */
 import type { Requester } from '@holdfast/frontend';
-import { type RefreshAnswer, type RefreshCommand, RequestError, refreshSince } from '@holdfast/protocol';
-import type { Reply } from '../protocol/reply.ts';
-import { isOwnFault, replyErrorOf } from './problems.ts';
+import { type RefreshCommand, refreshSince } from '@holdfast/protocol';
 import { plainCall, type Unit } from './unit.ts';
 
 /** Undefined unless the run is one such command, and the cluster supports it. */
@@ -12,21 +10,4 @@ export function plainRefresh({ service }: Requester, units: readonly Unit[]): Re
   if (call === undefined || ttlMs === undefined) return undefined;
   // The request may be forwarded to any member, so the check of the local replica comes too late.
   return service.state.committed().version >= refreshSince ? { type: 'refresh', id: call.key, ttlMs } : undefined;
-}
-
-/** @param onRefused nothing was written, and executing the command gives the reply */
-export function refreshTtl(
-  requester: Requester,
-  command: RefreshCommand,
-  done: (reply: Reply) => void,
-  onRefused: () => void,
-): void {
-  requester.send(command, {
-    reply: (_, __, answer) => done((answer as RefreshAnswer).isFound ? 1 : 0),
-    fail(_, failure) {
-      const error = new RequestError(failure);
-      if (isOwnFault(error)) onRefused();
-      else done(replyErrorOf(error, false));
-    },
-  });
 }

@@ -3,18 +3,19 @@ import type { Requester } from '@holdfast/frontend';
 import {
   type Failure,
   legacyLimits,
+  type Operation,
   passingCopy,
   type QueryView,
   type ReplyTarget,
   RequestError,
   type Session,
+  type ViewQuery,
 } from '@holdfast/protocol';
 import { encodeBulk } from '../protocol/encoded-bulk.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { decodeText, headBytesOf } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
 import { replyErrorOf, wrongType } from './problems.ts';
-import { historyOf } from './requests.ts';
 import { sliceBytes } from './run.ts';
 import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
 
@@ -25,35 +26,51 @@ const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
 /** The keys of the units. Undefined unless all are GETs. */
 export function plainGets(units: readonly Unit[]): string[] | undefined {
-  const ids: string[] = [];
-  for (const unit of units) {
-    const call = plainCall(unit);
-    if (call?.isGet !== true) return undefined;
-    ids.push(call.key);
-  }
-  return ids;
+  return units.every(isPlainGet) ? units.map(keyOf) : undefined;
 }
 
-/** Reads the first keys, at least one, from the local replica. */
-export function getStrings(
-  requester: Requester,
-  ids: readonly string[],
-  done: OnOutcomes,
-  fail: ReplyTarget['fail'],
-): void {
-  const read = (view: QueryView): Outcome[] => readStrings(view, ids);
-  const history = historyOf(requester);
-  requester.send(
-    { type: 'view', stale: false, commands: ids.length, history, ids, hasFallback: true, failureIn, read },
-    {
-      reply(_, __, answer) {
-        const outcomes = answer as Outcome[];
-        for (const outcome of outcomes) requester.service.meter.countLookup(outcome !== absent);
-        done(outcomes);
-      },
-      fail,
-    },
-  );
+const isPlainGet = (unit: Unit): boolean => plainCall(unit)?.isGet === true;
+const keyOf = ({ calls }: Unit): string => calls[0]?.key ?? '';
+
+/** Reads the first keys, at least one, from the local replica. It is both the query and the target of its answer. */
+export class LocalGets implements ViewQuery, ReplyTarget {
+  readonly type = 'view';
+  readonly stale = false;
+  readonly hasFallback = true;
+  readonly failureIn = failureIn;
+  readonly commands: number;
+  readonly ids: readonly string[];
+  readonly history: Requester['history'];
+  readonly fail: ReplyTarget['fail'];
+  readonly #requester: Requester;
+  readonly #done: OnOutcomes;
+
+  constructor(requester: Requester, ids: readonly string[], done: OnOutcomes, fail: ReplyTarget['fail']) {
+    this.commands = ids.length;
+    this.ids = ids;
+    this.history = requester.history;
+    this.fail = fail;
+    this.#requester = requester;
+    this.#done = done;
+  }
+
+  read(view: QueryView): Outcome[] {
+    const outcomes: Outcome[] = [];
+    let sizeBytes = 0;
+    for (const id of this.ids) {
+      const data = view.readValue(id);
+      outcomes.push(data === null ? absent : { reply: data === undefined ? new ReplyError(wrongType) : replyOf(data) });
+      sizeBytes += data?.length ?? 0;
+      if (sliceBytes.isExceededBy(sizeBytes)) break;
+    }
+    return outcomes;
+  }
+
+  reply(_number: number, _operation: Operation, answer: object): void {
+    const outcomes = answer as Outcome[];
+    for (const outcome of outcomes) this.#requester.service.meter.countLookup(outcome !== absent);
+    this.#done(outcomes);
+  }
 }
 
 /** The request metrics count a single GET like a native read. */
@@ -62,21 +79,9 @@ function failureIn(answer: object): Failure | undefined {
   return outcomes.length === 1 && outcomes[0] === absent ? notFound : undefined;
 }
 
-function readStrings(view: QueryView, ids: readonly string[]): Outcome[] {
-  const outcomes: Outcome[] = [];
-  let sizeBytes = 0;
-  for (const id of ids) {
-    const data = view.readValue(id);
-    outcomes.push(data === null ? absent : { reply: data === undefined ? new ReplyError(wrongType) : replyOf(data) });
-    sizeBytes += data?.length ?? 0;
-    if (sliceBytes.isExceededBy(sizeBytes)) break;
-  }
-  return outcomes;
-}
-
 /** Whether the connection's last read was large, or it has had none. Its GETs are then forwarded one by one. */
 export function mayReadMuch(requester: Requester): boolean {
-  return (historyOf(requester).readBytes ?? LARGE_READ_BYTES) >= LARGE_READ_BYTES;
+  return (requester.history.readBytes ?? LARGE_READ_BYTES) >= LARGE_READ_BYTES;
 }
 
 /**
@@ -90,7 +95,7 @@ export function forwardGet(
   done: OnOutcomes,
   fallBack?: () => void,
 ): void {
-  const history = historyOf(requester);
+  const { history } = requester;
   const query = { type: 'get', id: ids[0] as string, stale: false, skipsCollection: true } as const;
   requester.send(query, {
     reply(_, __, session) {

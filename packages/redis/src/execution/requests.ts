@@ -7,21 +7,13 @@ import { isResultDropped } from './problems.ts';
 export const timeoutMs = 3_000;
 
 const noOutput = new Uint8Array(0);
-const histories = new WeakMap<Requester, { readBytes: number | undefined }>();
 
 export function readView<T extends object>(
   requester: Requester,
   read: (view: StateView) => T,
   { stale = false, commands = 1 } = {},
 ): Promise<T> {
-  return requester.request({ type: 'view', stale, commands, history: historyOf(requester), read });
-}
-
-/** See `ViewQuery.history`. */
-export function historyOf(requester: Requester): { readBytes: number | undefined } {
-  const history = histories.get(requester) ?? { readBytes: undefined };
-  if (history.readBytes === undefined) histories.set(requester, history);
-  return history;
+  return requester.request({ type: 'view', stale, commands, history: requester.history, read });
 }
 
 /** For writes that depend on no state. Resolves once they are applied. */

@@ -37,6 +37,10 @@ export interface Outcome {
 export type OnOutcomes = (outcomes: readonly Outcome[]) => void;
 
 export function isRead({ calls }: Unit): boolean {
+  return areReads(calls);
+}
+
+export function areReads(calls: Unit['calls']): boolean {
   return calls.every((call) => call.isRead);
 }
 

@@ -55,7 +55,7 @@ export class ChangeFeed {
 
   unsubscribe(listener: ChangeListener): void {
     if (!this.#listeners.delete(listener) || this.#listeners.size > 0) return;
-    this.#observed?.observe?.(undefined);
+    this.#observed?.observe(undefined);
     this.#interval?.cancel();
     this.#deadline?.cancel();
     this.#observed = undefined;
@@ -77,7 +77,7 @@ export class ChangeFeed {
     const { state } = this.#requests;
     if (state === this.#observed) return;
     this.#observed = state;
-    this.revision = state.observe?.(this.#observer) ?? 0;
+    this.revision = state.observe(this.#observer);
     this.#report('missed');
   }
 
@@ -115,12 +115,12 @@ export class ChangeFeed {
   }
 
   /** False: some remain. A long sweep is not awaited, or a healthy replica would count as behind. */
-  #removeExpired(state: RequestService['state'], nowMs: number): Promise<boolean | undefined> {
+  #removeExpired(state: RequestService['state'], nowMs: number): Promise<boolean> {
     let timer: Timer | undefined;
     const late = new Promise<boolean>((resolve) => {
       timer = this.#requests.clock.after(changeLagMs.value / 3, () => resolve(false));
     });
-    return Promise.race([state.removeExpired?.(nowMs), late]).finally(() => timer?.cancel());
+    return Promise.race([state.removeExpired(nowMs), late]).finally(() => timer?.cancel());
   }
 
   #setDeadline(leftMs: number): void {

@@ -99,7 +99,6 @@ export class RequestReader {
       if (!this.isTrusted && count > this.#strangerArgumentsMax) {
         throw new ProtocolError('unauthenticated multibulk length');
       }
-      this.#arguments = [];
       this.#argumentsLeft = count;
       this.requestBytes = 0;
       this.isCut = false;

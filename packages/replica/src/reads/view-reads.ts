@@ -40,13 +40,17 @@ export class ViewReads {
   }
 
   serve(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits = {}): void {
+    if (query.ids?.length === 1 && !this.#ports.pacer.isBehind) this.#run(read, query, nowMs, waits);
+    else this.#pace(read, query, nowMs, waits);
+  }
+
+  #pace(read: WaitingRead, query: ViewQuery, nowMs: number, waits: ViewWaits): void {
     const { clock, machine, pacer } = this.#ports;
     const again = (): void => this.serve(read, query, nowMs, waits);
     const id = query.ids?.length === 1 ? query.ids[0] : undefined;
     // One value is paced by its own size, like a native read.
     if (id !== undefined) {
-      if (pacer.isBehind) pacer.lookUp(read, id, () => this.#run(read, query, nowMs, waits), again);
-      else this.#run(read, query, nowMs, waits);
+      pacer.lookUp(read, id, () => this.#run(read, query, nowMs, waits), again);
       return;
     }
     const expectedBytes = query.history?.readBytes ?? ASSUMED_BYTES;

@@ -1,0 +1,81 @@
+import type { Clock } from '@holdfast/base';
+import type { Mark, RequestMeter, SlowRequest } from '@holdfast/monitoring';
+import type { Principal } from '../principal.ts';
+
+export interface RecorderPorts {
+  readonly clock: Clock;
+  readonly meter: RequestMeter;
+  /** Runs at the end of this turn of the event loop. */
+  readonly soon: (run: () => void) => void;
+}
+
+export interface RequestDescription extends Pick<SlowRequest, 'protocol' | 'operation' | 'id' | 'script' | 'outcome'> {
+  readonly isWrite: boolean;
+}
+
+/** A request that has its reply, on any listener. */
+export interface MeteredRequest {
+  /** Undefined if it is not part of a client's traffic. */
+  readonly caller: Principal | undefined;
+  readonly startedAtMs: number;
+  /** Undefined if the slow log leaves it out. */
+  readonly start: Mark | undefined;
+  readonly receivedBytes: number;
+  readonly sentBytes: number;
+  /** What the slow log adds to its size, for the commands of a Redis transaction. */
+  readonly queuedBytes?: number;
+  readonly isError: boolean;
+  /** Adds it to the statistics of its operation or command. */
+  measure?(durationMs: number): void;
+  /** Called only for the few requests that enter the slow log. */
+  describe(): RequestDescription;
+}
+
+/** Records traffic, latency and slow requests. The requests whose replies are sent together share one clock reading. */
+export class Recorder {
+  readonly #ports: RecorderPorts;
+  #completed: MeteredRequest[] = [];
+  #isScheduled = false;
+
+  constructor(ports: RecorderPorts) {
+    this.#ports = ports;
+  }
+
+  add(request: MeteredRequest): void {
+    this.#completed.push(request);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#ports.soon(this.#endTurn);
+  }
+
+  /** For a listener that sends its replies before the end of the turn. */
+  flush(): void {
+    const completed = this.#completed;
+    if (completed.length === 0) return;
+    this.#completed = [];
+    const nowMs = this.#ports.clock.monotonicMs();
+    for (const request of completed) this.#record(request, nowMs);
+  }
+
+  readonly #endTurn = (): void => {
+    this.#isScheduled = false;
+    this.flush();
+  };
+
+  #record(request: MeteredRequest, nowMs: number): void {
+    const { caller, start, receivedBytes, sentBytes, queuedBytes = 0 } = request;
+    const durationMs = nowMs - request.startedAtMs;
+    request.measure?.(durationMs);
+    if (caller === undefined) return;
+    const { clock, meter } = this.#ports;
+    const counts = meter.traffic.of(caller);
+    counts.requests += 1;
+    counts.receivedBytes += receivedBytes;
+    counts.sentBytes += sentBytes;
+    if (request.isError) counts.errors += 1;
+    const sizeBytes = queuedBytes + receivedBytes + sentBytes;
+    if (start === undefined || !meter.slowLog.admits(caller, durationMs, sizeBytes, nowMs)) return;
+    const { isWrite, ...what } = request.describe();
+    meter.slowLog.add({ ...what, atMs: clock.wallMs(), caller, durationMs, sizeBytes }, start, isWrite);
+  }
+}
