@@ -22,8 +22,8 @@ export type Failure =
   | { readonly code: 'NO_QUORUM'; readonly problem: string }
   /** The node is starting, joining or stopping. Nothing was written. */
   | { readonly code: 'NOT_READY'; readonly problem: string }
-  /** The node's queues are full. Nothing was written; try again a little later. */
-  | { readonly code: 'OVERLOADED'; readonly problem: string }
+  /** The node's queues are full. Nothing was written; try again a little later. With `isShed`, reduce the load first. */
+  | { readonly code: 'OVERLOADED'; readonly problem: string; readonly isShed?: true }
   /** Too few nodes have free disk space. Nothing was written; reads, deletions and expiry still work. */
   | { readonly code: 'NO_SPACE'; readonly problem: string }
   | { readonly code: 'NOT_AUTHORISED'; readonly problem: string; readonly hint: string }

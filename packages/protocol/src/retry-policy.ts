@@ -54,16 +54,16 @@ export const quickWriteBytesMax = 16_384;
 const BACKOFF_MS_MIN = 10;
 const BACKOFF_MS_MAX = 200;
 
+/** Release 0.3.0 has no `isShed` field. It marks and recognizes a shed request by this prefix. */
 const NOT_EXECUTED = 'not executed: ';
 
 /** The refusal of a request that was shed. Retrying it at once would only add to the overload. */
 export function notExecuted(reason: string): Failure {
-  return { code: 'OVERLOADED', problem: NOT_EXECUTED + reason };
+  return { code: 'OVERLOADED', problem: NOT_EXECUTED + reason, isShed: true };
 }
 
-/** The text marks it, so that released clients see a code that they know. They retry it until their deadline. */
 export function isShed(failure: Failure): boolean {
-  return failure.code === 'OVERLOADED' && failure.problem.startsWith(NOT_EXECUTED);
+  return failure.code === 'OVERLOADED' && (failure.isShed ?? failure.problem.startsWith(NOT_EXECUTED));
 }
 
 /** What is known about the attempts of one write. */

@@ -3,6 +3,7 @@
 import { Fields } from '../bytes/fields.ts';
 import { decodeArray, encodeArray, type Packed } from '../bytes/pack.ts';
 import { type Failure, type FailureCode, hintFor } from '../errors.ts';
+import { isShed } from '../retry-policy.ts';
 
 type FieldKind = 'text' | 'integer' | 'integerOrNull' | 'texts';
 
@@ -45,6 +46,7 @@ export function encodeFailure(failure: Failure): Uint8Array {
     // A message may quote part of a string. A lone surrogate would make the whole frame undecodable.
     values.push(typeof value === 'string' ? value.toWellFormed() : value);
   }
+  if (isShed(failure)) values.push(true);
   return encodeArray(values);
 }
 
@@ -65,7 +67,10 @@ export function decodeFailure(body: Uint8Array): Failure {
   const read: [string, unknown][] = [['code', code]];
   // Values after the known ones come from a newer version and are left out: a failure must arrive in any case.
   for (const [name, kind] of Object.entries(failureFields[code])) read.push([name, fields[kind](name)]);
-  return Object.fromEntries(read) as unknown as Failure;
+  const failure = Object.fromEntries(read) as unknown as Failure;
+  return failure.code === 'OVERLOADED' && (values[2] === true || isShed(failure))
+    ? { ...failure, isShed: true }
+    : failure;
 }
 
 function isFailureCode(code: string): code is FailureCode {
