@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { freePort } from '../free-port.ts';
-import { sleep } from '../waiting.ts';
+import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
 import type { Deployment } from './deployment.ts';
 import type { Route } from './recipes.ts';
@@ -11,7 +11,8 @@ import { Findings, Visitor } from './visitor.ts';
 
 const visitorsEach = 2;
 const contendersEach = 3;
-const heldMs = 100;
+export const heldMs = 100;
+const longHoldShare = 0.2;
 
 /** One application on one route, with its users. */
 export class Cell {
@@ -21,7 +22,11 @@ export class Cell {
   /** Of the current event. */
   findings = new Findings();
   application!: Application;
+  /** Some requests hold the lock this long. */
+  longHoldMs = heldMs;
   #holders = 0;
+  /** The lock is held until a second request gets it. */
+  #isPinned = false;
   /** It stays when the application is replaced. */
   #port: number | undefined;
 
@@ -62,12 +67,10 @@ export class Cell {
   async prepare(): Promise<(signal: AbortSignal, pauseMs: number) => Promise<void>> {
     this.findings = new Findings();
     const visitors = await Promise.all(Array.from({ length: visitorsEach }, () => this.logIn()));
-    // PHP locks a session, so the contenders share one.
-    const jar = new CookieJar();
-    if (this.stack.hasLock) await this.application.site.logIn(jar, 'contender');
+    const request = await this.#lockRequest();
+    const lock = () => this.findings.attempt(request);
     return async (signal, pauseMs) => {
       const contenders = Array.from({ length: this.stack.hasLock ? contendersEach : 0 }, async () => {
-        const lock = () => this.findings.attempt(() => jar.fetch(`${this.application.origin}/lock`));
         for (; !signal.aborted; await sleep(pauseMs * Math.random())) await lock();
         // A holder that lost its connection keeps the lock until it expires.
         if (!(await lock()) && !(await lock())) throw new Error('lock stays taken');
@@ -77,10 +80,28 @@ export class Cell {
     };
   }
 
+  /** Resolves when a request holds the lock. The function that it returns takes the lock with another one. */
+  async holdLock(): Promise<() => Promise<unknown>> {
+    const request = await this.#lockRequest();
+    this.#isPinned = true;
+    const holding = this.findings.repeat(request);
+    await until('the lock is held', async () => this.#holders > 0, 60_000);
+    return () => Promise.all([holding, this.findings.repeat(request)]);
+  }
+
+  async #lockRequest(): Promise<() => Promise<unknown>> {
+    // PHP locks a session, so the contenders share one.
+    const jar = new CookieJar();
+    if (this.stack.hasLock) await this.findings.repeat(() => this.application.site.logIn(jar, 'contender'));
+    return () => jar.fetch(`${this.application.origin}/lock`);
+  }
+
   async #hold(): Promise<void> {
     this.#holders += 1;
     if (this.#holders > 1) this.findings.faults.push('lock held twice');
-    await sleep(heldMs);
+    this.#isPinned &&= this.#holders === 1;
+    do await sleep(Math.random() < longHoldShare ? this.longHoldMs : heldMs);
+    while (this.#isPinned);
     this.#holders -= 1;
   }
 }

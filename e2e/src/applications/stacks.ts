@@ -12,6 +12,13 @@ import type { Site } from './site.ts';
 
 export const lifetimeS = 120;
 
+/** The runner excuses it only if it also occurs on Valkey. No limitation excuses a loss. */
+interface Limitation {
+  readonly route: Route;
+  readonly event: EventName;
+  readonly fault: 'requests fail' | 'does not fail over';
+}
+
 export interface Stack {
   /** The recipes' code blocks that make up `file`. */
   readonly blocks: readonly string[];
@@ -27,8 +34,7 @@ export interface Stack {
   readonly hasLock?: boolean;
   /** Its recipe also hides the loss of a node from users. */
   readonly isSeamless?: boolean;
-  /** The events that it can fail, on Valkey too. */
-  readonly limitations?: Partial<Record<Route, readonly EventName[]>>;
+  readonly limitation?: Limitation;
 }
 
 const spring = (...blocks: string[]): Stack => ({
@@ -76,16 +82,18 @@ const express = (release: number, client: string, ...blocks: string[]): Stack =>
   command: () => [process.execPath, ...loader, fileURLToPath(new URL('express-main.ts', import.meta.url))],
 });
 
+const lettuce: Limitation = { route: 'sentinel', event: 'freeze', fault: 'does not fail over' };
+
 export const stacks = {
-  'Spring Session': { ...spring(), limitations: { sentinel: ['freeze'] } },
-  'Spring indexed': { ...spring('indexed'), limitations: { sentinel: ['freeze'] } },
+  'Spring Session': { ...spring(), limitation: lettuce },
+  'Spring indexed': { ...spring('indexed'), limitation: lettuce },
   'Spring on Jedis': spring('jedis'),
   Redisson: {
     blocks: ['redisson'],
     file: 'redisson.yaml',
     command: () => [...java, 'example.RedissonSessions'],
     hasLock: true,
-    limitations: { haproxy: ['drain'] },
+    limitation: { route: 'haproxy', event: 'drain', fault: 'requests fail' },
   },
   Django: python('django', 'django-engine'),
   'Flask-Session': { ...python('flask'), hasLock: true },
@@ -108,10 +116,10 @@ export const stacks = {
   'oauth2-proxy': {
     blocks: ['oauth2-proxy'],
     file: 'recipe.toml',
+    route: 'haproxy',
     command: (port) => oauth2ProxyCommand(`127.0.0.1:${port}`, lifetimeS),
     site: oauth2ProxySite,
     isSeamless: true,
-    limitations: { sentinel: ['freeze', 'quorum'] },
   },
   // With this expiry, a lock that a drain left behind would outlast the wait for it.
   phpredis: { ...php('phpredis'), replacements: { "expire', 10": "expire', 30" }, hasLock: true },

@@ -28,6 +28,15 @@ export class Findings {
       this.slowestMs = Math.max(this.slowestMs, performance.now() - startMs);
     }
   }
+
+  /** Repeats a request until it succeeds. */
+  async repeat<T>(request: () => Promise<T>): Promise<T> {
+    for (const untilMs = performance.now() + servedWithinMs; performance.now() < untilMs; await sleep(500)) {
+      const answer = await this.attempt(request);
+      if (answer !== undefined) return answer.result;
+    }
+    throw new Error('never recovers');
+  }
 }
 
 /** Logs in, changes the session and logs out, and knows all the time what the application has to know. */
@@ -57,7 +66,8 @@ export class Visitor {
       await this.change();
       await sleep(pauseMs * (0.5 + Math.random()));
       const isLoggedIn = await this.look();
-      if (isLoggedIn && Math.random() * changesPerSession >= 1) continue;
+      // The first session ends at once, so that even a short visit has a logout.
+      if (isLoggedIn && this.#left.length > 0 && Math.random() * changesPerSession >= 1) continue;
       if (isLoggedIn) await this.logOut();
       await this.logIn();
     }
@@ -66,7 +76,7 @@ export class Visitor {
   }
 
   async logIn(): Promise<void> {
-    await this.#served(() => {
+    await this.#findings.repeat(() => {
       this.#jar = new CookieJar();
       this.#expiresAtMs = performance.now() + this.#lifetimeMs;
       return this.#site.logIn(this.#jar, this.#user);
@@ -74,25 +84,25 @@ export class Visitor {
     this.#possible = new Set([null]);
   }
 
-  async change(): Promise<void> {
+  async change(how: 'attempt' | 'repeat' = 'attempt'): Promise<void> {
     const { change } = this.#site;
     if (change === undefined) return;
     this.#written += 1;
     const value = `${this.#written}`;
-    if (await this.#findings.attempt(() => change(this.#jar, value))) this.#possible.clear();
+    if (await this.#findings[how](() => change(this.#jar, value))) this.#possible.clear();
     this.#possible.add(value);
   }
 
   /** Checks the session, and returns whether it still exists. */
   async look(): Promise<boolean> {
-    const { user, values = [] } = await this.#served(() => this.#site.read(this.#jar));
+    const { user, values = [] } = await this.#findings.repeat(() => this.#site.read(this.#jar));
     if (!user && performance.now() < this.#expiresAtMs) this.#findings.faults.push('logged out');
     if (user && !values.every((value) => this.#possible.has(value))) this.#findings.faults.push('change lost');
     return Boolean(user);
   }
 
   async logOut(): Promise<void> {
-    await this.#served(() => this.#site.logOut(new CookieJar(this.#jar)));
+    await this.#findings.repeat(() => this.#site.logOut(new CookieJar(this.#jar)));
     this.#findings.logouts += 1;
     this.#left.push(this.#jar);
     await this.#mustBeOut(this.#jar, 'logout undone');
@@ -108,16 +118,7 @@ export class Visitor {
   }
 
   async #mustBeOut(jar: CookieJar, fault: string): Promise<void> {
-    const { user } = await this.#served(() => this.#site.read(new CookieJar(jar)));
+    const { user } = await this.#findings.repeat(() => this.#site.read(new CookieJar(jar)));
     if (user) this.#findings.faults.push(fault);
-  }
-
-  /** Repeats a request until it succeeds. */
-  async #served<T>(request: () => Promise<T>): Promise<T> {
-    for (const untilMs = performance.now() + servedWithinMs; performance.now() < untilMs; await sleep(500)) {
-      const answer = await this.#findings.attempt(request);
-      if (answer !== undefined) return answer.result;
-    }
-    throw new Error('never recovers');
   }
 }

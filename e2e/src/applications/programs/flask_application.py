@@ -29,7 +29,7 @@ def log_out():
 
 @app.get("/lock")
 def lock():
-    shared = Lock(app.config["SESSION_REDIS"], "flask", expire=10)
+    shared = Lock(app.config["SESSION_REDIS"], os.environ["PORT"], expire=10)
     # Each wait must be shorter than the client's timeout.
     while not shared.acquire(timeout=2):
         pass

@@ -10,21 +10,20 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import org.redisson.Redisson;
-import org.redisson.api.RClientSideCaching;
+import org.redisson.RedissonClientSideCaching;
 import org.redisson.api.RedissonClient;
 import org.redisson.api.options.ClientSideCachingOptions;
 import org.redisson.config.Config;
 
-/** Keeps each session as a JSON page in a bucket, and with Sentinel reads it through the client-side cache. */
+/** Keeps each session as a JSON page in a bucket, and reads it through the client-side cache. */
 public class RedissonSessions {
   private static final Duration LIFETIME = Duration.ofSeconds(Long.parseLong(System.getenv("LIFETIME_S")));
   private static RedissonClient redisson;
-  private static RClientSideCaching cache;
+  private static RedissonClientSideCaching cache;
 
   public static void main(String[] args) throws Exception {
-    var config = Config.fromYAML(new File("redisson.yaml"));
-    redisson = Redisson.create(config);
-    if (config.isSentinelConfig()) cache = redisson.getClientSideCaching(ClientSideCachingOptions.defaults());
+    redisson = Redisson.create(Config.fromYAML(new File("redisson.yaml")));
+    cache = (RedissonClientSideCaching) redisson.getClientSideCaching(ClientSideCachingOptions.defaults());
     var server = HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(System.getenv("PORT"))), 0);
     server.createContext("/", exchange -> {
       try (exchange) {
@@ -32,6 +31,8 @@ public class RedissonSessions {
         exchange.sendResponseHeaders(200, body.length);
         exchange.getResponseBody().write(body);
       } catch (Exception error) {
+        // The cache would keep a failed read.
+        cache.clearCache(keyOf(exchange));
         error.printStackTrace();
       }
     });
@@ -39,9 +40,13 @@ public class RedissonSessions {
     server.start();
   }
 
+  private static String keyOf(HttpExchange exchange) {
+    return "redisson:" + exchange.getRequestHeaders().getFirst("Cookie");
+  }
+
   private static String serve(HttpExchange exchange) throws Exception {
     var path = exchange.getRequestURI().getPath().split("/", -1);
-    var key = "redisson:" + exchange.getRequestHeaders().getFirst("Cookie");
+    var key = keyOf(exchange);
     var session = redisson.<String>getBucket(key);
     switch (path[1]) {
       case "login" -> {
@@ -52,7 +57,7 @@ public class RedissonSessions {
       case "keep" -> session.set(session.get().replaceAll("\\[.*]", "[\"" + path[2] + "\"]"), LIFETIME);
       case "logout" -> session.delete();
       case "lock" -> {
-        var lock = redisson.getLock("redisson:lock");
+        var lock = redisson.getLock("redisson:lock:" + System.getenv("PORT"));
         lock.lock();
         try {
           URI.create(System.getenv("HELD_URL")).toURL().openStream().close();
@@ -69,7 +74,6 @@ public class RedissonSessions {
 
   /** Invalidations are asynchronous, so the cache gets ten seconds to agree with the store. */
   private static String cached(String key, String stored) throws InterruptedException {
-    if (cache == null) return stored;
     var bucket = cache.<String>getBucket(key);
     for (int tries = 0; tries < 100 && !Objects.equals(bucket.get(), stored); tries++) Thread.sleep(100);
     // A miss goes to the store.
