@@ -8,6 +8,7 @@ const CLOSE_WITHIN_MS = 10_000;
 export default class ClosingLine extends mocha.reporters.Spec {
   /** The time that each file's tests and hooks took. */
   #fileMs = {};
+  #skipped = [];
 
   constructor(runner, options) {
     super(runner, options);
@@ -15,6 +16,7 @@ export default class ClosingLine extends mocha.reporters.Spec {
       this.#fileMs[file] = (this.#fileMs[file] ?? 0) + duration;
     };
     runner.on('test end', add).on('hook end', add);
+    runner.on('pending', (test) => this.#skipped.push(test.fullTitle()));
   }
 
   epilogue() {
@@ -26,7 +28,7 @@ export default class ClosingLine extends mocha.reporters.Spec {
       if (countsPath === undefined) console.log(`${passes} passed, ${failures} failed, ${pending} skipped`);
     };
     const failed = this.failures.map((test) => `${test.fullTitle()}\n${test.err?.stack}`);
-    const counts = { passes, failures, pending, failed, fileMs: this.#fileMs };
+    const counts = { passes, failures, pending, failed, skipped: this.#skipped, fileMs: this.#fileMs };
     if (countsPath !== undefined) appendFileSync(countsPath, `${JSON.stringify(counts)}\n`);
     close();
     // A run that never ends tells nobody anything. Where nothing is left open, this timer keeps no process alive.

@@ -20,7 +20,10 @@ const sensitive = 'client|transport';
 /** The other packages start nodes in the test process, on ephemeral ports. */
 const others = [`packages/!(simulation|cli|${pure}|${sensitive})`];
 /** The scenarios with such nodes. The rest start processes on ports from `e2e/src/free-port.ts`. */
-const embedded = ['e2e/test/@(outage|readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
+const embedded = ['e2e/test/@(readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
+/** Each starts whole clusters, so they run last, and beside nothing but each other. */
+const smokeTests = 'e2e/test/smoke.test.ts';
+const SMOKE_LANES = 2;
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [
   'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|measured|recovery|replacement).test.ts',
@@ -76,7 +79,7 @@ const SLOWEST_FILES = 20;
 const FAILURE_CHARACTERS = 1_500;
 
 function processTests(initials) {
-  return { name: `e2e ${initials}`, args: [`e2e/test/**/${initials}*.test.ts`, ...without(embedded)] };
+  return { name: `e2e ${initials}`, args: [`e2e/test/**/${initials}*.test.ts`, ...without([...embedded, smokeTests])] };
 }
 
 function without(files) {
@@ -94,11 +97,11 @@ const held = [];
 let isPrinting = false;
 
 /** One run at a time prints as it goes. The output of the others follows in one piece. */
-async function run({ name, program = 'mocha', args, niceness = 0 }) {
+async function run({ name, program = 'mocha', args, niceness = 0, lane }) {
   const isLive = !isPrinting;
   isPrinting = true;
   const stdio = isLive ? 'inherit' : ['ignore', 'pipe', 'pipe'];
-  const env = { ...process.env, HOLDFAST_TEST_COUNTS: countsPath };
+  const env = { ...process.env, HOLDFAST_TEST_COUNTS: countsPath, HOLDFAST_TEST_LANE: lane };
   const words = program === 'mocha' ? [...asked, ...args] : args;
   const startS = process.uptime();
   const child = spawn(join(root, 'node_modules', '.bin', program), words, { cwd: root, stdio, env });
@@ -133,6 +136,8 @@ async function runLong() {
   const shared = rest(queue);
   const starts = [drain(rest(inProcess), 0), Promise.resolve(), Promise.resolve()];
   await Promise.all(starts.map((start) => start.then(() => drain(shared, BACKGROUND_NICENESS))));
+  const lanes = Array.from({ length: SMOKE_LANES }, (_, index) => `${index}/${SMOKE_LANES}`);
+  await Promise.all(lanes.map((lane) => run({ name: `smoke ${lane}`, args: [smokeTests], lane })));
 }
 
 function printTimes(counts) {
@@ -158,6 +163,7 @@ const counts = lines.map((line) => JSON.parse(line));
 const total = (name) => counts.reduce((sum, count) => sum + count[name], 0);
 printTimes(counts);
 // The runs print one after the other, so their own reports may be thousands of lines up.
+for (const title of counts.flatMap(({ skipped }) => skipped)) console.log(`skipped: ${title}`);
 for (const failure of counts.flatMap(({ failed }) => failed))
   console.log(`FAILED: ${failure.slice(0, FAILURE_CHARACTERS)}`);
 console.log(`${total('passes')} passed, ${total('failures')} failed, ${total('pending')} skipped`);

@@ -1,14 +1,13 @@
 /** Backups by the command, as an operator takes them. */
 import assert from 'node:assert/strict';
-import { open, readdir, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { holdfast } from './cluster-process.ts';
+import { holdfast, succeed } from './cluster-process.ts';
+import { flipBit } from './faults/log-files.ts';
 
 /** The document of a command that must succeed. */
 export async function commandJson<T = Record<string, unknown>>(args: readonly string[]): Promise<T> {
-  const { code, stdout, stderr } = await holdfast([...args, '--json']);
-  assert.equal(code, 0, stderr);
-  return JSON.parse(stdout);
+  return JSON.parse(await succeed(...args, '--json'));
 }
 
 /** How a command that must fail does so. */
@@ -28,11 +27,6 @@ export async function filesOf(directory: string): Promise<{ readonly path: strin
 }
 
 /** Changes one bit of a byte; the same again changes it back. */
-export async function flipByte(path: string, at: number): Promise<void> {
-  const file = await open(path, 'r+');
-  const byte = Buffer.alloc(1);
-  await file.read(byte, 0, 1, at);
-  byte[0] = (byte[0] ?? 0) ^ (1 << (at % 8));
-  await file.write(byte, 0, 1, at);
-  await file.close();
+export function flipByte(path: string, at: number): Promise<void> {
+  return flipBit(path, at, at % 8);
 }

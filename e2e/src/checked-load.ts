@@ -1,6 +1,7 @@
 import { Client, isRetryable, RequestError } from '@holdfast/client';
+import { rotations } from './cluster-process.ts';
 import type { Pace } from './pace.ts';
-import { sleep, until } from './waiting.ts';
+import { inParallel, sleep, until } from './waiting.ts';
 
 /** Each session is written by one of these alone, one write after the other. */
 const WRITERS = 8;
@@ -32,7 +33,7 @@ interface Owned {
   isBusy: boolean;
 }
 
-export interface LoadCounts {
+interface LoadCounts {
   readonly acknowledged: number;
   readonly inDoubt: number;
   readonly refused: number;
@@ -71,9 +72,7 @@ export class CheckedLoad implements AsyncDisposable {
       isBusy: false,
     }));
     // Each prefers another node, so that writes go through all of them.
-    this.#writers = addresses.map(
-      (_, first) => new Client({ nodes: rotated(addresses, first), timeoutMs: WRITE_TIMEOUT_MS }),
-    );
+    this.#writers = rotations(addresses).map((nodes) => new Client({ nodes, timeoutMs: WRITE_TIMEOUT_MS }));
     this.#readers = addresses.map((address) => new Client({ nodes: [address], timeoutMs: READ_TIMEOUT_MS }));
   }
 
@@ -91,7 +90,7 @@ export class CheckedLoad implements AsyncDisposable {
 
   /** Writes every session once more, many at a time. */
   writeAll(): Promise<void> {
-    return inParallel(this.#owned, async (owned, number) => {
+    return this.#forEach(async (owned, number) => {
       if (!owned.isBusy && !owned.isInDoubt) await this.#write(owned, number);
     });
   }
@@ -107,7 +106,7 @@ export class CheckedLoad implements AsyncDisposable {
   async readAll(timeoutMs = 180_000): Promise<void> {
     const untilMs = performance.now() + timeoutMs;
     for (const client of this.#readers) {
-      await inParallel(this.#owned, async (owned) => {
+      await this.#forEach(async (owned) => {
         while (!(await this.#read(client, owned))) {
           if (performance.now() > untilMs) throw new Error(`a node does not answer within ${timeoutMs} ms`);
           await sleep(50);
@@ -116,15 +115,14 @@ export class CheckedLoad implements AsyncDisposable {
     }
   }
 
-  /** Ends writing and reading; what was written can be read still. */
-  async stop(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#isOver = true;
     await Promise.all(this.#tasks);
+    await Promise.all([...this.#writers, ...this.#readers].map((client) => client.close()));
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
-    await Promise.all([...this.#writers, ...this.#readers].map((client) => client.close()));
+  #forEach(work: (owned: Owned, number: number) => Promise<void>): Promise<void> {
+    return inParallel(this.#owned.length, IN_FLIGHT, (number) => work(this.#owned[number] as Owned, number));
   }
 
   #pick(): Owned | undefined {
@@ -216,20 +214,4 @@ function shownBy({ id, sent, refused }: Owned, data: unknown, least: number): nu
 function contentOf(id: string, serial: number): object | undefined {
   if (serial === 0 || serial % DELETION_EVERY === 0) return undefined;
   return { serial, filling: `${id} `.repeat(((serial * 37) % 5) * 40 + 10) };
-}
-
-function rotated<T>(list: readonly T[], first: number): T[] {
-  return [...list.slice(first), ...list.slice(0, first)];
-}
-
-async function inParallel<T>(list: readonly T[], work: (item: T, number: number) => Promise<void>): Promise<void> {
-  let next = 0;
-  const take = async (): Promise<void> => {
-    while (next < list.length) {
-      const number = next;
-      next += 1;
-      await work(list[number] as T, number);
-    }
-  };
-  await Promise.all(Array.from({ length: IN_FLIGHT }, take));
 }

@@ -1,9 +1,8 @@
 // npm run prove -- clocks DIR: real nodes whose clocks NTP corrects. DIR is a built clone of the previous release.
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { commandJson } from './backup-commands.ts';
 import { ClusterProcess, command, holdfast, type NodeProcess } from './cluster-process.ts';
 import { freePort } from './free-port.ts';
@@ -13,8 +12,8 @@ import { released, releasedClient, runReleased } from './upgrade/release.ts';
 import { sleep, until } from './waiting.ts';
 
 const HOUR_MS = 3_600_000;
-const directory = await mkdtemp(join(tmpdir(), 'holdfast-clocks-'));
-const clocks = await NodeClocks.create(directory);
+await using directory = await temporaryDirectory();
+const clocks = await NodeClocks.create(directory.path);
 const redisPorts = new Map<NodeProcess, number>();
 
 async function addNode(cluster: ClusterProcess, executable = command): Promise<NodeProcess> {
@@ -137,10 +136,6 @@ async function checkOldExport(node: NodeProcess, endsAtMs: number): Promise<void
   assert.ok(Math.abs(Number(stdout) - endsAtMs) <= 1_000);
 }
 
-try {
-  await run(2 * HOUR_MS, released);
-  for (const hours of [2, -2, 365 * 24]) await run(hours * HOUR_MS, command);
-  console.log('holds');
-} finally {
-  await rm(directory, { recursive: true, force: true });
-}
+await run(2 * HOUR_MS, released);
+for (const hours of [2, -2, 365 * 24]) await run(hours * HOUR_MS, command);
+console.log('holds');

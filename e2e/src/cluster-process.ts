@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -5,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
 import { freePort } from './free-port.ts';
 import { type CommandResult, Program, runProgram } from './program.ts';
+import { until } from './waiting.ts';
 
 const READY_TIMEOUT_MS = 180_000;
 
@@ -21,6 +23,19 @@ export function holdfast(
   { input, through = [] }: { readonly input?: string; readonly through?: readonly string[] } = {},
 ): Promise<CommandResult> {
   return runProgram([...through, process.execPath, command, ...args], { input });
+}
+
+/** Runs a command that must succeed, however busy the machine is. @returns its output */
+export async function succeed(...args: readonly string[]): Promise<string> {
+  const patience = args.includes('--node') && !args.includes('--timeout') ? ['--timeout', '2m'] : [];
+  const { code, stdout, stderr } = await holdfast([...args, ...patience]);
+  assert.equal(code, 0, `holdfast ${args.join(' ')}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+/** For each address, the list that begins with it. Clients that get one each prefer different nodes. */
+export function rotations(addresses: readonly string[]): string[][] {
+  return addresses.map((_, first) => [...addresses.slice(first), ...addresses.slice(0, first)]);
 }
 
 /** One `holdfast start` process that can be killed and started again on its data directory. */
@@ -58,6 +73,11 @@ export class NodeProcess {
   /** The URL of its HTTP port, as it was printed at the start; empty: none was. */
   get dashboard(): string {
     return /see it: +(\S+)/.exec(this.stderr)?.[1] ?? '';
+  }
+
+  /** Waits for `dashboard`, which is printed just after the node is ready. */
+  httpOrigin(): Promise<string> {
+    return until('the HTTP address is printed', async () => this.dashboard || undefined);
   }
 
   /** Resolves when the node is ready. Without flags it has those of the first start. `executable` selects a release. */
@@ -147,6 +167,11 @@ export class ClusterProcess implements AsyncDisposable {
     this.nodes.push(node);
     await node.start(undefined, executable);
     return node;
+  }
+
+  /** Runs a command through any node. It must succeed. @returns its output */
+  run(...args: readonly string[]): Promise<string> {
+    return succeed(...args, '--node', this.addresses.join());
   }
 
   /** The node that leads now, as a running one tells it; undefined while there is none. */

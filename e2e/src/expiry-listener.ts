@@ -1,7 +1,7 @@
 import type { Client, Watch } from '@holdfast/client';
 
 /** An expiry as a watcher was told of it. */
-export interface Told {
+interface Told {
   readonly id: string;
   readonly expiresAtMs: number;
   readonly data: unknown;

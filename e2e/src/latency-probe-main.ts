@@ -1,12 +1,19 @@
-// The load of a startLatencyProbe: node latency-probe-main.ts ADDRESS... Says when it runs, and on `stop` what it measured.
+/**
+ * Gets and stores at an even pace, from a process of its own: node latency-probe-main.ts ADDRESS... An operation is
+ * measured from when it was due: a cluster that stops for a while is seen as it is by those who come then. The request
+ * `stop` ends the load, and returns the samples.
+ */
 import { Client } from '@holdfast/client';
-import type { Sample } from './latency-probe.ts';
+import { inParallel, sleep } from './waiting.ts';
+
+/** One operation: when it was due (ms since 1970), and how long after that it was answered. */
+export type Sample = readonly [dueAtMs: number, latencyMs: number];
 
 const everyMs = 2;
 const sessions = 1_000;
 const dataBytes = 200;
 
-const client = new Client({ nodes: process.argv.slice(2), timeoutMs: 10_000 });
+const client = new Client({ nodes: process.argv.slice(2), timeoutMs: 60_000 });
 const data = new Uint8Array(dataBytes);
 const nowMs = () => performance.timeOrigin + performance.now();
 const samples: Sample[] = [];
@@ -23,9 +30,7 @@ async function measure(number: number, dueAtMs: number): Promise<void> {
 process.on('message', () => {
   isStopped = true;
 });
-for (let first = 0; first < sessions; first += 100) {
-  await Promise.all(Array.from({ length: 100 }, (_, i) => client.store(`probe-${first + i}`, data)));
-}
+await inParallel(sessions, 100, (number) => client.store(`probe-${number}`, data));
 process.send?.('runs');
 const startMs = nowMs();
 for (let number = 0; !isStopped; ) {
@@ -34,10 +39,9 @@ for (let number = 0; !isStopped; ) {
     const one = measure(number, startMs + number * everyMs).finally(() => open.delete(one));
     open.add(one);
   }
-  await new Promise((resolve) => setTimeout(resolve, everyMs));
+  await sleep(everyMs);
 }
 await Promise.all(open);
-samples.sort(([left], [right]) => left - right);
 // Disconnecting would cut off a message that is larger than the socket's buffer.
 await new Promise((resolve) => process.send?.(samples, resolve));
 await client.close();

@@ -14,5 +14,5 @@ export async function writeUntilTrimmed(dataDirectory: string, write: () => Prom
     await write();
     return !(await segmentsOf(dataDirectory)).includes(oldest);
   };
-  await until('the log is trimmed', isTrimmed, 50_000);
+  await until('the log is trimmed', isTrimmed);
 }

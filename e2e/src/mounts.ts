@@ -1,9 +1,11 @@
 /** File systems that a test makes for itself, where it may: as root on Linux. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, rm, truncate, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, rename, rm, truncate, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 
 const run = promisify(execFile);
 /** `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`: nothing more reaches the disk, not even the journal. */
@@ -43,7 +45,11 @@ export class Mount implements AsyncDisposable {
   /** Whoever had files open there must have ended. */
   async restorePower(): Promise<void> {
     await run('umount', [this.path]);
-    await run('mount', ['-o', 'loop', imageOf(this.path), this.path]);
+    // A mount namespace that any process has created meanwhile keeps the old file system, which the same file would get.
+    const image = imageOf(this.path);
+    await copyFile(image, `${image}.copy`);
+    await rename(`${image}.copy`, image);
+    await run('mount', ['-o', 'loop', image, this.path]);
   }
 
   /** Takes room away, as other programs do: a file of that size. What does not fit is left out. */
@@ -73,15 +79,15 @@ export class NodeDisks implements AsyncDisposable {
   readonly directory: string;
   readonly mounts: Mount[] = [];
 
-  constructor(directory: string) {
+  private constructor(directory: string) {
     this.directory = directory;
   }
 
-  /** Makes one for each of the nodes `n1`, `n2`, … */
-  async mount(nodes: number, make: (path: string) => Promise<Mount>): Promise<void> {
-    for (let number = 1; number <= nodes; number += 1) {
-      this.mounts.push(await make(join(this.directory, `n${number}`)));
-    }
+  /** @param mount makes the file system of each of the nodes `n1`, `n2` and `n3` */
+  static async create(mount?: (path: string) => Promise<Mount>): Promise<NodeDisks> {
+    const disks = new NodeDisks(await mkdtemp(join(tmpdir(), 'holdfast-disks-')));
+    if (mount) for (const name of ['n1', 'n2', 'n3']) disks.mounts.push(await mount(join(disks.directory, name)));
+    return disks;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -91,9 +97,10 @@ export class NodeDisks implements AsyncDisposable {
 }
 
 /** Whether disks can be made here whose power can be cut, and which then lose what was not synced. */
-export async function canCutPower(scratchDirectory: string): Promise<boolean> {
+export async function canCutPower(): Promise<boolean> {
+  await using scratch = await temporaryDirectory();
   try {
-    await using mount = await Mount.ext4(join(scratchDirectory, 'power-probe'), 8_388_608);
+    await using mount = await Mount.ext4(join(scratch.path, 'power-probe'), 8_388_608);
     await writeFile(join(mount.path, 'not synced'), 'x');
     await mount.cutPower();
     await mount.restorePower();
@@ -104,9 +111,10 @@ export async function canCutPower(scratchDirectory: string): Promise<boolean> {
 }
 
 /** Whether mounts can be made here. */
-export async function canMount(scratchDirectory: string): Promise<boolean> {
+export async function canMount(): Promise<boolean> {
+  await using scratch = await temporaryDirectory();
   try {
-    await using _ = await Mount.tmpfs(join(scratchDirectory, 'probe'), 65_536);
+    await using _ = await Mount.tmpfs(join(scratch.path, 'probe'), 65_536);
     return true;
   } catch {
     return false;

@@ -23,13 +23,13 @@ function runProgram(program: string, args: readonly string[]): number {
   return spawnSync(process.execPath, [...process.execArgv, path, ...args], { stdio: 'inherit' }).status ?? 1;
 }
 
-async function runSized(proof: SizedProof, args: readonly string[], isSmoke: boolean): Promise<number> {
+async function runSized(proof: SizedProof, args: readonly string[]): Promise<number> {
   const size = Number(args[0] ?? proof.size);
   // With size 0 a stress test would pass without testing anything.
   if (!Number.isSafeInteger(size) || size < 1 || args.length > 1) return usage();
-  const holds = await (await proof.load())(size, isSmoke);
-  console.log(holds ? 'holds' : 'DOES NOT HOLD');
-  return holds ? 0 : 1;
+  await (await proof.load())(size);
+  console.log('holds');
+  return 0;
 }
 
 /** Each in its own process, so that a crash does not stop the rest. */
@@ -58,7 +58,8 @@ async function main([name = '', ...args]: readonly string[]): Promise<number> {
     console.error(`error: ${name} has no smoke mode`);
     return 2;
   }
-  return 'program' in proof ? runProgram(proof.program, words) : runSized(proof, words, isSmoke);
+  if (isSmoke) process.env.HOLDFAST_SMOKE = '1';
+  return 'program' in proof ? runProgram(proof.program, words) : runSized(proof, words);
 }
 
 process.exitCode = await main(process.argv.slice(2));

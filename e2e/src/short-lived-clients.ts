@@ -3,20 +3,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '@holdfast/client';
 import { ClusterProcess } from './cluster-process.ts';
-import { until } from './waiting.ts';
+import { print } from './proofs/telling.ts';
+import { inParallel, until } from './waiting.ts';
 
 const atOnce = 32;
 const takes = 30;
 const takeBytes = 3_000_000;
 const longCallerWrites = 200;
-const timeoutMs = 30_000;
+const timeoutMs = 60_000;
 const increment = { type: 'increment', id: 'counter', field: 'n', create: true };
-
-export interface ShortLivedOutcome {
-  readonly httpCallers: number;
-  readonly nativeClients: number;
-  readonly droppedReplies: number;
-}
 
 interface Write {
   readonly path: string;
@@ -28,10 +23,10 @@ interface Write {
  * Every write has its own request id and is sent twice, with the leader killed in between.
  * @throws {AssertionError} if a write is refused or applied twice
  */
-export async function serveShortLivedClients(count: number): Promise<ShortLivedOutcome> {
+export async function serveShortLivedClients(count: number): Promise<void> {
   await using cluster = await ClusterProcess.start(3, ['--http', '127.0.0.1:0']);
   await using observer = new Client({ nodes: cluster.addresses, timeoutMs });
-  const leader = await cluster.leader();
+  const leader = await until('a leader', () => cluster.leader());
   const followers = cluster.nodes.filter((node) => node !== leader);
   const send = async ({ path, body, requestId }: Write, via: number) => {
     const url = new URL(`/v1/${path}?timeoutMs=${timeoutMs}&requestId=${requestId}`, followers[via % 2]?.dashboard);
@@ -62,7 +57,7 @@ export async function serveShortLivedClients(count: number): Promise<ShortLivedO
     taken.push(take);
   }
 
-  await inParallel(count, async (i) => {
+  await inParallel(count, atOnce, async (i) => {
     const write = txnOf(1, `${newCaller()}:1`);
     writes[longCallerWrites + i] = write;
     answers[longCallerWrites + i] = await succeed(write, i);
@@ -72,12 +67,14 @@ export async function serveShortLivedClients(count: number): Promise<ShortLivedO
     await using client = new Client({ nodes: [followers[i % 2]?.address ?? ''], timeoutMs });
     await client.increment('counter', 'n', { requestId: nativeIds[i] ?? '' });
   };
-  await inParallel(nativeIds.length, incrementNatively);
+  await inParallel(nativeIds.length, atOnce, incrementNatively);
 
-  await leader?.kill();
+  await leader.kill();
   await until('a new leader', async () => ![undefined, leader].includes(await cluster.leader()));
-  await inParallel(writes.length, async (i) => assert.equal(await succeed(writes[i] as Write, i + 1), answers[i]));
-  await inParallel(nativeIds.length, incrementNatively);
+  await inParallel(writes.length, atOnce, async (i) =>
+    assert.equal(await succeed(writes[i] as Write, i + 1), answers[i]),
+  );
+  await inParallel(nativeIds.length, atOnce, incrementNatively);
   let droppedReplies = 0;
   for (const [i, take] of taken.entries()) {
     const { status, text } = await send(take, i + 1);
@@ -87,13 +84,8 @@ export async function serveShortLivedClients(count: number): Promise<ShortLivedO
   }
   assert.ok(droppedReplies > 0, 'the large replies did not reach the limit');
   assert.deepEqual((await observer.get('counter'))?.data, { n: 10 * longCallerWrites + count + nativeIds.length });
-  return { httpCallers: 1 + takes + count, nativeClients: nativeIds.length, droppedReplies };
-}
-
-async function inParallel(count: number, run: (i: number) => Promise<void>): Promise<void> {
-  let next = 0;
-  const work = async (): Promise<void> => {
-    while (next < count) await run(next++);
-  };
-  await Promise.all(Array.from({ length: atOnce }, work));
+  print(
+    `three nodes: ${1 + takes + count} HTTP callers and ${nativeIds.length} native clients wrote through followers`,
+  );
+  print(`all retried after the leader was killed: none applied twice, ${droppedReplies} large replies dropped`);
 }

@@ -21,3 +21,16 @@ export async function until<T>(
     await sleep(intervalMs);
   }
 }
+
+/** Calls `work` for each index below `count`, in order, with at most `inFlight` calls open. */
+export async function inParallel(
+  count: number,
+  inFlight: number,
+  work: (index: number) => Promise<unknown> | undefined,
+): Promise<void> {
+  let next = 0;
+  const take = async (): Promise<void> => {
+    while (next < count) await work(next++);
+  };
+  await Promise.all(Array.from({ length: Math.min(count, inFlight) }, take));
+}

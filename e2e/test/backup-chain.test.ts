@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { backupChain } from '../src/backup-chain.ts';
+import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { commandFailure, commandJson, filesOf } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 import { until } from '../src/waiting.ts';
@@ -19,26 +18,7 @@ const timeoutMs = 30_000;
 
 describe('a backup that goes on', function () {
   this.timeout(240_000);
-  let directory: string;
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-chain-'));
-  });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
-
-  it('is restored to each of its links and to moments between, and refused with any flipped byte', async () => {
-    const report = await backupChain({ sessions: 200, flips: 4, loadMs: 500, writePauseMs: 30 }, () => {});
-    assert.deepEqual(
-      report.links.map(({ kind }) => kind),
-      ['full', 'incremental', 'incremental', 'incremental'],
-    );
-    assert.equal(report.restores.length, 6);
-    for (const { moment, sessions, different } of report.restores) {
-      assert.ok(sessions > 50, moment);
-      assert.equal(different, 0, moment);
-    }
-    assert.deepEqual([report.unnoticed, report.isUnchanged], [0, true]);
-  });
+  const directory = useTemporaryDirectory();
 
   it('is restored to no moment outside of it', async () => {
     const dir = join(directory, 'b');

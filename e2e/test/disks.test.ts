@@ -1,10 +1,9 @@
 /** Real processes on disks that fill up. */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { skip } from '../../packages/base/test/skip.ts';
+import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
 import { canMount, Mount } from '../src/mounts.ts';
@@ -26,13 +25,11 @@ async function statusOf({ address }: NodeProcess): Promise<Status> {
 describe('a node process whose disk fills up', function () {
   this.timeout(240_000);
   const flags = ['--disk-reserve', '12M', '--log-keep-size', '1M'];
-  let scratch = '';
+  const scratch = useTemporaryDirectory('suite');
 
   before(async function () {
-    scratch = await mkdtemp(join(tmpdir(), 'holdfast-disks-'));
-    if (!(await canMount(scratch))) skip(this, 'requires permission to mount a tmpfs');
+    if (!(await canMount())) skip(this, 'requires permission to mount a tmpfs');
   });
-  after(() => rm(scratch, { recursive: true, force: true }));
 
   function store(node: NodeProcess, id: string): Promise<number | null> {
     return holdfast(['store', id, '{"n":1}', '--node', node.address]).then(({ code }) => code);
@@ -80,19 +77,18 @@ describe('a node process whose disk fills up', function () {
     await using cluster = await ClusterProcess.start(3, flags, directory);
     const [first, second] = cluster.nodes;
     assert.ok(first !== undefined && second !== undefined);
-    const writer = new AcknowledgedWriter(cluster.addresses, 'full', new Pace());
-    writer.start();
-    await writer.acknowledge(20, 60_000);
+    await using writer = new AcknowledgedWriter(cluster.addresses, 'full', new Pace()).start();
+    await writer.acknowledge(20);
     await mount.fill(64 * MEBIBYTE);
     await until('its state is told', async () => {
       const { leader, nodes } = await statusOf(second);
       const disks = nodes.map(({ disk }) => disk);
       return leader !== 'n1' && disks[0] !== 'ok' && disks[1] === 'ok' && disks[2] === 'ok';
     });
-    await writer.acknowledge(50, 60_000);
+    await writer.acknowledge(50);
     await mount.free();
     await until('it has room', async () => (await statusOf(second)).nodes[0]?.disk === 'ok');
-    await writer.acknowledge(20, 60_000);
+    await writer.acknowledge(20);
     await writer.stop();
     assert.deepEqual(await missingSessions(first.address, writer.ids), []);
   });

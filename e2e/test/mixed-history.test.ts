@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
+import { Random } from '../../packages/base/test/random.ts';
 import { lies } from '../src/mixed-history/lies.ts';
 import { MixedHistory } from '../src/mixed-history/mixed-history.ts';
-import { seededRandom } from '../src/seeded-random.ts';
 
 describe('clients of Redis, of Holdfast and of HTTP together', function () {
   this.timeout(120_000);
   let mixed: MixedHistory;
   before(async () => {
-    mixed = await MixedHistory.start(seededRandom(1));
+    mixed = await MixedHistory.start(new Random(1).next);
   });
   after(() => mixed?.[Symbol.asyncDispose]());
 

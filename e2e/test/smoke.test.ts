@@ -1,18 +1,24 @@
 /** Runs stress tests at a small size and without their speed criteria, so that they keep working. */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
+import { skip } from '../../packages/base/test/skip.ts';
 import { runProgram } from '../src/program.ts';
 import { catalog } from '../src/proofs/catalog.ts';
+import { EXIT_SKIPPED } from '../src/proofs/criteria.ts';
 
 const prove = [process.execPath, ...process.execArgv, fileURLToPath(new URL('../src/prove.ts', import.meta.url))];
+/** The long tier divides them between its lanes. */
+const [lane = 0, lanes = 1] = process.env.HOLDFAST_TEST_LANE?.split('/').map(Number) ?? [];
 
 describe('the smoke mode of the stress test', function () {
   this.timeout(600_000);
+  const names = Object.keys(catalog).filter((name) => catalog[name]?.smoke !== undefined);
 
-  for (const [name] of Object.entries(catalog).filter(([, { smoke }]) => smoke !== undefined)) {
-    it(`${name} passes`, async () => {
+  for (const name of names.filter((_, index) => index % lanes === lane)) {
+    it(`${name} passes`, async function () {
       const { code, stdout, stderr } = await runProgram([...prove, name, '--smoke']);
-      assert.equal(code, 0, `${stdout}${stderr}`);
+      if (code === EXIT_SKIPPED) skip(this, stderr.trim());
+      assert.equal(code, 0, `${stderr}${stdout}`);
     });
   }
 });

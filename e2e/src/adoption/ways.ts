@@ -36,7 +36,7 @@ export async function pack(directory: string): Promise<string> {
   return join(directory, file);
 }
 
-export interface Installed {
+interface Installed {
   readonly tookMs: number;
   readonly packages: number;
   readonly sizeBytes: number;

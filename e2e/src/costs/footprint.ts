@@ -1,19 +1,21 @@
 /** What nodes take for sessions, and how long a list takes while the engine has none of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { memoryOf } from '../memory-of.ts';
+import { assertSpeed } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
 import { userOf } from '../workload.ts';
 import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
+import { quantile } from './timing.ts';
 
 const SESSIONS_OF_USER = 4;
 
-export async function proveFootprint(sessions: number, isSmoke: boolean): Promise<boolean> {
+export async function proveFootprint(sessions: number): Promise<void> {
   await using nodes = await LoadedCluster.start(sessions);
   await load(nodes, 'fill', sessions);
   const listMs = await listByUser(nodes, sessions);
   await load(nodes, 'store', 5 * sessions);
   await load(nodes, 'get', 5 * sessions);
-  return isSmoke || (listMs.toSorted((a, b) => a - b)[listMs.length >> 1] ?? Number.NaN) <= 20;
+  assertSpeed(quantile(listMs, 0.5) <= 20, 'a list by user is too slow');
 }
 
 export function printMemory(nodes: LoadedCluster): void {

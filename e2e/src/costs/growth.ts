@@ -1,13 +1,18 @@
 /** What an operation costs with many sessions and with few. Two clusters take turns, as the speed of a machine drifts. */
 
+import { assertSpeed, isSmoke } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
 import { printMemory } from './footprint.ts';
 import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
 
-const FEW_SESSIONS = 10_000;
+const SCALE = isSmoke ? 0.002 : 1;
+const FEW_SESSIONS = SCALE * 10_000;
 const STORE_RATIO_MAX = 1.3;
 /** Operations of a turn. Reads take several seconds, since they are counted by the second. */
-const turnOf = { store: { few: 50_000, many: 250_000 }, get: { few: 300_000, many: 300_000 } } as const;
+const turnOf = {
+  store: { few: SCALE * 50_000, many: SCALE * 250_000 },
+  get: { few: SCALE * 300_000, many: SCALE * 300_000 },
+};
 const GET_TURNS = 8;
 
 interface Pair {
@@ -15,7 +20,7 @@ interface Pair {
   readonly many: LoadedCluster;
 }
 
-export async function proveGrowth(sessions: number): Promise<boolean> {
+export async function proveGrowth(sessions: number): Promise<void> {
   await using few = await LoadedCluster.start(FEW_SESSIONS);
   await using many = await LoadedCluster.start(sessions);
   for (const nodes of [many, few]) await nodes.load('fill');
@@ -24,14 +29,14 @@ export async function proveGrowth(sessions: number): Promise<boolean> {
   const stores = await compare({ few, many }, 'store', untilWritten(many, 2 * sessions));
   // Reported without a bound: replicating read counts costs more when fewer reads share a session.
   await compare({ few, many }, 'get', Array.from({ length: GET_TURNS }));
-  return stores <= STORE_RATIO_MAX;
+  assertSpeed(stores <= STORE_RATIO_MAX, 'a store costs too much more');
 }
 
 /** Turns for so many stores, and on until every node has paid for them with a write of its engine. */
 async function* untilWritten(nodes: LoadedCluster, stores: number): AsyncGenerator<void> {
   for (let done = 0; done < stores; done += turnOf.store.many) yield;
   const before = await nodes.engineWrites();
-  while ((await nodes.engineWrites()).some((writes, node) => writes === before[node])) yield;
+  while (!isSmoke && (await nodes.engineWrites()).some((writes, node) => writes === before[node])) yield;
   // LevelDB still merges files.
   yield;
 }

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
-import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
+import { isRedisInstalled, startRedisServer } from '../../../packages/redis/test/redis-server.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { addNode, redisOf } from '../large-data/samples.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { memoryOf } from '../memory-of.ts';
+import { assertSpeed, requires } from '../proofs/criteria.ts';
 import { print } from '../proofs/telling.ts';
+import { addNode, redisOf } from '../redis-node.ts';
 import { sleep } from '../waiting.ts';
 import { quantile, timed } from './timing.ts';
 
@@ -25,7 +26,8 @@ const types: Readonly<Record<string, Operations>> = {
 
 const memberOf = (index: number): string => `member:${String(index).padStart(13, '0')}`;
 
-export async function proveLargeCollections(size: number): Promise<boolean> {
+export async function proveLargeCollections(size: number): Promise<void> {
+  requires(isRedisInstalled, 'redis-server');
   let holds = true;
   const table = [['type', 'Holdfast', 'Redis']];
   for (const [type, operations] of Object.entries(types)) {
@@ -35,7 +37,7 @@ export async function proveLargeCollections(size: number): Promise<boolean> {
     table.push([type, ...memberBytes.map((bytes) => `${bytes} B`)]);
   }
   print(`resident memory per member:\n${markdownTable(table, 1)}`);
-  return holds;
+  assertSpeed(holds, 'a large collection is too slow');
 }
 
 /** On one fresh node, so that neither replication nor memory freed earlier hides a cost. */

@@ -1,6 +1,7 @@
 import { Client } from '@holdfast/client';
 import { ClusterProcess } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
+import { inParallel } from '../waiting.ts';
 import { Choice, idsOf, sampleValue, userOf } from '../workload.ts';
 
 const IN_FLIGHT = 256;
@@ -28,20 +29,15 @@ export class LoadedCluster implements AsyncDisposable {
 
   /** @returns how many ms the longest operation took */
   async load(kind: LoadKind, count = this.#ids.length): Promise<number> {
-    let done = 0;
     let longestMs = 0;
-    const work = async (): Promise<void> => {
-      while (done < count) {
-        const i = kind === 'fill' ? done : this.#choice.index(this.#ids.length);
-        const id = this.#ids[i] ?? '';
-        const beganMs = performance.now();
-        done += 1;
-        if (kind === 'get') await this.client.getRaw(id);
-        else await this.client.store(id, this.#data, { ttlMs: 86_400_000, user: userOf(i) });
-        longestMs = Math.max(longestMs, performance.now() - beganMs);
-      }
-    };
-    await Promise.all(Array.from({ length: Math.min(count, IN_FLIGHT) }, work));
+    await inParallel(count, IN_FLIGHT, async (index) => {
+      const i = kind === 'fill' ? index : this.#choice.index(this.#ids.length);
+      const id = this.#ids[i] ?? '';
+      const beganMs = performance.now();
+      if (kind === 'get') await this.client.getRaw(id);
+      else await this.client.store(id, this.#data, { ttlMs: 86_400_000, user: userOf(i) });
+      longestMs = Math.max(longestMs, performance.now() - beganMs);
+    });
     return longestMs;
   }
 

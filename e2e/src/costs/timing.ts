@@ -5,5 +5,5 @@ export async function timed(samplesMs: number[], request: () => Promise<unknown>
 }
 
 export function quantile(samples: readonly number[], fraction: number): number {
-  return Float64Array.from(samples).sort()[Math.floor((samples.length - 1) * fraction)] ?? Number.NaN;
+  return Float64Array.from(samples).sort()[Math.ceil((samples.length - 1) * fraction)] ?? Number.NaN;
 }

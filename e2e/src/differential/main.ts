@@ -1,30 +1,25 @@
 // npm run prove -- differential [--minutes N] [--seed N] [--kills N]
-import { parseArgs } from 'node:util';
+import assert from 'node:assert/strict';
+import { isRedisInstalled } from '../../../packages/redis/test/redis-server.ts';
+import { isSmoke, requires } from '../proofs/criteria.ts';
+import { integerOptions } from '../proofs/options.ts';
 import { print } from '../proofs/telling.ts';
 import { runRound } from './round.ts';
 
 /** Replies to TTL are compared in steps of 100 s, so a round must be shorter. */
-const LOAD_MS = 30_000;
+const LOAD_MS = isSmoke ? 4_000 : 30_000;
 
-const { values } = parseArgs({
-  options: {
-    minutes: { type: 'string', default: '5' },
-    seed: { type: 'string', default: '1' },
-    kills: { type: 'string', default: '4' },
-  },
-});
-const [minutes = 0, firstSeed = 0, kills = 0] = [values.minutes, values.seed, values.kills].map(Number);
-if (!(minutes > 0 && Number.isSafeInteger(firstSeed) && Number.isSafeInteger(kills) && kills >= 0)) {
-  console.error('usage: npm run prove -- differential [--minutes N] [--seed N] [--kills N]');
-  process.exit(2);
-}
+const { minutes, seed: firstSeed, kills } = integerOptions({ minutes: 5, seed: 1, kills: 4 });
+requires(isRedisInstalled, 'redis-server');
 
 const sums: Record<string, number> = {};
 const untilMs = performance.now() + minutes * 60_000;
 let seed = firstSeed;
-for (; performance.now() < untilMs; seed += 1) {
+do {
   const totals = await runRound({ seed, kills, pauseMs: LOAD_MS / (kills + 1) });
   print(`seed ${seed}: ${JSON.stringify(totals)}`);
   for (const [name, count] of Object.entries(totals)) sums[name] = (sums[name] ?? 0) + count;
-}
+  seed += 1;
+} while (!isSmoke && performance.now() < untilMs);
+for (const name of ['redis', 'native', 'http', 'increments', 'largeWrites']) assert.ok(sums[name], `no ${name}`);
 print(`no difference in ${seed - firstSeed} rounds: ${JSON.stringify(sums)}`);

@@ -1,5 +1,5 @@
 import type { Random } from '../../../packages/simulation/src/world/random.ts';
-import type { RedisNode } from '../large-data/samples.ts';
+import type { RedisNode } from '../redis-node.ts';
 
 export interface Totals {
   /** Replies that equalled those of Redis, by protocol. */

@@ -7,8 +7,7 @@ import { type Resp, RespClient } from '../../../packages/redis/test/resp-client.
 import { Random } from '../../../packages/simulation/src/world/random.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
-import { addNode, type RedisNode } from '../large-data/samples.ts';
+import { addNode, type RedisNode } from '../redis-node.ts';
 import { sleep, until } from '../waiting.ts';
 import { dumpKeys } from './key-dump.ts';
 import { runRedisWorkload } from './redis-workload.ts';
@@ -17,7 +16,7 @@ import { httpApi, nativeApi, TIMEOUT_MS } from './session-api.ts';
 import { SessionWorkload } from './session-workload.ts';
 import { SharedCounters } from './shared-counters.ts';
 
-export interface RoundOptions {
+interface RoundOptions {
   readonly seed: number;
   readonly kills: number;
   /** Load without a fault, before and after each of them. */
@@ -35,11 +34,10 @@ export async function runRound({ seed, kills, pauseMs }: RoundOptions): Promise<
   const nodes: RedisNode[] = [];
   const origins: string[] = [];
   const add = async (): Promise<void> => {
-    const http = `127.0.0.1:${await freePort()}`;
-    nodes.push(await addNode(cluster, [...flags, '--http', http]));
-    origins.push(`http://${http}`);
+    const node = await addNode(cluster, flags);
+    nodes.push(node);
+    origins.push(await node.httpOrigin());
   };
-  const run = (...args: string[]) => commandJson([...args, '--node', cluster.addresses.join(','), '--timeout', '2m']);
   while (nodes.length < 3) await add();
 
   const random = new Random(seed, 'faults');
@@ -51,7 +49,7 @@ export async function runRound({ seed, kills, pauseMs }: RoundOptions): Promise<
       const victim = (kill % 2 === 0 ? await cluster.leader() : undefined) ?? random.pick(nodes);
       await victim.kill();
       await victim.start();
-      if (kill === 0) await add().then(() => run('backup', 'create', backup, ...keys));
+      if (kill === 0) await add().then(() => cluster.run('backup', 'create', backup, ...keys));
     }
     await sleep(pauseMs);
   };
@@ -66,9 +64,9 @@ export async function runRound({ seed, kills, pauseMs }: RoundOptions): Promise<
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 
   const expected = await dumpOf(reference.port);
-  await run('check');
+  await cluster.run('check');
   for (const node of nodes) assert.deepEqual(await dumpOf(node.redisPort), expected, `the keys of ${node.name} differ`);
-  await run('backup', 'create', backup, ...(kills > 0 ? ['--incremental'] : []), ...keys);
+  await cluster.run('backup', 'create', backup, ...(kills > 0 ? ['--incremental'] : []), ...keys);
   await Promise.all(nodes.map((node) => node.kill()));
   assert.deepEqual(await restoredDump(backup, keys, flags), expected, 'the restored keys differ');
   return totals;

@@ -1,12 +1,9 @@
 /** What can happen to the disk of a node itself. */
 import { execFile, spawn } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { canMount } from '../mounts.ts';
+import { canMount, Mount } from '../mounts.ts';
 import { until } from '../waiting.ts';
-import type { Fault } from './fault.ts';
+import { type Fault, shortLog } from './fault.ts';
 import { diskOf } from './members.ts';
 
 const run = promisify(execFile);
@@ -15,7 +12,7 @@ const MEBIBYTE = 1_048_576;
 /** fsync fails: once, or from now on. The node must end, and acknowledge nothing that it did not make durable. */
 export const fsyncError: Fault = {
   name: 'fsync-eio',
-  flags: ['--log-keep-size', '1M'],
+  setting: shortLog,
   async missing() {
     const probe = ['-o', '/dev/null', '-e', 'inject=fsync:error=EIO', 'true'];
     return run('strace', probe).then(
@@ -29,12 +26,9 @@ export const fsyncError: Fault = {
     const args = ['-f', '-qq', '-o', '/dev/null', '-e', 'trace=fsync,fdatasync', '-e', inject, '-p', `${victim.pid}`];
     const strace = spawn('strace', args, { stdio: 'ignore' });
     try {
-      let how: string | undefined;
-      void victim.ended().then((ended) => {
-        how = ended;
-      });
-      await until('the node ends', async () => how !== undefined);
-      if (how !== 'exit 1' || !errorOf(victim.stderr).includes('EIO'))
+      await until('the node ends', async () => victim.hasEnded);
+      const how = await victim.ended();
+      if (how !== 'exit 1' || !/^error: .*EIO/m.test(victim.stderr))
         throw new Error(`it ended with ${how}: ${victim.stderr}`);
     } finally {
       strace.kill();
@@ -48,17 +42,10 @@ export const fsyncError: Fault = {
 /** The disk is full to the last byte for a while; every other time the node is killed and started meanwhile. */
 export const fullDisk: Fault = {
   name: 'full-disk',
-  flags: ['--log-keep-size', '1M', '--disk-reserve', '12M'],
-  tmpfsBytes: 96 * MEBIBYTE,
-  async missing() {
-    const scratch = await mkdtemp(join(tmpdir(), 'holdfast-mounts-'));
-    try {
-      return (await canMount(scratch)) ? undefined : 'root, to mount a small file system';
-    } finally {
-      await rm(scratch, { recursive: true, force: true });
-    }
-  },
-  async strike({ round, victim, witness, load, mount, startAgain }) {
+  setting: { flags: [...shortLog.flags, '--disk-reserve', '12M'], mount: (path) => Mount.tmpfs(path, 96 * MEBIBYTE) },
+  missing: async () => ((await canMount()) ? undefined : 'root, to mount a small file system'),
+  async strike({ round, victim, witness, nodes, mounts, load, startAgain }) {
+    const mount = mounts[nodes.indexOf(victim)];
     if (mount === undefined) throw new Error('no file system of its own');
     const disk = async () => {
       if (victim.hasEnded) throw new Error(`it ended: ${victim.stderr}`);
@@ -80,10 +67,3 @@ export const fullDisk: Fault = {
     return /the node will restart automatically/.test(victim.stderr) ? `${how}; it began anew by itself` : how;
   },
 };
-
-/** Why a node ended, in its own words. @throws {Error} when it did not say */
-function errorOf(stderr: string): string {
-  const said = /^error: .*$/m.exec(stderr)?.[0];
-  if (said === undefined) throw new Error(`it ended without a word: ${stderr}`);
-  return said;
-}

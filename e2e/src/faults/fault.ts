@@ -1,3 +1,4 @@
+import type { Random } from '../../../packages/base/test/random.ts';
 import type { CheckedLoad } from '../checked-load.ts';
 import type { NodeProcess } from '../cluster-process.ts';
 import type { Mount } from '../mounts.ts';
@@ -10,10 +11,10 @@ interface Strike {
   /** Another node. */
   readonly witness: NodeProcess;
   readonly load: CheckedLoad;
-  /** The file system of the victim's data, if the fault asked for one. */
-  readonly mount: Mount | undefined;
-  /** From 0 to 1, exclusive. */
-  readonly random: () => number;
+  readonly nodes: readonly NodeProcess[];
+  /** The file system of each node, if the setting has any. */
+  readonly mounts: readonly Mount[];
+  readonly random: Random;
   /** Starts the victim, again if it refuses: what it says then is noted. */
   readonly startAgain: () => Promise<void>;
 }
@@ -22,24 +23,19 @@ interface Strike {
 export interface FaultSetting {
   /** Of the nodes. */
   readonly flags: readonly string[];
-  /** Each node's data lies on a tmpfs of this size. Default: in a directory. */
-  readonly tmpfsBytes?: number;
+  /** Makes the file system for a node's data. Default: it lies in a directory. */
+  readonly mount?: (path: string) => Promise<Mount>;
 }
+
+/** Little is kept, so that logs do not lead back to the first write. */
+export const shortLog: FaultSetting = { flags: ['--log-keep-size', '1M'] };
 
 /** Something that goes wrong with the disk of a node. */
-export interface Fault extends FaultSetting {
+export interface Fault {
   readonly name: string;
+  readonly setting: FaultSetting;
   /** What this machine lacks for it; undefined when nothing. */
-  missing(): Promise<string | undefined>;
+  missing?(): Promise<string | undefined>;
   /** Hurts the victim, and starts it again if that ended it. Returns what was done, in a few words. */
   strike(at: Strike): Promise<string>;
-}
-
-export const nothingMissing = () => Promise.resolve(undefined);
-
-/** One of them. */
-export function oneOf<T>(list: readonly T[], random: () => number): T {
-  const chosen = list[Math.floor(random() * list.length)];
-  if (chosen === undefined) throw new Error('nothing to choose from');
-  return chosen;
 }

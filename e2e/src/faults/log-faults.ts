@@ -2,29 +2,26 @@
 import { randomBytes } from 'node:crypto';
 import { cp, rm } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { type Fault, nothingMissing, oneOf } from './fault.ts';
+import { type Fault, shortLog } from './fault.ts';
 import { flipBit, logFilesOf, overwrite } from './log-files.ts';
 
-/** Little is kept, so that logs do not lead back to the first write. */
-const flags = ['--log-keep-size', '1M'];
 const GARBAGE_BYTES_MAX = 4_096;
 
 /** The end of the log is not what was written: the last record is cut short, or something else follows it. */
 export const tornTail: Fault = {
   name: 'torn-tail',
-  flags,
-  missing: nothingMissing,
+  setting: shortLog,
   async strike({ round, victim, load, random, startAgain }) {
     await victim.kill();
     const { path, last } = await newestRecord(victim.dataDirectory);
     const sizeBytes = last.to - last.from;
     let how: string;
     if (round % 2 === 0) {
-      const keptBytes = Math.floor(random() * sizeBytes);
+      const keptBytes = random.below(sizeBytes);
       await overwrite(path, last.from + keptBytes, new Uint8Array(sizeBytes - keptBytes));
       how = `the last record cut at byte ${keptBytes} of ${sizeBytes}`;
     } else {
-      const garbage = randomBytes(1 + Math.floor(random() * GARBAGE_BYTES_MAX));
+      const garbage = randomBytes(1 + random.below(GARBAGE_BYTES_MAX));
       await overwrite(path, last.to, garbage);
       how = `${garbage.length} bytes of a record that was never whole`;
     }
@@ -37,14 +34,13 @@ export const tornTail: Fault = {
 /** A bit of any record is not what was written. */
 export const logBit: Fault = {
   name: 'log-bit',
-  flags,
-  missing: nothingMissing,
+  setting: shortLog,
   async strike({ victim, load, random, startAgain }) {
     await victim.kill();
-    const { path, records } = oneOf(await logFilesOf(victim.dataDirectory), random);
-    const { from, to } = oneOf(records, random);
-    const at = from + Math.floor(random() * (to - from));
-    await flipBit(path, at, Math.floor(random() * 8));
+    const { path, records } = random.pick(await logFilesOf(victim.dataDirectory));
+    const { from, to } = random.pick(records);
+    const at = from + random.below(to - from);
+    await flipBit(path, at, random.below(8));
     await load.acknowledge(50);
     await startAgain();
     return `a bit flipped at ${at} of ${basename(path)}`;
@@ -54,8 +50,7 @@ export const logBit: Fault = {
 /** The whole disk is as it was some time ago. */
 export const oldCopy: Fault = {
   name: 'old-copy',
-  flags,
-  missing: nothingMissing,
+  setting: shortLog,
   async strike({ round, victim, load, startAgain }) {
     const copy = `${victim.dataDirectory}-copy`;
     // In order, and as a crash leaves it.

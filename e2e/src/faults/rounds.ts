@@ -1,10 +1,12 @@
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+/** Three nodes under load, one of which after the other is hurt, while every answer is judged. */
+import assert from 'node:assert/strict';
+import { Random } from '../../../packages/base/test/random.ts';
 import { CheckedLoad } from '../checked-load.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
-import { Mount, NodeDisks } from '../mounts.ts';
-import type { Pace } from '../pace.ts';
+import { NodeDisks } from '../mounts.ts';
+import { Pace } from '../pace.ts';
+import { isSmoke } from '../proofs/criteria.ts';
+import { print, seconds } from '../proofs/telling.ts';
 import { sleep, until } from '../waiting.ts';
 import type { Fault, FaultSetting } from './fault.ts';
 import { allVote, holdTheSame, toldBy } from './members.ts';
@@ -14,123 +16,46 @@ const SESSIONS = 2_000;
 /** A node that refuses to start is started again so often, as an operator would. */
 const STARTS_MAX = 3;
 
-/** What one round was. */
-export interface FaultRound {
-  readonly fault: string;
-  readonly round: number;
-  readonly victim: string;
-  /** What was done to it. */
-  readonly how: string;
-  /** What it said when it refused to start, until it did. */
-  readonly refusals: readonly string[];
-  /** What it said about what it found. */
-  readonly found: string;
-  /** From the end of the strike until all three vote and hold the same. */
-  readonly healedInMs: number;
-  readonly acknowledged: number;
-  readonly reads: number;
-  /** Answers that no right store could have given, a line each: lost, stale, back again, or never written. */
-  readonly wrong: readonly string[];
-}
-
-/** Three nodes under load, one of which after the other is hurt, while every answer is judged. */
-export class FaultScene implements AsyncDisposable {
-  readonly #opened: readonly AsyncDisposable[];
-  readonly #mounts: readonly Mount[];
-  readonly #nodes: readonly NodeProcess[];
-  readonly #load: CheckedLoad;
-  readonly #random: () => number;
-  #rounds = 0;
-
-  private constructor(
-    opened: readonly AsyncDisposable[],
-    mounts: readonly Mount[],
-    nodes: readonly NodeProcess[],
-    load: CheckedLoad,
-    random: () => number,
-  ) {
-    this.#opened = opened;
-    this.#mounts = mounts;
-    this.#nodes = nodes;
-    this.#load = load;
-    this.#random = random;
-  }
-
-  /** Resolves when the load runs. */
-  static async open({ flags, tmpfsBytes }: FaultSetting, random: () => number, pace?: Pace): Promise<FaultScene> {
-    const disks = new NodeDisks(await mkdtemp(join(tmpdir(), 'holdfast-faults-')));
-    const opened: AsyncDisposable[] = [disks];
-    try {
-      if (tmpfsBytes !== undefined) await disks.mount(NODES, (path) => Mount.tmpfs(path, tmpfsBytes));
-      const cluster = await ClusterProcess.start(NODES, flags, disks.directory);
-      opened.push(cluster);
-      const load = new CheckedLoad(cluster.addresses, SESSIONS, random, pace);
-      opened.push(load);
-      await load.start();
-      return new FaultScene(opened, disks.mounts, cluster.nodes, load, random);
-    } catch (error) {
-      await closeAll(opened);
-      throw error;
-    }
-  }
-
-  /**
-   * Hurts the next node, and lets the cluster heal. Then every session is read at every node.
-   * @param number of the round among those of this fault, from 0 on: kinds of one fault take turns by it
-   * @throws {Error} when the node does not come back, or the cluster does not heal
-   */
-  async round(fault: Fault, number: number): Promise<FaultRound> {
-    const at = this.#rounds % NODES;
-    this.#rounds += 1;
-    const [victim, witness] = [this.#nodes[at], this.#nodes[(at + 1) % NODES]];
-    if (victim === undefined || witness === undefined) throw new Error('no three nodes');
-    try {
-      return await this.#hurt(fault, number, victim, witness, this.#mounts[at]);
-    } catch (error) {
-      throw new Error(`round ${number + 1}: ${error}\n${await toldBy(witness)}`, { cause: error });
-    }
-  }
-
-  async #hurt(
-    fault: Fault,
-    number: number,
-    victim: NodeProcess,
-    witness: NodeProcess,
-    mount: Mount | undefined,
-  ): Promise<FaultRound> {
-    const load = this.#load;
-    const before = { ...load.counts, wrong: load.wrong.length };
+/**
+ * In each round, hurts the next node and lets the cluster heal. Then every session is read at every node.
+ * @throws {Error} at a wrong reply, or when the node does not come back, or the cluster does not heal
+ */
+export async function runFaults(
+  { flags, mount }: FaultSetting,
+  seed: number,
+  ...plan: readonly (readonly [fault: Fault, rounds: number])[]
+): Promise<void> {
+  const random = new Random(seed);
+  await using disks = await NodeDisks.create(mount);
+  await using cluster = await ClusterProcess.start(NODES, flags, disks.directory);
+  await using load = new CheckedLoad(cluster.addresses, SESSIONS, random.next, isSmoke ? new Pace() : undefined);
+  await load.start();
+  const [{ nodes }, { mounts }] = [cluster, disks];
+  const steps = plan.flatMap(([fault, rounds]) => Array.from({ length: rounds }, (_, round) => ({ fault, round })));
+  for (const [step, { fault, round }] of steps.entries()) {
+    const [victim, witness] = [nodes[step % NODES] ?? assert.fail(), nodes[(step + 1) % NODES] ?? assert.fail()];
     const refusals: string[] = [];
     const startAgain = () => startOf(victim, refusals);
-    await load.acknowledge(50);
-    const how = await fault.strike({ round: number, victim, witness, load, mount, random: this.#random, startAgain });
-    const beganMs = performance.now();
-    const isHealed = new AbortController();
-    const healed = heal(witness, load).finally(() => isHealed.abort());
-    await Promise.all([healed, keepRunning(victim, refusals, isHealed.signal)]);
-    const { acknowledged, reads } = load.counts;
-    return {
-      fault: fault.name,
-      round: number + 1,
-      victim: victim.name,
-      how,
-      refusals,
-      found: warningOf(victim.stderr),
-      healedInMs: performance.now() - beganMs,
-      acknowledged: acknowledged - before.acknowledged,
-      reads: reads - before.reads,
-      wrong: load.wrong.slice(before.wrong),
-    };
+    const title = `${fault.name} ${round + 1}, ${victim.name}`;
+    try {
+      await load.acknowledge(50);
+      const how = await fault.strike({ round, victim, witness, nodes, mounts, load, random, startAgain });
+      const beganMs = performance.now();
+      const isHealed = new AbortController();
+      const healed = heal(witness, load).finally(() => isHealed.abort());
+      await Promise.all([healed, keepRunning(victim, refusals, isHealed.signal)]);
+      print(`${title}: ${how}; healed in ${seconds(performance.now() - beganMs)}`);
+    } catch (error) {
+      throw new Error(`${title}: ${error}\n${await toldBy(witness)}`, { cause: error });
+    }
+    for (const line of [...refusals, warningOf(victim.stderr)]) if (line !== '') print(`  said: ${line}`);
+    assert.deepEqual(load.wrong, []);
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await closeAll(this.#opened);
-  }
-}
-
-/** The last one first. */
-async function closeAll(opened: readonly AsyncDisposable[]): Promise<void> {
-  for (const one of [...opened].reverse()) await one[Symbol.asyncDispose]();
+  const { acknowledged, inDoubt, refused, reads } = load.counts;
+  print(
+    `${acknowledged} writes acknowledged, ${inDoubt} in doubt, ${refused} refused; none of ${reads} reads was wrong`,
+  );
+  assert.ok(acknowledged > 0 && reads > 0);
 }
 
 async function heal(witness: NodeProcess, load: CheckedLoad): Promise<void> {
@@ -170,7 +95,7 @@ async function startOf(victim: NodeProcess, refusals: string[]): Promise<void> {
 }
 
 /** The first warning or error that it wrote since it was started, without its time. */
-export function warningOf(stderr: string): string {
+function warningOf(stderr: string): string {
   const line = stderr.split('\n').find((text) => / (warn|error) /.test(text)) ?? '';
   return line.replace(/^\S+ +/, '').slice(0, 140);
 }

@@ -1,11 +1,11 @@
 /** What can happen to the state of a node: its engine, and its snapshot files. */
 import { readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Random } from '../../../packages/base/test/random.ts';
 import { until } from '../waiting.ts';
-import { type Fault, nothingMissing, oneOf } from './fault.ts';
+import { type Fault, shortLog } from './fault.ts';
 import { flipBit } from './log-files.ts';
 
-const flags = ['--log-keep-size', '1M'];
 /** Bits that are flipped in each table file. */
 const FLIPS = 16;
 
@@ -24,8 +24,7 @@ const INDEX_SHARE = 0.015;
 /** Bits of LevelDB's files are not what was written; now and then a file is cut, or gone. */
 export const engineBit: Fault = {
   name: 'engine-bit',
-  flags,
-  missing: nothingMissing,
+  setting: shortLog,
   async strike({ round, victim, load, random, startAgain }) {
     const damage = engineDamages[round % engineDamages.length] ?? 'anywhere';
     const directory = join(victim.dataDirectory, 'engine');
@@ -39,9 +38,9 @@ export const engineBit: Fault = {
     if (damage === 'MANIFEST cut') {
       const manifest = (await readdir(directory)).find((name) => name.startsWith('MANIFEST')) ?? '';
       const { size } = await stat(join(directory, manifest));
-      await truncate(join(directory, manifest), size - 1 - Math.floor(random() * 40));
+      await truncate(join(directory, manifest), size - 1 - random.below(40));
     } else if (damage === 'a table gone') {
-      await rm(oneOf(await tables(), random));
+      await rm(random.pick(await tables()));
     } else {
       const placeIn = placesOf[damage];
       for (const table of await tables()) await flipBits(table, placeIn, random).catch(ignoreGone);
@@ -55,8 +54,7 @@ export const engineBit: Fault = {
 /** A bit of a snapshot file, from which a node with the engine in memory starts, is not what was written. */
 export const snapshotBit: Fault = {
   name: 'snapshot-bit',
-  flags: [...flags, '--backend', 'memory'],
-  missing: nothingMissing,
+  setting: { flags: [...shortLog.flags, '--backend', 'memory'] },
   async strike({ victim, load, random, startAgain }) {
     const directory = join(victim.dataDirectory, 'snapshots');
     const newest = async () =>
@@ -69,8 +67,8 @@ export const snapshotBit: Fault = {
     await victim.kill();
     const path = join(directory, (await newest()) ?? '');
     const { size } = await stat(path);
-    const at = Math.floor(random() * size);
-    await flipBit(path, at, Math.floor(random() * 8));
+    const at = random.below(size);
+    await flipBit(path, at, random.below(8));
     await load.acknowledge(50);
     await startAgain();
     return `a bit flipped at ${at} of ${size}`;
@@ -91,10 +89,10 @@ const inIndex: PlaceIn = (content, share) => anywhere(content, 1 - INDEX_SHARE *
 
 const placesOf = { values: inValue, anywhere, 'values while it runs': inValue, 'index and filter': inIndex } as const;
 
-async function flipBits(path: string, placeIn: PlaceIn, random: () => number): Promise<void> {
+async function flipBits(path: string, placeIn: PlaceIn, random: Random): Promise<void> {
   const content = await readFile(path);
   for (let flips = 0; flips < FLIPS; flips += 1) {
-    const at = placeIn(content, random());
-    if (at >= 0) await flipBit(path, at, Math.floor(random() * 8));
+    const at = placeIn(content, random.next());
+    if (at >= 0) await flipBit(path, at, random.below(8));
   }
 }

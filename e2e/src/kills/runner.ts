@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import type { ClusterProcess, NodeProcess } from '../cluster-process.ts';
 import { Pace } from '../pace.ts';
+import { isSmoke } from '../proofs/criteria.ts';
 import { sleep, until } from '../waiting.ts';
 
 const RETRY_MS = 50;
 /** Acknowledgements awaited of each worker between two steps of a fault. */
-const PROGRESS = 20;
+const PROGRESS = isSmoke ? 2 : 20;
 
 /** Sends one request, and resolves with whether it was acknowledged. */
 type Worker = () => Promise<boolean>;
@@ -33,7 +34,7 @@ export const faults = {
   'freeze-leader': { victims: 'leader', begin: (node) => node.freeze(), end: (node) => node.thaw() },
 } as const satisfies Record<string, Fault>;
 
-export interface RunResult {
+interface RunResult {
   readonly summary: string;
   /** For each fault, the longest time without an acknowledgement. */
   readonly gapsMs: readonly number[];
@@ -63,10 +64,10 @@ export async function runWorkload(
   };
   const progress = async (count: number): Promise<void> => {
     const target = acknowledged + count;
-    await pace.during(until(`${count} acknowledgements`, async () => isOver || acknowledged >= target, 60_000, 10));
+    await pace.during(until(`${count} acknowledgements`, async () => isOver || acknowledged >= target, 240_000, 10));
   };
   const inject = async (fault: Fault, count: number): Promise<void> => {
-    const victims = fault.victims === 'all' ? cluster.nodes : [await until('a leader', () => cluster.leader(), 60_000)];
+    const victims = fault.victims === 'all' ? cluster.nodes : [await until('a leader', () => cluster.leader())];
     await progress(count);
     longestGapMs = 0;
     await Promise.all(victims.map(fault.begin));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Client, type LoadedSession, RequestError } from '@holdfast/client';
 import { checkHistory, type Operation } from '../../../packages/linearizability/src/index.ts';
+import { rotations } from '../cluster-process.ts';
 import type { Workload } from './runner.ts';
 
 const accounts = 100;
@@ -18,7 +19,7 @@ interface Account {
 export const transfers: Workload = async ({ addresses: nodes }, drive) => {
   const tellers = Array.from({ length: clients }, (_, number) => {
     const first = number % nodes.length;
-    const options = { nodes: [...nodes.slice(first), ...nodes.slice(0, first)], timeoutMs: 5_000 };
+    const options = { nodes: rotations(nodes)[first] ?? [], timeoutMs: 5_000 };
     return new Teller(new Client(options), number, nodes[first] ?? '');
   });
   const [one] = tellers;
@@ -27,7 +28,7 @@ export const transfers: Workload = async ({ addresses: nodes }, drive) => {
     await Promise.all(Array.from({ length: accounts }, (_, i) => one.open(`account-${i}`)));
     await drive(tellers.map((teller) => () => teller.transferNext()));
     let total = 0;
-    for (let i = 0; i < accounts; i += 1) total += (await one.read(`account-${i}`, 20_000)).data.balance;
+    for (let i = 0; i < accounts; i += 1) total += (await one.read(`account-${i}`, 60_000)).data.balance;
     const sum = (of: (teller: Teller) => number) => tellers.reduce((before, teller) => before + of(teller), 0);
     assert.equal(total, accounts * balance);
     const operations = tellers.flatMap((teller) => teller.operations);
@@ -62,7 +63,7 @@ class Teller {
   async open(key: string): Promise<void> {
     const account: Account = { balance, transfer: 'opened' };
     const callNs = nowNs();
-    const { revision } = await this.#client.store(key, account, { timeoutMs: 30_000 });
+    const { revision } = await this.#client.store(key, account, { timeoutMs: 60_000 });
     const output = { ok: true, rev: revision };
     this.operations.push({ ...this.#call(key, callNs), op: 'store', value: stateOf(account), status: 'ok', output });
   }

@@ -6,17 +6,9 @@ import { Client } from '@holdfast/client';
 import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
+import { addNode, addThreeNodes, type RedisNode, redisOf } from '../redis-node.ts';
 import { previousClient } from './previous-release.ts';
-import {
-  addNode,
-  longText,
-  MEBIBYTE,
-  type RedisNode,
-  redisOf,
-  samples,
-  verifySamples,
-  writeSamples,
-} from './samples.ts';
+import { longText, MEBIBYTE, samples, verifySamples, writeSamples } from './samples.ts';
 
 const [clone] = process.argv.slice(2);
 
@@ -57,11 +49,7 @@ async function run(): Promise<number> {
   const keys = ['--encryption-key-file', keyFile];
   const flags = [...keys, '--log-keep-size', '1M'];
   await commandJson(['key', 'create', keyFile]);
-  const [first, , follower] = [
-    await addNode(cluster, flags),
-    await addNode(cluster, flags),
-    await addNode(cluster, flags),
-  ];
+  const [first, , follower] = await addThreeNodes(cluster, flags);
   await commandJson(['backup', 'create', backup, '--node', first.address, ...keys]);
   const elections = await writeLargeData(follower);
   console.log(`elections during large writes: ${elections}`);

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { Redis } from 'ioredis';
-import type { ClusterProcess, NodeProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
+import type { Redis } from 'ioredis';
+import { type RedisNode, redisOf } from '../redis-node.ts';
 
 export const MEBIBYTE = 1_048_576;
 export const longText = 'é'.repeat(16_384);
@@ -14,18 +13,6 @@ export const samples = [
   { database: 1, key: randomBytes(32_768), value: Buffer.from('small') },
   { database: 0, key: Buffer.from('large'), value: Buffer.alloc(8 * MEBIBYTE, 'x') },
 ];
-
-export type RedisNode = NodeProcess & { readonly redisPort: number };
-
-export async function addNode(cluster: ClusterProcess, flags: readonly string[] = []): Promise<RedisNode> {
-  const redisPort = await freePort();
-  return Object.assign(await cluster.add(['--redis', `127.0.0.1:${redisPort}`, ...flags]), { redisPort });
-}
-
-export function redisOf(node: RedisNode): Redis & Disposable {
-  const redis = new Redis(node.redisPort, '127.0.0.1');
-  return Object.assign(redis, { [Symbol.dispose]: () => redis.disconnect() });
-}
 
 export async function writeSamples(redis: Redis): Promise<void> {
   for (const { database, key, value } of samples) {

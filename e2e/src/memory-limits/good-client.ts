@@ -18,7 +18,7 @@ export class GoodClient {
     for (const { native, redis } of nodes) {
       const client = new Client({ nodes: [`127.0.0.1:${native}`] });
       const resp = new RespClient(redis);
-      await Promise.all([client.get('good'), resp.send([['PING']])]);
+      await Promise.all([client.get('good', { timeoutMs: 60_000 }), resp.send([['PING']])]);
       good.#loops.push(
         good.#loop('native', 'value', async () => (await client.get('good'))?.data).then(() => client.close()),
         good

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { ClusterProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
+import { memoryOf } from '../memory-of.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
 
 /** Ports on 127.0.0.1. */
@@ -68,8 +68,7 @@ export class LimitedCluster implements AsyncDisposable {
   #sample(): void {
     for (const { pid } of this.cluster.nodes) {
       try {
-        const kibibytes = /^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1];
-        this.peakBytes = Math.max(this.peakBytes, 1_024 * Number(kibibytes ?? 0));
+        this.peakBytes = Math.max(this.peakBytes, memoryOf(pid ?? 0, 'RssAnon'));
       } catch {
         // It has exited, which the caller reports.
       }

@@ -6,6 +6,7 @@ import { Client } from '@holdfast/client';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { holdfast, type NodeProcess } from '../cluster-process.ts';
 import { ForkedModule, runProgram } from '../program.ts';
+import { isSmoke } from '../proofs/criteria.ts';
 import { mebibytes, print, seconds } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { favorEventLoop } from './event-loop-priority.ts';
@@ -60,13 +61,16 @@ async function report(nodes: LimitedCluster, limitBytes: number, text: string, p
 
 async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string): Promise<boolean> {
   const { addresses } = nodes.cluster;
-  const durationSeconds = name in combinations ? Number(values.seconds) : Math.max(6, Number(values.seconds) / 10);
+  const durationSeconds =
+    name in combinations ? Number(values.seconds) : Math.max(isSmoke ? 2 : 6, Number(values.seconds) / 10);
   const problems: string[] = [];
+  const slowness: string[] = [];
   await using load = await ForkedModule.start<LoadRequest, string>(new URL('./loads-main.ts', import.meta.url), []);
   const good = await GoodClient.start(nodes.ports);
-  const writer = new AcknowledgedWriter(addresses, name);
-  writer.start();
-  await writer.acknowledge(addresses.length).catch(() => problems.push('writes were refused before the load began'));
+  const writer = new AcknowledgedWriter(addresses, name).start();
+  await writer
+    .acknowledge(addresses.length, isSmoke ? 120_000 : 10_000)
+    .catch(() => problems.push('writes were refused before the load began'));
   const done = load.request({
     names: combinations[name] ?? [name],
     nodes: nodes.ports,
@@ -76,11 +80,12 @@ async function runLoad(nodes: LimitedCluster, limitBytes: number, name: string):
   await sleep(700 * durationSeconds);
   for (const address of addresses.slice(0, 2)) {
     const { code, stderr } = await holdfast(['status', '--node', address]);
-    if (code !== 0) problems.push(`holdfast status failed at ${address}: ${stderr.trim()}`);
+    if (code !== 0) slowness.push(`holdfast status failed at ${address}: ${stderr.trim()}`);
   }
   await done;
   await Promise.all([good.stop(), writer.stop(), load.kill()]);
-  if (good.failures.length > 0) problems.push(`${good.failures.length} reads failed, first ${good.failures[0]}`);
+  if (good.failures.length > 0) slowness.push(`${good.failures.length} reads failed, first ${good.failures[0]}`);
+  if (!isSmoke) problems.push(...slowness);
   for (const address of addresses) {
     const missing = await missingSessions(address, writer.ids).catch((error) => [String(error)]);
     if (missing.length > 0) problems.push(`${missing.length} acknowledged writes are missing, first ${missing[0]}`);
@@ -98,7 +103,7 @@ async function runLoads(limitBytes: number, names: readonly string[]): Promise<v
   await using client = new Client({ nodes: nodes.cluster.addresses, timeoutMs: 120_000 });
   await client.store('good', 'value');
   for (const key of largeKeys) await client.store(key, randomBytes(500_000).toString('hex'));
-  if (isHostShared) for (const { pid } of nodes.cluster.nodes) if (pid !== undefined) favorEventLoop(pid);
+  if (isHostShared && !isSmoke) for (const { pid } of nodes.cluster.nodes) if (pid !== undefined) favorEventLoop(pid);
   for (const name of names) {
     if (!(await runLoad(nodes, limitBytes, name))) break;
     if ((combinations[name] ?? [name]).includes('session-flood') && name !== names.at(-1))

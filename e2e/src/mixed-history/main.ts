@@ -1,32 +1,38 @@
-// The clients of the proof, in a network namespace that reaches the nodes: main.ts ROUNDS PLACES_AS_JSON
+// The clients of a stress test, in a network namespace that reaches the nodes: main.ts NAME ROUNDS PLACES_AS_JSON
+import assert from 'node:assert/strict';
+import { Random } from '../../../packages/base/test/random.ts';
+import { findAnomaly } from '../../../packages/linearizability/src/index.ts';
 import { print } from '../proofs/telling.ts';
-import { seededRandom } from '../seeded-random.ts';
 import { lies } from './lies.ts';
 import { MixedHistory } from './mixed-history.ts';
-import { type Place, partitions } from './network.ts';
+import { type Partition, type Place, partitions } from './network.ts';
 
-const [roundsText, placesText = ''] = process.argv.slice(2);
-process.exitCode = (await holds(Number(roundsText), JSON.parse(placesText) as Place[])) ? 0 : 1;
+/** A round with fewer shows nothing. */
+const acknowledgedMin = 50;
 
-async function holds(rounds: number, places: readonly Place[]): Promise<boolean> {
-  await using mixed = await MixedHistory.start(seededRandom(Date.now()), places);
-  const faults = [...partitions, undefined];
-  let wrong = 0;
-  for (let round = 0; round < rounds; round += 1) {
-    const partition = faults[round % faults.length];
-    const { operations, result } = await mixed.underFaults(partition);
-    const unknown = operations.filter(({ status }) => status === 'info').length;
-    if (!result.ok) wrong += 1;
-    const fault = partition?.name ?? 'the leader is frozen';
-    print(`${round + 1}, ${fault}: ${operations.length} operations, ${unknown} unknown: ${result.verdict}`);
-    if (result.verdict === 'violation') print(result.explanation);
-  }
-  print(`${wrong} of ${rounds} histories are not linearizable, or undecided`);
-  let unnoticed = 0;
-  for (const [name, lie] of Object.entries(lies)) {
-    const { result } = await mixed.withLies(lie);
-    if (result.verdict !== 'violation') unnoticed += 1;
-    print(`planted ${name}: ${result.verdict}`);
-  }
-  return wrong === 0 && unnoticed === 0;
+const [name, rounds, places = ''] = process.argv.slice(2);
+await using mixed = await MixedHistory.start(new Random(Date.now()).next, JSON.parse(places) as Place[]);
+const faults = [...partitions, undefined];
+for (let round = 0; round < Number(rounds); round += 1) {
+  const partition = faults[round % faults.length];
+  const summary = await (name === 'redis-order' ? checkTransactions : checkOperations)(partition);
+  print(`${round + 1}, ${partition?.name ?? 'the leader is frozen'}: ${summary}`);
+}
+for (const [planted, lie] of name === 'redis-order' ? [] : Object.entries(lies)) {
+  assert.equal((await mixed.withLies(lie)).result.verdict, 'violation', `a planted ${planted} was not detected`);
+}
+
+async function checkOperations(partition: Partition | undefined): Promise<string> {
+  const { operations, result } = await mixed.underFaults(partition);
+  assert.ok(result.ok, result.verdict === 'violation' ? result.explanation : result.verdict);
+  const unknown = operations.filter(({ status }) => status === 'info').length;
+  return `${operations.length} operations, ${unknown} unknown: ${result.verdict}`;
+}
+
+async function checkTransactions(partition: Partition | undefined): Promise<string> {
+  const history = await mixed.transactionsUnderFaults(partition);
+  const acknowledged = history.filter(({ status }) => status === 'ok').length;
+  assert.equal(findAnomaly(history), undefined);
+  assert.ok(acknowledged >= acknowledgedMin, `only ${acknowledged} transactions were acknowledged`);
+  return `${acknowledged} of ${history.length} acknowledged: no anomaly`;
 }

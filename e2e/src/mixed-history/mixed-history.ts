@@ -9,7 +9,7 @@ import {
   type Operation,
   type Result,
 } from '../../../packages/linearizability/src/index.ts';
-import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
+import { ClusterProcess, type NodeProcess, rotations } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
@@ -73,7 +73,7 @@ export class MixedHistory implements AsyncDisposable {
       const open = () =>
         nodes.flatMap(({ name, host, redis, origin }, i) => [
           new RedisDoor(name, host, redis),
-          new NativeDoor(name, [...addresses.slice(i), ...addresses.slice(0, i)]),
+          new NativeDoor(name, rotations(addresses)[i] ?? []),
           new HttpDoor(name, origin),
         ]);
       return new MixedHistory(cluster, [...open(), ...open()], places, random, nodes);

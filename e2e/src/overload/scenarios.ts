@@ -1,5 +1,6 @@
 /** Each scenario prints its figures and returns whether they pass. */
 import { Client } from '../../../packages/client/src/index.ts';
+import { isSmoke } from '../proofs/criteria.ts';
 import { seconds as inSeconds, print } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
@@ -31,9 +32,9 @@ const goodputMin = 0.7;
 const normalLoad = 0.25;
 const recoverySeconds = 2;
 /** Enough for full batches on every node. */
-const saturatingRequests = 3_072;
+const saturatingRequests = isSmoke ? 8 : 3_072;
 /** Nodes are slow while they compile a new kind of request, and again after their first checkpoint. */
-const warmUpSeconds = { first: 45, later: 15 };
+const warmUpSeconds = isSmoke ? { first: 0, later: 0 } : { first: 45, later: 15 };
 let isWarm = false;
 const redisConnections = 96;
 const runLength = 8;

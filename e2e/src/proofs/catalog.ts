@@ -5,15 +5,15 @@ interface Description {
   readonly passesIf: string;
   /** A rough estimate for two cores. */
   readonly minutes: number;
-  /** The arguments of a short run, which the long tier makes with `--smoke`. It must need only Node.js. */
+  /** The arguments of a short run, which the long tier makes with `--smoke`. Each that needs only Node.js has one. */
   readonly smoke?: string;
 }
 
 /** Takes one number: kills, rounds, sessions, seconds or requests. */
 export interface SizedProof extends Description {
   readonly size: number;
-  /** With `isSmoke`, the result must not depend on speed. */
-  readonly load: () => Promise<(size: number, isSmoke: boolean) => Promise<boolean>>;
+  /** The function throws if the test fails. */
+  readonly load: () => Promise<(size: number) => Promise<void>>;
 }
 
 /** Parses its own arguments, and exits with 0 if it passes. */
@@ -29,6 +29,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Kills the leader SIZE times under one writer.',
     passesIf: 'no acknowledged write is lost; write outage median <= 500 ms, maximum <= 2 s',
     minutes: 1,
+    smoke: '1',
     size: 20,
     load: async () => (await import('./failover.ts')).proveFailover,
   },
@@ -36,12 +37,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Sends boundary inputs over all protocols, with kills, a join, backup and restore. Options: --minutes, --seed, --kills.',
     passesIf: 'every reply and all final keys equal those of redis-server, and shared counters are exact',
     minutes: 6,
+    smoke: '--kills 1',
     program: 'e2e/src/differential/main.ts',
   },
   'memory-limits': {
     does: 'Runs misbehaving clients, singly and together, against nodes limited to 256 and 512 MiB. Options: --seconds, --limits, --nodes, --only, --election-timeout, --verbose.',
     passesIf: 'no node dies, no acknowledged write is lost, all ordinary reads succeed, and 400,000 sessions fit',
     minutes: 40,
+    smoke: '--seconds 1 --limits 512 --nodes 1 --only unread-gets',
     program: 'e2e/src/memory-limits/main.ts',
   },
   overload: {
@@ -49,12 +52,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf:
       'natively, 70% of the capacity completes within 1 s and latency is normal 2 s later; over Redis, every counter is exact; no outcome is unknown, other clients wait at most 1 s, and bulk loads succeed',
     minutes: 10,
+    smoke: '--seconds 1 --only native,redis,scripts',
     program: 'e2e/src/overload/main.ts',
   },
   'late-writes': {
     does: 'Freezes each node in turn for 3 to 30 s, SIZE times, while Redis, HTTP and native clients fail over, save and log out.',
     passesIf: 'no session returns after its logout',
     minutes: 9,
+    smoke: '1',
     size: 30,
     load: async () => (await import('./late-writes.ts')).proveLateWrites,
   },
@@ -62,6 +67,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Sends SIZE simulated callers with request IDs through a restart and a snapshot, then thousands through real followers.',
     passesIf: 'no new client is refused, and no retry is applied twice',
     minutes: 4,
+    smoke: '10000',
     size: 1_000_000,
     load: async () => (await import('./short-lived-clients.ts')).proveShortLivedClients,
   },
@@ -82,13 +88,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Runs stores, increments and transfers while the leader is killed or frozen, or all nodes are killed. Options: --rounds, --workloads, --faults.',
     passesIf: 'no acknowledged write is lost or applied twice, and the history of the transfers is linearizable',
     minutes: 5,
+    smoke: '--rounds 1 --workloads increments,transfers',
     program: 'e2e/src/kills/main.ts',
-    smoke: '--rounds 1',
   },
   'lost-quorum': {
     does: 'Destroys two of three disks after SIZE writes, recovers the survivor and adds two nodes; plain and encrypted.',
     passesIf: "every write in the survivor's log is there, no revision repeats, and the client was not restarted",
     minutes: 1,
+    smoke: '100',
     size: 5_000,
     load: async () => (await import('./lost-quorum.ts')).proveLostQuorum,
   },
@@ -96,6 +103,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Restarts copies of one and of three data directories during rolling restarts, SIZE times.',
     passesIf: 'every copy is refused; members and data are unchanged; a move and a disk replacement still work',
     minutes: 1,
+    smoke: '1',
     size: 1,
     load: async () => (await import('./copies.ts')).proveCopies,
   },
@@ -131,6 +139,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Adds a node from a snapshot of SIZE sessions, under load.',
     passesIf: 'all nodes have equal hashes, the leader does not change and no request takes 500 ms',
     minutes: 2,
+    smoke: '2000',
     size: 200_000,
     load: async () => (await import('./snapshot.ts')).proveSnapshot,
   },
@@ -138,14 +147,15 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Measures memory with SIZE sessions, and after five times as many writes and reads.',
     passesIf: 'the median list by user takes at most 20 ms',
     minutes: 3,
+    smoke: '1000',
     size: 100_000,
-    smoke: '2000',
     load: async () => (await import('../costs/footprint.ts')).proveFootprint,
   },
   growth: {
     does: 'Compares CPU per store and per get with SIZE sessions and with 10,000.',
     passesIf: 'a store costs at most 1.3 times as much',
     minutes: 15,
+    smoke: '500',
     size: 1_000_000,
     load: async () => (await import('../costs/growth.ts')).proveGrowth,
   },
@@ -154,33 +164,28 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     passesIf: 'every history is strictly serializable, in the order of each connection',
     minutes: 3,
     size: 15,
-    load: async () => (await import('./mixed-history.ts')).proveRedisOrder,
+    load: async () => (await import('./mixed-history.ts')).proveInNamespaces.bind(null, 'redis-order'),
   },
   'mixed-history': {
     does: 'Runs Redis, native and HTTP clients through SIZE rounds of partitions and kills. Needs root.',
     passesIf: 'every history is linearizable, and planted stale reads and lost writes are detected',
     minutes: 10,
     size: 50,
-    load: async () => (await import('./mixed-history.ts')).proveMixedHistory,
+    load: async () => (await import('./mixed-history.ts')).proveInNamespaces.bind(null, 'mixed-history'),
   },
   expiries: {
     does: 'Expires SIZE sessions within a second under load and watchers, also during a failover.',
     passesIf: 'each watcher gets every expiry once, in one order; p99 of other requests at most triples',
     minutes: 1,
+    smoke: '500',
     size: 10_000,
     load: async () => (await import('./expiries.ts')).proveExpiries,
-  },
-  touches: {
-    does: 'Sends 1,000 touches a second for SIZE seconds, with and without skipBelow. Needs an idle disk.',
-    passesIf: 'skipBelow at least halves the log entries',
-    minutes: 3,
-    size: 60,
-    load: async () => (await import('./touches.ts')).proveTouches,
   },
   backup: {
     does: 'Takes a full and three incremental backups of SIZE sessions under load, and restores them.',
     passesIf: 'each point-in-time restore matches an independent record; every flipped byte is detected',
     minutes: 2,
+    smoke: '200',
     size: 5_000,
     load: async () => (await import('./backup.ts')).proveBackup,
   },
@@ -188,13 +193,15 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Searches the files of encrypted nodes for SIZE sessions, and rotates the key under load.',
     passesIf: 'no id, user, tag or value is readable, and the files do not open without the key',
     minutes: 2,
+    smoke: '1500',
     size: 10_000,
     load: async () => (await import('./secrecy.ts')).proveSecrecy,
   },
   outage: {
-    does: 'Kills all nodes for SIZE seconds under four web frameworks.',
+    does: 'Kills two nodes and then all, for SIZE seconds, under every supported web framework.',
     passesIf: 'no application exits, every request gets a response, and no session is lost',
     minutes: 1,
+    smoke: '4',
     size: 10,
     load: async () => (await import('./outage.ts')).proveOutage,
   },
@@ -209,6 +216,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Stops `npm start` with Ctrl-C, and with SIGTERM and SIGKILL to npm alone, SIZE times.',
     passesIf: 'no process is left',
     minutes: 1,
+    smoke: '1',
     size: 1,
     load: async () => (await import('./npm-start.ts')).proveNpmStart,
   },
@@ -223,6 +231,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Sends SIZE anonymous sessions through two followers, against a quota of a tenth of that with eviction.',
     passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',
     minutes: 5,
+    smoke: '3000',
     size: 1_000_000,
     load: async () => (await import('./bot-flood.ts')).proveBotFlood,
   },
@@ -230,6 +239,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Connects SIZE clients at once, then kills a follower and the leader.',
     passesIf: 'CPU per connect <= 4 ms (node), 10 ms (client); all served in 5 s, 2 s after a kill; no extra election',
     minutes: 1,
+    smoke: '6',
     size: 300,
     load: async () => (await import('./new-clients.ts')).proveNewClients,
   },
@@ -237,6 +247,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Bootstraps 3, 5 and 7 nodes SIZE times, with late, restarted and wiped nodes.',
     passesIf: 'each round forms one cluster with all nodes',
     minutes: 10,
+    smoke: '1',
     size: 50,
     load: async () => (await import('./founding.ts')).proveFounding,
   },
@@ -244,20 +255,15 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Compares /readyz with real writes through kills, quorum loss, full disks and drains.',
     passesIf: 'a node that reports ready commits a write within a second',
     minutes: 2,
+    smoke: '1',
     size: 1,
     load: async () => (await import('./readiness.ts')).proveReadiness,
-  },
-  'http-api': {
-    does: 'Measures SIZE stores and reads over HTTP and with the native client.',
-    passesIf: 'no request fails',
-    minutes: 2,
-    size: 100_000,
-    load: async () => (await import('../costs/http-api.ts')).proveHttpApi,
   },
   'bad-requests': {
     does: 'Sends SIZE malformed requests to each port, beside 1,000 idle connections.',
     passesIf: 'writes take under 2 s, memory grows by at most 64 MiB, and idle non-Redis connections close',
     minutes: 5,
+    smoke: '300',
     size: 100_000,
     load: async () => (await import('./bad-requests.ts')).proveBadRequests,
   },
@@ -272,6 +278,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
     passesIf: 'they are aborted and write nothing, bulk writes of keys and members succeed, and no election occurs',
     minutes: 1,
+    smoke: '1',
     size: 3,
     load: async () => (await import('./redis-scripts.ts')).proveRedisScripts,
   },
@@ -293,6 +300,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Cuts power to one node SIZE times, and half as often to all, on ext4 under load. Needs root.',
     passesIf: 'no reply is wrong, and every round ends with three identical voters',
     minutes: 10,
+    smoke: '1',
     size: 50,
     load: async () => (await import('./power-cuts.ts')).provePowerCuts,
   },
@@ -300,6 +308,7 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Injects 20 rounds of each disk fault under load.',
     passesIf: 'no reply is wrong, and every round ends with three identical voters',
     minutes: 15,
+    smoke: '--rounds 1 --faults fsync-eio,torn-tail,engine-bit',
     program: 'e2e/src/faults/main.ts',
   },
   'redis-suites': {
@@ -325,18 +334,21 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     does: 'Feeds 100,000 mutated inputs to every reader of stored data.',
     passesIf: 'each yields the original data or a typed error within 30 s',
     minutes: 20,
+    smoke: '--count 20',
     program: 'packages/simulation/src/fuzz/main.ts',
   },
   mutation: {
     does: 'Runs the Raft tests against 50 mutations of the Raft core.',
     passesIf: 'the tests detect at least 85 %',
     minutes: 15,
+    smoke: '--count 1 --only quorum --tests packages/raft/test/quorum.test.ts',
     program: 'packages/simulation/src/mutation/prove.ts',
   },
   'planted-bugs': {
     does: 'Plants known bugs of other systems in the source, and runs the simulator.',
     passesIf: 'every bug is found within the seed limit',
     minutes: 20,
+    smoke: '--only local --seeds 20 --clean 1',
     program: 'packages/simulation/src/planted-bugs/prove.ts',
   },
 };

@@ -1,31 +1,28 @@
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
-import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
+import { AcknowledgedWriter, assertStored } from '../acknowledged-writer.ts';
+import { ClusterProcess, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
+import { Pace } from '../pace.ts';
 import { until } from '../waiting.ts';
+import { isSmoke } from './criteria.ts';
 import { print } from './telling.ts';
 
 const FLAGS = ['--http', 'none'];
 
-export async function proveCopies(rounds: number): Promise<boolean> {
+export async function proveCopies(rounds: number): Promise<void> {
   await using cluster = await ClusterProcess.start(3, FLAGS);
-  const writer = new AcknowledgedWriter(cluster.addresses, 'production');
-  writer.start();
-  try {
-    for (let round = 0; round < rounds; round += 1) {
-      await restartBesideCopies(cluster, cluster.nodes.slice(round % 3).slice(0, 1), writer);
-      await restartBesideCopies(cluster, cluster.nodes, writer);
-    }
-  } finally {
-    await writer.stop();
+  await using writer = new AcknowledgedWriter(cluster.addresses, 'production', new Pace()).start();
+  for (let round = 0; round < rounds; round += 1) {
+    await restartBesideCopies(cluster, cluster.nodes.slice(round % 3).slice(0, 1), writer);
+    if (!isSmoke) await restartBesideCopies(cluster, cluster.nodes, writer);
   }
+  await writer.stop();
   await moveAll(cluster);
   await replaceDisk(cluster);
-  for (const address of cluster.addresses) assert.deepEqual(await missingSessions(address, writer.ids), []);
+  await assertStored(cluster.addresses, writer.ids);
   print(`all ${writer.ids.length} acknowledged writes are on every node`);
-  return true;
 }
 
 async function restartBesideCopies(
@@ -33,7 +30,7 @@ async function restartBesideCopies(
   originals: readonly NodeProcess[],
   writer: AcknowledgedWriter,
 ): Promise<void> {
-  await writer.acknowledge(50, 60_000);
+  await writer.acknowledge(50);
   const before = await membersOf(cluster);
   const staging = await mkdtemp(join(cluster.directory, 'staging-'));
   const addresses = await Promise.all(originals.map(newAddress));
@@ -54,11 +51,11 @@ async function restartBesideCopies(
   };
   try {
     await startCopies();
-    for (const node of cluster.nodes) {
+    for (const node of isSmoke ? originals : cluster.nodes) {
       await Promise.all([node.stop(), startCopies()]);
       await startCopies();
       await Promise.all([node.start(), startCopies()]);
-      await writer.acknowledge(50, 60_000);
+      await writer.acknowledge(50);
     }
   } finally {
     await Promise.all(copies.map((copy) => copy.kill()));
@@ -98,7 +95,7 @@ async function replaceDisk(cluster: ClusterProcess): Promise<void> {
   await cp(join(`${node.dataDirectory}-lost`, 'peer.key'), join(node.dataDirectory, 'peer.key'));
   await node.start();
   const isReplaced = async () => (await membersOf(cluster)).map(({ nodeId }) => nodeId).join() === '1,2,4';
-  await until('the new disk replaces the lost one', isReplaced, 60_000);
+  await until('the new disk replaces the lost one', isReplaced);
   print('a node with an empty disk and its old peer.key replaced itself');
 }
 
@@ -106,8 +103,6 @@ async function newAddress(): Promise<string> {
   return `127.0.0.1:${await freePort()}`;
 }
 
-async function membersOf({ addresses }: ClusterProcess): Promise<{ nodeId: number; address: string }[]> {
-  const { code, stdout, stderr } = await holdfast(['members', '--json', '--node', addresses.join(',')]);
-  assert.equal(code, 0, stderr);
-  return JSON.parse(stdout).items;
+async function membersOf(cluster: ClusterProcess): Promise<{ nodeId: number; address: string }[]> {
+  return JSON.parse(await cluster.run('members', '--json')).items;
 }

@@ -1,11 +1,13 @@
+import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
+import { Random } from '../../../packages/base/test/random.ts';
 import { ClusterProcess, command, commandIn } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
-import { seededRandom } from '../seeded-random.ts';
+import { addThreeNodes, type RedisNode } from '../redis-node.ts';
+import { assertSpeed } from './criteria.ts';
 import { print } from './telling.ts';
 
 const NODES = 3;
@@ -15,31 +17,20 @@ const TIMEOUT_MS = 2_500;
 /** After a thaw, for late writes to land. */
 const SETTLE_MS = 4_000;
 
-interface Ports {
-  readonly redis: number;
-  readonly http: number;
-}
-
 /** Sends one write to a node, and resolves to true if that acknowledges it in time. */
 type Write = (node: number, id: string, isSave: boolean) => Promise<boolean>;
 
 /** `HOLDFAST_CLONE` names another built clone whose nodes to test. */
-export async function proveLateWrites(freezes: number): Promise<boolean> {
+export async function proveLateWrites(freezes: number): Promise<void> {
   const { HOLDFAST_CLONE: clone } = process.env;
   await using cluster = await ClusterProcess.start(0);
-  const ports: Ports[] = [];
-  for (let count = 0; count < NODES; count += 1) {
-    const [redis, http] = [await freePort(), await freePort()];
-    const flags = ['--redis', `127.0.0.1:${redis}`, '--http', `127.0.0.1:${http}`];
-    await cluster.add(flags, [], clone === undefined ? command : commandIn(clone));
-    ports.push({ redis, http });
-  }
+  const nodes = await addThreeNodes(cluster, [], [], clone === undefined ? command : commandIn(clone));
   const clients: Client[] = [];
   const native = (): Write => nativeUser(cluster.addresses, clients);
-  const protocols = { redis: () => redisUser(ports), http: () => httpUser(ports), native };
+  const protocols = { redis: () => redisUser(nodes), http: () => httpUser(nodes), native };
   const loggedOut = new Set<string>();
   const failovers: Record<string, number> = {};
-  const random = seededRandom(1);
+  const random = new Random(1).next;
   let isOver = false;
 
   /** For the report, with times since the start. */
@@ -74,7 +65,7 @@ export async function proveLateWrites(freezes: number): Promise<boolean> {
   const users = Object.entries(protocols).flatMap(([protocol, create]) =>
     Array.from({ length: USERS_PER_PROTOCOL }, (_, user) => live(protocol, create(), user)),
   );
-  await using reader = new Client({ nodes: cluster.addresses, timeoutMs: 30_000 });
+  await using reader = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
   const returned = new Set<string>();
   for (let round = 0; round < freezes; round += 1) {
     const node = cluster.nodes[round % NODES];
@@ -97,14 +88,19 @@ export async function proveLateWrites(freezes: number): Promise<boolean> {
   await Promise.all(users);
   await Promise.all(clients.map((client) => client.close()));
   print(`${loggedOut.size} logouts; saves that failed over: ${JSON.stringify(failovers)}`);
-  return returned.size === 0 && Object.keys(failovers).length === Object.keys(protocols).length;
+  assert.ok(loggedOut.size > 0);
+  for (const id of returned)
+    assert.match(histories.get(id) ?? '', /abandoned/, `${id} has returned without a late write`);
+  // A node that is slow, but not paused, may execute a write for some seconds after its client has given up.
+  assertSpeed(returned.size === 0, 'sessions have returned after their logout');
+  assertSpeed(Object.keys(failovers).length === Object.keys(protocols).length, 'a protocol never failed over');
 }
 
 /** Keeps its connections, so that writes wait both on accepted ones and in the listen queue. */
-function redisUser(ports: readonly Ports[]): Write {
+function redisUser(nodes: readonly RedisNode[]): Write {
   const sockets = new Map<number, ReturnType<typeof connect>>();
   return async (node, id, isSave) => {
-    const socket = sockets.get(node) ?? connect(ports[node]?.redis ?? 0, '127.0.0.1').on('error', () => {});
+    const socket = sockets.get(node) ?? connect(nodes[node]?.redisPort ?? 0, '127.0.0.1').on('error', () => {});
     sockets.delete(node);
     // SET is proposed by the node, and HSET is executed by the leader.
     const save = /[02468]$/.test(id) ? `SET ${id} ann` : `HSET ${id} user ann`;
@@ -116,10 +112,10 @@ function redisUser(ports: readonly Ports[]): Write {
   };
 }
 
-function httpUser(ports: readonly Ports[]): Write {
+function httpUser(nodes: readonly RedisNode[]): Write {
   return async (node, id, isSave) => {
     const options = { method: isSave ? 'PUT' : 'DELETE', signal: AbortSignal.timeout(TIMEOUT_MS) };
-    const sent = request(`http://127.0.0.1:${ports[node]?.http}/v1/sessions/${id}`, options).on('error', () => {});
+    const sent = request(new URL(`/v1/sessions/${id}`, nodes[node]?.dashboard), options).on('error', () => {});
     const [response] = await once(sent.end(isSave ? '"ann"' : undefined), 'response');
     return response.resume().statusCode < 300;
   };

@@ -1,5 +1,5 @@
+import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import { Browser } from '../../../packages/session-store/test/browser.ts';
 import { plainEnvironment } from '../adoption/run.ts';
 import { pack } from '../adoption/ways.ts';
@@ -24,18 +24,18 @@ async function hold(browser: Browser, field: string): Promise<() => Promise<void
 }
 
 /** @param fault runs while requests have read the session and not yet committed it */
-async function race(origin: string, fault: () => Promise<void>): Promise<{ isMerged: boolean; isLoggedOut: boolean }> {
+async function race(origin: string, fault: () => Promise<void>): Promise<void> {
   const browser = new Browser(origin);
   const data = async () => (await browser.get('/api/data')).body;
   await browser.get('/api/login/ada');
   const [a, b, late] = await Promise.all([hold(browser, 'a'), hold(browser, 'b'), hold(browser, 'late')]);
   await fault();
   await Promise.all([a(), b()]);
-  const isMerged = isDeepStrictEqual(await data(), { user: 'ada', a: 1, b: 1 });
+  assert.deepEqual(await data(), { user: 'ada', a: 1, b: 1 });
   await browser.get('/api/logout');
   await late();
   // This browser keeps the cookie after a logout, as a thief would.
-  return { isMerged, isLoggedOut: isDeepStrictEqual(await data(), {}) };
+  assert.deepEqual(await data(), {});
 }
 
 async function rendersUser(origin: string): Promise<boolean> {
@@ -43,7 +43,7 @@ async function rendersUser(origin: string): Promise<boolean> {
   return (await (await fetch(origin, { headers: { cookie } })).text()).includes('Hello, bob');
 }
 
-export async function proveReactRouter(rounds: number): Promise<boolean> {
+export async function proveReactRouter(rounds: number): Promise<void> {
   await using cluster = await ClusterProcess.start(3);
   print(`installing and building React Router ${reactRouterVersion} on Node.js ${process.versions.node} …`);
   const folder = `${cluster.directory}/application`;
@@ -53,21 +53,16 @@ export async function proveReactRouter(rounds: number): Promise<boolean> {
   const env = { ...plainEnvironment(), HOST: '127.0.0.1', PORT: `${port}` };
   await using server = new Program(command, { cwd: folder, env });
   await server.printed(/react-router-serve/);
-  const isRendered = await rendersUser(origin);
-  print(`the page ${isRendered ? 'shows' : 'DOES NOT SHOW'} the user`);
+  assert.ok(await rendersUser(origin), 'the page does not show the user');
 
-  let [merged, loggedOut] = [0, 0];
   const killLeader = async () => (await until('a leader', () => cluster.leader())).kill();
-  for (let round = 0; round < rounds; round += 1) {
-    const { isMerged, isLoggedOut } = await race(origin, round === rounds >> 1 ? killLeader : async () => {});
-    merged += Number(isMerged);
-    loggedOut += Number(isLoggedOut);
-  }
-  print(`of ${rounds} rounds, one with a leader kill: ${merged} kept both changes, ${loggedOut} kept the logout`);
+  for (let round = 0; round < rounds; round += 1)
+    await race(origin, round === rounds >> 1 ? killLeader : async () => {});
+  print(`all ${rounds} rounds, one with a leader kill, kept both changes and the logout`);
 
   const startMs = performance.now();
   server.child.kill('SIGTERM');
   const how = await Promise.race([server.ended(), setTimeout(EXIT_TIMEOUT_MS, 'STILL RUNNING', { ref: false })]);
   print(`react-router-serve, ${seconds(performance.now() - startMs)} after SIGTERM: ${how}`);
-  return isRendered && merged === rounds && loggedOut === rounds && how === 'exit 0';
+  assert.equal(how, 'exit 0');
 }

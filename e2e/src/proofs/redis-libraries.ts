@@ -1,4 +1,4 @@
-import { AssertionError } from 'node:assert';
+import assert, { AssertionError } from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Balancer } from '../balancer.ts';
@@ -6,53 +6,47 @@ import { ClusterProcess } from '../cluster-process.ts';
 import { installLibraries, libraries } from '../collections/libraries.ts';
 import { replays } from '../collections/replays.ts';
 import type { Scenario, ScenarioContext } from '../collections/scenario.ts';
-import { addNode } from '../large-data/samples.ts';
-import { underLeaderKills } from '../leader-kills.ts';
+import { faults, runWorkload, type Workload } from '../kills/runner.ts';
+import { addThreeNodes } from '../redis-node.ts';
 import { sleep } from '../waiting.ts';
 import { print } from './telling.ts';
 
-export async function proveRedisLibraries(kills: number): Promise<boolean> {
+export async function proveRedisLibraries(kills: number): Promise<void> {
   await using cluster = await ClusterProcess.start(0);
   const load = installLibraries(join(cluster.directory, 'libraries'));
-  const nodes = [await addNode(cluster), await addNode(cluster), await addNode(cluster)];
+  const nodes = await addThreeNodes(cluster);
   using balancer = await Balancer.start(nodes.map(({ redisPort }) => redisPort));
   const closers: (() => unknown)[] = [];
   const context: ScenarioContext = { port: balancer.port, onEnd: (close) => closers.push(close) };
   try {
     const scenarios = Object.entries({ ...libraries(context, load), ...replays(context) });
-    let results: boolean[] = [];
-    const runAll = async (stop: AbortSignal): Promise<void> => {
-      results = await Promise.all(scenarios.map(([name, scenario]) => run(name, scenario, stop)));
-    };
-    const { unhandled } = await underLeaderKills(cluster, kills, runAll, print);
-    return unhandled === 0 && results.every(Boolean);
+    print((await runWorkload(cluster, repeated(scenarios), Array(kills).fill(faults['kill-leader']))).summary);
   } finally {
     await Promise.allSettled(closers.map((close) => close()));
   }
 }
 
 /** A round may fail with an error while nodes are down. A wrong reply, or any error afterwards, fails the test. */
-async function run(name: string, scenario: Scenario, stop: AbortSignal): Promise<boolean> {
-  const round = () => scenario(randomBytes(8).toString('hex'));
-  const checks: (() => Promise<void>)[] = [];
-  const errors: string[] = [];
-  try {
-    while (!stop.aborted) {
-      try {
-        checks.push(await round());
-      } catch (error) {
-        if (error instanceof AssertionError) throw error;
-        errors.push(String(error).slice(0, 80));
-      }
+function repeated(scenarios: readonly (readonly [string, Scenario])[]): Workload {
+  return async (_, drive) => {
+    const runs = scenarios.map(([name, scenario]) => {
+      const checks: (() => Promise<void>)[] = [];
+      const round = async () => checks.push(await scenario(randomBytes(8).toString('hex')));
+      return { name, checks, round };
+    });
+    const workers = runs.map(({ name, round }) => async () => {
       await sleep(100);
+      return round().then(Boolean, (error) => {
+        if (error instanceof AssertionError) throw new Error(`${name} got a wrong reply`, { cause: error });
+        print(`  ${name} was interrupted: ${String(error).slice(0, 80)}`);
+        return false;
+      });
+    });
+    await drive(workers);
+    for (const { name, checks, round } of runs) {
+      assert.ok((await round()) > 1, `${name} completed no round during the kills`);
+      for (const check of checks) await check();
     }
-    checks.push(await round());
-    for (const check of checks) await check();
-  } catch (error) {
-    print(`${name}: FAILED: ${error instanceof Error ? error.stack : error}`);
-    return false;
-  }
-  print(`${name}: ${checks.length} rounds verified, ${errors.length} interrupted`);
-  for (const error of new Set(errors)) print(`  ${error}`);
-  return checks.length > 1;
+    return runs.map(({ name, checks }) => `${name}: ${checks.length} rounds verified`).join('\n');
+  };
 }

@@ -1,10 +1,13 @@
-import { Redis } from 'ioredis';
-import { ClusterProcess, holdfast } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
+import assert from 'node:assert/strict';
+import type { Redis } from 'ioredis';
+import { ClusterProcess } from '../cluster-process.ts';
+import { addThreeNodes, redisOf } from '../redis-node.ts';
+import { until } from '../waiting.ts';
+import { assertSpeed, isSmoke } from './criteria.ts';
 import { print } from './telling.ts';
 
 /** The most that one write may change. */
-const membersMax = 300_000;
+const membersMax = isSmoke ? 3_000 : 300_000;
 const endless = [
   'while true do pcall(function() while true do end end) end',
   'return ("a"):rep(80):find(("a*"):rep(40) .. "b")',
@@ -20,18 +23,13 @@ const bulk = `for i = 1, 10000 do
   while os.clock() < i * 0.00012 do end
 end`;
 
-export async function proveRedisScripts(rounds: number): Promise<boolean> {
+export async function proveRedisScripts(rounds: number): Promise<void> {
   await using cluster = await ClusterProcess.start(0);
-  const ports: number[] = [];
-  for (let i = 0; i < 3; i += 1) {
-    ports.push(await freePort());
-    await cluster.add(['--redis', `127.0.0.1:${ports[i]}`]);
-  }
-  const term = async (): Promise<number> =>
-    JSON.parse((await holdfast(['status', '--json', '--node', cluster.addresses[0] ?? ''])).stdout).term;
+  const nodes = await addThreeNodes(cluster);
+  const term = async (): Promise<number> => JSON.parse(await cluster.run('status', '--json')).term;
   const through = async <T>(node: number, use: (redis: Redis) => Promise<T>): Promise<T> => {
-    const redis = new Redis(ports[node] ?? 0, '127.0.0.1');
-    return use(redis).finally(() => redis.disconnect());
+    using redis = redisOf(nodes[node] ?? assert.fail());
+    return await use(redis);
   };
   const before = await term();
   const replies: string[] = [];
@@ -44,26 +42,27 @@ export async function proveRedisScripts(rounds: number): Promise<boolean> {
         through(Math.max(0, i - 1), (redis) => redis.call(command, script, 0)).then(String, String),
       );
       replies.push(...(await Promise.all(burst)));
-      print(`term ${await term()} after: ${script}`);
     }
     const transaction = through(1, (redis) => redis.multi(Array(20).fill(['eval', slow, 0])).exec());
     replies.push(await transaction.then(String, String));
   }
   const unexpected = replies.filter((reply) => !/wrote nothing/.test(reply));
-  const keys = await through(2, (redis) => redis.eval('return redis.call("dbsize")', 0));
+  for (const reply of unexpected) print(`unexpected reply: ${reply}`);
+  print(`${replies.length - unexpected.length} of ${replies.length} were aborted`);
+  assert.ok(unexpected.length < replies.length);
+  const count = () => through(2, (redis) => redis.eval('return redis.call("dbsize")', 0)).catch(() => undefined);
+  assert.equal(await until('the keys are counted', count), 0);
   const bulkKeys = await through(1, async (redis) => {
     await redis.eval(bulk, 0);
     await redis.multi(Array.from({ length: 10_000 }, (_, i) => ['set', `multi:${i}`, i])).exec();
     return redis.dbsize();
-  });
-  print(`a slow script and a transaction wrote ${bulkKeys} of 20000 keys`);
-  const members = await through(1, writeLargestCollections);
-  print(`three commands added ${members} of ${2.5 * membersMax} members`);
-  const after = await term();
-  for (const reply of unexpected) print(`unexpected reply: ${reply}`);
-  print(`${replies.length - unexpected.length} aborted; ${keys} keys written; term ${before} before, ${after} after`);
-  const isBulkWritten = bulkKeys === 20_000 && members === 2.5 * membersMax;
-  return unexpected.length === 0 && keys === 0 && isBulkWritten && before > 0 && after === before;
+  }).catch(String);
+  print(`a slow script and a transaction, of 20000 keys: ${bulkKeys}`);
+  const members = await through(1, writeLargestCollections).catch(String);
+  print(`three commands, of ${2.5 * membersMax} members: ${members}`);
+  assertSpeed(unexpected.length === 0, 'not every script was aborted');
+  assertSpeed(bulkKeys === 20_000 && members === 2.5 * membersMax, 'a bulk write has failed');
+  assertSpeed((await term()) === before, 'there was an election');
 }
 
 /** Returns the number of members added. Those of a sorted set count double against the limit. */

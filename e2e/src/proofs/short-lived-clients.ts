@@ -1,10 +1,9 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
 import { floodWithClients } from '../../../packages/sessions/test/client-flood.ts';
 import { type Engine, openEngine } from '../../../packages/storage/src/index.ts';
 import { serveShortLivedClients } from '../short-lived-clients.ts';
@@ -13,23 +12,18 @@ import { mebibytes, print, seconds } from './telling.ts';
 /** How many simulated clients there are for each caller of the real cluster. */
 const simulatedPerReal = 250;
 
-export async function proveShortLivedClients(clients: number): Promise<boolean> {
+export async function proveShortLivedClients(clients: number): Promise<void> {
   await floodStateMachine(clients);
-  const { httpCallers, nativeClients, droppedReplies } = await serveShortLivedClients(
-    Math.ceil(clients / simulatedPerReal),
-  );
-  print(`three nodes: ${httpCallers} HTTP callers and ${nativeClients} native clients wrote through followers`);
-  print(`all retried after the leader was killed: none applied twice, ${droppedReplies} large replies dropped`);
-  return true;
+  await serveShortLivedClients(Math.ceil(clients / simulatedPerReal));
 }
 
 async function floodStateMachine(clients: number): Promise<void> {
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc') as () => void;
-  const directory = await mkdtemp(join(tmpdir(), 'holdfast-clients-'));
+  await using directory = await temporaryDirectory();
   const engines: Engine[] = [];
   const newEngine = async (): Promise<Engine> => {
-    const engine = await openEngine({ backend: 'disk', directory: join(directory, `${engines.length}`) });
+    const engine = await openEngine({ backend: 'disk', directory: join(directory.path, `${engines.length}`) });
     engines.push(engine);
     return engine;
   };
@@ -54,6 +48,5 @@ async function floodStateMachine(clients: number): Promise<void> {
   } finally {
     delay.disable();
     for (const engine of engines) await engine.close();
-    await rm(directory, { recursive: true, force: true });
   }
 }

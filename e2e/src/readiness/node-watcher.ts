@@ -1,5 +1,7 @@
 import { Client } from '@holdfast/client';
 import { createHost, generatePrivateKey, type Host } from '@holdfast/transport';
+import type { NodeProcess } from '../cluster-process.ts';
+import { seconds } from '../proofs/telling.ts';
 import { sleep } from '../waiting.ts';
 
 const EVERY_MS = 50;
@@ -16,15 +18,6 @@ interface Answer {
 interface Gap {
   readonly fromMs: number;
   readonly toMs: number;
-}
-
-/** What a node said and did after something happened, in ms since then; undefined: it did not change. */
-export interface Reaction {
-  readonly name: string;
-  readonly saidNoMs: number | undefined;
-  readonly saidYesMs: number | undefined;
-  readonly why: string;
-  readonly longestGapMs: number;
 }
 
 /** Asks one node's `/readyz` all the time, as load balancers do, and writes through that node alone. */
@@ -45,7 +38,8 @@ export class NodeWatcher {
     this.#client = client;
   }
 
-  static async start(name: string, address: string, http: string): Promise<NodeWatcher> {
+  static async start(node: NodeProcess): Promise<NodeWatcher> {
+    const { name, address } = node;
     const host = await createHost({ privateKey: await generatePrivateKey() });
     // The client knows the other members too, and would go to them.
     const only: Host = Object.create(host, {
@@ -55,7 +49,7 @@ export class NodeWatcher {
       },
     });
     const client = new Client({ nodes: address, host: only, leaderWrites: false, timeoutMs: ALLOWED_MS });
-    const watcher = new NodeWatcher(name, `http://${http}/readyz`, host, client);
+    const watcher = new NodeWatcher(name, `${await node.httpOrigin()}/readyz`, host, client);
     watcher.#running = Promise.all([watcher.#ask(), watcher.#write()]);
     return watcher;
   }
@@ -71,19 +65,16 @@ export class NodeWatcher {
     return this.#answers.at(-1)?.isReady === true;
   }
 
-  /** How it took what happened then. */
-  since(fromMs: number): Reaction {
+  /** Describes what it said and did after something happened. */
+  since(fromMs: number): string {
     const answers = this.#answers.filter(({ atMs }) => atMs >= fromMs);
     const no = answers.find(({ isReady }) => !isReady);
     const yes = no && answers.find(({ atMs, isReady }) => isReady && atMs > no.atMs);
     const gaps = this.#gaps().filter(({ toMs }) => toMs >= fromMs);
-    return {
-      name: this.name,
-      saidNoMs: no && no.atMs - fromMs,
-      saidYesMs: yes && yes.atMs - fromMs,
-      why: no?.body ?? '',
-      longestGapMs: Math.max(0, ...gaps.map((gap) => gap.toMs - gap.fromMs)),
-    };
+    const when = (answer?: Answer) => (answer === undefined ? 'never' : `after ${seconds(answer.atMs - fromMs)}`);
+    const again = no === undefined ? '' : `, yes again ${when(yes)} (${no.body})`;
+    const longestGapMs = Math.max(0, ...gaps.map((gap) => gap.toMs - gap.fromMs));
+    return `${this.name} says no ${when(no)}${again}; longest time without a write ${seconds(longestGapMs)}`;
   }
 
   /** Times at which it said yes, though nothing was written for a second before, nor within a second after. */

@@ -1,6 +1,7 @@
 /** Keys of all types in two databases, the writes that applications make to them, and a comparison of two Redis servers. */
+
+import { Random } from '../../../packages/base/test/random.ts';
 import type { RedisServer } from '../../../packages/redis/test/redis-server.ts';
-import { seededRandom } from '../seeded-random.ts';
 import { sleep } from '../waiting.ts';
 
 export type Redis = RedisServer['redis'];
@@ -54,7 +55,7 @@ export class Load {
 
   constructor(servers: readonly Redis[], keys: number, seed: number) {
     this.#servers = servers;
-    this.#random = seededRandom(seed);
+    this.#random = new Random(seed).next;
     this.#running = this.#run(keys);
     // `stop` reports it.
     this.#running.catch(() => {});

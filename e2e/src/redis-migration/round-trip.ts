@@ -3,12 +3,14 @@
  * During the export, the first Redis gets the same writes as the cluster, so both Redis servers must end up equal.
  */
 
-import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
+import assert from 'node:assert/strict';
+import { isRedisInstalled, startRedisServer } from '../../../packages/redis/test/redis-server.ts';
 import { ClusterProcess, command, holdfast, type NodeProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { memoryOf } from '../memory-of.ts';
 import { Program } from '../program.ts';
+import { requires } from '../proofs/criteria.ts';
 import { mebibytes, print, seconds } from '../proofs/telling.ts';
+import { addThreeNodes } from '../redis-node.ts';
 import { sleep, until } from '../waiting.ts';
 import { compare, fill, Load, type Redis } from './data-set.ts';
 
@@ -22,28 +24,25 @@ interface Migration {
   readonly leader: NodeProcess;
 }
 
-export async function proveRedisRoundTrip(keys: number): Promise<boolean> {
+export async function proveRedisRoundTrip(keys: number): Promise<void> {
+  requires(isRedisInstalled, 'redis-server');
   await using origin = await startRedisServer('--enable-debug-command', 'local');
   await using target = await startRedisServer('--enable-debug-command', 'local');
   await fill(origin.redis, keys);
   await using cluster = await ClusterProcess.start(0);
-  const ports = new Map<NodeProcess, number>();
-  for (let count = 0; count < 3; count += 1) {
-    const port = await freePort();
-    ports.set(await cluster.add(['--redis', `127.0.0.1:${port}`]), port);
-  }
+  const members = await addThreeNodes(cluster);
   const nodes = ['--node', cluster.addresses.join(','), '--timeout', '60s'];
   /** Runs `action` with the leader, and a Redis connection to a node that stays up. */
   const withFollower = async <T>(action: (leader: NodeProcess, follower: Redis) => Promise<T>): Promise<T> => {
     const leader = await until('a leader', () => cluster.leader());
-    const [, port] = [...ports].find(([node]) => node !== leader) ?? [];
+    const port = members.find((node) => node !== leader)?.redisPort;
     const follower = origin.redis.duplicate({ port: port ?? 0 }).on('error', () => {});
     return action(leader, follower).finally(() => follower.disconnect());
   };
   const beganMs = performance.now();
 
   const importArgs = ['import', `redis://127.0.0.1:${origin.port}`, ...nodes];
-  const isImported = await withFollower((leader, follower) => {
+  await withFollower((leader, follower) => {
     const load = new Load([origin.redis], keys, 1);
     return migrate({ args: importArgs, load, leader, copied: () => follower.dbsize().catch(() => 0) }, keys);
   });
@@ -53,7 +52,7 @@ export async function proveRedisRoundTrip(keys: number): Promise<boolean> {
     `a second import took ${seconds(performance.now() - againMs)}: ${oneLine(again.code === 0 ? again.stdout : again.stderr)}`,
   );
 
-  const isExported = await withFollower((leader, follower) => {
+  await withFollower((leader, follower) => {
     const args = ['export', `redis://127.0.0.1:${target.port}`, ...nodes];
     const load = new Load([follower, origin.redis], keys, 2);
     return migrate({ args, load, leader, copied: () => target.redis.dbsize() }, keys);
@@ -62,12 +61,12 @@ export async function proveRedisRoundTrip(keys: number): Promise<boolean> {
 
   const { missing, different, extra, ...found } = await compare(origin.redis, target.redis);
   print(`${found.keys} keys at the end: ${missing} missing, ${different} different, ${extra} extra`);
-  const isUnchanged = oneLine(again.stdout).startsWith('created 0, updated 0, deleted 0');
-  return isImported && isUnchanged && isExported && missing + different + extra === 0;
+  assert.match(oneLine(again.stdout), /^created 0, updated 0, deleted 0/);
+  assert.equal(missing + different + extra, 0);
 }
 
 /** Follows under load, kills the leader during the first copy, and cuts over as the manual says. */
-async function migrate({ args, load, copied, leader }: Migration, keys: number): Promise<boolean> {
+async function migrate({ args, load, copied, leader }: Migration, keys: number): Promise<void> {
   const [name] = args;
   const beganMs = performance.now();
   await using program = new Program([process.execPath, command, ...args, '--follow', '--strict']);
@@ -94,7 +93,7 @@ async function migrate({ args, load, copied, leader }: Migration, keys: number):
       `${name}: ${changes} changes meanwhile; ${exit}, ${seconds(performance.now() - stoppedMs)} after the last one`,
     );
     print(`${name}: at most ${mebibytes(memoryBytes)} of memory; ${oneLine(program.stdout)}`);
-    return isKilledInTime && changes > 0 && exit === 'exit 0';
+    assert.ok(isKilledInTime && changes > 0 && exit === 'exit 0');
   } finally {
     clearInterval(sampling);
     await load.stop().catch(() => {});

@@ -1,17 +1,19 @@
-// Sends bad requests: node stranger-main.ts WHICH PORT COUNT. A process of its own, so that writers beside it are not slowed.
-import { seededRandom } from '../seeded-random.ts';
+// Sends bad requests from a process of its own, so that writers beside it are not slowed.
+import { Random } from '../../../packages/base/test/random.ts';
+import { inParallel } from '../waiting.ts';
 import { badRequests } from './bad-requests.ts';
 
 const AT_ONCE = 256;
 
-const [which = '', port = '', count = ''] = process.argv.slice(2);
-const kinds = badRequests[which as keyof typeof badRequests];
-const random = seededRandom(Number(count));
-let left = Number(count);
-const work = async (): Promise<void> => {
-  while (left > 0) {
-    left -= 1;
-    await kinds[Math.floor(random() * kinds.length)]?.(Number(port), random);
-  }
-};
-await Promise.all(Array.from({ length: AT_ONCE }, work));
+export interface Burst {
+  readonly listener: keyof typeof badRequests;
+  readonly port: number;
+  readonly count: number;
+}
+
+process.on('message', async ({ listener, port, count }: Burst) => {
+  const random = new Random(count);
+  await inParallel(count, AT_ONCE, () => random.pick(badRequests[listener])(port, random.next));
+  process.send?.('sent');
+});
+process.send?.('ready');

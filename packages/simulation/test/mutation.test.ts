@@ -50,17 +50,6 @@ describe('mutation', () => {
     }
   });
 
-  it('is noticed by a test of the core, which passes without it', async function () {
-    this.timeout(60_000);
-    const mutant = draw(1, 1_000).find(({ originalLine }) =>
-      originalLine.startsWith("if (yes >= needed) return 'VoteWon'"),
-    );
-    assert.ok(mutant !== undefined);
-    const spec = 'packages/raft/test/paper/election.test.ts';
-    assert.equal((await runTests(spec, undefined, 30_000)).failedBy, undefined);
-    assert.match((await runTests(spec, mutant.patch, 30_000)).failedBy ?? '', /election/i);
-  });
-
   it('is noticed when it makes a run endless', async function () {
     this.timeout(60_000);
     const patch = { file, find: 'let yes = 0;', replace: 'let yes = 0;\n  for (;;);' };

@@ -6,10 +6,11 @@ import { Random, SEED_MAX } from '../world/random.ts';
 import { drawMutants, type Mutant, type SourceFile } from './mutant.ts';
 import { runTests } from './run-tests.ts';
 
-const USAGE = `npm run prove -- mutation [--seed 1] [--count 50] [--only FILE]
+const USAGE = `npm run prove -- mutation [--seed 1] [--count 50] [--only FILE] [--tests FILES]
   --seed N      selects the mutations
   --count N     number of mutants, each tested in its own process
   --only FILE   mutate only files whose names contain this
+  --tests FILES a pattern of the test files to run
 Exit 0: at least 85 % of the changes make a test fail; 1: fewer do, or a test fails without a change; 2: usage.`;
 
 const SOURCES = 'packages/raft/src';
@@ -26,6 +27,7 @@ async function main(): Promise<number> {
       seed: { type: 'string', default: '1' },
       count: { type: 'string', default: '50' },
       only: { type: 'string', default: '' },
+      tests: { type: 'string', default: TESTS },
     },
   });
   const seed = wholeNumber(values.seed, 'seed', 0, SEED_MAX);
@@ -33,7 +35,7 @@ async function main(): Promise<number> {
   const mutants = drawMutants(readSources(values.only), count, new Random(seed, 'mutation'));
   if (mutants.length === 0)
     throw new UsageError(`--only: nothing to mutate in files whose names contain "${values.only}"`);
-  const clean = await runTests(TESTS, undefined, 600_000);
+  const clean = await runTests(values.tests, undefined, 600_000);
   if (clean.failedBy !== undefined) {
     console.log(`without any change: ${clean.failedBy}\nDOES NOT HOLD`);
     return 1;
@@ -42,7 +44,7 @@ async function main(): Promise<number> {
   console.log('| place | original | mutant | killed by |\n| --- | --- | --- | --- |');
   let killed = 0;
   for (const mutant of mutants) {
-    const { failedBy } = await runTests(TESTS, mutant.patch, clean.seconds * 1_000 * PATIENCE);
+    const { failedBy } = await runTests(values.tests, mutant.patch, clean.seconds * 1_000 * PATIENCE);
     if (failedBy !== undefined) killed += 1;
     console.log(describe(mutant, failedBy ?? '**SURVIVED**'));
   }
