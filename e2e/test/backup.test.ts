@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { commandJson, filesOf, flipByte } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 import { until } from '../src/waiting.ts';
@@ -12,12 +12,7 @@ const timeoutMs = 30_000;
 
 describe('a backup', function () {
   this.timeout(120_000);
-  let directory: string;
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-backup-'));
-  });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
+  const directory = useTemporaryDirectory();
 
   it('is taken while writes go on, verified, and restored into another cluster, though its leader dies', async () => {
     const dir = join(directory, 'b');

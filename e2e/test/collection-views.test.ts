@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { Redis } from 'ioredis';
-import { type RedisNode, startRedisNode } from '../../packages/redis/test/redis-node.ts';
+import { useRedisNode } from '../../packages/redis/test/redis-node.ts';
 import { addToCollections, collectionTypes, numbered } from '../../packages/redis/test/sample-collections.ts';
 import { describeInBrowser } from '../src/browser.ts';
 import { holdfast } from '../src/cluster-process.ts';
@@ -9,14 +8,12 @@ const hostile = '<img src=x>\u001b[2J\t\u202e';
 const binary = { base64: '/wA=' };
 
 describe('views of collections', () => {
-  let server: RedisNode;
-  let redis: Redis;
+  const server = useRedisNode({ http: { listen: '127.0.0.1:0' } });
+  const redis = server.connect();
   const get = async (id: string, query = '') =>
     JSON.parse(await (await fetch(`http://${server.node.http}/v1/sessions/${id}/members?${query}`)).text());
 
   before(async () => {
-    server = await startRedisNode({ http: { listen: '127.0.0.1:0' } });
-    redis = new Redis(server.port, server.host);
     await addToCollections(redis, 'small:', [Buffer.from([0xff, 0])]);
     await addToCollections(redis, 'large:', [
       hostile,
@@ -24,10 +21,6 @@ describe('views of collections', () => {
       'long'.repeat(500),
       ...numbered('m', 297),
     ]);
-  });
-  after(async () => {
-    redis.disconnect();
-    await server[Symbol.asyncDispose]();
   });
 
   it('HTTP shows each type, with binary members and infinite scores', async () => {

@@ -1,13 +1,13 @@
 /** deploy/Dockerfile and deploy/compose.yaml. No engine is needed: a small one runs the image as they say. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { chmod, chown, mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, chown, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { skip } from '../../packages/base/test/skip.ts';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import type { Container } from '../src/containers/container.ts';
 import { canRunContainers, Engine } from '../src/containers/engine.ts';
 import { until } from '../src/waiting.ts';
@@ -39,14 +39,13 @@ describe('deploy/compose.yaml', function () {
   });
 
   it('documents commands whose token any container user can read, under any umask', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-compose-'));
-    await using _ = { [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) };
+    await using scratch = await temporaryDirectory();
     for (const source of [file, join(root, 'docs', 'operating', 'deploying.md')]) {
       const lines = (await readFile(source, 'utf8')).match(/\(?(umask|openssl rand|\w+ .*token deploy\/).*/g) ?? [];
       for (const umask of ['002', '077']) {
         const script = [`umask ${umask}`, 'rm -rf deploy', 'mkdir deploy', ...lines].join('\n');
-        await promisify(execFile)('sh', ['-ec', script], { cwd: directory });
-        assert.equal((await stat(join(directory, 'deploy', 'holdfast.token'))).mode & 0o777, 0o644, script);
+        await promisify(execFile)('sh', ['-ec', script], { cwd: scratch.path });
+        assert.equal((await stat(join(scratch.path, 'deploy', 'holdfast.token'))).mode & 0o777, 0o644, script);
       }
     }
   });

@@ -1,12 +1,12 @@
 /** What the files in deploy say of systemd and of this clone. */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { skip } from '../../packages/base/test/skip.ts';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 
 const deploy = fileURLToPath(new URL('../../deploy/', import.meta.url));
@@ -16,19 +16,15 @@ const EXPOSURE_MAX = 15;
 describe('the files in deploy', () => {
   it('hold a unit that systemd takes, and that opens little to the node', async function () {
     if (spawnSync('systemd-analyze', ['--version']).status !== 0) skip(this, 'requires systemd-analyze');
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-unit-'));
-    try {
-      const unit = join(directory, 'holdfast.service');
-      const text = await readFile(join(deploy, 'holdfast.service'), 'utf8');
-      // It must be there, and nothing is installed here.
-      await writeFile(unit, text.replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
-      const { stderr } = await promisify(execFile)('systemd-analyze', ['verify', unit]);
-      assert.equal(stderr, '');
-      const words = ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit];
-      await promisify(execFile)('systemd-analyze', words).catch(({ stdout }) => assert.fail(stdout));
-    } finally {
-      await rm(directory, { recursive: true });
-    }
+    await using scratch = await temporaryDirectory();
+    const unit = join(scratch.path, 'holdfast.service');
+    const text = await readFile(join(deploy, 'holdfast.service'), 'utf8');
+    // It must be there, and nothing is installed here.
+    await writeFile(unit, text.replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
+    const { stderr } = await promisify(execFile)('systemd-analyze', ['verify', unit]);
+    assert.equal(stderr, '');
+    const words = ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit];
+    await promisify(execFile)('systemd-analyze', words).catch(({ stdout }) => assert.fail(stdout));
   });
 
   it('set variables that are options of start', async () => {

@@ -18,9 +18,8 @@ describe('a second process on the data directory of a node', function () {
       await using cluster = await ClusterProcess.start(1, ['--backend', backend]);
       const [node] = cluster.nodes;
       assert.ok(node !== undefined);
-      const writer = new AcknowledgedWriter(cluster.addresses, 'locked', new Pace());
-      writer.start();
-      await writer.acknowledge(50, 60_000);
+      await using writer = new AcknowledgedWriter(cluster.addresses, 'locked', new Pace()).start();
+      await writer.acknowledge(50);
       const args = ['start', '--data', node.dataDirectory, '--listen', '127.0.0.1:0'];
       const hasContainers = canUnshare();
       // Each attempt also shows that the one before it did not release the lock.
@@ -31,7 +30,7 @@ describe('a second process on the data directory of a node', function () {
         assert.match(stderr, /directory \S+ is in use by process \d+ on host \S+ since \S+Z/);
         assert.match(stderr, /stop that process, or use another directory/);
       }
-      await writer.acknowledge(50, 60_000);
+      await writer.acknowledge(50);
       await writer.stop();
       assert.equal(node.hasEnded, false);
       await node.kill();

@@ -31,12 +31,11 @@ describe('a single node process whose engine is damaged, and whose log was trimm
     await using cluster = await ClusterProcess.start(1, ['--backend', 'disk', '--log-keep-size', '1M']);
     const [node] = cluster.nodes;
     assert.ok(node !== undefined);
-    const writer = new AcknowledgedWriter(cluster.addresses, 'alone', new Pace());
-    writer.start();
-    await writer.acknowledge(200, 60_000);
+    await using writer = new AcknowledgedWriter(cluster.addresses, 'alone', new Pace()).start();
+    await writer.acknowledge(200);
     await using client = new Client({ nodes: [node.address], timeoutMs: 20_000 });
     await writeUntilTrimmed(node.dataDirectory, () => client.store('large', new Uint8Array(MEBIBYTE)));
-    await writer.acknowledge(50, 60_000);
+    await writer.acknowledge(50);
     await writer.stop();
     await client.close();
     await until('the state is in table files', async () => (await tablesOf(node)).length > 0);

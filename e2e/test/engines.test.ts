@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 
@@ -36,15 +35,11 @@ describe('engines in processes', function () {
   });
 
   it('refuses a backend that cannot be loaded, and makes no member of the node', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-backend-'));
-    try {
-      const data = join(directory, 'data');
-      const flags = ['--listen', '127.0.0.1:0', '--backend', './no-such-engine.js'];
-      const { code, stderr } = await holdfast(['start', '--data', data, ...flags]);
-      assert.equal(code, 2);
-      assert.match(stderr, /engine module .*no-such-engine\.js cannot be loaded/);
-    } finally {
-      await rm(directory, { recursive: true, force: true });
-    }
+    await using scratch = await temporaryDirectory();
+    const data = join(scratch.path, 'data');
+    const flags = ['--listen', '127.0.0.1:0', '--backend', './no-such-engine.js'];
+    const { code, stderr } = await holdfast(['start', '--data', data, ...flags]);
+    assert.equal(code, 2);
+    assert.match(stderr, /engine module .*no-such-engine\.js cannot be loaded/);
   });
 });

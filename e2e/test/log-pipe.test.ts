@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { Wire } from '../../packages/redis/test/wire.ts';
 import { command } from '../src/cluster-process.ts';
 
@@ -11,8 +9,8 @@ describe('a node whose log nobody reads', function () {
   this.timeout(60_000);
 
   it('keeps serving, and stops at SIGTERM', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-log-pipe-'));
-    const flags = ['--data', directory, '--listen', '127.0.0.1:0', '--redis', '127.0.0.1:0', '--log-level', 'info'];
+    await using scratch = await temporaryDirectory();
+    const flags = ['--data', scratch.path, '--listen', '127.0.0.1:0', '--redis', '127.0.0.1:0', '--log-level', 'info'];
     const node = spawn(process.execPath, [command, 'start', ...flags, '--json']);
     try {
       const [ready] = await once(node.stdout, 'data');
@@ -24,7 +22,6 @@ describe('a node whose log nobody reads', function () {
       assert.deepEqual(await once(node, 'exit', { signal: AbortSignal.timeout(20_000) }), [0, null]);
     } finally {
       node.kill('SIGKILL');
-      await rm(directory, { recursive: true, force: true });
     }
   });
 });

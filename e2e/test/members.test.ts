@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
+import { ClusterProcess, holdfast, type NodeProcess, succeed } from '../src/cluster-process.ts';
 import { until } from '../src/waiting.ts';
 
 interface MemberItem {
@@ -11,11 +11,7 @@ interface MemberItem {
 describe('members, by command', function () {
   this.timeout(240_000);
 
-  const json = async (args: readonly string[]) => {
-    const { code, stdout, stderr } = await holdfast([...args, '--json', '--timeout', '20s']);
-    assert.equal(code, 0, `${args.join(' ')}: ${stderr}`);
-    return JSON.parse(stdout);
-  };
+  const json = async (args: readonly string[]) => JSON.parse(await succeed(...args, '--json'));
   const membersOf = async (address: string): Promise<MemberItem[]> =>
     (await json(['members', '--node', address])).items.map(({ nodeId, name, role }: MemberItem) => ({
       nodeId,

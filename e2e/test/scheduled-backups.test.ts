@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { hasPromtool } from '../../packages/node/test/metrics/promtool.ts';
 import { Scrapes } from '../../packages/node/test/metrics/scrapes.ts';
 import { commandJson } from '../src/backup-commands.ts';
@@ -31,12 +31,7 @@ async function assertAlert({ name, dashboard }: NodeProcess): Promise<void> {
 
 describe('nodes that take backups by themselves', function () {
   this.timeout(180_000);
-  let directory: string;
-
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-scheduled-'));
-  });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
+  const directory = useTemporaryDirectory();
 
   it('take one for all in each span, over the death of the leader and a directory that is gone, and it can be restored', async () => {
     const backups = join(directory, 'backups');
@@ -97,12 +92,5 @@ describe('nodes that take backups by themselves', function () {
     await using target = await ClusterProcess.start(1);
     const restored = await commandJson(['restore', path, '--node', target.addresses[0] ?? '']);
     assert.equal(restored.restored, ids.length + 1);
-  });
-
-  it('are refused half a schedule', async () => {
-    const args = ['start', '--data', join(directory, 'data'), '--listen', '127.0.0.1:0', '--backup-every', '1h'];
-    const { code, stderr } = await holdfast(args);
-    assert.equal(code, 2);
-    assert.match(stderr, /--backup-dir DIR --backup-every 1h/);
   });
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
+import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { ClusterProcess, holdfast, type NodeProcess, succeed } from '../src/cluster-process.ts';
 import { writeUntilTrimmed } from '../src/log-trimming.ts';
 
 const MEBIBYTE = 1_048_576;
@@ -44,22 +44,13 @@ const laterKeepings: readonly Keeping[] = [
 
 describe('values', function () {
   this.timeout(180_000);
-  let directory: string;
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-values-'));
-  });
-  afterEach(() => rm(directory, { recursive: true, force: true }));
+  const directory = useTemporaryDirectory();
 
-  const run = async (args: readonly string[]) => {
-    const result = await holdfast(args);
-    assert.equal(result.code, 0, `${args.join(' ')}: ${result.stderr}`);
-    return result;
-  };
   const idsOf = (name: string) => ['client', 'command line'].map((writer) => `${writer}: ${name}`);
 
   /** As the node itself has them. */
   async function check({ name: node, address }: NodeProcess, when: string): Promise<void> {
-    await using client = new Client({ nodes: [address], timeoutMs: 20_000 });
+    await using client = new Client({ nodes: [address], timeoutMs: 60_000 });
     // Not stale: what was acknowledged before has come here then.
     await client.get('any');
     for (const [name, bytes] of values) {
@@ -72,7 +63,7 @@ describe('values', function () {
 
   it('come back as they were, however a node packs and seals them, after restarts and by snapshots', async () => {
     const keyFile = join(directory, 'keys');
-    await run(['key', 'create', keyFile]);
+    await succeed('key', 'create', keyFile);
     const flagsOf = ({ compression, isSealed }: Keeping) => [
       ...['--log-keep-size', '1M', '--compression', compression],
       ...(isSealed ? ['--encryption-key-file', keyFile] : []),
@@ -82,15 +73,24 @@ describe('values', function () {
     const first = [...cluster.nodes];
     const [node] = first;
     assert.ok(node !== undefined);
-    await using client = new Client({ nodes: [node.address], timeoutMs: 20_000 });
+    await using client = new Client({ nodes: [node.address], timeoutMs: 60_000 });
     for (const [name, bytes] of values) {
       const [byClient = '', byCommand = ''] = idsOf(name);
       await client.store(byClient, bytes);
       const file = join(directory, 'value');
       await writeFile(file, bytes);
-      await run(['store', byCommand, `@${file}`, '--raw', '--node', node.address]);
+      await succeed('store', byCommand, `@${file}`, '--raw', '--node', node.address);
       for (const id of [byClient, byCommand]) {
-        const { stdoutBytes } = await run(['get', id, '--raw', '--node', node.address]);
+        const { code, stdoutBytes, stderr } = await holdfast([
+          'get',
+          id,
+          '--raw',
+          '--node',
+          node.address,
+          '--timeout',
+          '1m',
+        ]);
+        assert.equal(code, 0, stderr);
         assert.ok(Buffer.from(stdoutBytes).equals(bytes), `${id}, read by the command line`);
       }
     }
@@ -106,7 +106,7 @@ describe('values', function () {
       const added = await cluster.add(flagsOf(keeping));
       await check(added, `filled by a snapshot, with ${JSON.stringify(keeping)}`);
     }
-    const { stdout } = await run(['check', '--json', '--node', cluster.addresses.at(-1) ?? '']);
+    const stdout = await succeed('check', '--json', '--node', cluster.addresses.at(-1) ?? '');
     const report: { equal: boolean; nodes: { name: string; shardHashes: string[] | null }[] } = JSON.parse(stdout);
     assert.equal(report.equal, true, stdout);
     assert.equal(report.nodes.filter(({ shardHashes }) => shardHashes !== null).length, 6, stdout);

@@ -1,21 +1,17 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdtemp, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { openEngine } from '@holdfast/storage';
 import { engineChecks } from '@holdfast/storage/engine-suite';
+import { useTemporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
 
 const backend = fileURLToPath(new URL('../src/file-engine.js', import.meta.url));
 
 describe('example engine', () => {
-  let root: string;
+  const root = useTemporaryDirectory('suite');
   let count = 0;
   const newLocation = () => join(root, `engine-${count++}`);
-  before(async () => {
-    root = await mkdtemp(join(tmpdir(), 'holdfast-example-'));
-  });
-  after(() => rm(root, { recursive: true, force: true }));
 
   for (const { name, run } of engineChecks({ backend, newLocation })) it(name, run);
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { RequestError } from '@holdfast/protocol';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { FakeIo, metadata } from './fake-io.ts';
 
 /** A node that runs until told otherwise. */
@@ -274,25 +274,21 @@ describe('dev', () => {
   });
 
   it('starts all nodes together on the data of an earlier run, and keeps it', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
-    try {
-      for (const name of ['n1', 'n2', 'n3']) {
-        mkdirSync(join(directory, name));
-        writeFileSync(join(directory, name, 'node.json'), '{}');
-      }
-      const io = clusterIo();
-      io.onSpawn = () => {
-        // None serves before all run: there is no majority.
-        if (io.spawned.length === 3) for (const process of io.spawned) process.becomeReady();
-      };
-      const running = io.run(['dev', '--data', directory]);
-      await until(() => io.output.includes('Ctrl-C'));
-      io.stop('SIGTERM');
-      assert.equal((await running).exitCode, 0);
-      assert.ok(existsSync(join(directory, 'n1', 'node.json')));
-    } finally {
-      rmSync(directory, { recursive: true });
+    await using scratch = await temporaryDirectory();
+    for (const name of ['n1', 'n2', 'n3']) {
+      mkdirSync(join(scratch.path, name));
+      writeFileSync(join(scratch.path, name, 'node.json'), '{}');
     }
+    const io = clusterIo();
+    io.onSpawn = () => {
+      // None serves before all run: there is no majority.
+      if (io.spawned.length === 3) for (const process of io.spawned) process.becomeReady();
+    };
+    const running = io.run(['dev', '--data', scratch.path]);
+    await until(() => io.output.includes('Ctrl-C'));
+    io.stop('SIGTERM');
+    assert.equal((await running).exitCode, 0);
+    assert.ok(existsSync(join(scratch.path, 'n1', 'node.json')));
   });
 
   it('stops what it started when asked before all serve', async () => {

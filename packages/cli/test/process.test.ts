@@ -1,13 +1,13 @@
 /** Signals, parents and pipes: what only real processes show. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { command as program } from '../../../e2e/src/cluster-process.ts';
 import { freePort } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
 import { until } from '../../../e2e/src/waiting.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { outputOf } from '../src/output-stream.ts';
 
 function isAlive(pid: number): boolean {
@@ -20,11 +20,7 @@ function isAlive(pid: number): boolean {
 
 describe('the command as a process', function () {
   this.timeout(60_000);
-  let directory: string;
-  before(() => {
-    directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
-  });
-  after(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = useTemporaryDirectory('suite');
 
   it('npx holdfast start: the node ends when npx is killed', async () => {
     const data = join(directory, 'n1');

@@ -1,18 +1,21 @@
 /** `recover` and `backup create --data` on the directories of real, encrypted nodes. The tests are steps of one outage. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { type RunningNode, startNode } from '@holdfast/node';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { connectClient } from '../src/connect.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('a cluster that loses its quorum', function () {
   this.timeout(60_000);
   const nodes = new Map<string, RunningNode>();
-  let root: string;
+  const root = useTemporaryDirectory('suite', async () => {
+    await client.close();
+    await Promise.all([...nodes.keys()].map(stop));
+  });
   let address: string;
   let client: Client;
   let watchEnd: Promise<unknown>;
@@ -49,7 +52,6 @@ describe('a cluster that loses its quorum', function () {
   }
 
   before(async () => {
-    root = await mkdtemp(join(tmpdir(), 'holdfast-recover-'));
     await new FakeIo().run(['key', 'create', at('keys')]);
     address = await start('n1');
     await start('n2', address);
@@ -62,12 +64,6 @@ describe('a cluster that loses its quorum', function () {
     await watch.begin();
     watchEnd = watch.next().catch((error: { code: string }) => error.code);
     assert.equal((await holdfast(['backup', 'create', at('chain'), '--node', address])).exitCode, 0);
-  });
-
-  after(async () => {
-    await client.close();
-    await Promise.all([...nodes.keys()].map(stop));
-    await rm(root, { recursive: true, force: true });
   });
 
   it('refuses a running node, a wrong path, and a cluster that still answers', async () => {

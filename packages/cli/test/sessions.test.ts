@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeValue } from '@holdfast/protocol';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { FakeIo, metadata } from './fake-io.ts';
 
 const metadataJson = {
@@ -62,17 +62,13 @@ describe('store', () => {
   });
 
   it('reads the value from a file', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
-    try {
-      writeFileSync(join(directory, 'value.json'), '[1,2]');
-      const io = new FakeIo();
-      await io.run(['store', 's1', `@${join(directory, 'value.json')}`]);
-      const { request } = io.requests[0] ?? {};
-      assert.ok(request?.type === 'store');
-      assert.equal(Buffer.from(request.data).toString(), '[1,2]');
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    await using scratch = await temporaryDirectory();
+    writeFileSync(join(scratch.path, 'value.json'), '[1,2]');
+    const io = new FakeIo();
+    await io.run(['store', 's1', `@${join(scratch.path, 'value.json')}`]);
+    const { request } = io.requests[0] ?? {};
+    assert.ok(request?.type === 'store');
+    assert.equal(Buffer.from(request.data).toString(), '[1,2]');
   });
 
   it('keeps bytes as they are with --raw, there and back', async () => {

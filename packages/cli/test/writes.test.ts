@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeValue, encodeValue, type Request } from '@holdfast/protocol';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { FakeIo, metadata } from './fake-io.ts';
 
 /** The request with the values of its fields decoded. */
@@ -259,14 +259,13 @@ describe('txn', () => {
   });
 
   it('reads a file', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
-    try {
-      writeFileSync(join(directory, 'txn.json'), JSON.stringify(transaction));
-      const { exitCode, io } = await sent(['txn', '-f', join(directory, 'txn.json')], { succeeded: true, results: [] });
-      assert.deepEqual([exitCode, io.requests.length], [0, 1]);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    await using scratch = await temporaryDirectory();
+    writeFileSync(join(scratch.path, 'txn.json'), JSON.stringify(transaction));
+    const { exitCode, io } = await sent(['txn', '-f', join(scratch.path, 'txn.json')], {
+      succeeded: true,
+      results: [],
+    });
+    assert.deepEqual([exitCode, io.requests.length], [0, 1]);
   });
 
   for (const [document, message] of [

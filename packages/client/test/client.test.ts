@@ -1,16 +1,11 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeValue, type FailureCode, RequestError } from '@holdfast/protocol';
+import { encodeValue, RequestError } from '@holdfast/protocol';
 import { metadata } from '../../protocol/test/metadata.ts';
 import { Client } from '../src/index.ts';
-import { clientOf, closeAll, startNode } from './fake-node.ts';
+import { clientOf, closeAll, startNode, withCode } from './fake-node.ts';
 
-const withCode = (code: FailureCode) => (error: unknown) => {
-  assert.ok(error instanceof RequestError, String(error));
-  assert.equal(error.code, code, error.message);
-  return true;
-};
 const unknownId = async (request: Promise<unknown>): Promise<string> => {
   try {
     await request;

@@ -1,30 +1,20 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer, type Socket } from 'node:net';
+import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type FailureCode, RequestError } from '@holdfast/protocol';
+import type { RequestError } from '@holdfast/protocol';
 import { type Channel, createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { metadata } from '../../protocol/test/metadata.ts';
-import { until } from '../../transport/test/hosts.ts';
+import { takeAll, until } from '../../transport/test/hosts.ts';
 import { ManualTime } from '../../transport/test/manual-time.ts';
-import { clientOf, closeAll, type Got, startNode } from './fake-node.ts';
+import { clientOf, closeAll, type Got, startNode, withCode } from './fake-node.ts';
 
-const withCode = (code: FailureCode) => (error: unknown) => {
-  assert.ok(error instanceof RequestError, String(error));
-  assert.equal(error.code, code, error.message);
-  return true;
-};
 /** An address where nobody listens. */
 async function nowhere(): Promise<string> {
   const host = await createHost({ listen: '127.0.0.1:0' });
   await host.close();
   return host.address ?? assert.fail();
-}
-
-/** Reads without a word. A socket that nobody reads never learns that the far end is gone, and stays open. */
-function takeAll(socket: Socket): void {
-  socket.on('error', () => {}).resume();
 }
 
 describe('fail-over', () => {

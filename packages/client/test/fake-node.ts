@@ -16,12 +16,14 @@ import {
   encodeReplyFrame,
   encodeWelcome,
   type Failure,
+  type FailureCode,
   frameKind,
   type Hello,
   handshakeProof,
   isClientCommandCode,
   type Operation,
   type Request,
+  RequestError,
   type Welcome,
   type WireReply,
   type WireRequest,
@@ -202,3 +204,10 @@ export async function closeAll(): Promise<void> {
   await Promise.all(clients.splice(0).map((client) => client.close()));
   await Promise.all(nodes.splice(0).map(({ host }) => host.close()));
 }
+
+/** For `assert.rejects`. */
+export const withCode = (code: FailureCode) => (error: unknown) => {
+  assert.ok(error instanceof RequestError, String(error));
+  assert.equal(error.code, code, error.message);
+  return true;
+};

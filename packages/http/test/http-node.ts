@@ -1,9 +1,7 @@
 /** A whole node with its HTTP port, for the tests of the suite that calls this. */
 import { fail } from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { type Agent, type IncomingHttpHeaders, request } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { type EmbeddedNode, startNode } from '../../node/src/index.ts';
 
 interface Reply {
@@ -24,10 +22,11 @@ export interface HttpNode {
 
 export function useHttpNode(): HttpNode {
   let node: EmbeddedNode | undefined;
-  let directory = '';
+  const directory = useTemporaryDirectory('suite', async () => {
+    await node?.stop();
+  });
   before(async function () {
     this.timeout(30_000);
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-http-'));
     node = await startNode({
       dataDirectory: directory,
       listen: '127.0.0.1:0',
@@ -36,10 +35,6 @@ export function useHttpNode(): HttpNode {
       http: { listen: '127.0.0.1:0' },
       log: () => {},
     });
-  });
-  after(async () => {
-    await node?.stop();
-    await rm(directory, { recursive: true, force: true });
   });
   return {
     get node() {

@@ -1,12 +1,12 @@
 /** The description of the API: whether it is one, and whether it is true. */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import formats from 'ajv-formats';
 import { generateApi } from 'swagger-typescript-api';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { useHttpNode } from './http-node.ts';
 
 type Any = ReturnType<typeof JSON.parse>;
@@ -31,25 +31,21 @@ describe('the description of the API', function () {
   });
 
   it('makes a client that does every operation, with answers as described', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-openapi-'));
-    try {
-      const { files } = await generateApi({ spec: document, output: false, silent: true, httpClientType: 'fetch' });
-      const path = join(directory, 'client.mts');
-      await writeFile(path, files[0]?.fileContent ?? '');
-      const { Api } = (await import(path)) as Any;
-      const asked = new Set<string>();
-      const api = new Api({
-        baseUrl: `http://${http.address}`,
-        customFetch: (url: string, options: RequestInit) => answerAsDescribed(url, options, asked),
-      });
-      await doEverything(api.v1);
-      const described = Object.entries(document.paths as object).flatMap(([path, methods]) =>
-        Object.keys(methods).map((method) => `${method} ${path}`),
-      );
-      assert.deepEqual([...asked].sort(), described.sort());
-    } finally {
-      await rm(directory, { recursive: true, force: true });
-    }
+    await using scratch = await temporaryDirectory();
+    const { files } = await generateApi({ spec: document, output: false, silent: true, httpClientType: 'fetch' });
+    const path = join(scratch.path, 'client.mts');
+    await writeFile(path, files[0]?.fileContent ?? '');
+    const { Api } = (await import(path)) as Any;
+    const asked = new Set<string>();
+    const api = new Api({
+      baseUrl: `http://${http.address}`,
+      customFetch: (url: string, options: RequestInit) => answerAsDescribed(url, options, asked),
+    });
+    await doEverything(api.v1);
+    const described = Object.entries(document.paths as object).flatMap(([path, methods]) =>
+      Object.keys(methods).map((method) => `${method} ${path}`),
+    );
+    assert.deepEqual([...asked].sort(), described.sort());
   });
 
   /** Asks, and compares what comes with what the document says. */

@@ -1,7 +1,7 @@
 /** Nodes that are started alike, on a network and disks made of values: every order of events follows from the seed. */
 import assert from 'node:assert/strict';
 import type { Agreement } from '@holdfast/storage';
-import { Random } from '../../replica/test/random.ts';
+import { Random } from '../../base/test/random.ts';
 import { type Candidate, decide, isSame, type Neighbour, type Round } from '../src/bootstrap/rules.ts';
 
 export interface Faults {

@@ -30,6 +30,7 @@ import {
   saveCommand,
   txnCommand,
 } from '../src/index.ts';
+import { metadata as unowned } from './metadata.ts';
 
 const store = encodeCommandBody({
   type: 'store',
@@ -54,18 +55,7 @@ const txn = encodeCommandBody(
   }),
 );
 const list = encodeQuery({ type: 'list', filter: { prefix: 'a', shard: 3 }, limit: 5, cursor: null });
-const metadata = encodeAnswer('store', {
-  createdAt: 1,
-  lastAccessedAt: 2,
-  expiresAt: null,
-  ttlMs: null,
-  sizeBytes: 3,
-  accessCount: 4,
-  lifetimeMs: null,
-  revision: 5,
-  user: 'u',
-  tags: ['t'],
-});
+const metadata = encodeAnswer('store', { ...unowned, user: 'u', tags: ['t'] });
 const identity = { clientId: new Uint8Array(16), bornMs: 1, sequence: 2, lowestUnanswered: 1 };
 const one = (parts: readonly Uint8Array[]) => new Uint8Array(Buffer.concat(parts));
 const welcome = encodeWelcome({

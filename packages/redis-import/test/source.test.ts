@@ -1,21 +1,17 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort } from '../../../e2e/src/free-port.ts';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { startRedisServer } from '../../redis/test/redis-server.ts';
 import { type ImportOptions, parseRedisUrl } from '../src/index.ts';
 import { Fixture, fill, from, saying, startReplicaOf, until } from './fixture.ts';
 
 describe('import: the source server', () => {
   const t = new Fixture();
-  let directory: string;
-  before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-import-'));
-  });
-  after(() => directory && rm(directory, { recursive: true }));
+  const directory = useTemporaryDirectory('suite');
 
   async function withAcl(rules: string, path = ''): Promise<Pick<ImportOptions, 'source'>> {
     await t.source.multi().set('k:text', '1', 'EX', 600).hset('k:hash', 'a', '1').sadd('k:set', 'x').exec();

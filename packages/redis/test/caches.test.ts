@@ -1,33 +1,18 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
+import { until } from '../../../e2e/src/waiting.ts';
 import { prefixOf } from '../src/values/ids.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 
 describe('a database that is a cache', () => {
-  let server: RedisNode;
-  let cache: Redis;
-  let sessions: Redis;
-
-  before(async () => {
-    const caches = [
-      { database: 1, sizeBytesMax: 100_000 },
-      { database: 2, sizeBytesMax: 100_000, unusedMsMax: 1_500 },
-    ];
-    server = await startRedisNode({ redis: { listen: '127.0.0.1:0', caches } });
-    cache = new Redis(server.port, server.host, { db: 1 });
-    sessions = new Redis(server.port, server.host);
-  });
-  after(async () => {
-    cache?.disconnect();
-    sessions?.disconnect();
-    await server?.[Symbol.asyncDispose]();
-  });
-  const until = async (isSo: () => Promise<boolean>) => {
-    for (const deadlineMs = performance.now() + 15_000; !(await isSo()); await sleep(100)) {
-      assert.ok(performance.now() < deadlineMs, 'it did not come to that');
-    }
-  };
+  const caches = [
+    { database: 1, sizeBytesMax: 100_000 },
+    { database: 2, sizeBytesMax: 100_000, unusedMsMax: 1_500 },
+  ];
+  const server = useRedisNode({ redis: { listen: '127.0.0.1:0', caches } });
+  const cache = server.connect({ db: 1 });
+  const sessions = server.connect();
 
   it('loses what was used longest ago, beyond its size; sessions stay', async () => {
     const value = 'x'.repeat(1_000);
@@ -39,9 +24,9 @@ describe('a database that is a cache', () => {
     // Reads are counted once a second.
     const client = server.node.client();
     const filter = { prefix: `${prefixOf(1)}old:7` };
-    await until(async () => (await client.list(filter)).items[0]?.metadata.accessCount === 1);
+    await until('eviction', async () => (await client.list(filter)).items[0]?.metadata.accessCount === 1);
     await cache.mset(...Array.from({ length: 60 }, (_, i) => [`new:${i}`, value]).flat());
-    await until(async () => (await cache.dbsize()) <= 99);
+    await until('eviction', async () => (await cache.dbsize()) <= 99);
     assert.equal((await cache.keys('new:*')).length, 60);
     assert.equal(await cache.exists('old:7'), 1);
     assert.ok((await cache.keys('old:*')).length >= 25, 'it lost more than it had to');
@@ -55,7 +40,7 @@ describe('a database that is a cache', () => {
       .rpush('list', ...Array<string>(200).fill('x'.repeat(1_000)))
       .expire('list', 100)
       .exec();
-    await until(async () => (await other.exists('list')) === 0).finally(() => other.disconnect());
+    await until('eviction', async () => (await other.exists('list')) === 0).finally(() => other.disconnect());
     assert.deepEqual(replies?.[0], [null, 200]);
   });
 
@@ -63,7 +48,7 @@ describe('a database that is a cache', () => {
     const timed = new Redis(server.port, server.host, { db: 2 });
     await timed.set('unused', '1');
     await timed.set('own', '1', 'EX', 100);
-    await until(async () => (await timed.exists('unused')) === 0);
+    await until('eviction', async () => (await timed.exists('unused')) === 0);
     assert.equal(await timed.exists('own'), 1);
     assert.ok((await cache.dbsize()) > 0);
     timed.disconnect();

@@ -3,16 +3,11 @@ import { RedisStore } from 'connect-redis';
 import type { SessionData } from 'express-session';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 
 /** Unmodified clients, which only have another address. */
 describe('clients of Redis', () => {
-  let server: RedisNode;
-
-  before(async () => {
-    server = await startRedisNode();
-  });
-  after(() => server[Symbol.asyncDispose]());
+  const server = useRedisNode();
 
   describe('ioredis', () => {
     let redis: Redis;

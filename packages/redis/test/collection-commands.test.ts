@@ -1,22 +1,17 @@
 /** What the differential test cannot compare: random choices, cursors, limits and unsupported commands. */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { Redis } from 'ioredis';
 import type { Call } from '../src/commands/call.ts';
 import { WorkLimit } from '../src/commands/collections/work-limit.ts';
 import { WorkTimeExceeded } from '../src/execution/interruptions.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 
 describe('commands on collections', () => {
   const members = Array.from({ length: 600 }, (_, i) => String(1_000 + i));
   const pairs = members.flatMap((member) => [member, member]);
-  let server: RedisNode;
-  let redis: Redis;
+  const server = useRedisNode({ tickMs: 500 });
+  const redis = server.connect();
 
-  before(async () => {
-    server = await startRedisNode({ tickMs: 500 });
-    redis = new Redis(server.port, server.host);
-  });
   beforeEach(() =>
     redis
       .multi()
@@ -26,10 +21,6 @@ describe('commands on collections', () => {
       .zadd('z', ...pairs)
       .exec(),
   );
-  after(async () => {
-    redis.disconnect();
-    await server[Symbol.asyncDispose]();
-  });
 
   for (const [key, remove, draw] of [
     ['h', 'hdel', 'hrandfield'],

@@ -1,24 +1,15 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { limits } from '@holdfast/protocol';
-import { Redis } from 'ioredis';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `m${i}`);
 
 describe('the storage of Redis collections', () => {
-  let server: RedisNode;
-  let redis: Redis;
+  const server = useRedisNode({ tickMs: 500 });
+  const redis = server.connect();
 
-  before(async () => {
-    server = await startRedisNode({ tickMs: 500 });
-    redis = new Redis(server.port);
-  });
   beforeEach(() => redis.flushall());
-  after(async () => {
-    redis.disconnect();
-    await server[Symbol.asyncDispose]();
-  });
 
   it('keeps the order, labels and value types of a native session that becomes a tree', async () => {
     const client = server.node.client();

@@ -1,16 +1,12 @@
 /** What single commands do in cases that random ones seldom meet. */
 import assert from 'node:assert/strict';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
 describe('a command of Redis', () => {
-  let server: RedisNode;
+  const server = useRedisNode();
   let wire: Wire;
 
-  before(async () => {
-    server = await startRedisNode();
-  });
-  after(() => server[Symbol.asyncDispose]());
   beforeEach(() => {
     wire = new Wire(server.port);
   });

@@ -1,22 +1,15 @@
 import assert from 'node:assert/strict';
-import { Redis } from 'ioredis';
 import { MergeCursor } from '../../sessions/src/blocks/merge-cursor.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 
 const keys = 5_000;
 
 describe('the cost of commands on a whole database', () => {
-  let server: RedisNode;
-  let redis: Redis;
+  const server = useRedisNode();
+  const redis = server.connect({ db: 1 });
 
   before(async () => {
-    server = await startRedisNode();
-    redis = new Redis(server.port, server.host, { db: 1 });
     await redis.mset(Array.from({ length: keys }, (_, i) => [`key:${i}`, 'v']).flat());
-  });
-  after(async () => {
-    redis?.disconnect();
-    await server?.[Symbol.asyncDispose]();
   });
 
   /** The reply, and how many passes over the keys it took. */

@@ -4,7 +4,6 @@ import { promisify } from 'node:util';
 import { withThresholds } from '@holdfast/base';
 import { localPrincipal, type Requester } from '@holdfast/frontend';
 import { limits, type QueryView, type StateView } from '@holdfast/protocol';
-import { Redis } from 'ioredis';
 import { skip } from '../../base/test/skip.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
@@ -16,7 +15,7 @@ import { executeRun } from '../src/execution/run.ts';
 import type { Unit } from '../src/execution/unit.ts';
 import { writtenKeysMax } from '../src/protocol/limits.ts';
 import { EncodedReply, MapReply, type Reply } from '../src/protocol/reply.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 
 const large = Buffer.alloc(limits.valueBytesMax, 0xff);
 
@@ -112,17 +111,8 @@ describe('a run of Redis commands on the leader', () => {
 });
 
 describe('the limits of Redis execution', () => {
-  let server: RedisNode;
-  let redis: Redis;
-
-  before(async () => {
-    server = await startRedisNode({ tickMs: 500 });
-    redis = new Redis(server.port, server.host);
-  });
-  after(async () => {
-    redis.disconnect();
-    await server[Symbol.asyncDispose]();
-  });
+  const server = useRedisNode({ tickMs: 500 });
+  const redis = server.connect();
 
   it('do not refuse a large read because a write follows it in the pipeline', async () => {
     await redis.set('page', large.subarray(0, 1_000_000));

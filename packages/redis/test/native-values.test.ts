@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { Redis } from 'ioredis';
 import { newCollection } from '../../sessions/src/collections/paged-collection.ts';
 import { collectionForms, exactCollectionForms, keyForms } from './command-forms.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { type RedisNode, useRedisNode } from './redis-node.ts';
 
 const scalars = [5, -1.5, Number.NaN, 2n ** 63n, true, null, new Date(0), 'text', Buffer.of(0xff)];
 /** The map {1: 2}, and an array of it. */
@@ -11,20 +10,14 @@ const rawValues = new Set<unknown>([Uint8Array.of(0x81, 1, 2), Uint8Array.of(0x9
 const values = [...scalars, ...rawValues, [], {}, scalars, [1, 1, [2n], { a: 3n }], { ...scalars, nested: [4n] }];
 
 describe('Redis commands on values of native clients', () => {
-  let server: RedisNode;
-  let redis: Redis;
+  const server = useRedisNode();
+  const redis = server.connect();
   let client: ReturnType<RedisNode['node']['client']>;
 
   before(async () => {
-    server = await startRedisNode();
-    redis = new Redis(server.port, server.host);
     client = server.node.client();
   });
   afterEach(() => mock.restoreAll());
-  after(async () => {
-    redis.disconnect();
-    await server[Symbol.asyncDispose]();
-  });
 
   const store = (id: string, value: unknown): Promise<unknown> =>
     rawValues.has(value) ? client.storeRaw(id, value as Uint8Array) : client.store(id, value);

@@ -1,25 +1,21 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { connect as connectPlainly } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { Redis } from 'ioredis';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { makeCertificate } from '../../transport/src/certificate.ts';
 import { decodePrivateKey, generatePrivateKey } from '../../transport/src/identity.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { startRedisNode, useRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
 describe('the protocol of Redis', () => {
-  let server: RedisNode;
+  const server = useRedisNode();
   let wire: Wire;
 
-  before(async () => {
-    server = await startRedisNode();
-  });
-  after(() => server[Symbol.asyncDispose]());
   beforeEach(() => {
     wire = new Wire(server.port);
   });
@@ -94,9 +90,9 @@ describe('who may ask the Redis port', () => {
   });
 
   it('is asked over TLS when the operator gives a certificate', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-redis-tls-'));
+    await using scratch = await temporaryDirectory();
     const { cert, key } = await makeCertificate(decodePrivateKey(await generatePrivateKey()));
-    const [certificateFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')];
+    const [certificateFile, keyFile] = [join(scratch.path, 'cert.pem'), join(scratch.path, 'key.pem')];
     await Promise.all([writeFile(certificateFile, cert), writeFile(keyFile, key)]);
     await using server = await startRedisNode({ redis: { listen: '127.0.0.1:0', certificateFile, keyFile } });
     const client = new Redis(server.port, server.host, {
@@ -104,12 +100,11 @@ describe('who may ask the Redis port', () => {
     });
     assert.equal(await client.set('secret', '1'), 'OK');
     client.disconnect();
-    await rm(directory, { recursive: true });
   });
 
   it('takes a certificate that was renewed on disk', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-redis-tls-'));
-    const [certificateFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')];
+    await using scratch = await temporaryDirectory();
+    const [certificateFile, keyFile] = [join(scratch.path, 'cert.pem'), join(scratch.path, 'key.pem')];
     const renew = async () => {
       const { cert, key } = await makeCertificate(decodePrivateKey(await generatePrivateKey()));
       await Promise.all([writeFile(certificateFile, cert), writeFile(keyFile, key)]);
@@ -130,7 +125,6 @@ describe('who may ask the Redis port', () => {
     while ((await shown()) !== second) await new Promise((resolve) => setTimeout(resolve, 10));
     // As a load balancer does that only looks whether somebody listens. The node can stop all the same.
     await once(connectPlainly(server.port, server.host), 'connect');
-    await rm(directory, { recursive: true });
   });
 
   it('is nobody else without a token', async () => {

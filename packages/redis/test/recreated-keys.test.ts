@@ -1,23 +1,10 @@
 import assert from 'node:assert/strict';
-import { Redis } from 'ioredis';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 
 describe('a key that is deleted and written again at once', () => {
-  let server: RedisNode;
-  let redis: Redis;
-  let other: Redis;
-
-  before(async () => {
-    server = await startRedisNode();
-    redis = new Redis(server.port, server.host);
-    other = redis.duplicate();
-    await other.ping();
-  });
-  after(async () => {
-    redis.disconnect();
-    other.disconnect();
-    await server[Symbol.asyncDispose]();
-  });
+  const server = useRedisNode();
+  const redis = server.connect();
+  const other = server.connect();
 
   const ways: Record<string, () => Promise<unknown>> = {
     'a pipeline': () => redis.pipeline().del('s').hset('s', 'x', 1).exec(),

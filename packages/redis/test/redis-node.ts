@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Redis, type RedisOptions } from 'ioredis';
 import { type EmbeddedNode, type NodeConfig, startNode } from '../../node/src/index.ts';
 
 export interface RedisNode extends AsyncDisposable {
@@ -30,4 +31,32 @@ export async function startRedisNode(config: Partial<NodeConfig> = {}, hasListen
       await rm(directory, { recursive: true, force: true });
     },
   };
+}
+
+interface SuiteNode extends Omit<RedisNode, keyof AsyncDisposable> {
+  /** A connection for the whole suite. Call this where the suite is defined. */
+  connect(options?: RedisOptions): Redis;
+}
+
+/** A node that runs from before the first test of the calling suite until after its last. */
+export function useRedisNode(config: Partial<NodeConfig> = {}): SuiteNode {
+  const connections: Redis[] = [];
+  const connect = (options: RedisOptions = {}): Redis => {
+    const redis = new Redis({ ...options, lazyConnect: true });
+    connections.push(redis);
+    return redis;
+  };
+  const suite = { connect } as SuiteNode;
+  let server: RedisNode | undefined;
+  before(async () => {
+    server = await startRedisNode(config);
+    Object.assign(suite, server);
+    for (const redis of connections) Object.assign(redis.options, { host: server.host, port: server.port });
+    await Promise.all(connections.map((redis) => redis.connect()));
+  });
+  after(async () => {
+    for (const redis of connections) redis.disconnect();
+    await server?.[Symbol.asyncDispose]();
+  });
+  return suite;
 }

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { createConnection } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { startNodeOn } from '../../node/src/node.ts';
 import type { EmbeddedNode } from '../../node/src/running-node.ts';
 import { systemPlatform } from '../../node/src/system-platform.ts';
@@ -14,13 +13,15 @@ const MEBIBYTE = 1_048_576;
 const SLOTS = 16;
 
 describe('a Redis listener with few descriptors and little memory', () => {
-  let directory: string;
+  const directory = useTemporaryDirectory('suite', async () => {
+    for (const client of clients) client[Symbol.dispose]();
+    await node.stop();
+  });
   let node: EmbeddedNode;
   let usedShare = 0.5;
   const clients: RespClient[] = [];
 
   before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'holdfast-redis-'));
     const memoryGauge = (limitBytes: number) => ({ usedBytes: () => usedShare * limitBytes, collectGarbage: () => {} });
     node = await startNodeOn(
       { ...systemPlatform, process: { ...systemPlatform.process, descriptorsMax: () => 128, memoryGauge } },
@@ -34,11 +35,6 @@ describe('a Redis listener with few descriptors and little memory', () => {
         log: () => {},
       },
     );
-  });
-  after(async () => {
-    for (const client of clients) client[Symbol.dispose]();
-    await node.stop();
-    await rm(directory, { recursive: true, force: true });
   });
 
   const port = (): number => Number(node.redis?.split(':').at(-1));

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { splitHostPort } from '@holdfast/base';
 import { Redis } from 'ioredis';
 import { freePort } from '../../../e2e/src/free-port.ts';
 import { until } from '../../../e2e/src/waiting.ts';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ownCertificate } from '../../http/test/own-certificate.ts';
@@ -114,9 +114,12 @@ describe('the Sentinel port with a name', () => {
 
 describe('the Sentinel port with a certificate', () => {
   it('accepts TLS and plaintext, and follows a renewal', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-sentinel-'));
-    await using _ = { [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) };
-    const files = { certificateFile: join(directory, 'cert'), keyFile: join(directory, 'key'), certificateCheckMs: 20 };
+    await using scratch = await temporaryDirectory();
+    const files = {
+      certificateFile: join(scratch.path, 'cert'),
+      keyFile: join(scratch.path, 'key'),
+      certificateCheckMs: 20,
+    };
     const issue = async (): Promise<string> => {
       const { cert, key } = ownCertificate('n1');
       await Promise.all([writeFile(files.certificateFile, cert), writeFile(files.keyFile, key)]);

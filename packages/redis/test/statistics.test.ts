@@ -2,17 +2,12 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { until } from '../../../e2e/src/waiting.ts';
 import { numberIn, scrape } from '../../node/test/metrics/scraped-nodes.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 import { Wire } from './wire.ts';
 
 describe('statistics of the Redis port', () => {
-  let server: RedisNode;
+  const server = useRedisNode({ http: { listen: '127.0.0.1:0' } });
   const metric = async (series: string): Promise<number> => numberIn(await scrape(server.node.http), series);
-
-  before(async () => {
-    server = await startRedisNode({ http: { listen: '127.0.0.1:0' } });
-  });
-  after(() => server[Symbol.asyncDispose]());
 
   it('metrics count connections, commands and errors', async () => {
     const wires = Array.from({ length: 50 }, () => new Wire(server.port));

@@ -3,7 +3,7 @@ import { createClient } from 'redis';
 import { until } from '../../../e2e/src/waiting.ts';
 import { skip } from '../../base/test/skip.ts';
 import { TrackingTable } from '../src/tracking/tracking-table.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { useRedisNode } from './redis-node.ts';
 import { isRedisInstalled, startRedisServer } from './redis-server.ts';
 import { RespClient } from './resp-client.ts';
 
@@ -11,12 +11,7 @@ const split = (...commands: readonly string[]): string[][] => commands.map((comm
 
 describe('CLIENT TRACKING on a real node', function () {
   this.timeout(30_000);
-  let server: RedisNode;
-
-  before(async () => {
-    server = await startRedisNode();
-  });
-  after(() => server[Symbol.asyncDispose]());
+  const server = useRedisNode();
 
   it('accepts and refuses the same options as redis-server, and reports them alike', async function () {
     if (!isRedisInstalled) skip(this, 'requires redis-server');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { additions, edit, effects, openAtVersion3 } from '../../sessions/test/collection-harness.ts';
-import { openMachine } from '../../sessions/test/harness.ts';
+import { additions, edit, effects } from '../../sessions/test/collection-harness.ts';
+import { openAtVersion, openMachine } from '../../sessions/test/harness.ts';
 import { memberPage } from '../src/reads/member-page.ts';
 
 describe('a page of members', () => {
   it('names the revision of its collection, even if reading it evicts the head from memory', async () => {
-    const node = await openAtVersion3();
+    const node = await openAtVersion(3);
     node.done(2, effects(edit('list', 'list', null, additions('list', 1_000))));
     await node.machine.flush();
     const machine = await openMachine(node.engine, { memoryBytes: 1 });

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import type { ClientCommand } from '@holdfast/protocol';
 import { restoreChunks } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
-import { additions, edit, effects, openAtVersion3 } from '../../sessions/test/collection-harness.ts';
+import { additions, edit, effects } from '../../sessions/test/collection-harness.ts';
+import { openAtVersion } from '../../sessions/test/harness.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, TestClient } from './test-client.ts';
 
 describe('the commit of a restore', () => {
   it('is proposed only if the collections are sound, and its retry gets the same reply', async () => {
-    const source = await openAtVersion3({ hashBytes: checksum });
+    const source = await openAtVersion(3, { hashBytes: checksum });
     source.done(1, effects(edit('set', 'set', null, additions('set', 50))));
     const snapshot = await source.machine.snapshotChunks();
     const chunks: Uint8Array[] = [];

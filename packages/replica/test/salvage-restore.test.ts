@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Command, decodeValue, encodeValue } from '@holdfast/protocol';
-import { store } from '../../sessions/test/harness.ts';
-import { backUp, openAt } from '../../sessions/test/restore-harness.ts';
+import { openAtVersion, store } from '../../sessions/test/harness.ts';
+import { backUp } from '../../sessions/test/restore-harness.ts';
 import { salvageSurvivor } from '../src/index.ts';
 import { directoryWith, overwriteText, record, recovered, useDirectories } from './stored-directories.ts';
 
@@ -13,7 +13,7 @@ const large = (text: string): string => text.padEnd(9_000, '.');
 async function restoreOf(mode: 'replace' | 'merge', values: Record<string, string>): Promise<Command[]> {
   const chunks: Uint8Array[] = [];
   for (const part of [values, { late: 'backup' }]) {
-    const source = await openAt(3);
+    const source = await openAtVersion(3);
     for (const [id, value] of Object.entries(part)) source.done(1, write(id, value));
     chunks.push(...(await backUp(source, 100_000)));
   }

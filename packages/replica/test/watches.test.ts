@@ -1,22 +1,10 @@
 import assert from 'node:assert/strict';
 import { type EventPage, type EventPlace, RequestError, type SessionEvent } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
+import { metadata } from '../../protocol/test/metadata.ts';
 import { Watches } from '../src/reads/watches.ts';
 import { ManualClock } from './manual-clock.ts';
 import { RecordingTarget } from './recording-target.ts';
-
-const metadata = {
-  createdAt: 1,
-  lastAccessedAt: 1,
-  expiresAt: null,
-  ttlMs: null,
-  lifetimeMs: null,
-  sizeBytes: 0,
-  accessCount: 0,
-  revision: 1,
-  user: null,
-  tags: [],
-};
 
 describe('watches', () => {
   let clock: ManualClock;

@@ -1,20 +1,10 @@
 import assert from 'node:assert/strict';
+import { metadata as unowned } from '../../protocol/test/metadata.ts';
 import { Baseline } from '../src/baseline.ts';
 
 describe('the baseline of a session', () => {
   const hourMs = 3_600_000;
-  const metadata = {
-    createdAt: 0,
-    lastAccessedAt: 0,
-    expiresAt: hourMs,
-    ttlMs: hourMs,
-    lifetimeMs: null,
-    sizeBytes: 1,
-    accessCount: 0,
-    revision: 1,
-    user: null,
-    tags: [],
-  };
+  const metadata = { ...unowned, createdAt: 0, lastAccessedAt: 0, expiresAt: hourMs, ttlMs: hourMs };
   const isFresh = (changes: object, nowMs: number) =>
     new Baseline('s', { ...metadata, ...changes }, () => ({})).isFresh(hourMs, undefined, nowMs);
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type Command, encodeCommandBody, encodeValue, operationCodes, patchCommand } from '@holdfast/protocol';
 import { legacyRefusal } from '../src/index.ts';
-import { additions, edit, effects, openAtVersion3 } from './collection-harness.ts';
-import { audit, type Driven, store } from './harness.ts';
+import { additions, edit, effects } from './collection-harness.ts';
+import { audit, type Driven, openAtVersion, store } from './harness.ts';
 import { switchToVersion4 } from './version-switch.ts';
 
 const plain = 'k'.repeat(62);
@@ -29,7 +29,7 @@ function refusalOf({ machine }: Driven, command: Command) {
 describe('an ID that begins with a byte order mark', () => {
   for (const [how, command] of Object.entries(deletions)) {
     it(`is deleted ${how} from version 4, and refused before`, async () => {
-      const node = await openAtVersion3();
+      const node = await openAtVersion(3);
       const remaining = () => {
         node.applyAll(2, [store(plain), store(marked), command]);
         return [plain, marked].filter((id) => node.machine.get(id) !== undefined);
@@ -44,7 +44,7 @@ describe('an ID that begins with a byte order mark', () => {
   }
 
   it('is refused before version 4 as a new ID, user or field name, but not in values or by the sweeper', async () => {
-    const node = await openAtVersion3();
+    const node = await openAtVersion(3);
     for (const command of [store(marked), store('a', { user: marked }), patchCommand('a', { unset: [marked] })]) {
       assert.equal(refusalOf(node, command)?.code, 'NOT_SUPPORTED');
     }
@@ -57,7 +57,7 @@ describe('an ID that begins with a byte order mark', () => {
   });
 
   it('names a list of its own', async () => {
-    const node = await openAtVersion3();
+    const node = await openAtVersion(3);
     switchToVersion4(node);
     node.done(2, effects(edit(marked, 'list', null, additions('list', 1))));
     node.done(2, effects(edit(plain, 'list', null, additions('list', 1_000))));

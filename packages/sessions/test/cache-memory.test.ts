@@ -6,8 +6,7 @@ import type { Command } from '@holdfast/protocol';
 import { restoreChunks, SessionMachine } from '../src/index.ts';
 import { loadMachine } from '../src/machine-loader.ts';
 import { keyOf } from '../src/tables/table.ts';
-import { openAtVersion3 } from './collection-harness.ts';
-import { type Driven, each, options, store, takeSnapshot } from './harness.ts';
+import { type Driven, each, openAtVersion, options, store, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
 const memoryBytes = 96_000;
@@ -15,7 +14,7 @@ const restoreId = 'r';
 
 /** Its sessions take about twice its budget. */
 async function fullNode(prefix: string): Promise<Driven> {
-  const node = await openAtVersion3({ memoryBytes, blocks: { mergeWidth: 2 } });
+  const node = await openAtVersion(3, { memoryBytes, blocks: { mergeWidth: 2 } });
   for (let i = 0; i < 300; i++) node.done(10, store(`${prefix}${i}`, { data: new Uint8Array(500), user: `u${i}` }));
   await node.machine.flush();
   return node;

@@ -8,27 +8,16 @@ import {
   limits,
   operationCodes,
   type RequestIdentity,
-  type SessionMetadata,
 } from '@holdfast/protocol';
 import fc from 'fast-check';
+import { metadata as unowned } from '../../protocol/test/metadata.ts';
 import { ClientTable } from '../src/clients/client-table.ts';
 import type { Reply } from '../src/index.ts';
 import { TableStore } from '../src/tables/table-store.ts';
 import { options } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
-const metadata: SessionMetadata = {
-  createdAt: 1_700_000_000_000,
-  lastAccessedAt: 1_700_000_000_001,
-  expiresAt: null,
-  ttlMs: 300,
-  lifetimeMs: null,
-  sizeBytes: 3,
-  accessCount: 0,
-  revision: 1,
-  user: 'ü',
-  tags: ['t'],
-};
+const metadata = { ...unowned, createdAt: 1_700_000_000_000, ttlMs: 300, user: 'ü', tags: ['t'] };
 
 const text = fc.string({ unit: 'binary', maxLength: 60 });
 const reply: fc.Arbitrary<Reply> = fc.oneof(

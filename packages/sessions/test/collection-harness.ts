@@ -12,18 +12,9 @@ import {
   storeCommand,
 } from '@holdfast/protocol';
 import { openCollection } from '../src/index.ts';
-import { Driven } from './harness.ts';
+import type { Driven } from './harness.ts';
 
 const none = new Uint8Array(0);
-
-export async function openAtVersion3(options: Parameters<typeof Driven.open>[0] = {}): Promise<Driven> {
-  const node = await Driven.open(options);
-  node.done(1, { type: 'allocate-member', peerId: 'p', nonce: 'n', name: 'n1', address: 'a' });
-  node.done(1, { type: 'update-member', nodeId: 1, name: 'n1', address: 'a', machineVersion: 3 });
-  node.done(1, { type: 'set-version', version: 3 });
-  assert.equal(node.machine.version, 3);
-  return node;
-}
 
 export function effects(...operations: Effect[]): Command {
   return { type: 'effects', revision: null, operations, causes: [], output: none };

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { type CollectionKind, collectionKinds, decodeValue, type MemberChange } from '@holdfast/protocol';
 import { finish } from '../src/hash.ts';
 import { requireNativeData } from '../src/index.ts';
-import { addition, assertEmpty, collectionAt, edit, effects, nameIn, openAtVersion3 } from './collection-harness.ts';
-import { audit, type Driven, openMachine } from './harness.ts';
+import { addition, assertEmpty, collectionAt, edit, effects, nameIn } from './collection-harness.ts';
+import { audit, type Driven, openAtVersion, openMachine } from './harness.ts';
 
 type Below = (bound: number) => number;
 
@@ -90,7 +90,7 @@ describe('collections against a model', () => {
       it(`a ${kind} with pages of ${pageBytes} bytes grows, shrinks, moves and leaves nothing behind`, async () => {
         let draws = pageBytes * 1_000_003;
         const below: Below = (bound) => finish(draws++) % bound;
-        const node = await openAtVersion3({ memoryBytes: 16_384 });
+        const node = await openAtVersion(3, { memoryBytes: 16_384 });
         const model = new Model(kind, below);
         let source: string | null = null;
         for (let step = 0; step < 105; step++) {

@@ -22,10 +22,9 @@ import {
   edit,
   effects,
   nameIn,
-  openAtVersion3,
   reclaimAll,
 } from './collection-harness.ts';
-import { audit, type Driven, store } from './harness.ts';
+import { audit, type Driven, openAtVersion, store } from './harness.ts';
 
 const listAll = { filter: {}, limit: 100, cursor: null, withData: true };
 
@@ -61,7 +60,7 @@ describe('collections stored as trees', () => {
   for (const [name, command] of Object.entries(nativeWrites)) {
     it(`look like one value to a native ${name}, and to lists, statistics and events`, async () => {
       const observe = async (create: Command) => {
-        const node = await openAtVersion3();
+        const node = await openAtVersion(3);
         node.done(1, create);
         const reply = node.apply(2, command);
         const seen = [reply, await node.machine.list(listAll), node.machine.stats()];
@@ -78,7 +77,7 @@ describe('collections stored as trees', () => {
   }
 
   it('are listed and deleted without data beyond the limit of one value', async () => {
-    const node = await openAtVersion3();
+    const node = await openAtVersion(3);
     const value = encodeValue(new Uint8Array(limits.valueBytesMax).fill(7));
     node.done(1, effects(edit('l', 'list', null, [{ type: 'insert', rank: 0, value }])));
     await audit(node.machine);
@@ -95,7 +94,7 @@ describe('collections stored as trees', () => {
   });
 
   it('cannot be forged or addressed by clients', async () => {
-    const node = await openAtVersion3();
+    const node = await openAtVersion(3);
     node.done(1, effects(edit('s', 'set', null, additions('set', 100))));
     const data = Uint8Array.from(node.machine.get('s')?.data ?? []);
     const ids = ['forged', pageId(0, 0).toWellFormed(), '\u00ffp0.0', '\u{10000}p0.0'];
@@ -108,7 +107,7 @@ describe('collections stored as trees', () => {
   });
 
   it('swap keys and change in one command, alike in the overlay and the state', async () => {
-    const node = await openAtVersion3();
+    const node = await openAtVersion(3);
     node.done(1, effects(edit('a', 'list', null, additions('list', 90)), edit('b', 'set', null, additions('set', 50))));
     const swap = [edit('a', 'set', 'b', []), edit('b', 'list', 'a', [{ type: 'remove', from: 1, to: 89 }])];
     const [hash, overlay] = [node.machine.stateHash(), node.machine.overlay(1)];
@@ -129,7 +128,7 @@ describe('collections stored as trees', () => {
   });
 
   it('change nothing if one member change is invalid', async () => {
-    const node = await openAtVersion3();
+    const node = await openAtVersion(3);
     const invalid = edit('l', 'list', null, [...additions('list', 99), addition('list', 'x', 100)]);
     assert.equal(node.failed(1, effects(store('a'), invalid)).code, 'VALIDATION');
     assertEmpty(node);
@@ -137,7 +136,7 @@ describe('collections stored as trees', () => {
 
   for (const kind of collectionKinds) {
     it(`touch few pages to change a large ${kind}, and free it in steps`, async () => {
-      const node = await openAtVersion3();
+      const node = await openAtVersion(3);
       node.done(1, effects(edit('k', kind, null, additions(kind, 5_000), { pageBytes: 256 })));
       let pages = 0;
       const draft = openCollection(node.machine.get('k')?.data ?? assert.fail(), (id) => {
@@ -155,7 +154,7 @@ describe('collections stored as trees', () => {
   }
 
   it('fail a check if two keys share their pages', async () => {
-    const node = await openAtVersion3({ memoryBytes: 16_384 });
+    const node = await openAtVersion(3, { memoryBytes: 16_384 });
     const { treeCheck } = node.machine;
     node.done(1, effects(edit('a', 'set', null, additions('set', 2_000), { pageBytes: 4_096 })));
     await node.machine.flush();

@@ -10,6 +10,7 @@ import {
   type SessionEvent,
 } from '@holdfast/protocol';
 import fc from 'fast-check';
+import { metadata as unowned } from '../../protocol/test/metadata.ts';
 import { BlockIo } from '../src/blocks/block-io.ts';
 import { eventHeadsKey, eventKey, eventKinds } from '../src/engine/keys.ts';
 import { loadEvents } from '../src/events/event-codec.ts';
@@ -201,18 +202,8 @@ describe('the event log', () => {
     await fc.assert(property, { numRuns: 300 });
   });
 
-  const metadata = {
-    createdAt: 1_700_000_000_000,
-    lastAccessedAt: 2,
-    expiresAt: null,
-    ttlMs: 300,
-    lifetimeMs: null,
-    sizeBytes: 70_000,
-    accessCount: 0,
-    revision: 1,
-    user: 'ü',
-    tags: ['t'],
-  };
+  const labels = { user: 'ü', tags: ['t'] };
+  const metadata = { ...unowned, ...labels, createdAt: 1_700_000_000_000, ttlMs: 300, sizeBytes: 70_000, revision: 1 };
 
   it('lies in the engine as msgpack arrays of up to 128 events', () => {
     const log = new EventLog(0, undefined);

@@ -11,8 +11,7 @@ import {
 } from '@holdfast/protocol';
 import { legacyRefusal, sessionBatches } from '../src/index.ts';
 import { decodeSessionItem } from '../src/snapshots/snapshot-items.ts';
-import { openAtVersion3 } from './collection-harness.ts';
-import { audit, type Driven, each, options, store, takeSnapshot } from './harness.ts';
+import { audit, type Driven, each, openAtVersion, options, store, takeSnapshot } from './harness.ts';
 import { switchToVersion4 } from './version-switch.ts';
 
 const accented = `${'é'.repeat(32_768)}k`;
@@ -20,7 +19,7 @@ const ascii = 'k'.repeat(65_537);
 const touch = { type: 'touch', id: 's', ttlMs: 5_000 } as const;
 
 async function withFields(version: 3 | 4, names: readonly string[]): Promise<Driven> {
-  const node = await openAtVersion3();
+  const node = await openAtVersion(3);
   if (version === 4) switchToVersion4(node);
   node.done(1, store('s', { data: encodeValue(Object.fromEntries(['a', ...names].map((name) => [name, 1]))) }));
   return node;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type Command, encodeCommandBody, operationCodes, recoveryRevisionGap } from '@holdfast/protocol';
 import { tombstoneKeptMs } from '../src/index.ts';
-import { type Driven, store } from './harness.ts';
-import { backUp, openAt, restore } from './restore-harness.ts';
+import { type Driven, openAtVersion, store } from './harness.ts';
+import { backUp, restore } from './restore-harness.ts';
 
 const backupPosition = { revision: 1, index: 1 };
 const logout: Command = { type: 'delete', ids: ['a'] };
@@ -35,9 +35,9 @@ function scoped(prefix: string, command: Command): Command {
 
 /** A state from which a salvage has dropped the sessions `a` and `b` of the backup. */
 async function salvaged(version: number, survivors = ['kept']) {
-  const source = await openAt(version);
+  const source = await openAtVersion(version);
   source.applyAll(1, [store('a', { user: 'ann' }), store('b', { user: 'bob' })]);
-  const node = await openAt(version);
+  const node = await openAtVersion(version);
   for (const id of ['gone', ...survivors]) node.done(1, store(id));
   node.done(1, { type: 'delete', ids: ['gone'] });
   node.machine.restores.noteDroppedSessions();
@@ -125,7 +125,7 @@ describe('writes to sessions that a salvage has dropped', () => {
   });
 
   it('a client cannot forge the marks of a salvage', async () => {
-    const node = await openAt(5);
+    const node = await openAtVersion(5);
     for (const id of ['\0holdfast:salvage', '\0holdfast:doubt:index'])
       node.applyAll(1, [store(id), { type: 'delete', ids: [id] }]);
     const { restores } = node.machine;

@@ -4,15 +4,14 @@ import { BoundaryInputs } from '../../simulation/src/inputs/boundary-inputs.ts';
 import { Random } from '../../simulation/src/world/random.ts';
 import { type SessionRecord, sessionBatches } from '../src/index.ts';
 import { decodeSessionItem } from '../src/snapshots/snapshot-items.ts';
-import { openAtVersion3 } from './collection-harness.ts';
-import { audit, each, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
+import { audit, each, openAtVersion, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
 import { switchToVersion4 } from './version-switch.ts';
 
 describe('records with boundary IDs, labels and field names', () => {
   it('are the same after a restart, in a snapshot and as a restore reads them', async () => {
     for (let seed = 0; seed < 12; seed += 1) {
       const inputs = new BoundaryInputs(new Random(seed, 'records'));
-      const node = await openAtVersion3();
+      const node = await openAtVersion(3);
       switchToVersion4(node);
       const ids = inputs.names(6, seed % 2 === 0 ? limits.idBytesMax : limits.userSessionIdBytesMax);
       for (const id of ids) {

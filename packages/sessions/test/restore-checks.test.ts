@@ -13,14 +13,14 @@ import { decodeRestoreChunk, encodeRestoreChunk } from '../src/restore/restore-c
 import { runRestoreBegin } from '../src/restore/restore-commands.ts';
 import { encodeItem } from '../src/restore/restore-source.ts';
 import { addition, additions, assertEmpty, edit, effects, reclaimAll } from './collection-harness.ts';
-import { audit, Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
-import { backUp, openAt, restore } from './restore-harness.ts';
+import { audit, Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';
+import { backUp, restore } from './restore-harness.ts';
 
 const kinds: readonly CollectionKind[] = ['hash', 'set', 'list', 'zset'];
 
 /** Trees of three levels with long names, garbage, and a deleted collection. */
 async function withCollections(version = 4): Promise<Driven> {
-  const node = await openAt(version);
+  const node = await openAtVersion(version);
   for (const kind of kinds) {
     const long = addition(kind, 'long'.repeat(30), 7);
     node.done(1, effects(edit(kind, kind, null, [...additions(kind, 60), long])));
@@ -62,7 +62,7 @@ describe('the checks of a restore', () => {
     for (const pages of [200_000, 3]) {
       await withThresholds({ 'sessions.checkedPagesPerPass': pages }, async () => {
         await checkRestorable(() => each(snapshot.chunks), options.hashBytes);
-        const node = await openAt(4);
+        const node = await openAtVersion(4);
         assert.equal((await restore(node, 2, chunks, 'replace')).restored, 7);
         assert.equal((await restore(node, 2, chunks, 'merge')).skipped, 7);
         await audit(node.machine);
@@ -108,7 +108,7 @@ describe('the checks of a restore', () => {
         [4, 'replace', 200_000],
         [4, 'merge', 3],
       ] as const) {
-        const node = await openAt(version);
+        const node = await openAtVersion(version);
         node.done(1, store('kept'));
         const hashes = node.machine.shardHashes();
         await withThresholds({ 'sessions.checkedPagesPerPass': pages }, () =>
@@ -129,7 +129,7 @@ describe('the checks of a restore', () => {
       const victim = random.pick(records);
       const [at, bit] = [random.pick([...victim.data.keys()]), random.pick([1, 2, 4, 16, 128])];
       const flipped = patched(victim, (view) => view.setUint8(at, view.getUint8(at) ^ bit));
-      const node = await openAt(4);
+      const node = await openAtVersion(4);
       const chunk = encodeRestoreChunk(records.map((record) => encodeItem(record === victim ? flipped : record)));
       const failure = await restore(node, 2, [chunk], 'replace').then(
         () => undefined,
@@ -169,7 +169,7 @@ describe('the checks of a restore', () => {
 
 describe('a merge of small sessions', () => {
   it('does not load the large sessions that have their IDs', async () => {
-    const [source, node] = [await openAt(4), await openAt(4)];
+    const [source, node] = [await openAtVersion(4), await openAtVersion(4)];
     for (let i = 0; i < 20; i++) {
       source.done(1, store(`s${i}`));
       node.done(1, store(`s${i}`, { data: new Uint8Array(100_000) }));
@@ -197,7 +197,7 @@ describe('the check of a running node', () => {
   });
 
   it('names a session whose field revisions version 3 has damaged, until it is stored again', async () => {
-    const node = await openAt(3);
+    const node = await openAtVersion(3);
     const problem = () => node.machine.treeCheck.run().then(() => node.machine.treeCheck.problem);
     const set = [{ field: 'a', value: encodeValue(2) }];
     const save = { ownChanges: [], policy: 'last-write', labels: null, ttlMs: null, lifetimeMs: null } as const;
@@ -214,7 +214,7 @@ describe('the check of a running node', () => {
 
 describe('a checked commit', () => {
   it('does not apply to a later restore with the same ID', async () => {
-    const node = await openAt(4);
+    const node = await openAtVersion(4);
     const begin = { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null } as const;
     node.done(1, begin);
     const commit = await node.machine.restores.proposalCheck.checkCommit({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { revisionOfOtherCluster } from '../src/index.ts';
-import { audit, Driven, store } from './harness.ts';
-import { backUp, openAt, restore } from './restore-harness.ts';
+import { audit, Driven, openAtVersion, store } from './harness.ts';
+import { backUp, restore } from './restore-harness.ts';
 
 const remove = { type: 'delete', ids: ['s'] } as const;
 const sweep = { type: 'expire', ids: ['s'] } as const;
@@ -11,10 +11,10 @@ describe('deletions and a backup of another cluster', () => {
   for (const mode of ['replace', 'merge'] as const) {
     it(`keeps a logout when it is restored again (${mode})`, async () => {
       for (const version of [3, 4]) {
-        const source = await openAt(version);
+        const source = await openAtVersion(version);
         for (const id of ['s', 'other']) source.done(1_000, store(id));
         const chunks = await backUp(source);
-        const node = await openAt(version);
+        const node = await openAtVersion(version);
         await restore(node, 2_000, chunks, 'merge', revisionOfOtherCluster);
         node.done(3_000, remove);
         const joined = new Driven(node.engine, await audit(node.machine));
@@ -28,7 +28,7 @@ describe('deletions and a backup of another cluster', () => {
   }
 
   it('restores a session that was created after the deletion of one with the same ID', async () => {
-    const [source, node] = [await openAt(4), await openAt(4)];
+    const [source, node] = [await openAtVersion(4), await openAtVersion(4)];
     node.done(1_000, store('s'));
     node.done(2_000, remove);
     source.done(2_000, store('s'));
@@ -36,7 +36,7 @@ describe('deletions and a backup of another cluster', () => {
   });
 
   it('keeps a logout when the other clock was ahead, or a later backup has a later expiry', async () => {
-    const [source, node] = [await openAt(4), await openAt(4)];
+    const [source, node] = [await openAtVersion(4), await openAtVersion(4)];
     source.done(50_000, store('s', { ttlMs: 5_000, user: 'u' }));
     await restore(node, 2_000, await backUp(source), 'merge', revisionOfOtherCluster);
     node.done(3_000, remove);
@@ -47,7 +47,7 @@ describe('deletions and a backup of another cluster', () => {
 
 describe('a session that gets its first TTL just after a backup', () => {
   async function isRestored(version: number, user: string | null, isDeleted: boolean): Promise<boolean> {
-    const node = await openAt(version);
+    const node = await openAtVersion(version);
     node.done(1_000, store('s', { user }));
     const [chunks, { revision }] = [await backUp(node), node.machine];
     node.done(1_500, shorten);
@@ -74,7 +74,7 @@ describe('a session that gets its first TTL just after a backup', () => {
 
 describe('a key with a TTL that is written once and deleted, like a lock', () => {
   it('is forgotten when it would have expired', async () => {
-    const [source, node] = [await openAt(4), await openAt(4)];
+    const [source, node] = [await openAtVersion(4), await openAtVersion(4)];
     source.done(1_000, store('s'));
     node.done(2_000, store('s', { ttlMs: 5_000 }));
     node.done(3_000, remove);
@@ -86,7 +86,7 @@ describe('a key with a TTL that is written once and deleted, like a lock', () =>
 
 describe('a session that expired early and whose ID was reused before a sweep', () => {
   it('is not restored', async () => {
-    const node = await openAt(4);
+    const node = await openAtVersion(4);
     node.done(1_000, store('s', { ttlMs: 3_600_000 }));
     const [chunks, { revision }] = [await backUp(node), node.machine];
     node.done(5_000, shorten);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { store } from './harness.ts';
-import { backUp, openAt, restore } from './restore-harness.ts';
+import { openAtVersion, store } from './harness.ts';
+import { backUp, restore } from './restore-harness.ts';
 
 describe('a committed merge on a node whose disk is nearly full', () => {
   it('is finished in memory, and flushed once there is free space', async () => {
-    const [source, node] = [await openAt(4), await openAt(4)];
+    const [source, node] = [await openAtVersion(4), await openAtVersion(4)];
     for (let i = 0; i < 100; i += 1) source.done(1_000, store(`s${i}`));
     node.done(1_000, store('existing'));
     const chunks = await backUp(source);

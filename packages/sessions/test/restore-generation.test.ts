@@ -2,15 +2,7 @@ import assert from 'node:assert/strict';
 import { AccessRows, type Command } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { recoveredSnapshot, restoreChunks, SessionMachine } from '../src/index.ts';
-import {
-  additions,
-  assertEmpty,
-  collectionAt,
-  edit,
-  effects,
-  openAtVersion3,
-  reclaimAll,
-} from './collection-harness.ts';
+import { additions, assertEmpty, collectionAt, edit, effects, reclaimAll } from './collection-harness.ts';
 import { audit, Driven, each, openAtVersion, openMachine, options, sessionOf, store, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
@@ -36,7 +28,7 @@ function run(node: Driven, commands: readonly Command[], timeMs = 10): Driven {
   return node;
 }
 
-const nodeWith = async (...commands: Command[]) => run(await openAtVersion3(), commands);
+const nodeWith = async (...commands: Command[]) => run(await openAtVersion(3), commands);
 
 /** The length of a list or of a session's data. */
 function sizeOf(node: Driven, id: string): number | undefined {

@@ -1,14 +1,6 @@
 import type { Command } from '@holdfast/protocol';
 import { restoreChunks } from '../src/index.ts';
-import { Driven, each, options, takeSnapshot } from './harness.ts';
-
-export async function openAt(version: number): Promise<Driven> {
-  const node = await Driven.open();
-  node.done(1, { type: 'allocate-member', peerId: 'p', nonce: 'n', name: 'n1', address: 'a' });
-  node.done(1, { type: 'update-member', nodeId: 1, name: 'n1', address: 'a', machineVersion: version });
-  node.done(1, { type: 'set-version', version });
-  return node;
-}
+import { type Driven, each, options, takeSnapshot } from './harness.ts';
 
 export async function backUp({ machine }: Driven, chunkBytes = 2_000): Promise<Uint8Array[]> {
   const chunks: Uint8Array[] = [];

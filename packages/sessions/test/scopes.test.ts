@@ -8,21 +8,12 @@ import {
   verifierOf,
 } from '@holdfast/protocol';
 import fc from 'fast-check';
-import { audit, Driven, openMachine, store } from './harness.ts';
+import { audit, type Driven, openAtVersion, openMachine, store } from './harness.ts';
 
 const conf = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 const founding = { index: 1, term: 1, conf };
 
-async function open(): Promise<Driven> {
-  const node = await Driven.open({ founding });
-  node.applyAll(1, [
-    { type: 'allocate-member', peerId: 'p', nonce: 'x', name: 'n1', address: 'a:1' },
-    { type: 'update-member', nodeId: 1, name: 'n1', address: 'a:1', machineVersion: 3 },
-    { type: 'set-version', version: 3 },
-  ]);
-  assert.equal(node.machine.version, 3);
-  return node;
-}
+const open = (): Promise<Driven> => openAtVersion(3, { founding });
 
 function scoped(prefix: string, command: Command, ids: string[] = []): ScopedCommand {
   const type = command.type === 'delete-by-user' ? 'scoped-delete' : 'scoped-write';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type CreateTokenCommand, checkCommand, tokensMax, verifierOf } from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';
-import { Driven, each, options, takeSnapshot } from './harness.ts';
+import { type Driven, each, openAtVersion, options, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
 const conf = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
@@ -11,15 +11,7 @@ function create(name: string, fields: Partial<CreateTokenCommand> = {}): CreateT
   return { type: 'create-token', name, role: 'app', prefix: null, db: null, validMs: null, ...verifier, ...fields };
 }
 
-async function open(version = 3): Promise<Driven> {
-  const node = await Driven.open({ founding: { index: 1, term: 1, conf } });
-  node.applyAll(1, [
-    { type: 'allocate-member', peerId: 'p', nonce: 'x', name: 'n1', address: 'a:1' },
-    { type: 'update-member', nodeId: 1, name: 'n1', address: 'a:1', machineVersion: version },
-    { type: 'set-version', version },
-  ]);
-  return node;
-}
+const open = (version = 3): Promise<Driven> => openAtVersion(version, { founding: { index: 1, term: 1, conf } });
 
 function outcome(node: Driven, timeMs: number, command: CreateTokenCommand): string {
   const reply = node.apply(timeMs, command);

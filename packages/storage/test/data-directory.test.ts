@@ -4,22 +4,8 @@ import { dirname, join } from 'node:path';
 import { skip } from '../../base/test/skip.ts';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { replaceJsonFile } from '../src/directory/json-file.ts';
-import { DataDirectory, NodeDisk, type NodeRecord, type StorageError } from '../src/index.ts';
-
-const record: NodeRecord = {
-  clusterId: 'c1',
-  nodeId: 3,
-  name: 'n3',
-  nonce: 'abc123',
-  shards: 64,
-  backend: 'disk',
-  listen: '127.0.0.1:7400',
-  advertise: null,
-  bootCounter: 1,
-  hasLog: false,
-  members: [{ nodeId: 1, name: 'n1', peerId: '12D3KooWexample', address: '127.0.0.1:7400' }],
-  configurationIndex: 12,
-};
+import { DataDirectory, NodeDisk, type StorageError } from '../src/index.ts';
+import { nodeRecord as record } from './log-fixtures.ts';
 
 describe('data directory', () => {
   const root = useTemporaryDirectory();

@@ -1,7 +1,7 @@
 import type { ConfState, Entry, SnapshotMeta } from '@holdfast/raft';
 import { Keyring, MasterKey } from '../src/envelope/keyring.ts';
 import type { Disk, LogOptions } from '../src/index.ts';
-import { type AppendWork, Log, type StorageError } from '../src/index.ts';
+import { type AppendWork, Log, type NodeRecord, type StorageError } from '../src/index.ts';
 
 export const conf: ConfState = {
   voters: [1, 2, 3],
@@ -81,3 +81,18 @@ export function readAll(log: Log, pageBytes = 1_000): Entry[] {
   }
   return found;
 }
+
+export const nodeRecord: NodeRecord = {
+  clusterId: 'c1',
+  nodeId: 3,
+  name: 'n3',
+  nonce: 'abc123',
+  shards: 64,
+  backend: 'disk',
+  listen: '127.0.0.1:7400',
+  advertise: null,
+  bootCounter: 1,
+  hasLog: false,
+  members: [{ nodeId: 1, name: 'n1', peerId: '12D3KooWexample', address: '127.0.0.1:7400' }],
+  configurationIndex: 12,
+};

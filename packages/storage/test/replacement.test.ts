@@ -14,22 +14,10 @@ import {
   replaceWholeFile,
   writeNodeRecord,
 } from '../src/index.ts';
+import { nodeRecord } from './log-fixtures.ts';
 
 const ROOT = '/data';
-const old: NodeRecord = {
-  clusterId: 'c1',
-  nodeId: 3,
-  name: 'n3',
-  nonce: 'old',
-  shards: 64,
-  backend: 'disk',
-  listen: '127.0.0.1:7400',
-  advertise: null,
-  bootCounter: 9,
-  hasLog: true,
-  members: [{ nodeId: 1, name: 'n1', peerId: 'p1', address: '127.0.0.1:7401' }],
-  configurationIndex: 12,
-};
+const old: NodeRecord = { ...nodeRecord, nonce: 'old', bootCounter: 9, hasLog: true };
 const granted: NodeRecord = { ...old, nodeId: 7, nonce: 'new', bootCounter: 0, hasLog: false };
 const loss = { cause: 'damaged', problem: 'a bit is flipped', nonce: 'new', wallMs: 1_769_903_999_123 } as const;
 const ASIDE = `${ROOT}/damaged-20260131T235959Z`;

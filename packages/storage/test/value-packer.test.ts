@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { ValuePacker } from '../src/engine/value-packer.ts';
 import { pack } from '../src/envelope/compression.ts';
 import { type EngineWrite, openEngine } from '../src/index.ts';
@@ -29,9 +27,9 @@ describe('compression in a worker thread', () => {
   }
 
   it('keeps the order of a batch whose values share a buffer', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-packer-'));
+    await using scratch = await temporaryDirectory();
     const compression = { codec: 'brotli', thresholdBytes: 1_024, offThread: true } as const;
-    const engine = await openEngine({ backend: 'disk', directory, compression });
+    const engine = await openEngine({ backend: 'disk', directory: scratch.path, compression });
     const expected = new Map<number, Uint8Array | undefined>();
     function* batch(): Generator<EngineWrite> {
       const buffer = new Uint8Array(8_000);
@@ -50,7 +48,6 @@ describe('compression in a worker thread', () => {
       }
     } finally {
       await engine.close();
-      await rm(directory, { recursive: true });
     }
   });
 });

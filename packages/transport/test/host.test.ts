@@ -15,15 +15,11 @@ import {
   frames,
   listening,
   protocol,
+  takeAll,
   until,
   withCode,
 } from './hosts.ts';
 import { ManualTime } from './manual-time.ts';
-
-/** Reads without a word. A socket that nobody reads never learns that the far end is gone, and stays open. */
-function takeAll(socket: Socket): void {
-  socket.on('error', () => {}).resume();
-}
 
 describe('a host', () => {
   afterEach(closeHosts);

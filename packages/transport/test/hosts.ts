@@ -1,5 +1,6 @@
 /** Hosts for tests on loopback, all closed after each test. */
 import assert from 'node:assert/strict';
+import type { Socket } from 'node:net';
 import { createDialler } from '../src/dialler.ts';
 import { type Channel, createHost, type Dialler, type Host, type HostOptions, TransportError } from '../src/index.ts';
 
@@ -88,4 +89,9 @@ export async function until(condition: () => boolean, timeoutMs = 5_000): Promis
     if (performance.now() > end) assert.fail(`still not so after ${timeoutMs} ms: ${condition}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
+}
+
+/** Reads without a word. A socket that nobody reads never learns that the far end is gone, and stays open. */
+export function takeAll(socket: Socket): void {
+  socket.on('error', () => {}).resume();
 }

@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { get } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Overview } from '@holdfast/protocol';
+import { temporaryDirectory } from '../../../base/test/temporary-directory.ts';
 import { ownCertificate } from '../../../http/test/own-certificate.ts';
 import { startNode } from '../../src/index.ts';
 import { numberIn } from './scraped-nodes.ts';
 
 describe('an expired certificate', () => {
   it('is a finding and a metric for each listener, until it is renewed', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'holdfast-certificates-'));
-    const files = { certificateFile: join(directory, 'cert'), keyFile: join(directory, 'key') };
+    await using scratch = await temporaryDirectory();
+    const files = { certificateFile: join(scratch.path, 'cert'), keyFile: join(scratch.path, 'key') };
     const issue = async (aroundMs: number) => {
       const { cert, key } = ownCertificate('localhost', aroundMs);
       await Promise.all([writeFile(files.certificateFile, cert), writeFile(files.keyFile, key)]);
@@ -23,7 +23,7 @@ describe('an expired certificate', () => {
     const listen = '127.0.0.1:0';
     const tls = { ...files, listen, certificateCheckMs: 20 };
     const node = await startNode({
-      dataDirectory: join(directory, 'n1'),
+      dataDirectory: join(scratch.path, 'n1'),
       listen,
       http: tls,
       redis: tls,
@@ -51,7 +51,6 @@ describe('an expired certificate', () => {
       while ((await findings()).length > 0) await sleep(20);
     } finally {
       await node.stop();
-      await rm(directory, { recursive: true });
     }
   });
 });
