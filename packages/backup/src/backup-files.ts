@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { pathProblem } from '@holdfast/base';
-import { invalid, RequestError } from '@holdfast/protocol';
+import { corrupt, invalid } from '@holdfast/protocol';
 import {
   acquireLock,
   BackupDirectory,
@@ -72,11 +72,10 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
   const [first, ...rest] = backup.links;
   if (first !== undefined) return [first, ...rest];
   if (backup.remaining.unfinished.length > 0) {
-    throw new RequestError({
-      code: 'CORRUPT',
-      problem: `the backup in ${directory} was interrupted and is incomplete`,
-      hint: 'run holdfast backup create again; it overwrites the incomplete backup',
-    });
+    throw corrupt(
+      `the backup in ${directory} was interrupted and is incomplete`,
+      'run holdfast backup create again; it overwrites the incomplete backup',
+    );
   }
   // Where nodes take backups by themselves each has a directory below.
   const below = backup.remaining.others.filter(isBackupName);

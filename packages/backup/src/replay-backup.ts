@@ -1,5 +1,5 @@
 /** The state of a backup at some moment, as the chunks of a restore. */
-import { RequestError } from '@holdfast/protocol';
+import { corrupt, type RequestError } from '@holdfast/protocol';
 import {
   checkedRestoreChunks,
   type DroppedSession,
@@ -144,5 +144,5 @@ async function lostWrites(backup: BackupDirectory, point: RestorePoint, { failur
 
 function needsSalvage(problem: string): RequestError {
   const hint = 'use another backup, or restore what is intact with holdfast restore --salvage';
-  return new RequestError({ code: 'CORRUPT', problem, hint });
+  return corrupt(problem, hint);
 }

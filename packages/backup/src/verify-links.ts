@@ -1,5 +1,5 @@
 import { formatBytes } from '@holdfast/base';
-import { RequestError } from '@holdfast/protocol';
+import { corrupt, type RequestError } from '@holdfast/protocol';
 import { readLogRange } from '@holdfast/sessions';
 import { type BackupDirectory, type BackupLink, checksum } from '@holdfast/storage';
 import type { ProgressSink } from './ports.ts';
@@ -38,9 +38,8 @@ export async function verifyLinks(
 
 export function wrongCount({ number, kind }: BackupLink, found: number, expected: number): RequestError {
   const what = kind === 'full' ? 'sessions' : 'log entries';
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `link ${number} of the backup contains ${found} ${what}; expected ${expected}`,
-    hint: 'use another copy, or another backup',
-  });
+  return corrupt(
+    `link ${number} of the backup contains ${found} ${what}; expected ${expected}`,
+    'use another copy, or another backup',
+  );
 }

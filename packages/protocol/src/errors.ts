@@ -74,6 +74,14 @@ export function tooLarge(what: string, sizeBytes: number, sizeBytesMax: number):
   return new RequestError({ code: 'TOO_LARGE', what, sizeBytes, sizeBytesMax });
 }
 
+export function corrupt(problem: string, hint: string): RequestError {
+  return new RequestError({ code: 'CORRUPT', problem, hint });
+}
+
+export function unsupportedFormat(problem: string): RequestError {
+  return new RequestError({ code: 'UPGRADE_REQUIRED', problem });
+}
+
 /**
  * Tests for a `RequestError`. Unlike `instanceof`, it also recognizes errors from another installed copy of this
  * package.

@@ -1,6 +1,6 @@
 /** Everything of the machine that is neither a session nor a client: one value in the engine, one item in a snapshot. */
 
-import { decodeArray, encodeArray, Fields, RequestError, wallOffsetSince } from '@holdfast/protocol';
+import { decodeArray, encodeArray, Fields, unsupportedFormat, wallOffsetSince } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
 import { MemberTable } from './member-table.ts';
 import { QuotaTable } from './quotas/quota-table.ts';
@@ -132,9 +132,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
   const fields = new Fields(decodeArray(bytes, what, packLimits), what);
   const format = fields.integer('format');
   const version = fields.integer('machine version');
-  if (format !== stateFormat) {
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state has unknown format ${format}` });
-  }
+  if (format !== stateFormat) throw unsupportedFormat(`the state has unknown format ${format}`);
   if (version < versions.min || version > versions.max) throw upgradeRequired('the state', version, versions);
   const state: MachineState = {
     version,

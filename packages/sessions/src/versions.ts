@@ -5,7 +5,8 @@ import {
   exactTextSince,
   type Failure,
   machineVersionMax,
-  RequestError,
+  type RequestError,
+  unsupportedFormat,
   versionNeededBy,
   withLegacyText,
 } from '@holdfast/protocol';
@@ -39,10 +40,7 @@ export const builtInVersions: MachineVersions = {
  */
 export function upgradeRequired(what: string, version: number, { min, max }: MachineVersions): RequestError {
   const known = min === max ? `${max}` : `${min} to ${max}`;
-  return new RequestError({
-    code: 'UPGRADE_REQUIRED',
-    problem: `${what} is of state machine version ${version}; this node can run ${known}`,
-  });
+  return unsupportedFormat(`${what} is of state machine version ${version}; this node can run ${known}`);
 }
 
 /** Why a command may not be proposed yet; undefined when it may. */

@@ -1,5 +1,5 @@
 import type { Clock } from '@holdfast/base';
-import { type CheckReport, isRequestError, RequestError } from '@holdfast/protocol';
+import { type CheckReport, corrupt, isRequestError, RequestError } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
 import type { AppliedWaiters, SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
@@ -65,11 +65,10 @@ export class ConsistencyCheck {
         .finally(() => timer.cancel());
     });
     if (treeCheck.problem === undefined) return;
-    throw new RequestError({
-      code: 'CORRUPT',
-      problem: `on node ${selfNodeId}, ${treeCheck.problem}`,
-      hint: 'replace that node if no other is affected; otherwise repair the key as described, or restore a backup',
-    });
+    throw corrupt(
+      `on node ${selfNodeId}, ${treeCheck.problem}`,
+      'replace that node if no other is affected; otherwise repair the key as described, or restore a backup',
+    );
   }
 
   async #hashesOf(nodeId: NodeId, index: LogIndex): Promise<readonly string[] | null> {

@@ -1,5 +1,12 @@
 /** A node whose data is lost asks the cluster for a new id and is filled again; its old data is moved aside. */
-import { describe as describeFailure, type Failure, hintFor, isRetryable, RequestError } from '@holdfast/protocol';
+import {
+  corrupt,
+  describe as describeFailure,
+  type Failure,
+  hintFor,
+  isRetryable,
+  RequestError,
+} from '@holdfast/protocol';
 import { type Clock, CopiedDirectoryError, type CopyGuard } from '@holdfast/replica';
 import {
   beginReplacement,
@@ -146,20 +153,15 @@ export class SelfReplacement {
 }
 
 function alone({ problem }: DataLoss): RequestError {
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `${problem}; this node knows of no other member to resynchronize from`,
-    hint: 'nothing was changed. Restore an intact copy of the directory, specify a cluster member with --join, restore a backup, or rescue what is readable with holdfast recover --data DIR --salvage',
-  });
+  return corrupt(
+    `${problem}; this node knows of no other member to resynchronize from`,
+    'nothing was changed. Restore an intact copy of the directory, specify a cluster member with --join, restore a backup, or rescue what is readable with holdfast recover --data DIR --salvage',
+  );
 }
 
 function notGranted({ problem }: DataLoss, addresses: readonly string[], failure: Failure): RequestError {
   const hint = isRetryable(failure)
     ? 'the data directory is unchanged. Start a majority of the voters first, then restart this node. If their data is lost, rescue this one with holdfast recover --data DIR --salvage'
     : `the data directory is unchanged; ${hintFor(failure)}`;
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `${problem}; failed to rejoin through ${addresses.join(', ')}: ${describeFailure(failure)}`,
-    hint,
-  });
+  return corrupt(`${problem}; failed to rejoin through ${addresses.join(', ')}: ${describeFailure(failure)}`, hint);
 }

@@ -8,7 +8,7 @@
  */
 
 import { plainBytes } from '../bytes/in-place.ts';
-import { RequestError, tooLarge } from '../errors.ts';
+import { corrupt, type RequestError, tooLarge, unsupportedFormat } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { machineVersionMax } from '../operations/lookup.ts';
 import { isCount } from './frames.ts';
@@ -170,16 +170,12 @@ function readIdentity(clientId: Uint8Array, view: DataView, at: number): Request
 }
 
 function damaged(problem: string): RequestError {
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `the batch is damaged: ${problem}`,
-    hint: 'this node cannot continue; verify the other nodes with holdfast check',
-  });
+  return corrupt(
+    `the batch is damaged: ${problem}`,
+    'this node cannot continue; verify the other nodes with holdfast check',
+  );
 }
 
 function newer(what: string): RequestError {
-  return new RequestError({
-    code: 'UPGRADE_REQUIRED',
-    problem: `the log contains ${what}, which this version does not support`,
-  });
+  return unsupportedFormat(`the log contains ${what}, which this version does not support`);
 }

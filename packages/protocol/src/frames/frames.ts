@@ -5,7 +5,7 @@
 
 import { malformed } from '../bytes/pack.ts';
 import { passingBytes } from '../bytes/passing-bytes.ts';
-import { RequestError, tooLarge } from '../errors.ts';
+import { tooLarge, unsupportedFormat } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
 import type { WireReply, WireRequest } from './wire.ts';
@@ -45,10 +45,7 @@ export function frameKind(frame: Uint8Array): FrameKind {
   const name = kindsByCode.get(kind);
   if (name !== undefined) {
     if (frame[1] !== frameVersion) {
-      throw new RequestError({
-        code: 'UPGRADE_REQUIRED',
-        problem: `the peer sends frames of version ${frame[1]}; the supported version is ${frameVersion}`,
-      });
+      throw unsupportedFormat(`the peer sends frames of version ${frame[1]}; the supported version is ${frameVersion}`);
     }
     return name as FrameKind;
   }

@@ -2,8 +2,7 @@
 
 import { Fields } from '../bytes/fields.ts';
 import { decodeArray, encodeArray, malformed } from '../bytes/pack.ts';
-import type { Failure } from '../errors.ts';
-import { RequestError } from '../errors.ts';
+import { type Failure, unsupportedFormat } from '../errors.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
 import { type FrameKind, frameKind, frameKinds, frameVersion } from './frames.ts';
 import { isTokenName } from './token-format.ts';
@@ -202,10 +201,7 @@ function open(bytes: Uint8Array, kind: FrameKind): Fields {
 
 function checkVersion(version: number): void {
   if (version === protocolVersion) return;
-  throw new RequestError({
-    code: 'UPGRADE_REQUIRED',
-    problem: `the peer uses protocol version ${version}; the supported version is ${protocolVersion}`,
-  });
+  throw unsupportedFormat(`the peer uses protocol version ${version}; the supported version is ${protocolVersion}`);
 }
 
 function exactly(bytes: Uint8Array, sizeBytes: number, what: string): Uint8Array {

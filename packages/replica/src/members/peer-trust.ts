@@ -1,5 +1,5 @@
 import type { Logger } from '@holdfast/base';
-import { RequestError } from '@holdfast/protocol';
+import { corrupt, RequestError } from '@holdfast/protocol';
 import type { LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { Clock } from '../time/clock.ts';
 import type { ClaimRefusal, PeerClaim, Promised } from './peer-memory.ts';
@@ -107,11 +107,10 @@ export class PeerTrust {
 }
 
 function rolledBack(by: NodeId, refusal: ClaimRefusal): RequestError {
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `this node's data directory was rolled back: node ${by} has seen a newer state of it (${refusal})`,
-    hint: 'restart the node: it will move its data aside and resynchronize under a new id',
-  });
+  return corrupt(
+    `this node's data directory was rolled back: node ${by} has seen a newer state of it (${refusal})`,
+    'restart the node: it will move its data aside and resynchronize under a new id',
+  );
 }
 
 export function removedFromCluster(): RequestError {

@@ -12,7 +12,7 @@ import {
   legacyLimits,
   operationCodes,
   operationOf,
-  RequestError,
+  unsupportedFormat,
 } from '@holdfast/protocol';
 import type { PackWriter } from '../pack-writer.ts';
 import type { Reply } from '../types.ts';
@@ -47,7 +47,7 @@ export function writeReply(to: PackWriter, reply: Reply): void {
 export function decodeReply(code: number, body: Uint8Array): Reply {
   if (code === failureCode) return body.length === 0 ? droppedReply : { ok: false, failure: decodeFailure(body) };
   if (!isClientCommandCode(code) && !isSystemCommandCode(code)) {
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `a cached reply has unknown operation code ${code}` });
+    throw unsupportedFormat(`a cached reply has unknown operation code ${code}`);
   }
   const operation = operationOf(code) as CommandType;
   return { ok: true, operation, answer: decodeAnswer(operation, body) };

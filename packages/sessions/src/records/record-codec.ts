@@ -4,7 +4,7 @@
  * told by flags), u32 data size, u32 data hash, u16 user length, u16 fields, user, for each tag u8 length and tag, for
  * each field u16 length, name and f64 revision, u32 collection size if flagged, then the data unless it is kept apart.
  */
-import { RequestError, setText } from '@holdfast/protocol';
+import { corrupt, RequestError, setText, unsupportedFormat } from '@holdfast/protocol';
 import { textOf, utf8Length } from '../bytes.ts';
 import { hashFields, hashId, hashLabels } from '../hash.ts';
 import { invariant } from '../invariant.ts';
@@ -147,9 +147,7 @@ export function decodeSession(
   dataEnd: number,
 ): SessionRecord {
   if (start === end) throw damagedSession();
-  if (bytes[start] !== recordFormat) {
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `session ${id} is stored in format ${bytes[start]}` });
-  }
+  if (bytes[start] !== recordFormat) throw unsupportedFormat(`session ${id} is stored in format ${bytes[start]}`);
   try {
     const set = view.getUint8(start + headAt.flags);
     const sizeBytes = view.getUint32(start + headAt.sizeBytes);
@@ -204,9 +202,8 @@ export function decodeSession(
 }
 
 export function damagedSession(): RequestError {
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: 'the stored bytes of a session are damaged',
-    hint: 'the state of this node must be rebuilt from a snapshot and the log',
-  });
+  return corrupt(
+    'the stored bytes of a session are damaged',
+    'the state of this node must be rebuilt from a snapshot and the log',
+  );
 }

@@ -1,7 +1,7 @@
 /** Applies the cluster's checks to a backup on the client, for both `backup verify` and `restore`. */
 
 import type { ByteBuffer } from '@holdfast/base';
-import { excerpt, limits, machineVersionMax, problemOf, RequestError } from '@holdfast/protocol';
+import { corrupt, excerpt, limits, machineVersionMax, problemOf, type RequestError } from '@holdfast/protocol';
 import type { Row } from '../blocks/row.ts';
 import { isHiddenId, textOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
@@ -85,9 +85,8 @@ function checkChunk(chunk: Uint8Array, collections: CollectionCheck, hashBytes: 
 }
 
 function unrestorable(what: string, problem: string): RequestError {
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `${what} in the backup cannot be restored: ${problem}`,
-    hint: 'use another backup, or restore everything else with holdfast restore --salvage',
-  });
+  return corrupt(
+    `${what} in the backup cannot be restored: ${problem}`,
+    'use another backup, or restore everything else with holdfast restore --salvage',
+  );
 }

@@ -4,6 +4,7 @@ import {
   checkLegacyLimits,
   excerpt,
   hasLegacyLimits,
+  invalid,
   problemOf,
   RequestError,
   type RequestOf,
@@ -133,5 +134,5 @@ function checkCollectionRecord(record: SessionRecord, audit: CollectionAudit): v
 }
 
 export function invalidChunk(problem: string, hint = 'check the backup with holdfast backup verify'): RequestError {
-  return new RequestError({ code: 'VALIDATION', problem: `a chunk of the restore is invalid: ${problem}`, hint });
+  return invalid(`a chunk of the restore is invalid: ${problem}`, hint);
 }

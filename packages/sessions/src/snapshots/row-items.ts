@@ -1,7 +1,7 @@
 /** Converts between table rows and snapshot items without decoding them. */
 
 import { ByteBuffer, copyBytes } from '@holdfast/base';
-import { limits, RequestError, textAt } from '@holdfast/protocol';
+import { limits, type RequestError, textAt, unsupportedFormat } from '@holdfast/protocol';
 import { Row } from '../blocks/row.ts';
 import { hiddenIdByte } from '../bytes.ts';
 import { foldNumber, type HashBytes, hashIdAt, mix } from '../hash.ts';
@@ -94,10 +94,7 @@ export class ItemLoader {
     this.#text(isHidden ? idBytes - 1 : idBytes);
     const head = this.#take(labelsAt);
     if (view.getUint8(head) !== recordFormat) {
-      throw new RequestError({
-        code: 'UPGRADE_REQUIRED',
-        problem: `a session is stored in format ${view.getUint8(head)}`,
-      });
+      throw unsupportedFormat(`a session is stored in format ${view.getUint8(head)}`);
     }
     const flags = view.getUint8(head + headAt.flags);
     const sizeBytes = view.getUint32(head + headAt.sizeBytes);

@@ -3,7 +3,7 @@
  * preamble and the state, then clients, rosters, staged chunks, tombstones and sessions, last a seal with the counters of
  * all that came before. The rosters and sessions of a staged generation follow the live ones.
  */
-import { limits, RequestError } from '@holdfast/protocol';
+import { corrupt, limits, type RequestError } from '@holdfast/protocol';
 import { textOf, viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { damagedSession, decodeSession, headAt, headFlags, type ViewedBytes } from '../records/record-codec.ts';
@@ -153,9 +153,8 @@ export function decodeSessionAt(
 }
 
 export function damagedSnapshot(problem: string): RequestError {
-  return new RequestError({
-    code: 'CORRUPT',
-    problem: `the state snapshot is damaged: ${problem}`,
-    hint: 'the snapshot was not installed; another one will be requested',
-  });
+  return corrupt(
+    `the state snapshot is damaged: ${problem}`,
+    'the snapshot was not installed; another one will be requested',
+  );
 }

@@ -1,5 +1,5 @@
 /** The first item of a snapshot: what it is, in which format, and of which version of the state machine. */
-import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
+import { decodeArray, encodeArray, Fields, unsupportedFormat } from '@holdfast/protocol';
 import { type MachineVersions, upgradeRequired } from '../versions.ts';
 import { damagedSnapshot } from './snapshot-items.ts';
 
@@ -17,11 +17,6 @@ export function checkPreamble(magic: string, payload: Uint8Array, versions: Mach
   if (fields.text('magic') !== magic) throw damagedSnapshot('invalid header');
   const format = fields.integer('format');
   const version = fields.integer('machine version');
-  if (format !== snapshotFormat) {
-    throw new RequestError({
-      code: 'UPGRADE_REQUIRED',
-      problem: `the state snapshot has unknown format ${format}`,
-    });
-  }
+  if (format !== snapshotFormat) throw unsupportedFormat(`the state snapshot has unknown format ${format}`);
   if (version < versions.min || version > versions.max) throw upgradeRequired('the state snapshot', version, versions);
 }

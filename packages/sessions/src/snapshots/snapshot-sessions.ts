@@ -1,4 +1,4 @@
-import { RequestError } from '@holdfast/protocol';
+import { unsupportedFormat } from '@holdfast/protocol';
 import { compareBytes, copyOf, hiddenIdByte, viewOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { decodeState, factsOf, type StateFacts } from '../machine-state.ts';
@@ -27,10 +27,7 @@ export async function* sessionBatches(
     for (const { kind, payload } of items) {
       if (kind === itemKinds.session) batch.push(access === undefined ? payload : withReads(payload, access));
       else if (!stateKinds.has(kind)) {
-        throw new RequestError({
-          code: 'UPGRADE_REQUIRED',
-          problem: `the state contains items of unknown kind ${kind}`,
-        });
+        throw unsupportedFormat(`the state contains items of unknown kind ${kind}`);
       }
       access = kind === itemKinds.access ? payload : undefined;
     }
