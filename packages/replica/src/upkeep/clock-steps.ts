@@ -1,47 +1,28 @@
 import { formatDuration, type Logger, Threshold } from '@holdfast/base';
-import type { Clock, Timer } from '../time/clock.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
-import type { SystemCommands } from '../writes/system-commands.ts';
+import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
 /** Delayed frames make clocks look slow, so a step must be seen in this many consecutive polls. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 
-interface ClockStepsPorts {
-  readonly clock: Clock;
+interface ClockStepsPorts extends Omit<UpkeepPorts, 'machine'> {
   readonly clusterClock: ClusterClock;
-  readonly commands: SystemCommands;
-  readonly isLeader: () => boolean;
   readonly report: Logger;
 }
 
 /** On the leader: records a step of a majority of the wall clocks as a new wall offset. */
-export class ClockSteps {
+export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
-  #timer: Timer | undefined;
-  #isStopped = false;
   #polls = 0;
 
   constructor(ports: ClockStepsPorts) {
+    super(ports.clock, POLL_EVERY_MS);
     this.#ports = ports;
   }
 
-  start(): void {
-    if (this.#isStopped) return;
-    this.#timer = this.#ports.clock.after(POLL_EVERY_MS, () => {
-      // After a failure, the next polls try again.
-      const next = (): void => this.start();
-      this.#poll().then(next, next);
-    });
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
-  }
-
-  async #poll(): Promise<void> {
+  protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, report } = this.#ports;
     const wallOffsetMs = isLeader() ? clusterClock.steppedWallOffsetMs() : undefined;
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;

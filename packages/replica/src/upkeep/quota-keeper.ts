@@ -1,7 +1,8 @@
 import type { Logger } from '@holdfast/base';
 import { describeScope, problemOf } from '@holdfast/protocol';
 import type { Quota, SessionMachine } from '@holdfast/sessions';
-import type { Clock, Timer } from '../time/clock.ts';
+import type { Timer } from '../time/clock.ts';
+import type { UpkeepPorts } from './periodic-task.ts';
 import { type EvictorPorts, QuotaEvictor } from './quota-evictor.ts';
 import type { Sweeper } from './sweeper.ts';
 
@@ -18,9 +19,7 @@ const PAUSE_FACTOR = 4;
 const IDLE_PAUSE_FACTOR = 100;
 const IDLE_PAUSE_MS = 1_000;
 
-interface QuotaKeeperPorts extends EvictorPorts {
-  readonly clock: Clock;
-  readonly machine: () => SessionMachine;
+interface QuotaKeeperPorts extends EvictorPorts, UpkeepPorts {
   readonly sweeper: Sweeper;
   readonly report: Logger;
 }

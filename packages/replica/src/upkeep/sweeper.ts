@@ -1,7 +1,5 @@
 import type { Meters } from '@holdfast/monitoring';
-import type { SessionMachine } from '@holdfast/sessions';
-import type { Clock, Timer } from '../time/clock.ts';
-import type { SystemCommands } from '../writes/system-commands.ts';
+import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
 /** Other requests wait while a command is applied, so commands are small. */
@@ -14,11 +12,7 @@ const BATCHES_PER_SEARCH = 10;
 const MASS_BATCH_FACTOR = 2.5;
 const MASS_IN_FLIGHT = 2;
 
-export interface SweeperPorts {
-  readonly clock: Clock;
-  readonly machine: () => SessionMachine;
-  readonly commands: SystemCommands;
-  readonly isLeader: () => boolean;
+export interface SweeperPorts extends UpkeepPorts {
   /** Log time now. */
   readonly nowMs: () => number;
   /** Interval of the leader's periodic sweeps; 0 disables them. */
@@ -35,31 +29,21 @@ interface NextSweep {
 }
 
 /** Removes expired sessions by replicated entries: expiry is an event of the log, never a decision of one node. */
-export class Sweeper {
+export class Sweeper extends PeriodicTask {
   readonly #ports: SweeperPorts;
-  #timer: Timer | undefined;
   #running: Promise<number> | undefined;
   #next: NextSweep | undefined;
-  #stopped = false;
   #isMassExpiry = false;
   readonly #onMassExpiry = new Set<() => void>();
 
   constructor(ports: SweeperPorts) {
+    super(ports.clock, ports.intervalMs);
     this.#ports = ports;
   }
 
-  start(): void {
-    const { intervalMs, clock, isLeader, nowMs, onError } = this.#ports;
-    if (intervalMs <= 0 || this.#stopped) return;
-    this.#timer = clock.after(intervalMs, () => {
-      const done = isLeader() ? this.sweep(nowMs()) : Promise.resolve(0);
-      done.catch(onError).finally(() => this.start());
-    });
-  }
-
-  stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+  protected async run(): Promise<void> {
+    const { isLeader, nowMs, onError } = this.#ports;
+    if (isLeader()) await this.sweep(nowMs()).catch(onError);
   }
 
   /**

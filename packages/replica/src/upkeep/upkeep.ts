@@ -5,6 +5,7 @@ import type { ReplicaParts } from '../replica-parts.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { ClockSteps } from './clock-steps.ts';
 import { PageSweeper } from './page-sweeper.ts';
+import type { PeriodicTask } from './periodic-task.ts';
 import { QuotaKeeper } from './quota-keeper.ts';
 import { ReadCounter } from './read-counter.ts';
 import { Sweeper } from './sweeper.ts';
@@ -18,15 +19,14 @@ export class Upkeep {
   readonly accesses: ReadCounter;
   readonly sweeper: Sweeper;
   readonly versions: VersionSwitch;
-  readonly #pages: PageSweeper;
-  readonly #quotas: QuotaKeeper;
-  readonly #clockSteps: ClockSteps;
+  readonly #tasks: readonly Pick<PeriodicTask, 'start' | 'stop'>[];
 
   constructor({ identity, environment, settings }: ReplicaParts, core: Core, commands: SystemCommands) {
     const { clock, report, randomBytes, meters } = environment;
     const { raft, clusterClock, machine } = core;
     const isLeader = () => raft.isLeader;
     const nowMs = () => clusterClock.nowMs();
+    const ports = { clock, machine, commands, isLeader, nowMs, report };
     this.accesses = new ReadCounter(
       {
         clock,
@@ -37,29 +37,22 @@ export class Upkeep {
       machine,
     );
     this.sweeper = new Sweeper({
-      clock,
-      machine,
-      commands,
-      isLeader,
-      nowMs,
+      ...ports,
       intervalMs: settings.cleanupIntervalMs,
       batchSize: settings.sweepBatchSize,
       onError: (error) => report('warn', 'cleanup of expired sessions failed', { problem: problemOf(error) }),
       meters,
     });
-    this.#pages = new PageSweeper({ clock, machine, commands, isLeader });
-    this.#quotas = new QuotaKeeper({ clock, machine, commands, sweeper: this.sweeper, isLeader, nowMs, report });
-    this.#clockSteps = new ClockSteps({ clock, clusterClock, commands, isLeader, report });
+    const pages = new PageSweeper(ports);
+    const quotas = new QuotaKeeper({ ...ports, sweeper: this.sweeper });
+    const clockSteps = new ClockSteps({ ...ports, clusterClock });
     this.versions = new VersionSwitch({
+      ...ports,
       nodeId: identity.nodeId,
       isHeld: settings.holdUpgrade === true,
-      clock,
-      machine,
-      commands,
-      isLeader,
       hasLeader: () => raft.lead !== NONE,
-      report,
     });
+    this.#tasks = [this.sweeper, pages, quotas, clockSteps, this.versions];
     meters.facts.provide('upgrade', () => ({
       machineVersion: machine().version,
       machineVersionMax: machine().versions.max,
@@ -69,19 +62,11 @@ export class Upkeep {
   }
 
   start(): void {
-    this.sweeper.start();
-    this.#pages.start();
-    this.#quotas.start();
-    this.#clockSteps.start();
-    this.versions.start();
+    for (const task of this.#tasks) task.start();
   }
 
   /** The reads counted so far stay uncounted, unless `accesses.stop` was waited for before. */
   stop(): void {
-    this.sweeper.stop();
-    this.#pages.stop();
-    this.#quotas.stop();
-    this.#clockSteps.stop();
-    this.versions.stop();
+    for (const task of this.#tasks) task.stop();
   }
 }

@@ -1,7 +1,6 @@
 import type { Logger } from '@holdfast/base';
-import { firstVersion, oldestPeerVersion, type SessionMachine } from '@holdfast/sessions';
-import type { Clock, Timer } from '../time/clock.ts';
-import type { SystemCommands } from '../writes/system-commands.ts';
+import { firstVersion, oldestPeerVersion } from '@holdfast/sessions';
+import { PeriodicTask, type UpkeepPorts } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 1_000;
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -9,13 +8,9 @@ const SETTLE_POLL_MS = 20;
 /** After this long a node starts anyway, and the periodic poll does the rest. */
 const SETTLE_TIMEOUT_MS = 5_000;
 
-export interface VersionSwitchPorts {
+export interface VersionSwitchPorts extends UpkeepPorts {
   readonly nodeId: number;
   readonly isHeld: boolean;
-  readonly clock: Clock;
-  readonly machine: () => SessionMachine;
-  readonly commands: SystemCommands;
-  readonly isLeader: () => boolean;
   readonly hasLeader: () => boolean;
   readonly report: Logger;
 }
@@ -25,15 +20,14 @@ export interface VersionSwitchPorts {
  * that all members can run. A node that holds the upgrade registers the cluster's current version instead, which
  * binds leaders of every release, also while the node is down.
  */
-export class VersionSwitch {
+export class VersionSwitch extends PeriodicTask {
   readonly #ports: VersionSwitchPorts;
-  #timer: Timer | undefined;
-  #isStopped = false;
   /** Undefined until this node is up to date or registers a version: a switch that it only replays is not reported. */
   #seenVersion: number | undefined;
   #reportedWait = '';
 
   constructor(ports: VersionSwitchPorts) {
+    super(ports.clock, POLL_EVERY_MS);
     this.#ports = ports;
   }
 
@@ -45,19 +39,9 @@ export class VersionSwitch {
     return next > version ? machine.membersBelow(next).map(({ name }) => name) : [];
   }
 
-  start(): void {
-    if (this.#isStopped) return;
-    this.#timer = this.#ports.clock.after(POLL_EVERY_MS, () => {
-      void this.#poll(COMMAND_TIMEOUT_MS).then(() => {
-        this.#reportWait();
-        this.start();
-      });
-    });
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+  protected async run(): Promise<void> {
+    await this.#poll(COMMAND_TIMEOUT_MS);
+    this.#reportWait();
   }
 
   /**
@@ -68,7 +52,7 @@ export class VersionSwitch {
     const { clock, machine } = this.#ports;
     const untilMs = clock.monotonicMs() + SETTLE_TIMEOUT_MS;
     this.#noteVersion();
-    while (!this.#isStopped && clock.monotonicMs() < untilMs) {
+    while (!this.isStopped && clock.monotonicMs() < untilMs) {
       await this.#poll(untilMs - clock.monotonicMs());
       if (this.#update() === undefined && machine().commonVersion <= machine().version) return;
       await new Promise<void>((resolve) => clock.after(SETTLE_POLL_MS, resolve));
@@ -120,7 +104,7 @@ export class VersionSwitch {
   #reportWait(): void {
     const { machine, report } = this.#ports;
     const { version } = machine();
-    const isWaiting = !this.#isStopped && this.#seenVersion !== undefined && version < oldestPeerVersion;
+    const isWaiting = !this.isStopped && this.#seenVersion !== undefined && version < oldestPeerVersion;
     const names = isWaiting ? this.awaitedMembers.join(', ') : '';
     if (names !== '' && names !== this.#reportedWait) {
       report(
