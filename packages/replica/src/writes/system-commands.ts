@@ -1,6 +1,7 @@
 import {
   encodeCommandBody,
   operationCodes,
+  type ReplyTarget,
   RequestError,
   type RequestIdentity,
   type SystemAnswers,
@@ -27,10 +28,17 @@ export class SystemCommands {
     command: C,
     { timeoutMs, identity, onApplied }: { timeoutMs: number; identity?: RequestIdentity; onApplied?: () => void },
   ): Promise<SystemAnswers[C['type']]> {
-    const { promise, target } = settled<SystemAnswers[C['type']]>(onApplied);
     const body = encodeCommandBody(command);
-    this.#proposals.submit(identity, operationCodes[command.type], body, timeoutMs, target, 0);
-    return promise;
+    return new Promise((resolve, reject) => {
+      const target: ReplyTarget = {
+        reply: (_number, _operation, answer) => {
+          onApplied?.();
+          resolve(answer as SystemAnswers[C['type']]);
+        },
+        fail: (_number, failure) => reject(new RequestError(failure)),
+      };
+      this.#proposals.submit(identity, operationCodes[command.type], body, timeoutMs, target, 0);
+    });
   }
 
   /** Resolves when log time, as applied here, has passed what the leader's clock showed at the call. */
@@ -44,21 +52,4 @@ export class SystemCommands {
 /** Whether a command that was applied changed what the member table says of a node. */
 export function changesMembers(reply: Applied['replies'][number]): boolean {
   return reply.ok && (reply.operation === 'allocate-member' || reply.operation === 'update-member');
-}
-
-function settled<A>(onApplied: (() => void) | undefined) {
-  let settle: { resolve: (answer: A) => void; reject: (error: Error) => void } | undefined;
-  const promise = new Promise<A>((resolve, reject) => {
-    settle = { resolve, reject };
-  });
-  return {
-    promise,
-    target: {
-      reply: (_number: number, _operation: unknown, answer: object) => {
-        onApplied?.();
-        settle?.resolve(answer as A);
-      },
-      fail: (_number: number, failure: RequestError['failure']) => settle?.reject(new RequestError(failure)),
-    },
-  };
 }
