@@ -1,11 +1,11 @@
 /** Counted reads are too many to be changes like others, and nobody but the counters need know. */
-import { type AccessCommand, type AccessRow, type AccessRows, limits, type SystemAnswers } from '@holdfast/protocol';
+import { type AccessCommand, type AccessRow, type AccessRows, limits } from '@holdfast/protocol';
 import { hashIdAt } from '../hash.ts';
 import { type AccessTable, accessTableSince } from '../records/access-table.ts';
 import { groupLength } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
-import type { Context } from './context.ts';
+import { type Context, done } from './context.ts';
 import { lookupBytes } from './work-meter.ts';
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
@@ -15,8 +15,7 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
   const table = state.version >= accessTableSince && !isMerging ? records.accesses : undefined;
   const counted = table === undefined ? countInSessions(context, accesses) : countInTable(context, table, accesses);
   if (counted > 0) state.revision += 1;
-  const answer: SystemAnswers['access'] = { counted };
-  return { ok: true, operation: 'access', answer };
+  return done('access', { counted });
 }
 
 /** Whether a session still exists may be unknown, so neither the result nor the charged work depends on it. */

@@ -6,14 +6,13 @@ import {
   invalid,
   limits,
   type RequestOf,
-  type SystemAnswers,
   tooLarge,
 } from '@holdfast/protocol';
 import { collectionKindOf } from '../collections/head.ts';
 import { newCollection, openCollection, type PagedCollection } from '../collections/paged-collection.ts';
 import { hashId } from '../hash.ts';
 import type { Reply } from '../types.ts';
-import type { Context } from './context.ts';
+import { type Context, done } from './context.ts';
 import { commandWorkBytes, tooMuchWork } from './work-meter.ts';
 
 /**
@@ -76,6 +75,5 @@ export function runReclaim({ state, reclaimer }: Context, { pages }: RequestOf<'
   // The hashes change, and one revision stands for one state.
   if (reclaimer.hasJobs) state.revision += 1;
   reclaimer.step(pages);
-  const answer: SystemAnswers['reclaim'] = { isDone: !reclaimer.hasJobs };
-  return { ok: true, operation: 'reclaim', answer };
+  return done('reclaim', { isDone: !reclaimer.hasJobs });
 }

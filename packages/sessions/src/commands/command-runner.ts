@@ -7,7 +7,6 @@ import {
   RequestError,
   type RequestOf,
   type ScopedCommand,
-  type SystemAnswers,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
@@ -24,7 +23,7 @@ import type { Reply } from '../types.ts';
 import { decodeLoggedCommand, upgradeRequired } from '../versions.ts';
 import { runAccess } from './access-command.ts';
 import { runReclaim } from './collection-commands.ts';
-import { type Context, refused } from './context.ts';
+import { type Context, done, refused } from './context.ts';
 import { Draft } from './draft.ts';
 import { retryExecution, runEffects } from './effects-command.ts';
 import { runIncrement, runPatch, runSave } from './field-commands.ts';
@@ -67,16 +66,8 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'restore-drop': runRestoreDrop,
   'backup-hold': runBackupHold,
   'backup-release': runBackupRelease,
-  'create-token': ({ state, times }, command) => ({
-    ok: true,
-    operation: 'create-token',
-    answer: state.tokens.create(command, times.timeMs),
-  }),
-  'revoke-token': ({ state }, command) => ({
-    ok: true,
-    operation: 'revoke-token',
-    answer: state.tokens.revoke(command),
-  }),
+  'create-token': ({ state, times }, command) => done('create-token', state.tokens.create(command, times.timeMs)),
+  'revoke-token': ({ state }, command) => done('revoke-token', state.tokens.revoke(command)),
   'set-quota': runSetQuota,
   'quota-baseline': runQuotaBaseline,
   evict: runEvict,
@@ -190,10 +181,6 @@ function runSetWallOffset({ state }: Context, { wallOffsetMs }: RequestOf<'set-w
   const previousMs = state.wallOffsetMs;
   state.wallOffsetMs = wallOffsetMs;
   return done('set-wall-offset', { previousMs });
-}
-
-function done<C extends keyof SystemAnswers>(operation: C, answer: SystemAnswers[C]): Reply {
-  return { ok: true, operation, answer };
 }
 
 /**

@@ -1,14 +1,16 @@
-import type { Failure, ScopedCommand } from '@holdfast/protocol';
+import type { Answers, CommandType, Failure, ScopedCommand, SystemAnswers } from '@holdfast/protocol';
 import type { PageStore } from '../collections/hidden-records.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
+import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { QuotaCharge } from '../quotas/quota-charge.ts';
 import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
+import { isLive } from '../records/session-record.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
-import type { Reply } from '../types.ts';
+import type { Reply, SessionRecord } from '../types.ts';
 import type { MachineVersions } from '../versions.ts';
 import type { EntryTimes } from './entry-times.ts';
 import type { AppliedChanges, SessionChanges } from './session-changes.ts';
@@ -39,6 +41,22 @@ export interface Context {
   readonly isAtomic?: boolean;
   /** Set while a scoped token's command runs: only sessions in the scope count as those of a user. */
   readonly scope?: ScopedCommand;
+}
+
+/** The session unless it has expired. The command is charged for its data. */
+export function getLive({ changes, times }: Context, id: string): SessionRecord | undefined {
+  const record = changes.get(id, hashId(id));
+  return record !== undefined && isLive(record, times.timeMs) ? record : undefined;
+}
+
+/** Like `getLive`, for a command that does not use the data. */
+export function peekLive({ changes, times }: Context, id: string): SessionRecord | undefined {
+  const record = changes.peek(id, hashId(id));
+  return record !== undefined && isLive(record, times.timeMs) ? record : undefined;
+}
+
+export function done<C extends CommandType>(operation: C, answer: (Answers & SystemAnswers)[C]): Reply {
+  return { ok: true, operation, answer };
 }
 
 export function refused(failure: Failure): Reply {

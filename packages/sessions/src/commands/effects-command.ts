@@ -1,6 +1,5 @@
 import {
   type Effect,
-  type EffectsAnswer,
   type EffectsDependencies,
   isRequestError,
   limits,
@@ -14,7 +13,7 @@ import { chargeOfEffects } from '../quotas/effect-charge.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { draftCollections, reserveCollectionIds } from './collection-commands.ts';
-import type { Context } from './context.ts';
+import { type Context, done } from './context.ts';
 import { runPersist } from './persist-command.ts';
 import { runDelete, runStore, runTouch } from './session-commands.ts';
 
@@ -40,7 +39,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   }
   if (dependencies !== undefined) state.lastRound = { round: dependencies.round, applied: dependencies.position + 1 };
   recent.noteCauses(state.revision + 1, causes);
-  return { ok: true, operation: 'effects', answer: { outcome: 'applied', output } satisfies EffectsAnswer };
+  return done('effects', { outcome: 'applied', output });
 }
 
 /** Does not rely on the leader's list of pending keys: if that is wrong, the request is executed again. */
@@ -76,7 +75,7 @@ function checkReplaced({ applied, changes, work }: Context, operations: readonly
 }
 
 export function retryExecution(): Reply {
-  return { ok: true, operation: 'effects', answer: { outcome: 'retry', output: null } satisfies EffectsAnswer };
+  return done('effects', { outcome: 'retry', output: null });
 }
 
 /**

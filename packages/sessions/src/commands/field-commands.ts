@@ -8,13 +8,12 @@ import {
   isSameValue,
   limitsAt,
   type RequestOf,
-  type SaveAnswer,
   spliceFields,
 } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryFrom, isLive, plain, type WritableRecord } from '../records/session-record.ts';
+import { expiryFrom, plain, type WritableRecord } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
-import { type Context, conflict, notFound, refused } from './context.ts';
+import { type Context, conflict, done, getLive, notFound, refused } from './context.ts';
 import { allChanged, revisionOfField, withChanged } from './field-revisions.ts';
 import { type Fields, parseFields } from './parse-fields.ts';
 import { revise } from './session-changes.ts';
@@ -26,22 +25,23 @@ type FieldChanges = ReadonlyMap<string, Uint8Array | undefined>;
 export function runPatch(context: Context, command: RequestOf<'patch'>): Reply {
   const { changes } = context;
   const { id, ifRevision } = command;
-  const record = liveRecord(context, id);
+  const record = getLive(context, id);
   if (record === undefined) return ifRevision === null ? notFound(id) : conflict(id, null);
   if (ifRevision !== null && record.revision !== ifRevision) return conflict(id, record.revision);
   const fields = parseFields(context, record);
   const changed = differing(fields, wantedBy(command.set, command.unset));
   const patched = withFields(context, record, fields, changed);
-  return { ok: true, operation: 'patch', answer: revise(changes, record, patched, changed.size === 0) };
+  return done('patch', revise(changes, record, patched, changed.size === 0));
 }
 
 export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   const { state, changes } = context;
   const { timeMs } = context.times;
   const { id, baseRevision, ownChanges, policy, labels } = command;
-  const record = liveRecord(context, id);
+  const record = getLive(context, id);
   // Logout wins: what the base was read from is gone, whatever came after it.
-  if (record === undefined || record.createdRevision > baseRevision) return saved({ metadata: null, conflicts: 0 });
+  if (record === undefined || record.createdRevision > baseRevision)
+    return done('save', { metadata: null, conflicts: 0 });
 
   const fields = parseFields(context, record);
   const wanted = wantedBy(command.set, command.unset);
@@ -73,13 +73,13 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   after.labelsHash = labelsHash;
   if (!isTouch) after.revision = state.revision + 1;
   state.conflictsTotal += conflicts;
-  return saved({ metadata: revise(changes, record, after, isTouch), conflicts });
+  return done('save', { metadata: revise(changes, record, after, isTouch), conflicts });
 }
 
 export function runIncrement(context: Context, command: RequestOf<'increment'>): Reply {
   const { changes } = context;
   const { id, field, by } = command;
-  const record = liveRecord(context, id);
+  const record = getLive(context, id);
   if (record === undefined) return command.create ? createCounter(context, command) : notFound(id);
   const fields = parseFields(context, record);
   const place = fields.places.get(field);
@@ -89,7 +89,7 @@ export function runIncrement(context: Context, command: RequestOf<'increment'>):
   const changed = differing(fields, new Map([[field, encodeNumber(value)]]));
   const after = withFields(context, record, fields, changed);
   const metadata = revise(changes, record, after, changed.size === 0);
-  return { ok: true, operation: 'increment', answer: { value, metadata } };
+  return done('increment', { value, metadata });
 }
 
 function createCounter(context: Context, { id, field, by, ttlMs }: RequestOf<'increment'>): Reply {
@@ -121,16 +121,7 @@ function createCounter(context: Context, { id, field, by, ttlMs }: RequestOf<'in
     labelsHash: hashLabels(null, []),
   };
   const metadata = changes.put(changes.get(id, idHash), record);
-  return { ok: true, operation: 'increment', answer: { value: by, metadata } };
-}
-
-function saved(answer: SaveAnswer): Reply {
-  return { ok: true, operation: 'save', answer };
-}
-
-function liveRecord({ changes, times }: Context, id: string): SessionRecord | undefined {
-  const record = changes.get(id, hashId(id));
-  return record !== undefined && isLive(record, times.timeMs) ? record : undefined;
+  return done('increment', { value: by, metadata });
 }
 
 function wantedBy(set: readonly FieldValue[], unset: readonly string[]): Map<string, Uint8Array | undefined> {

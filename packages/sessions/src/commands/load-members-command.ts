@@ -8,10 +8,9 @@ import {
   storeCommand,
 } from '@holdfast/protocol';
 import { openCollection } from '../collections/paged-collection.ts';
-import { hashId } from '../hash.ts';
-import { expiryFrom, isLive, metadataOf } from '../records/session-record.ts';
-import type { Reply, SessionRecord } from '../types.ts';
-import { type Context, conflict, notFound } from './context.ts';
+import { expiryFrom, metadataOf } from '../records/session-record.ts';
+import type { Reply } from '../types.ts';
+import { type Context, conflict, done, notFound, peekLive } from './context.ts';
 import { applyEffects } from './effects-command.ts';
 
 export function runLoadMembers(context: Context, command: RequestOf<'load-members'>): Reply {
@@ -19,11 +18,11 @@ export function runLoadMembers(context: Context, command: RequestOf<'load-member
   const { timeMs } = context.times;
   let size = 0;
   if (base !== null) {
-    const record = liveRecord(context, base.id);
+    const record = peekLive(context, base.id);
     if (record?.revision !== base.revision || record.collectionBytes === 0) return notFound(base.id);
     size = openCollection(record.data, context.pages.read).size;
   }
-  const revision = liveRecord(context, id)?.revision ?? null;
+  const revision = peekLive(context, id)?.revision ?? null;
   if (revision !== command.ifRevision) return conflict(id, revision);
 
   const changes = command.members.map(
@@ -35,12 +34,7 @@ export function runLoadMembers(context: Context, command: RequestOf<'load-member
   const effects: Effect[] = [collectionEffect({ ...store, ttlMs }, kind, base?.id ?? null)];
   if (base !== null && base.id !== id) effects.unshift({ type: 'delete', ids: [base.id] });
   applyEffects(context, effects);
-  const stored = liveRecord(context, id);
+  const stored = peekLive(context, id);
   if (stored === undefined) throw new Error('a loaded collection is missing');
-  return { ok: true, operation: 'load-members', answer: metadataOf(stored) };
-}
-
-function liveRecord({ changes, times }: Context, id: string): SessionRecord | undefined {
-  const record = changes.peek(id, hashId(id));
-  return record !== undefined && isLive(record, times.timeMs) ? record : undefined;
+  return done('load-members', metadataOf(stored));
 }

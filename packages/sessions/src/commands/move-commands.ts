@@ -6,7 +6,7 @@ import { requireNativeData } from '../collections/native-data.ts';
 import { hashId } from '../hash.ts';
 import { isLive, logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
-import { type Context, conflict, notFound } from './context.ts';
+import { type Context, conflict, done, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
 
 /** Under its new id it is a later session: a save based on the old one must not reach it, if ids come back. */
@@ -27,7 +27,7 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   moved.lastAccessedAt = Math.max(record.lastAccessedAt, timeMs);
   moved.createdRevision = revision;
   moved.revision = revision;
-  return { ok: true, operation: 'regenerate', answer: changes.put(there, moved) };
+  return done('regenerate', changes.put(there, moved));
 }
 
 export function runTake({ changes, pages, times }: Context, { id }: RequestOf<'take'>): Reply {
@@ -37,5 +37,5 @@ export function runTake({ changes, pages, times }: Context, { id }: RequestOf<'t
   if (sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', sizeBytes, limits.takeBytesMax);
   const answer: Session = { id, data: copyOf(requireNativeData(record, pages.read)), metadata: metadataOf(record) };
   changes.remove(record);
-  return { ok: true, operation: 'take', answer };
+  return done('take', answer);
 }

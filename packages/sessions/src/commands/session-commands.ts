@@ -1,11 +1,11 @@
 /** What commands on whole sessions do. Pure: everything comes from the context and the command. */
 
-import type { ExpireCommand, RequestOf, SystemAnswers } from '@holdfast/protocol';
+import type { ExpireCommand, RequestOf } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
 import { groupLength } from '../records/record-store.ts';
 import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
-import { type Context, conflict, notFound } from './context.ts';
+import { type Context, conflict, done, getLive, notFound } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
 import { allChanged } from './field-revisions.ts';
 import { revise } from './session-changes.ts';
@@ -54,26 +54,26 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
     labelsHash: keepsLabels ? live.labelsHash : hashLabels(user, tags),
     fieldsHash: fields.fieldsHash,
   };
-  return { ok: true, operation: 'store', answer: changes.put(stored, record) };
+  return done('store', changes.put(stored, record));
 }
 
 /** @param isChange it gets a new revision even if the TTL stays the same */
 export function runTouch(context: Context, command: RequestOf<'touch'>, isChange = false): Reply {
   const { state, changes } = context;
   const { timeMs } = context.times;
-  const record = changes.get(command.id, hashId(command.id));
-  if (record === undefined || !isLive(record, timeMs)) return notFound(command.id);
+  const record = getLive(context, command.id);
+  if (record === undefined) return notFound(command.id);
   const ttlMs = command.ttlMs ?? record.ttlMs;
   const expiresAt = expiryAfterTouch(record, ttlMs, timeMs);
   const lastAccessedAt = Math.max(record.lastAccessedAt, timeMs);
   const isTouch = !isChange && ttlMs === record.ttlMs;
   const revision = isTouch ? record.revision : state.revision + 1;
   const touched = withTimes(record, lastAccessedAt, expiresAt, ttlMs, revision);
-  return { ok: true, operation: 'touch', answer: revise(changes, record, touched, isTouch) };
+  return done('touch', revise(changes, record, touched, isTouch));
 }
 
 export function runDelete(context: Context, { ids }: RequestOf<'delete'>): Reply {
-  return { ok: true, operation: 'delete', answer: removeInTurn(context, ids) };
+  return done('delete', removeInTurn(context, ids));
 }
 
 export function runExpire(context: Context, command: ExpireCommand): Reply {
@@ -93,6 +93,5 @@ export function runExpire(context: Context, command: ExpireCommand): Reply {
   state.expiredTotal += removed;
   const removedSinceLastCleanup = state.expiredTotal - state.expiredAtCleanup;
   if (command.endsCleanup === true) state.expiredAtCleanup = state.expiredTotal;
-  const answer: SystemAnswers['expire'] = { removed, removedSinceLastCleanup, left };
-  return { ok: true, operation: 'expire', answer };
+  return done('expire', { removed, removedSinceLastCleanup, left });
 }

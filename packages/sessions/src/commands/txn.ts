@@ -1,8 +1,6 @@
 import { type Guard, isSameValue, RequestError, type RequestOf, type TxnResult } from '@holdfast/protocol';
-import { hashId } from '../hash.ts';
-import { isLive } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
-import type { Context } from './context.ts';
+import { type Context, done, peekLive } from './context.ts';
 import { Draft } from './draft.ts';
 import { parseFields } from './parse-fields.ts';
 
@@ -24,13 +22,11 @@ function runBranch(context: Context, command: RequestOf<'txn'>, runOne: RunOne):
     if (!reply.ok) return reply;
     results.push({ operation: reply.operation, answer: reply.answer } as TxnResult);
   }
-  return { ok: true, operation: 'txn', answer: { succeeded, results } };
+  return done('txn', { succeeded, results });
 }
 
 function holds(context: Context, guard: Guard): boolean {
-  const { changes, times, work } = context;
-  const record = changes.peek(guard.id, hashId(guard.id));
-  const live = record !== undefined && isLive(record, times.timeMs) ? record : undefined;
+  const live = peekLive(context, guard.id);
   switch (guard.type) {
     case 'exists':
       return live !== undefined;
@@ -39,7 +35,7 @@ function holds(context: Context, guard: Guard): boolean {
     case 'revision':
       return live?.revision === guard.revision;
     case 'field':
-      work.charge(live?.sizeBytes ?? 0);
+      context.work.charge(live?.sizeBytes ?? 0);
       return live !== undefined && hasField(context, live, guard.field, guard.value);
   }
 }

@@ -2,10 +2,10 @@
 
 import { isInScope, type RequestOf, type UserLimit } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
-import { isLive, logicalBytes } from '../records/session-record.ts';
+import { logicalBytes } from '../records/session-record.ts';
 import type { Roster } from '../records/user-rosters.ts';
 import type { Reply, SessionRecord } from '../types.ts';
-import { type Context, refused } from './context.ts';
+import { type Context, done, peekLive, refused } from './context.ts';
 import { endInTurn, removeInTurn } from './end-in-turn.ts';
 import { lookupBytes } from './work-meter.ts';
 
@@ -29,16 +29,14 @@ export function makeRoom(
   limit: UserLimit | null,
 ): Reply | undefined {
   if (limit === null || to === null || from === to) return undefined;
-  const { changes, times } = context;
   const { ids, untracked } = sessionsOf(context, to);
   if (untracked > 0) return refused(tooMany(to, ids.length + untracked));
   // Not the records: together they can be large.
   const live: Age[] = [];
   for (const other of ids) {
     if (context.isAtomic === true) context.work.charge(atomicLookupSurchargeBytes);
-    const record = other === id ? undefined : changes.peek(other, hashId(other));
-    if (record !== undefined && isLive(record, times.timeMs))
-      live.push({ id: other, createdRevision: record.createdRevision });
+    const record = other === id ? undefined : peekLive(context, other);
+    if (record !== undefined) live.push({ id: other, createdRevision: record.createdRevision });
   }
   const surplus = live.length + 1 - limit.sessions;
   if (surplus <= 0) return undefined;
@@ -54,7 +52,7 @@ export function makeRoom(
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const { deleted, left } = removeInTurn({ ...context, isAtomic: context.state.version >= atomicSince }, ids);
-  return { ok: true, operation: 'delete-by-user', answer: { deleted, left: untracked + left } };
+  return done('delete-by-user', { deleted, left: untracked + left });
 }
 
 /** Never stops early: a session that is left for a second command can be regenerated or copied in between. */
@@ -62,25 +60,24 @@ export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<
   const { ids, untracked } = sessionsOf(context, user);
   const matching = ids.filter((id) => id.startsWith(prefix));
   const { deleted } = removeInTurn({ ...context, isAtomic: true }, matching);
-  return { ok: true, operation: 'revoke-sessions', answer: { deleted, left: untracked } };
+  return done('revoke-sessions', { deleted, left: untracked });
 }
 
 export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'delete-unchanged'>): Reply {
-  const { changes, times } = context;
   let deleted = 0;
   let changed = 0;
   const left = endInTurn(context, sessions, ({ id, revision }) => {
-    const record = changes.peek(id, hashId(id));
-    if (record === undefined || !isLive(record, times.timeMs)) return 0;
+    const record = peekLive(context, id);
+    if (record === undefined) return 0;
     if (record.revision !== revision) {
       changed += 1;
       return 0;
     }
-    changes.remove(record);
+    context.changes.remove(record);
     deleted += 1;
     return logicalBytes(record);
   });
-  return { ok: true, operation: 'delete-unchanged', answer: { deleted, changed, left } };
+  return done('delete-unchanged', { deleted, changed, left });
 }
 
 /**

@@ -1,12 +1,12 @@
-import type { RequestOf, SystemAnswers } from '@holdfast/protocol';
-import type { Context } from '../commands/context.ts';
+import type { RequestOf } from '@holdfast/protocol';
+import { type Context, done } from '../commands/context.ts';
 import { endInTurn } from '../commands/end-in-turn.ts';
 import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 
 export function runSetQuota({ state }: Context, command: RequestOf<'set-quota'>): Reply {
-  return { ok: true, operation: 'set-quota', answer: { existed: state.quotas.set(command, state.appliedIndex + 1) } };
+  return done('set-quota', { existed: state.quotas.set(command, state.appliedIndex + 1) });
 }
 
 export function runQuotaBaseline({ state }: Context, command: RequestOf<'quota-baseline'>): Reply {
@@ -17,7 +17,7 @@ export function runQuotaBaseline({ state }: Context, command: RequestOf<'quota-b
     quota.sizeBytes += command.sizeBytes;
     quota.countingSince = null;
   }
-  return { ok: true, operation: 'quota-baseline', answer: { isApplied } };
+  return done('quota-baseline', { isApplied });
 }
 
 /** The leader chose the sessions from an earlier state, so every condition is checked again. */
@@ -34,5 +34,5 @@ export function runEvict(context: Context, command: RequestOf<'evict'>): Reply {
     evicted += 1;
     return logicalBytes(record);
   });
-  return { ok: true, operation: 'evict', answer: { evicted, left } satisfies SystemAnswers['evict'] };
+  return done('evict', { evicted, left });
 }

@@ -1,6 +1,6 @@
 import { Threshold } from '@holdfast/base';
 import { type BackupHoldCommand, type BackupReleaseCommand, limits } from '@holdfast/protocol';
-import type { Context } from '../commands/context.ts';
+import { type Context, done } from '../commands/context.ts';
 import type { Reply } from '../types.ts';
 import { validHolds } from './backup-holds.ts';
 
@@ -12,11 +12,11 @@ export function runBackupHold({ state, times }: Context, { chainId, index }: Bac
   const others = validHolds(state.holds, timeMs).filter((hold) => hold.chainId !== chainId);
   while (holdsMax.isReachedBy(others.length)) others.shift();
   state.holds = [...others, { chainId, index, timeMs }];
-  return { ok: true, operation: 'backup-hold', answer: { holds: state.holds.length } };
+  return done('backup-hold', { holds: state.holds.length });
 }
 
 export function runBackupRelease({ state, times }: Context, { chainId }: BackupReleaseCommand): Reply {
   const valid = validHolds(state.holds, times.timeMs);
   state.holds = valid.filter((hold) => hold.chainId !== chainId);
-  return { ok: true, operation: 'backup-release', answer: { released: state.holds.length < valid.length } };
+  return done('backup-release', { released: state.holds.length < valid.length });
 }

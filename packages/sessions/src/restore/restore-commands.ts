@@ -15,7 +15,7 @@ import {
 import { noKey } from '../blocks/row.ts';
 import { isHiddenId } from '../bytes.ts';
 import { newCollectionCounters } from '../collections/record-ids.ts';
-import { type Context, refused } from '../commands/context.ts';
+import { type Context, done, refused } from '../commands/context.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { MachineState } from '../machine-state.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
@@ -69,7 +69,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   state.restore = { id, mode, deletedAfter, phase: 'staging', timeMs, ...counts, collections, generation: null };
   if (isNonBlocking) beginGeneration(state, state.restore);
   state.restore.hasNoCollections = true;
-  return { ok: true, operation: 'restore-begin', answer: { nextChunk: 0 } };
+  return done('restore-begin', { nextChunk: 0 });
 }
 
 function beginGeneration({ counters, revision }: MachineState, restore: RestoreState): void {
@@ -90,7 +90,7 @@ export function runRestoreCopy(context: Context, command: RestoreCopyCommand): R
   if (restore.copy?.isDone === false)
     restore.copy = StagedGeneration.of(context)?.copyAfter(restore.copy.lastKey, context.work);
   restore.timeMs = times.timeMs;
-  return { ok: true, operation: 'restore-copy', answer: { isDone: restore.copy?.isDone ?? true } };
+  return done('restore-copy', { isDone: restore.copy?.isDone ?? true });
 }
 
 /** Each restore reserves collection IDs and revisions, which must stay safe integers. */
@@ -121,7 +121,7 @@ export function runRestoreChunk(context: Context, command: RestoreChunkCommand):
     restore.chunks += 1;
   }
   restore.timeMs = times.timeMs;
-  return { ok: true, operation: 'restore-chunk', answer: { nextChunk: restore.chunks } };
+  return done('restore-chunk', { nextChunk: restore.chunks });
 }
 
 export function runRestoreCommit({ state, times }: Context, command: RestoreCommitCommand): Reply {
@@ -131,7 +131,7 @@ export function runRestoreCommit({ state, times }: Context, command: RestoreComm
   if (restore.collections?.checksum) throw invalidChunk('pages of collections are missing or unreferenced');
   restore.phase = 'committed';
   restore.timeMs = times.timeMs;
-  return { ok: true, operation: 'restore-commit', answer: { chunks: restore.chunks } };
+  return done('restore-commit', { chunks: restore.chunks });
 }
 
 /** @throws {RequestError} VALIDATION unless this restore is open and has exactly these chunks */
@@ -146,7 +146,7 @@ export function committable(state: MachineState, { restoreId, chunks }: RestoreC
 export function runRestoreDrop(context: Context, command: RestoreDropCommand): Reply {
   const isOpen = open(context.state, command.restoreId) !== undefined;
   if (isOpen) drop(context);
-  return { ok: true, operation: 'restore-drop', answer: { dropped: isOpen } };
+  return done('restore-drop', { dropped: isOpen });
 }
 
 /** Drops a restore that is abandoned, or whose reserved revision the entry could reach, as after a quorum recovery. */

@@ -179,8 +179,8 @@ export const sessionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/commands/move-commands.ts',
-        find: "changes.remove(record);\n  return { ok: true, operation: 'take', answer };",
-        replace: "return { ok: true, operation: 'take', answer };",
+        find: "changes.remove(record);\n  return done('take', answer);",
+        replace: "return done('take', answer);",
       },
     ],
     foundBy: wrongReplies,
