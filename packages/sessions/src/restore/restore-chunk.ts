@@ -7,7 +7,7 @@ import {
   invalid,
   problemOf,
   RequestError,
-  type RequestOf,
+  storeCommand,
 } from '@holdfast/protocol';
 import { isHiddenId, viewOf } from '../bytes.ts';
 import { CollectionAudit } from '../collections/collection-audit.ts';
@@ -102,19 +102,7 @@ export function checkSession(record: SessionRecord, version: number): void {
   const { id, ttlMs, lifetimeMs, user, tags } = record;
   // The head of a collection is not a MessagePack value.
   const data = record.collectionBytes > 0 ? noData : record.data;
-  const command: RequestOf<'store'> = {
-    type: 'store',
-    id,
-    data,
-    ttlMs,
-    lifetimeMs,
-    user,
-    tags,
-    userLimit: null,
-    ifAbsent: false,
-    ifRevision: null,
-    keepTtl: false,
-  };
+  const command = Object.assign(storeCommand(id, data, { tags }), { ttlMs, lifetimeMs, user });
   if (hasLegacyLimits(version)) checkLegacyLimits(command);
   checkCommand(command);
   for (const number of [record.createdAt, record.lastAccessedAt, record.expiresAt ?? 0, record.accessCount]) {

@@ -198,19 +198,15 @@ function drop({ state, staging, contents }: Context): void {
   state.restore = null;
 }
 
-const gone: Failure = {
+const gone = {
   code: 'VALIDATION',
   problem: 'this restore is not open: it was committed, dropped, or gave way to another',
   hint: 'begin the restore again; nothing of it was applied',
-};
+} as const;
 
 const lateCopy: Failure = { ...gone, problem: 'the existing sessions must be copied before the first chunk' };
 const unfinishedCopy: Failure = { ...gone, problem: 'not all existing sessions have been copied' };
 
 function outOfOrder(given: number, staged: number): Failure {
-  return {
-    code: 'VALIDATION',
-    problem: `chunk ${given} of the restore does not follow: ${staged} are staged`,
-    hint: 'begin the restore again; nothing of it was applied',
-  };
+  return { ...gone, problem: `chunk ${given} of the restore does not follow: ${staged} are staged` };
 }

@@ -1,26 +1,18 @@
 import { Threshold } from '@holdfast/base';
 import { isRequestError } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import type { HashBytes } from '../hash.ts';
-import type { MachineState } from '../machine-state.ts';
-import type { Contents } from '../records/contents.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { decodeRestoreChunk } from './restore-chunk.ts';
 import type { RestoreStaging } from './restore-staging.ts';
 import { isMoving, type RestoreState } from './restore-state.ts';
-import { RestoreTarget } from './restore-target.ts';
-import type { Tombstones } from './tombstones.ts';
+import { type RestorePorts, RestoreTarget } from './restore-target.ts';
 
 /** A restore may be larger than memory. */
 const flushBytes = new Threshold('sessions.restoreFlushBytes', 64 * 1_048_576, [256, 8_192]);
 
-export interface RestoreMoverPorts {
-  readonly engine: Engine;
-  readonly state: MachineState;
-  readonly contents: Contents;
-  readonly tombstones: Tombstones;
+export interface RestoreMoverPorts extends RestorePorts {
   readonly staging: RestoreStaging;
-  readonly hashBytes: HashBytes;
+  readonly engine: Engine;
   readonly flush: () => Promise<void>;
   readonly yieldTurn: () => Promise<void>;
 }
@@ -78,20 +70,8 @@ export class RestoreMover {
     for (const part of [records, rosters, tombstones]) part.tidy();
     const chunk = staging.get(restore.moved);
     if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is missing`);
-    const { version, counters } = state;
-    const { timeMs } = restore;
-    const target = new RestoreTarget({
-      restore,
-      totals: state,
-      records,
-      live: records,
-      rosters,
-      tombstones,
-      hashBytes,
-      version,
-      timeMs,
-    });
-    for (const record of decodeRestoreChunk(chunk, counters.shards, hashBytes)) target.add(record);
+    const target = new RestoreTarget(this.ports, restore, restore.timeMs);
+    for (const record of decodeRestoreChunk(chunk, state.counters.shards, hashBytes)) target.add(record);
     restore.moved += 1;
   }
 }

@@ -2,25 +2,24 @@ import { isHiddenId } from '../bytes.ts';
 import { HiddenRecords } from '../collections/hidden-records.ts';
 import { Reclaimer } from '../collections/reclaimer.ts';
 import { renumbered } from '../collections/record-ids.ts';
+import type { Context } from '../commands/context.ts';
 import { allChanged } from '../commands/field-revisions.ts';
-import type { HashBytes } from '../hash.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive, type WritableRecord } from '../records/session-record.ts';
 import type { UserRosters } from '../records/user-rosters.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
-import { deletionTimeSince, latestExpirySince, missesSince, type Tombstone, type Tombstones } from './tombstones.ts';
+import { deletionTimeSince, latestExpirySince, missesSince, type Tombstone } from './tombstones.ts';
 
-interface RestoreTargetPorts {
+export type RestorePorts = Pick<Context, 'state' | 'contents' | 'tombstones' | 'hashBytes'>;
+
+interface RestoreTargetPorts extends Pick<RestorePorts, 'tombstones' | 'hashBytes'> {
   readonly restore: RestoreState;
   readonly totals: GenerationCounters;
-  readonly records: RecordStore;
   /** The records that clients use meanwhile. A blocking restore has no others. */
   readonly live: RecordStore;
   readonly rosters: UserRosters;
-  readonly tombstones: Tombstones;
-  readonly hashBytes: HashBytes;
   readonly version: number;
   readonly timeMs: number;
 }
@@ -37,10 +36,15 @@ export class RestoreTarget {
   readonly records: LazyRecords;
   readonly reclaimer: Reclaimer;
 
-  constructor(ports: RestoreTargetPorts) {
-    this.#ports = ports;
-    this.records = new LazyRecords(ports.records);
-    this.reclaimer = new Reclaimer(new HiddenRecords(ports.totals, ports.records, ports.hashBytes));
+  /** @param staged the counters of the staged generation, if that is the target */
+  constructor(ports: RestorePorts, restore: RestoreState, timeMs: number, staged?: GenerationCounters) {
+    const { state, contents, tombstones, hashBytes } = ports;
+    const { records, rosters } = staged === undefined ? contents.live : contents.staged;
+    const totals = staged ?? state;
+    const live = contents.live.records;
+    this.#ports = { restore, totals, live, rosters, tombstones, hashBytes, version: state.version, timeMs };
+    this.records = new LazyRecords(records);
+    this.reclaimer = new Reclaimer(new HiddenRecords(totals, records, hashBytes));
   }
 
   /** Restores or skips a decoded record, and takes ownership of it. Pages may come before or after their head. */

@@ -3,23 +3,13 @@ import { isHiddenId, textOf } from '../bytes.ts';
 import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
 import { lookupBytes, type WorkMeter } from '../commands/work-meter.ts';
-import type { HashBytes } from '../hash.ts';
 import { hashId } from '../hash.ts';
-import type { MachineState } from '../machine-state.ts';
-import type { Contents } from '../records/contents.ts';
 import { groupLength } from '../records/record-store.ts';
 import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';
-import { RestoreTarget } from './restore-target.ts';
-import { missesSince, type Tombstones } from './tombstones.ts';
-
-interface StagedGenerationPorts {
-  readonly state: MachineState;
-  readonly contents: Contents;
-  readonly tombstones: Tombstones;
-  readonly hashBytes: HashBytes;
-}
+import { type RestorePorts, RestoreTarget } from './restore-target.ts';
+import { missesSince } from './tombstones.ts';
 
 const noData = new Uint8Array(0);
 /** The work of one step of a copy, which takes about as long as a chunk. */
@@ -30,34 +20,20 @@ const copyStepBytes = new Threshold('sessions.restoreCopyBytes', 1_048_576, [1, 
  * should produce, so the commit only has to swap them in.
  */
 export class StagedGeneration {
-  readonly #ports: StagedGenerationPorts;
+  readonly #ports: RestorePorts;
   readonly #restore: RestoreState;
   readonly #totals: GenerationCounters;
   readonly #target: RestoreTarget;
 
-  private constructor(ports: StagedGenerationPorts, restore: RestoreState, totals: GenerationCounters) {
-    const { state, contents, tombstones, hashBytes } = ports;
-    const { version, logTimeMs: timeMs } = state;
-    const { records, rosters } = contents.staged;
-    const live = contents.live.records;
+  private constructor(ports: RestorePorts, restore: RestoreState, totals: GenerationCounters) {
     this.#ports = ports;
     this.#restore = restore;
     this.#totals = totals;
-    this.#target = new RestoreTarget({
-      restore,
-      totals,
-      records,
-      live,
-      rosters,
-      tombstones,
-      hashBytes,
-      version,
-      timeMs,
-    });
+    this.#target = new RestoreTarget(ports, restore, ports.state.logTimeMs, totals);
   }
 
   /** Valid during the current entry. Undefined unless a non-blocking restore is in progress. */
-  static of(ports: StagedGenerationPorts): StagedGeneration | undefined {
+  static of(ports: RestorePorts): StagedGeneration | undefined {
     const { restore } = ports.state;
     return restore?.generation ? new StagedGeneration(ports, restore, restore.generation) : undefined;
   }
