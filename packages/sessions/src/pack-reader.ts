@@ -49,10 +49,7 @@ export class PackReader {
   }
 
   text(): string {
-    const end = this.#endOfNext();
-    const start = this.#at;
-    this.#at = end;
-    return textOf(this.#bytes.subarray(start, end));
+    return textOf(this.binary());
   }
 
   textOrNull(): string | null {

@@ -59,29 +59,24 @@ export function readEvent(from: PackReader): SessionEvent {
 function readMetadata(from: PackReader): SessionMetadata {
   from.array();
   // In the order in which they were written.
-  const createdAt = from.integer();
-  const lastAccessedAt = from.integer();
-  const expiresAt = from.integerOrNull();
-  const ttlMs = from.integerOrNull();
-  const lifetimeMs = from.integerOrNull();
-  const sizeBytes = from.integer();
-  const accessCount = from.integer();
-  const revision = from.integer();
-  const user = from.textOrNull();
+  return {
+    createdAt: from.integer(),
+    lastAccessedAt: from.integer(),
+    expiresAt: from.integerOrNull(),
+    ttlMs: from.integerOrNull(),
+    lifetimeMs: from.integerOrNull(),
+    sizeBytes: from.integer(),
+    accessCount: from.integer(),
+    revision: from.integer(),
+    user: from.textOrNull(),
+    tags: readTags(from),
+  };
+}
+
+function readTags(from: PackReader): string[] {
   const tags: string[] = [];
   for (let left = from.array(); left > 0; left -= 1) tags.push(from.text());
-  return {
-    createdAt,
-    lastAccessedAt,
-    expiresAt,
-    ttlMs,
-    lifetimeMs,
-    sizeBytes,
-    accessCount,
-    revision,
-    user,
-    tags,
-  };
+  return tags;
 }
 
 /** What an event carries besides id, user, tags and data, about. */

@@ -74,9 +74,7 @@ export class LazyRecords {
     }
     if (entries.hasMark(place, marks.gone)) return undefined;
     entries.mark(place, marks.used);
-    const shard = idHash % format.partitions;
-    const slab = entries.slabOf(place);
-    const record = new StoredRecord(id, idHash, shard, place, slab, entries.valueAt(place), hasLegacyFields);
+    const record = this.#records.recordAt(place, id, idHash);
     this.#work?.charge(entries.valueBytesOf(place) - record.sizeBytes);
     return record;
   }

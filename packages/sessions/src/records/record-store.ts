@@ -64,13 +64,13 @@ export class RecordStore {
   get(id: string, idHash: number): StoredRecord | undefined {
     const { bytes, view, length } = utf8OfId(id);
     const place = this.table.find(idHash, bytes, view, 0, length);
-    return place === 0 ? undefined : this.#recordAt(place, id, idHash).including(this.accesses?.readsOf);
+    return place === 0 ? undefined : this.recordAt(place, id, idHash).including(this.accesses?.readsOf);
   }
 
   /** Like `get`, for an encoded ID. The `id` of the result is empty, and it ignores the access table. */
   getByBytes({ bytes, view }: ViewedBytes, from: number, to: number, idHash: number): StoredRecord | undefined {
     const place = this.table.find(idHash, bytes, view, from, to);
-    return place === 0 ? undefined : this.#recordAt(place, '', idHash);
+    return place === 0 ? undefined : this.recordAt(place, '', idHash);
   }
 
   /** Speeds up the next lookups of these hashes. @param withReads their read counts will be needed too */
@@ -102,7 +102,7 @@ export class RecordStore {
     invariant(data.length === record.sizeBytes, 'the data of a record does not have its declared size');
     slab.bytes.set(data, dataAt);
     const mayShareData = isApart(record) && old !== 0 && !entries.hasMark(old, marks.gone);
-    this.table.insert(place, old, mayShareData && this.#recordAt(old, id, idHash).isData(data));
+    this.table.insert(place, old, mayShareData && this.recordAt(old, id, idHash).isData(data));
     this.accesses?.remove(record);
   }
 
@@ -121,16 +121,10 @@ export class RecordStore {
     view.setFloat64(head + headAt.accessCount, accessCount);
   }
 
-  #recordAt(place: Place, id: string, idHash: number): StoredRecord {
+  recordAt(place: Place, id: string, idHash: number): StoredRecord {
     const { entries, format } = this.table;
-    return new StoredRecord(
-      id,
-      idHash,
-      idHash % format.partitions,
-      place,
-      entries.slabOf(place),
-      entries.valueAt(place),
-      this.hasLegacyFields,
-    );
+    const shard = idHash % format.partitions;
+    const slab = entries.slabOf(place);
+    return new StoredRecord(id, idHash, shard, place, slab, entries.valueAt(place), this.hasLegacyFields);
   }
 }

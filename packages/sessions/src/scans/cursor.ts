@@ -9,7 +9,7 @@ import { finish, murmur3 } from '../hash.ts';
  */
 
 export function encodeCursor(id: string, filter: ListFilter, secret: string): string {
-  return checkOf(id, filter, secret) + hexOf(utf8Copy(id));
+  return checkOf(id, filter, secret) + Buffer.from(utf8Copy(id)).toString('hex');
 }
 
 /**
@@ -27,10 +27,8 @@ export function decodeCursor(cursor: string, filter: ListFilter, secret: string)
 
 function idOf(cursor: string): string | undefined {
   if (!/^[0-9a-f]{16}(?:[0-9a-f]{2})+$/.test(cursor)) return undefined;
-  const bytes = new Uint8Array((cursor.length - 16) / 2);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = Number.parseInt(cursor.slice(16 + i * 2, 18 + i * 2), 16);
   try {
-    return textOf(bytes);
+    return textOf(Buffer.from(cursor.slice(16), 'hex'));
   } catch {
     return undefined;
   }
@@ -44,8 +42,4 @@ function checkOf(id: string, filter: ListFilter, secret: string): string {
   const lane1 = murmur3(bytes, length, 0x2545f491);
   const lane2 = finish(murmur3(bytes, length, lane1) ^ lane1);
   return lane1.toString(16).padStart(8, '0') + lane2.toString(16).padStart(8, '0');
-}
-
-function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
