@@ -66,23 +66,20 @@ export function greetingIn(args: readonly Buffer[]): Greeting {
     throw new ReplyError('ERR Protocol version is not an integer or out of range');
   }
   if (asked !== undefined && asked !== 2n && asked !== 3n) throw new ReplyError('NOPROTO unsupported protocol version');
-  let greeting: Greeting = {
-    version: asked === undefined ? undefined : asked === 3n ? 3 : 2,
-    login: undefined,
-    name: undefined,
-  };
+  let login: Greeting['login'];
+  let name: string | undefined;
   for (let at = 2; at < args.length; ) {
     const option = String(args[at]).toUpperCase();
     const [first, second] = [args[at + 1], args[at + 2]];
     if (option === 'AUTH' && first !== undefined && second !== undefined) {
-      greeting = { ...greeting, login: [String(first), second] };
+      login = [String(first), second];
       at += 3;
     } else if (option === 'SETNAME' && first !== undefined) {
-      greeting = { ...greeting, name: nameIn(first) };
+      name = nameIn(first);
       at += 2;
     } else throw new ReplyError(`ERR Syntax error in HELLO option '${String(args[at])}'`);
   }
-  return greeting;
+  return { version: asked === undefined ? undefined : asked === 3n ? 3 : 2, login, name };
 }
 
 async function hello(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {

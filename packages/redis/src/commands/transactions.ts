@@ -68,18 +68,12 @@ const unwatch: ConnectionCommand['run'] = ({ watched }) => {
   return ok;
 };
 
+const unqueued = { kind: 'connection', access: 'monitor', inTransaction: 'unqueued' } as const;
+
 export const transactions: readonly ConnectionCommand[] = [
-  { kind: 'connection', access: 'monitor', name: 'multi', arity: 1, inTransaction: 'unqueued', run: multi },
-  { kind: 'connection', access: 'monitor', name: 'exec', arity: 1, inTransaction: 'unqueued', run: exec },
-  { kind: 'connection', access: 'monitor', name: 'discard', arity: 1, inTransaction: 'unqueued', run: discard },
-  {
-    kind: 'connection',
-    access: 'read',
-    name: 'watch',
-    arity: -2,
-    inTransaction: 'unqueued',
-    isAlone: true,
-    run: watch,
-  },
+  { ...unqueued, name: 'multi', arity: 1, run: multi },
+  { ...unqueued, name: 'exec', arity: 1, run: exec },
+  { ...unqueued, name: 'discard', arity: 1, run: discard },
+  { ...unqueued, name: 'watch', access: 'read', arity: -2, isAlone: true, run: watch },
   { kind: 'connection', access: 'monitor', name: 'unwatch', arity: 1, run: unwatch },
 ];
