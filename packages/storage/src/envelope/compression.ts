@@ -48,7 +48,8 @@ const BROTLI_QUALITY = 1;
 export function pack(payload: Uint8Array, compression: Compression): Uint8Array[] {
   if (!isCompressible(payload, compression)) return [PLAIN_HEAD, payload];
   const { codec } = compression;
-  return smallerOf(payload, codec, codec === 'deflate' ? deflate(payload) : brotli(payload));
+  if (codec === 'deflate') return smallerOf(payload, codec, deflateRawSync(payload, deflateOptions(payload)));
+  return smallerOf(payload, codec, brotliCompressSync(payload, brotliOptions(payload)));
 }
 
 export function isCompressible(payload: Uint8Array, { codec, thresholdBytes }: Compression): boolean {
@@ -103,16 +104,8 @@ export function unpack(packed: Uint8Array): Uint8Array {
   return payload;
 }
 
-function deflate(payload: Uint8Array): Uint8Array {
-  return deflateRawSync(payload, deflateOptions(payload));
-}
-
 function deflateOptions(payload: Uint8Array): ZlibOptions {
   return { level: DEFLATE_LEVEL, chunkSize: payload.length + OUTPUT_SLACK_BYTES };
-}
-
-function brotli(payload: Uint8Array): Uint8Array {
-  return brotliCompressSync(payload, brotliOptions(payload));
 }
 
 function brotliOptions(payload: Uint8Array): BrotliOptions {
