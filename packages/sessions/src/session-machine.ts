@@ -33,7 +33,7 @@ import { Tombstones } from './restore/tombstones.ts';
 import { Census, type CountVisitor } from './scans/census.ts';
 import { DueFinder } from './scans/due-finder.ts';
 import { Lister, type ListPage } from './scans/lister.ts';
-import { installSnapshot } from './snapshots/snapshot-install.ts';
+import { stageSnapshot } from './snapshots/snapshot-install.ts';
 import {
   type ReadingPorts,
   type SnapshotOptions,
@@ -135,9 +135,15 @@ export class SessionMachine {
     options: SessionMachineOptions,
     eventRows: readonly EnginePair[] = [],
   ): Promise<SessionMachine> {
+    return (await SessionMachine.stage(engine, chunks, options))(eventRows);
+  }
+
+  /** The long part of `install`. After a crash the engine is empty, until the returned function has completed it. */
+  static async stage(engine: Engine, chunks: AsyncIterable<Uint8Array>, options: SessionMachineOptions) {
     await owners.get(engine)?.close();
-    const { state, store } = await installSnapshot(engine, chunks, options, eventRows);
-    return new SessionMachine(engine, options, await loadSystem(state, store));
+    const staged = await stageSnapshot(engine, chunks, options);
+    return async (eventRows: readonly EnginePair[] = []): Promise<SessionMachine> =>
+      new SessionMachine(engine, options, await loadSystem(staged.state, await staged.commit(eventRows)));
   }
 
   get appliedIndex(): LogIndex {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { SessionMachine } from '../src/index.ts';
 import { itemBatches, itemKinds } from '../src/snapshots/snapshot-items.ts';
@@ -45,6 +46,18 @@ describe('a snapshot of blocks', () => {
       assert.deepEqual(await takeSnapshot(receiver), await takeSnapshot(sender.machine));
     });
     await fc.assert(property, { numRuns: 40 });
+  });
+
+  it('leaves an empty state if the receiver restarts before it completes the installation', async () => {
+    const node = await openAtVersion(5);
+    node.done(1, store('a'));
+    const engine = new TinyEngine();
+    const { chunks } = await takeSnapshot(node.machine, true);
+    await SessionMachine.stage(engine, each(chunks), { ...options, blocks: { batchBytes: 1 } });
+    await setImmediate();
+    assert.ok(engine.size > 0);
+    assert.equal((await openMachine(engine)).get('a'), undefined);
+    assert.equal(engine.size, 0);
   });
 
   it('is not sent at version 4, which has members that cannot read it', async () => {

@@ -161,6 +161,7 @@ class SnapshotDownload {
   async #open() {
     const { host, clock, self } = this.#options;
     this.#stream = await connect({ host, clock, signal: this.#signal }, snapshotProtocol, this.#source);
+    this.#stream.channel.widenWindow?.();
     return this.#stream.call(snapshotOffer, {
       clusterId: self.clusterId,
       from: self.nodeId,

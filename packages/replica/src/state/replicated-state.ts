@@ -118,8 +118,6 @@ export class ReplicatedState {
       replaceMachine: (replaced) => {
         listener.onReplaced(replaced);
         this.#cache.applyLimit();
-        // Clearing the engine has renewed this promise.
-        void engine.failed.then(onFatal);
         this.#applier.resume();
         this.waiters.onApplied();
       },
@@ -133,6 +131,7 @@ export class ReplicatedState {
       step: (message) => driver.onSnapshot(message),
       reportSnapshot: (to, delivered) => driver.reportSnapshot(to, delivered),
       report,
+      onFatal,
     });
     this.backups = new Backups({
       clock,

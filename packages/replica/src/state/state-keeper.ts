@@ -193,6 +193,8 @@ export class StateKeeper {
   async #checkpoint(urgency: Urgency): Promise<boolean> {
     const { log, engine, machine } = this.#ports;
     const { appliedIndex, appliedTerm, conf } = machine();
+    // A new member has nothing to write, and its engine may hold part of its first snapshot.
+    if (appliedIndex === 0) return false;
     const at = { index: appliedIndex, term: appliedTerm, conf };
     await this.#pace.during(() => this.#flush());
     const isDurable = await engine.checkpoint();

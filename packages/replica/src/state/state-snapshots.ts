@@ -51,6 +51,7 @@ export interface StateSnapshotsPorts {
   readonly step: (message: Message) => void;
   readonly reportSnapshot: (to: NodeId, delivered: boolean) => void;
   readonly report: Logger;
+  readonly onFatal: (error: unknown) => void;
 }
 
 /**
@@ -66,6 +67,8 @@ export class StateSnapshots {
   #announced: Message | undefined;
   /** Durable in a file, and not yet taken over by the core. */
   #held: SnapshotMeta | undefined;
+  /** Completes the installation of `#held`, if that began during its transfer. */
+  #completeHeld: (() => Promise<SessionMachine>) | undefined;
   /** Given to the core. */
   #stepped: LogIndex = 0;
   #isFetching = false;
@@ -124,10 +127,12 @@ export class StateSnapshots {
 
   /** The log begins anew after this snapshot: the state machine becomes what its file holds. */
   async install(meta: SnapshotMeta): Promise<void> {
-    const { keeper, engine, files, machineOptions, replaceMachine } = this.#ports;
+    const { keeper, files, replaceMachine } = this.#ports;
     this.#isInstalling = true;
     await keeper.exclusively(async () => {
-      const machine = await SessionMachine.install(engine, files.read(meta), machineOptions);
+      const complete = this.#completeHeld ?? (await this.#stage(files.read(meta)));
+      const machine = await complete();
+      this.#completeHeld = undefined;
       keeper.watch(machine);
       replaceMachine(machine);
       await files.removeOlderThan(meta.index);
@@ -142,13 +147,15 @@ export class StateSnapshots {
   }
 
   async #fetch(indexMin: LogIndex, lead: NodeId): Promise<void> {
-    const { fetchState, files, report } = this.#ports;
+    const { fetchState, files, keeper, machine, report } = this.#ports;
     const { signal } = this.#abort;
     this.#isFetching = true;
     try {
       const { meta, chunks } = await fetchState({ indexMin, lead, signal });
-      // The file is read back at once, and a later checkpoint removes it.
-      await files.keep(meta, chunks, noCompression);
+      // The file is not compressed, because a later checkpoint removes it.
+      if (machine().appliedIndex > 0) await files.keep(meta, chunks, noCompression);
+      // A new member has no state to preserve, so it fills its engine while it receives.
+      else this.#completeHeld = await keeper.exclusively(() => this.#stage(files.tee(meta, chunks, noCompression)));
       this.#held = meta;
       if (!signal.aborted) this.#step(meta);
     } catch (error) {
@@ -157,6 +164,12 @@ export class StateSnapshots {
     } finally {
       this.#isFetching = false;
     }
+  }
+
+  #stage(chunks: AsyncIterable<Uint8Array>): Promise<() => Promise<SessionMachine>> {
+    const { engine, machineOptions, onFatal } = this.#ports;
+    // Clearing the engine has renewed this promise.
+    return SessionMachine.stage(engine, chunks, machineOptions).finally(() => void engine.failed.then(onFatal));
   }
 
   /** In the name of the newest announcement: a core that has heard of a newer term takes none of an older one. */

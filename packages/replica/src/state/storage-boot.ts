@@ -22,6 +22,7 @@ import {
 import { PeerMemoryFile } from '../members/peer-memory-file.ts';
 import { convertEngine, settleConversion } from './conversion.ts';
 import { keepFoundingState } from './founding-state.ts';
+import type { IncomingState } from './state-snapshots.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 /** The state every cluster begins with: node 1 alone, as if by a snapshot at index 1. */
@@ -187,8 +188,9 @@ async function fill(
   if (isCovered(empty, log)) return empty;
   try {
     if (fetchState === undefined) throw damage ?? new Error('no member is available to send a snapshot');
-    const fetched = await fetchedState(fetchState, log, snapshotFiles);
-    return await SessionMachine.install(engine, snapshotFiles.read(fetched), options);
+    return await fetchedState(fetchState, log, ({ meta, chunks }) =>
+      SessionMachine.stage(engine, snapshotFiles.tee(meta, chunks, noCompression), options),
+    );
   } catch (error) {
     if (error instanceof StorageError) throw error;
     throw lostState(directory.path, log, error);
@@ -203,19 +205,18 @@ async function fill(
 async function fetchedState(
   fetchState: NonNullable<StorageBootPorts['fetchState']>,
   log: Log,
-  snapshotFiles: SnapshotFiles,
-): Promise<SnapshotMeta> {
+  stage: (state: IncomingState) => Promise<() => Promise<SessionMachine>>,
+): Promise<SessionMachine> {
   const indexMin = log.firstIndex() - 1;
-  let kept: SnapshotMeta | undefined;
+  let kept: { readonly meta: SnapshotMeta; readonly complete: () => Promise<SessionMachine> } | undefined;
   await fetchState(indexMin, async ({ meta, chunks }) => {
     if (meta.index < indexMin)
       throw new Error(`received a snapshot at index ${meta.index}, expected at least ${indexMin}`);
-    await snapshotFiles.keep(meta, chunks);
-    kept = meta;
+    kept = { meta, complete: await stage({ meta, chunks }) };
   });
   if (kept === undefined) throw new Error('no snapshot was installed');
-  if (log.term(kept.index) !== kept.term) await beginBehind(log, kept);
-  return kept;
+  if (log.term(kept.meta.index) !== kept.meta.term) await beginBehind(log, kept.meta);
+  return kept.complete();
 }
 
 /** A state is made of committed entries: what the log holds instead of them was never committed. */

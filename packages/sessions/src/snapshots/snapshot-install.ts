@@ -22,21 +22,17 @@ const clientIdBytes = 16;
 const bufferedSegments = 2;
 
 /**
- * Replaces the contents of an engine by a snapshot. The root is written last: until then the engine counts as empty.
+ * Replaces the contents of an engine by a snapshot. The engine counts as empty until the result is committed.
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED; the engine is empty then
  */
-export async function installSnapshot(
+export async function stageSnapshot(
   engine: Engine,
   chunks: AsyncIterable<Uint8Array>,
   options: SessionMachineOptions,
-  eventRows: readonly EnginePair[],
-): Promise<{ readonly state: MachineState; readonly store: TableStore }> {
+): Promise<Pick<Installation, 'state' | 'commit'>> {
   await engine.clear();
   try {
-    const { state, store } = await load(engine, chunks, options);
-    await store.checkpoint(state, [eventRows.map((row) => ({ type: 'put', ...row }))]);
-    store.caches.setEnabled(true);
-    return { state, store };
+    return await load(engine, chunks, options);
   } catch (error) {
     await engine.clear();
     if (error instanceof RequestError && error.code === 'VALIDATION') throw damagedSnapshot(error.message);
@@ -135,6 +131,13 @@ class Installation {
     if (store.dirtyBytes >= bufferedSegments * store.io.options.segmentBytes) await store.spill();
     if (store.io.isFull) await store.io.send();
     if (store.pacer.spend(0)) await store.pacer.pause();
+  }
+
+  /** Writes the root. */
+  async commit(eventRows: readonly EnginePair[]): Promise<TableStore> {
+    await this.store.checkpoint(this.state, [eventRows.map((row) => ({ type: 'put', ...row }))]);
+    this.store.caches.setEnabled(true);
+    return this.store;
   }
 
   /** The loaded rows, the state record and the trailer must agree. */

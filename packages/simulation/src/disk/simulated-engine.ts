@@ -32,9 +32,8 @@ export class SimulatedEngine implements Engine {
   readonly kind = 'disk';
   readonly keyIds = [];
   #onFailure: (error: StorageError) => void = () => {};
-  readonly failed = new Promise<StorageError>((resolve) => {
-    this.#onFailure = resolve;
-  });
+  /** Renewed by `clear`, as in the real engine. */
+  failed = this.#nextFailure();
   readonly #ports: EnginePorts;
   readonly #values = new Map<string, Uint8Array>();
   #file: DiskFile | undefined;
@@ -112,6 +111,7 @@ export class SimulatedEngine implements Engine {
   clear(): Promise<void> {
     return this.#enqueue(() => {
       this.#values.clear();
+      this.failed = this.#nextFailure();
       return this.#rewrite();
     });
   }
@@ -126,6 +126,12 @@ export class SimulatedEngine implements Engine {
 
   close(): Promise<void> {
     return this.#queue.catch(() => {});
+  }
+
+  #nextFailure(): Promise<StorageError> {
+    return new Promise((resolve) => {
+      this.#onFailure = resolve;
+    });
   }
 
   async #recover(): Promise<void> {

@@ -96,13 +96,26 @@ export class SnapshotFiles {
    * @throws {StorageError} `NO_SPACE`, `IO` @throws what `chunks` throws; nothing is left of it then
    */
   async keep(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>, compression?: Compression): Promise<void> {
+    for await (const _chunk of this.tee(meta, chunks, compression)) {
+      // Reading writes the file.
+    }
+  }
+
+  /** Like `keep`, and passes the chunks on. The file is durable when they end, and removed if the caller stops early. */
+  async *tee(
+    meta: SnapshotMeta,
+    chunks: AsyncIterable<Uint8Array>,
+    compression?: Compression,
+  ): AsyncGenerator<Uint8Array> {
     const writer = await this.create(meta, undefined, compression);
     try {
-      for await (const chunk of chunks) await writer.write(chunk);
+      for await (const chunk of chunks) {
+        await writer.write(chunk);
+        yield chunk;
+      }
       await writer.commit();
-    } catch (error) {
+    } finally {
       await writer.abort();
-      throw error;
     }
   }
 
