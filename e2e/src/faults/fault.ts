@@ -4,7 +4,7 @@ import type { NodeProcess } from '../cluster-process.ts';
 import type { Mount } from '../mounts.ts';
 
 /** One node of three, under load, that is about to be hurt. */
-interface Strike {
+export interface Strike {
   /** From 0 on; kinds of one fault take turns by it. */
   readonly round: number;
   readonly victim: NodeProcess;

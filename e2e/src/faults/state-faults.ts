@@ -2,6 +2,7 @@
 import { readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Random } from '../../../packages/base/test/random.ts';
+import type { NodeProcess } from '../cluster-process.ts';
 import { until } from '../waiting.ts';
 import { type Fault, shortLog } from './fault.ts';
 import { flipBit } from './log-files.ts';
@@ -28,8 +29,7 @@ export const engineBit: Fault = {
   async strike({ round, victim, load, random, startAgain }) {
     const damage = engineDamages[round % engineDamages.length] ?? 'anywhere';
     const directory = join(victim.dataDirectory, 'engine');
-    const tables = async () =>
-      (await readdir(directory)).filter((name) => name.endsWith('.ldb')).map((name) => join(directory, name));
+    const tables = () => tablesOf(victim);
     await until('the state is in table files', async () => (await tables()).length > 0);
     // What is in LevelDB's log becomes a table at a start, and started anew the node has nothing in memory.
     await victim.stop();
@@ -41,10 +41,7 @@ export const engineBit: Fault = {
       await truncate(join(directory, manifest), size - 1 - random.below(40));
     } else if (damage === 'a table gone') {
       await rm(random.pick(await tables()));
-    } else {
-      const placeIn = placesOf[damage];
-      for (const table of await tables()) await flipBits(table, placeIn, random).catch(ignoreGone);
-    }
+    } else await damageTables(victim, random, placesOf[damage]);
     await load.acknowledge(50);
     if (damage !== 'values while it runs') await startAgain();
     return damage === 'MANIFEST cut' || damage === 'a table gone' ? damage : `bits flipped: ${damage}`;
@@ -74,6 +71,15 @@ export const snapshotBit: Fault = {
     return `a bit flipped at ${at} of ${size}`;
   },
 };
+
+async function tablesOf({ dataDirectory }: NodeProcess): Promise<string[]> {
+  const directory = join(dataDirectory, 'engine');
+  return (await readdir(directory)).filter((name) => name.endsWith('.ldb')).map((name) => join(directory, name));
+}
+
+export async function damageTables(node: NodeProcess, random: Random, placeIn: PlaceIn = anywhere): Promise<void> {
+  for (const table of await tablesOf(node)) await flipBits(table, placeIn, random).catch(ignoreGone);
+}
 
 /** A node that runs may have put another table in its place. */
 function ignoreGone(error: NodeJS.ErrnoException): void {

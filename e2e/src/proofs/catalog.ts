@@ -304,6 +304,14 @@ export const catalog: Readonly<Record<string, SizedProof | ProgramProof>> = {
     size: 50,
     load: async () => (await import('./power-cuts.ts')).provePowerCuts,
   },
+  transfers: {
+    does: 'Interrupts SIZE joins, catch-ups and rebuilds with kills, power cuts, damaged blocks and full disks, and kills merges; plain and encrypted. Needs root.',
+    passesIf: 'no reply is wrong, a merge is atomic, and every round ends with three identical voters',
+    minutes: 10,
+    smoke: '1',
+    size: 18,
+    load: async () => (await import('./transfers.ts')).proveTransfers,
+  },
   faults: {
     does: 'Injects 20 rounds of each disk fault under load.',
     passesIf: 'no reply is wrong, and every round ends with three identical voters',
