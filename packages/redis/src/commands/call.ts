@@ -2,7 +2,7 @@ import type { Requester } from '@holdfast/frontend';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { writtenKeys } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
+import { requireInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
 /** Writes that only read some of their keys. They store or delete the others, or call commands that do. */
@@ -133,9 +133,7 @@ export class Call {
 
   /** @throws {ReplyError} */
   integer(at: number): bigint {
-    const value = integerIn(this.bytes(at));
-    if (value === undefined) throw new ReplyError(notInteger);
-    return value;
+    return requireInteger(this.args[at]);
   }
 
   /** An index or count, for which rounding beyond 2^53 does not matter. @throws {ReplyError} */
@@ -160,4 +158,13 @@ export class Call {
     if (leader?.whenKept === undefined) meter.countLookup(isHit);
     else leader.whenKept(() => meter.countLookup(isHit));
   }
+}
+
+export function fitsArity(arity: number, args: readonly Buffer[]): boolean {
+  return arity < 0 ? args.length >= -arity : args.length === arity;
+}
+
+/** @param name of a command, or `command|subcommand` */
+export function wrongArity(name: string): ReplyError {
+  return new ReplyError(`ERR wrong number of arguments for '${name}' command`);
 }

@@ -3,7 +3,7 @@ import type { ClientSession } from '../connection/client-session.ts';
 import { MapReply, ok, type Reply, ReplyError, SetReply } from '../protocol/reply.ts';
 import { mayRedirect, type TrackingOptions } from '../tracking/tracker.ts';
 import { syntaxError } from './expiry-options.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
+import { requireInteger } from './numbers-in-text.ts';
 
 /** For one connection. */
 const prefixesMax = 1_024;
@@ -55,9 +55,7 @@ function argumentsIn(session: ClientSession, args: readonly Buffer[]): Arguments
 }
 
 function targetIn(session: ClientSession, value: Buffer): number {
-  const id = integerIn(value);
-  if (id === undefined) throw new ReplyError(notInteger);
-  const target = session.port.sessions.get(Number(id));
+  const target = session.port.sessions.get(Number(requireInteger(value)));
   if (target !== undefined && mayRedirect(session, target)) return target.id;
   throw new ReplyError(
     'ERR The client ID you want redirect to does not exist: connect both clients to the same node, with the same token scope',

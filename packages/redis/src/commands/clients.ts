@@ -2,12 +2,13 @@
 
 import type { ClientSession } from '../connection/client-session.ts';
 import { nullList, ok, type Reply, ReplyError, VerbatimText } from '../protocol/reply.ts';
+import { fitsArity, wrongArity } from './call.ts';
 import { caching, redirectIdOf, tracking, trackingFlags, trackingInfo } from './client-tracking.ts';
 import { nameIn } from './connection.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { helpFor } from './help.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
+import { integerIn, requireInteger } from './numbers-in-text.ts';
 import { audit, maySeeClient } from './permissions.ts';
 
 type Subcommand = (session: ClientSession, args: readonly Buffer[]) => Reply;
@@ -38,9 +39,7 @@ function client(session: ClientSession, args: readonly Buffer[]): Reply {
   const found = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined;
   if (found === undefined) return helpFor(args, subcommandNames);
   const [arity, run] = found;
-  if (arity < 0 ? args.length < -arity : args.length !== arity) {
-    throw new ReplyError(`ERR wrong number of arguments for 'client|${name}' command`);
-  }
+  if (!fitsArity(arity, args)) throw wrongArity(`client|${name}`);
   return run(session, args);
 }
 
@@ -157,9 +156,7 @@ function unblock({ port, requester }: ClientSession, args: readonly Buffer[]): R
   if (reason !== 'timeout' && reason !== 'error') {
     throw new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
   }
-  const id = integerIn(args[2] ?? Buffer.alloc(0));
-  if (id === undefined) throw new ReplyError(notInteger);
-  const blocked = port.sessions.get(Number(id));
+  const blocked = port.sessions.get(Number(requireInteger(args[2])));
   if (blocked?.waiter?.isBlocked !== true) return 0;
   audit(requester, 'client|unblock', `client=${blocked.address}`);
   blocked.waiter.unblock(

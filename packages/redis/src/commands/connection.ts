@@ -8,15 +8,16 @@ import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.
 import { helloVersion } from '../protocol/version.ts';
 import { readableKeys } from '../tracking/tracker.ts';
 import { databasesMax } from '../values/ids.ts';
+import { wrongArity } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
+import { requireInteger } from './numbers-in-text.ts';
 import { requireDatabase } from './permissions.ts';
 
 const pong = new Status('PONG');
 
 function ping(session: ClientSession, args: readonly Buffer[]): Reply {
-  if (args.length > 2) throw new ReplyError("ERR wrong number of arguments for 'ping' command");
+  if (args.length > 2) throw wrongArity('ping');
   if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
   // Subscribers use PING as a keepalive, and messages need no quorum.
   const health = session.subscriptions > 0 ? 'ready' : session.port.health();
@@ -27,8 +28,7 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
 
 /** The argument of SELECT. */
 export function databaseIn(requester: Requester, args: readonly Buffer[], at = 1): number {
-  const database = integerIn(args[at] ?? Buffer.alloc(0));
-  if (database === undefined) throw new ReplyError(notInteger);
+  const database = requireInteger(args[at]);
   if (BigInt.asIntN(32, database) !== database) {
     throw new ReplyError('ERR value is out of range, value must between -2147483648 and 2147483647');
   }
@@ -61,10 +61,7 @@ interface Greeting {
 }
 
 export function greetingIn(args: readonly Buffer[]): Greeting {
-  const asked = args[1] === undefined ? undefined : integerIn(args[1]);
-  if (args.length > 1 && asked === undefined) {
-    throw new ReplyError('ERR Protocol version is not an integer or out of range');
-  }
+  const asked = args[1] && requireInteger(args[1], 'ERR Protocol version is not an integer or out of range');
   if (asked !== undefined && asked !== 2n && asked !== 3n) throw new ReplyError('NOPROTO unsupported protocol version');
   let login: Greeting['login'];
   let name: string | undefined;

@@ -5,14 +5,12 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Call, KeyCommand } from './call.ts';
 import { writesKey } from './call.ts';
 import { parseLongDouble, sumText } from './long-double.ts';
-import { integerIn, integerMax, integerMin, notFloat, notInteger } from './numbers-in-text.ts';
+import { integerMax, integerMin, notFloat, requireInteger } from './numbers-in-text.ts';
 
 const zero = Buffer.from('0');
 
 function add(keyspace: Keyspace, { key }: Call, by: bigint): Reply {
-  const before = integerIn(keyspace.string(key) ?? zero);
-  if (before === undefined) throw new ReplyError(notInteger);
-  const after = before + by;
+  const after = requireInteger(keyspace.string(key) ?? zero) + by;
   if (after > integerMax || after < integerMin) throw new ReplyError('ERR increment or decrement would overflow');
   keyspace.setSum(key, Buffer.from(String(after)));
   return after;

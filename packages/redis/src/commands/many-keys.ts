@@ -5,8 +5,7 @@ import { isResultDropped } from '../execution/problems.ts';
 import { writeEffects } from '../execution/requests.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { encodeText } from '../values/text-value.ts';
-import type { Call } from './call.ts';
-import { wrongArity } from './collections/arguments.ts';
+import { type Call, wrongArity } from './call.ts';
 
 type Store = ReturnType<typeof storeCommand>;
 
@@ -22,7 +21,7 @@ export async function deleteMany({ requester, keys: ids }: Call): Promise<Reply>
 }
 
 export async function setMany(call: Call): Promise<Reply> {
-  if (call.args.length % 2 === 0) throw wrongArity(call);
+  if (call.args.length % 2 === 0) throw wrongArity(call.command.name);
   let step: Store[] = [];
   let stepBytes = 0;
   let written = 0;

@@ -1,6 +1,7 @@
 /** Numbers as Redis reads them in text: whole ones of 64 bits, without spaces, signs and zeros that say nothing. */
+import { ReplyError } from '../protocol/reply.ts';
 
-export const notInteger = 'ERR value is not an integer or out of range';
+const notInteger = 'ERR value is not an integer or out of range';
 export const notFloat = 'ERR value is not a valid float';
 
 export const integerMax = 2n ** 63n - 1n;
@@ -13,4 +14,11 @@ export function integerIn(bytes: Buffer): bigint | undefined {
   if (!pattern.test(text)) return undefined;
   const value = BigInt(text);
   return value > integerMax || value < integerMin ? undefined : value;
+}
+
+/** @throws {ReplyError} */
+export function requireInteger(bytes: Buffer | undefined, message = notInteger): bigint {
+  const value = bytes && integerIn(bytes);
+  if (value === undefined) throw new ReplyError(message);
+  return value;
 }

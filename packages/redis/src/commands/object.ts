@@ -2,7 +2,7 @@
 import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ValueType } from '../values/value.ts';
-import type { Call, KeyCommand } from './call.ts';
+import { type Call, type KeyCommand, wrongArity } from './call.ts';
 import { helpFor } from './help.ts';
 import { integerIn } from './numbers-in-text.ts';
 
@@ -21,7 +21,7 @@ function encodingOf(keyspace: Keyspace, id: string, type: ValueType): string {
 function run(keyspace: Keyspace, call: Call): Reply {
   const subcommand = call.word(1).toLowerCase();
   if (!['encoding', 'refcount', 'idletime', 'freq'].includes(subcommand)) return helpFor(call.args, help);
-  if (call.args.length !== 3) throw new ReplyError(`ERR wrong number of arguments for 'object|${subcommand}' command`);
+  if (call.args.length !== 3) throw wrongArity(`object|${subcommand}`);
   const type = keyspace.typeOf(call.key);
   if (type === undefined) return null;
   if (subcommand === 'encoding') return encodingOf(keyspace, call.key, type);

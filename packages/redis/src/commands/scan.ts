@@ -5,26 +5,24 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Database } from './definition.ts';
 import { syntaxError } from './expiry-options.ts';
 import { allKeys, everything, keysIn, ofType, prefixesFor, type Search } from './key-search.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
+import { requireInteger } from './numbers-in-text.ts';
 
 interface ScanOptions extends Search {
   readonly count: number;
 }
 
-export function optionsIn(args: readonly Buffer[]): ScanOptions {
-  let options: ScanOptions = { ...everything, count: 10 };
-  for (let at = 2; at < args.length; at += 2) {
+/** @param subject for the members of a collection, a key comes before the cursor, and TYPE is not allowed */
+export function optionsIn(args: readonly Buffer[], subject: 'keys' | 'members' = 'keys'): ScanOptions {
+  const options = { ...everything, count: 10 };
+  for (let at = subject === 'keys' ? 2 : 3; at < args.length; at += 2) {
     const value = args[at + 1];
     const option = String(args[at]).toUpperCase();
     if (value === undefined) throw new ReplyError(syntaxError);
-    if (option === 'MATCH') options = { ...options, pattern: value };
-    else if (option === 'TYPE') options = { ...options, type: String(value).toLowerCase() };
-    else if (option === 'COUNT') {
-      const count = integerIn(value);
-      if (count === undefined) throw new ReplyError(notInteger);
-      if (count < 1n) throw new ReplyError(syntaxError);
-      options = { ...options, count: Number(count) };
-    } else throw new ReplyError(syntaxError);
+    if (option === 'MATCH') options.pattern = value;
+    else if (option === 'TYPE' && subject === 'keys') options.type = String(value).toLowerCase();
+    else if (option === 'COUNT') options.count = Number(requireInteger(value));
+    else throw new ReplyError(syntaxError);
+    if (options.count < 1) throw new ReplyError(syntaxError);
   }
   return options;
 }

@@ -1,7 +1,7 @@
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { atomicCommands } from './atomic-commands.ts';
-import { Call } from './call.ts';
+import { Call, fitsArity } from './call.ts';
 import { databaseIn } from './connection.ts';
 import type { Command } from './definition.ts';
 import { idsOfKeys } from './key-places.ts';
@@ -24,9 +24,7 @@ export function scriptCaller(
     if (named === undefined)
       throw new ReplyError(withUnsupportedHint('ERR Unknown Redis command called from script', args[0]));
     const { arity, name } = named;
-    if (arity < 0 ? args.length < -arity : args.length !== arity) {
-      throw new ReplyError('ERR Wrong number of args calling Redis command from script');
-    }
+    if (!fitsArity(arity, args)) throw new ReplyError('ERR Wrong number of args calling Redis command from script');
     if (name === 'select') {
       database = databaseIn(requester, args);
       return ok;

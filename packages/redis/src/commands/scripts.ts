@@ -9,7 +9,7 @@ import { lua, type ScriptEnvironment, shaOf } from '../lua/engine.ts';
 import { flagsOf } from '../lua/shebang.ts';
 import { TimeLimit } from '../lua/time-limit.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Call, KeyCommand } from './call.ts';
+import { type Call, type KeyCommand, wrongArity } from './call.ts';
 import type { Command } from './definition.ts';
 import { helpFor } from './help.ts';
 import { countedKeys, idsOfKeys } from './key-places.ts';
@@ -70,9 +70,7 @@ async function script(session: ClientSession, args: readonly Buffer[]): Promise<
     return ok;
   }
   if (subcommand !== 'load' && subcommand !== 'exists') return helpFor(args, usage);
-  if (first === undefined || (subcommand === 'load' && args.length > 3)) {
-    throw new ReplyError(`ERR wrong number of arguments for 'script|${subcommand}' command`);
-  }
+  if (first === undefined || (subcommand === 'load' && args.length > 3)) throw wrongArity(`script|${subcommand}`);
   if (subcommand === 'exists')
     return (await scripts.existAnywhere(args.slice(2).map((sha) => String(sha).toLowerCase()))).map(Number);
   await compile(first, session);

@@ -5,6 +5,7 @@ import type { ClientSession } from '../connection/client-session.ts';
 import { eventFlagsIn } from '../messages/key-events.ts';
 import { MapReply, ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { databasesMax } from '../values/ids.ts';
+import { wrongArity } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { MatchBudget, matches } from './glob.ts';
 import { helpFor } from './help.ts';
@@ -47,9 +48,7 @@ function config({ port: { keyEvents, meters, tracking }, requester }: ClientSess
     return new MapReply(found.flat());
   }
   if (subcommand !== 'set') return helpFor(args, ['GET <pattern>...', 'SET <name> <value>...', 'RESETSTAT']);
-  if (args.length < 4 || args.length % 2 === 1) {
-    throw new ReplyError("ERR wrong number of arguments for 'config|set' command");
-  }
+  if (args.length < 4 || args.length % 2 === 1) throw wrongArity('config|set');
   let { flags } = keyEvents;
   let keysMax: number | undefined;
   for (let at = 2; at < args.length; at += 2) {

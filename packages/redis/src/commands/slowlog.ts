@@ -2,6 +2,7 @@
 import type { SlowEntry, SlowLogPage } from '@holdfast/protocol';
 import type { ClientSession } from '../connection/client-session.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
+import { wrongArity } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { helpFor } from './help.ts';
 import { integerIn } from './numbers-in-text.ts';
@@ -21,9 +22,7 @@ async function run({ requester }: ClientSession, args: readonly Buffer[]): Promi
     (await requester.execute<'slowlog'>({ type: 'slowlog', limit, token: null, reset })).page;
   const subcommand = String(args[1]).toLowerCase();
   if (!['get', 'len', 'reset'].includes(subcommand)) return helpFor(args, help);
-  if (args.length > (subcommand === 'get' ? 3 : 2)) {
-    throw new ReplyError(`ERR wrong number of arguments for 'slowlog|${subcommand}' command`);
-  }
+  if (args.length > (subcommand === 'get' ? 3 : 2)) throw wrongArity(`slowlog|${subcommand}`);
   if (subcommand === 'len') return (await read(0)).total;
   if (subcommand === 'reset') return read(0, true).then(() => ok);
   const count = args[2] === undefined ? defaultCount : Number(integerIn(args[2]));

@@ -4,8 +4,7 @@ import { limits, textAt } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { tooLong } from '../execution/problems.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import type { Call, KeyCommand } from './call.ts';
-import { readsKey, writesKey } from './call.ts';
+import { type Call, type KeyCommand, readsKey, writesKey, wrongArity } from './call.ts';
 import { mapKeys } from './collections/work-limit.ts';
 import { positiveTimeIn, syntaxError, type TimeUnit, units } from './expiry-options.ts';
 import { setMany } from './many-keys.ts';
@@ -116,23 +115,17 @@ function mget(keyspace: Keyspace, call: Call): Reply {
 }
 
 function mset(keyspace: Keyspace, call: Call): Reply {
-  checkPairs(call);
+  if (call.args.length % 2 === 0) throw wrongArity(call.command.name);
   for (const [i, key] of call.keys.entries()) keyspace.set(key, call.bytes(2 + i * 2), null);
   return ok;
 }
 
 function msetnx(keyspace: Keyspace, call: Call): Reply {
-  checkPairs(call);
+  if (call.args.length % 2 === 0) throw wrongArity(call.command.name);
   // All are looked at: what is read must be read together.
   if (call.keys.filter((key) => keyspace.has(key)).length > 0) return 0;
   mset(keyspace, call);
   return 1;
-}
-
-function checkPairs(call: Call): void {
-  if (call.args.length % 2 === 0) {
-    throw new ReplyError(`ERR wrong number of arguments for '${call.command.name}' command`);
-  }
 }
 
 function append(keyspace: Keyspace, call: Call): Reply {

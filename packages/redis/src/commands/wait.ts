@@ -5,7 +5,7 @@ import { executeOnLeader } from '../execution/dispatcher.ts';
 import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
 import { Call, type KeyCommand } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
-import { integerIn, notInteger } from './numbers-in-text.ts';
+import { requireInteger } from './numbers-in-text.ts';
 
 const pollMsMin = 5;
 const pollMsMax = 1_000;
@@ -31,9 +31,8 @@ async function askLeader(requester: Requester, index: number): Promise<number> {
 }
 
 async function run(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
-  const [wanted, timeoutMs] = args.slice(1).map((arg) => integerIn(arg));
-  if (wanted === undefined) throw new ReplyError(notInteger);
-  if (timeoutMs === undefined) throw new ReplyError('ERR timeout is not an integer or out of range');
+  const wanted = requireInteger(args[1]);
+  const timeoutMs = requireInteger(args[2], 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
   const { requester } = session;
   const { clock, state } = requester.service;

@@ -1,5 +1,6 @@
 /** The one place that decides whether a connection may ask for a command. */
 
+import { fitsArity, wrongArity } from '../commands/call.ts';
 import type { Command } from '../commands/definition.ts';
 import { requireAccess, requireDatabase } from '../commands/permissions.ts';
 import { withUnsupportedHint } from '../commands/unsupported.ts';
@@ -18,9 +19,7 @@ export function whyNot(
   if (session.principal === undefined && own?.isForAnyone !== true) return noAuth;
   if (command === undefined) return withUnsupportedHint(unknownCommand(args), args[0]);
   const { arity, name } = command;
-  if (arity < 0 ? args.length < -arity : args.length !== arity) {
-    return `ERR wrong number of arguments for '${name}' command`;
-  }
+  if (!fitsArity(arity, args)) return wrongArity(name).message;
   if (isOnlyListening(session) && own?.isForSubscribers !== true) {
     return `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`;
   }

@@ -13,10 +13,6 @@ export interface RankRange {
 export const badKeyCount = 'ERR numkeys should be greater than 0';
 export const negativeLimit = "ERR LIMIT can't be negative";
 
-export function wrongArity({ command }: Call): ReplyError {
-  return new ReplyError(`ERR wrong number of arguments for '${command.name}' command`);
-}
-
 /** @throws {ReplyError} with `message`, also if it is not an integer */
 export function integerAtLeast(call: Call, at: number, min: number, message: string): number {
   const value = integerIn(call.bytes(at));

@@ -2,10 +2,9 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { MapReply, ok, PairsReply, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { HashEntry } from '../../values/collections.ts';
-import { type Call, type KeyCommand, readsKey, readsMembers, writesKey } from '../call.ts';
+import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, wrongArity } from '../call.ts';
 import { parseLongDouble, sumText } from '../long-double.ts';
-import { integerIn, integerMax, integerMin, notFloat } from '../numbers-in-text.ts';
-import { wrongArity } from './arguments.ts';
+import { integerMax, integerMin, notFloat, requireInteger } from '../numbers-in-text.ts';
 import { memberScan } from './member-scan.ts';
 import { sample, sampleOptions } from './sampling.ts';
 import { workOf } from './work-limit.ts';
@@ -13,7 +12,7 @@ import { workOf } from './work-limit.ts';
 const zero = Buffer.from('0');
 
 function hset(keyspace: Keyspace, call: Call): number {
-  if (call.args.length % 2 === 1) throw wrongArity(call);
+  if (call.args.length % 2 === 1) throw wrongArity(call.command.name);
   const hash = keyspace.hashAt(call.key);
   const work = workOf(keyspace, call);
   let added = 0;
@@ -70,8 +69,7 @@ function hrandfield(keyspace: Keyspace, call: Call): Reply {
 function hincrby(keyspace: Keyspace, call: Call): Reply {
   const by = call.integer(3);
   const hash = keyspace.hashAt(call.key);
-  const before = integerIn(hash.get(call.bytes(2)) ?? zero);
-  if (before === undefined) throw new ReplyError('ERR hash value is not an integer');
+  const before = requireInteger(hash.get(call.bytes(2)) ?? zero, 'ERR hash value is not an integer');
   const after = before + by;
   if (after > integerMax || after < integerMin) throw new ReplyError('ERR increment or decrement would overflow');
   hash.setSum(call.bytes(2), Buffer.from(String(after)));

@@ -2,9 +2,9 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { nullList, ok, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ListValue } from '../../values/collections.ts';
-import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers } from '../call.ts';
+import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers, wrongArity } from '../call.ts';
 import { countedKeys } from '../key-places.ts';
-import { isSecondOf, multiPopOptions, popCount, rangeOfIndexes, wrongArity } from './arguments.ts';
+import { isSecondOf, multiPopOptions, popCount, rangeOfIndexes } from './arguments.ts';
 import { popRange, readRange } from './ranges.ts';
 import { workOf } from './work-limit.ts';
 
@@ -22,7 +22,7 @@ function pushing(end: End, { mustExist = false } = {}): KeyCommand['run'] {
 
 function popping(end: End): KeyCommand['run'] {
   return (keyspace, call) => {
-    if (call.args.length > 3) throw wrongArity(call);
+    if (call.args.length > 3) throw wrongArity(call.command.name);
     const count = popCount(call);
     const list = keyspace.listAt(call.key);
     if (list.size === 0) return count === undefined ? null : nullList;

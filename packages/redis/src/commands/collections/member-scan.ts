@@ -2,9 +2,10 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ScanPage } from '../../values/collections.ts';
-import type { Call, KeyCommand } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import type { KeyCommand } from '../call.ts';
 import { checkPattern, matches } from '../glob.ts';
+import { everything } from '../key-search.ts';
+import { optionsIn } from '../scan.ts';
 import { type Item, sizeOf, workOf } from './work-limit.ts';
 
 /** COUNT is a hint. A reply ends at these bounds, so that a scan stays within the work limit. */
@@ -27,7 +28,8 @@ export function memberScan<T extends Item>(
     let cursor = cursorOf(call.word(2));
     const collection = open(keyspace, call.key);
     if (collection.size === 0) return ['0', []];
-    const { pattern, count } = optionsOf(call);
+    const { pattern, count } = optionsIn(call.args, 'members');
+    checkPattern(pattern);
     const work = workOf(keyspace, call);
     const spend = (steps: number): void => work.step(steps);
     const found: Reply[] = [];
@@ -37,7 +39,7 @@ export function memberScan<T extends Item>(
       for (const item of page.items) {
         const replies = repliesOf(work.visit(item));
         sizeBytes += sizeOf(item);
-        if (pattern === undefined || matches(pattern, replies[0], spend)) found.push(...replies);
+        if (pattern === everything.pattern || matches(pattern, replies[0], spend)) found.push(...replies);
       }
       left -= Math.max(page.items.length, batchSize);
       cursor = page.cursor;
@@ -49,17 +51,4 @@ export function memberScan<T extends Item>(
 function cursorOf(text: string): number {
   if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 2n ** 64n) throw new ReplyError('ERR invalid cursor');
   return Number(text);
-}
-
-function optionsOf(call: Call): { pattern: Buffer | undefined; count: number } {
-  let pattern: Buffer | undefined;
-  let count = 10;
-  for (let at = 3; at < call.args.length; at += 2) {
-    const option = at + 1 < call.args.length ? call.word(at) : '';
-    if (option === 'MATCH') pattern = call.bytes(at + 1);
-    else if (option === 'COUNT' && call.number(at + 1) >= 1) count = call.number(at + 1);
-    else throw new ReplyError(syntaxError);
-  }
-  if (pattern !== undefined) checkPattern(pattern);
-  return { pattern, count };
 }

@@ -3,10 +3,10 @@ import type { Keyspace } from '../../execution/keyspace.ts';
 import { formatDouble } from '../../protocol/doubles.ts';
 import { nullList, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ScoredMember } from '../../values/collections.ts';
-import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers } from '../call.ts';
+import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers, wrongArity } from '../call.ts';
 import { syntaxError } from '../expiry-options.ts';
 import { countedKeys } from '../key-places.ts';
-import { multiPopOptions, popCount, wrongArity } from './arguments.ts';
+import { multiPopOptions, popCount } from './arguments.ts';
 import { memberScan } from './member-scan.ts';
 import { popRange } from './ranges.ts';
 import { sample, sampleOptions } from './sampling.ts';
@@ -72,7 +72,7 @@ function zmscore(keyspace: Keyspace, call: Call): Reply {
 
 function ranking(isReverse: boolean): KeyCommand['run'] {
   return (keyspace, call) => {
-    if (call.args.length > 4) throw wrongArity(call);
+    if (call.args.length > 4) throw wrongArity(call.command.name);
     const withScore = call.args.length === 4;
     if (withScore && call.word(3) !== 'WITHSCORE') throw new ReplyError(syntaxError);
     const set = keyspace.sortedSetAt(call.key);
