@@ -71,8 +71,8 @@ export class SentinelConnection implements BufferHolder {
     this.#socket.destroy();
   }
 
-  get isListening(): boolean {
-    return this.#channels.size + this.#patterns.size > 0;
+  get #subscriptions(): number {
+    return this.#channels.size + this.#patterns.size;
   }
 
   /**
@@ -135,42 +135,29 @@ export class SentinelConnection implements BufferHolder {
     if (this.#socket.writable) this.#answerAll();
   }
 
-  #answer([name = '', ...args]: readonly string[]): void {
-    if (this.#login !== undefined && this.#login.principal === undefined && !/^quit$/i.test(name)) {
-      this.#write(new ReplyError(noAuth));
-      return;
-    }
-    switch (name.toLowerCase()) {
-      case 'sentinel':
-        this.#sentinel(args);
-        return;
-      case 'subscribe':
-      case 'psubscribe':
-      case 'unsubscribe':
-      case 'punsubscribe':
-        this.#subscribe(name.toLowerCase(), args);
-        return;
-      case 'hello':
-        this.#write(this.#hello(args));
-        return;
-      case 'ping':
-        this.#write(
-          this.isListening && this.#version === 2 ? ['pong', args[0] ?? ''] : (args[0] ?? new Status('PONG')),
-        );
-        return;
-      case 'info':
-        this.#write(new VerbatimText(sentinelInfo(this.#facts.view(this.#localHost))));
-        return;
-      case 'role':
-        this.#write(['sentinel', [this.#facts.view(this.#localHost).listedName]]);
-        return;
-      case 'quit':
-        this.#write(ok);
-        this.end();
-        return;
-      default:
-        this.#write(plainReplyTo(name.toLowerCase(), args));
-    }
+  #answer([given = '', ...args]: readonly string[]): void {
+    const name = given.toLowerCase();
+    if (name === 'quit') {
+      this.#write(ok);
+      this.end();
+    } else if (this.#login !== undefined && this.#login.principal === undefined) this.#write(new ReplyError(noAuth));
+    else if (name === 'sentinel') this.#sentinel(args);
+    else if (/^p?(un)?subscribe$/.test(name)) this.#subscribe(name, args);
+    else this.#write(this.#replyTo(name, args));
+  }
+
+  /** For the commands that have exactly one reply. */
+  #replyTo(name: string, args: readonly string[]): Reply {
+    if (name === 'hello') return this.#hello(args);
+    if (name === 'ping' && this.#subscriptions > 0 && this.#version === 2) return ['pong', args[0] ?? ''];
+    if (name === 'ping') return args[0] ?? new Status('PONG');
+    if (name === 'info') return new VerbatimText(sentinelInfo(this.#facts.view(this.#localHost)));
+    if (name === 'role') return ['sentinel', [this.#facts.view(this.#localHost).listedName]];
+    if (name === 'echo') return args[0] ?? '';
+    if (name === 'auth' || (name === 'client' && /^set(name|info)$/i.test(args[0] ?? ''))) return ok;
+    if (name === 'client' && /^id$/i.test(args[0] ?? '')) return 1;
+    if (name === 'command') return [];
+    return new ReplyError(`ERR unknown command '${name.slice(0, 128)}', this is the Sentinel port of a node`);
   }
 
   #hello([version]: readonly string[]): Reply {
@@ -205,23 +192,23 @@ export class SentinelConnection implements BufferHolder {
   #subscribe(verb: string, given: readonly string[]): void {
     const isOn = !verb.includes('unsub');
     const own = verb.startsWith('p') ? this.#patterns : this.#channels;
-    const count = (): number => this.#channels.size + this.#patterns.size;
     if (isOn && given.length === 0) {
       this.#write(new ReplyError(`ERR wrong number of arguments for '${verb}' command`));
       return;
     }
-    if (isOn && (count() + given.length > subscriptionsMax || given.some(({ length }) => length > channelBytesMax))) {
+    const isTooMany = this.#subscriptions + given.length > subscriptionsMax;
+    if (isOn && (isTooMany || given.some(({ length }) => length > channelBytesMax))) {
       this.#write(
         new ReplyError(`ERR the limit is ${subscriptionsMax} channels, with names of up to ${channelBytesMax} bytes`),
       );
       return;
     }
     const names = given.length > 0 ? given : [...own];
-    if (names.length === 0) this.#push(verb, null, count());
+    if (names.length === 0) this.#push(verb, null, this.#subscriptions);
     for (const name of names) {
       if (isOn) own.add(name);
       else own.delete(name);
-      this.#push(verb, name, count());
+      this.#push(verb, name, this.#subscriptions);
     }
   }
 
@@ -235,12 +222,4 @@ export class SentinelConnection implements BufferHolder {
     this.#socket.write(this.#writer.take());
     if (this.#socket.writableLength > unsentBytesMax) this.#socket.destroy();
   }
-}
-
-function plainReplyTo(name: string, args: readonly string[]): Reply {
-  if (name === 'echo') return args[0] ?? '';
-  if (name === 'auth' || (name === 'client' && /^set(name|info)$/i.test(args[0] ?? ''))) return ok;
-  if (name === 'client' && /^id$/i.test(args[0] ?? '')) return 1;
-  if (name === 'command') return [];
-  return new ReplyError(`ERR unknown command '${name.slice(0, 128)}', this is the Sentinel port of a node`);
 }

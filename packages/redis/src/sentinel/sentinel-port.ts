@@ -59,7 +59,7 @@ export class SentinelPort {
       authenticator: backend.authenticator,
       view: (localHost) => {
         const runId = runIdOf(backend.sentinelAddress() ?? this.address);
-        return { ...this.#update(), lastMaster: this.#lastMaster, listedName, runId, localHost };
+        return { ...this.refresh(), lastMaster: this.#lastMaster, listedName, runId, localHost };
       },
       onName: (name) => names.add(name),
     };
@@ -85,11 +85,6 @@ export class SentinelPort {
     return Object.assign(new SentinelPort(createServer(), backend), { address });
   }
 
-  /** Announces what has changed. */
-  refresh(): void {
-    this.#update();
-  }
-
   /** Announces a successor first. The node must already be out of service. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
@@ -100,8 +95,8 @@ export class SentinelPort {
     clearTimeout(timer);
   }
 
-  /** Every reply goes through here, so no master is reported whose loss would not be announced. */
-  #update(): Topology {
+  /** Announces what has changed. Every reply goes through here, so no master is reported whose loss would not be announced. */
+  refresh(): Topology {
     const { master, sentinels } = this.#backend.topology();
     const before = this.#reported.master;
     const lost = before === undefined || before === master ? [] : [before];
