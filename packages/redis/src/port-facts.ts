@@ -14,7 +14,7 @@ export function portFacts(
   sessions: PortFacts['sessions'] = new Map(),
   tcpPort = (): number => 0,
 ): PortFacts {
-  const { shared, requests, report, publishElsewhere, health, isCutOff } = backend;
+  const { shared, requests, report } = backend;
   const { channels } = shared;
   const changes = new ChangeFeed(requests);
   const watcher = new Requester(requests, { ...localPrincipal('keyspace notifications'), role: 'read' });
@@ -24,21 +24,11 @@ export function portFacts(
     changes,
     keyEvents: new KeyEvents(channels, watcher, report, (id, revision) => requests.state.causeOf(id, revision)),
     tracking: new Tracking(changes, requests, report),
-    publishElsewhere,
-    health,
-    isCutOff,
+    backend,
     sessions,
     runId: randomBytes(20).toString('hex'),
     startedMs: performance.now(),
     ...statistics,
-    get tcpPort() {
-      return tcpPort();
-    },
-    get isReady() {
-      return backend.hasStarted();
-    },
-    get nowMs() {
-      return backend.timeMs;
-    },
+    tcpPort,
   };
 }

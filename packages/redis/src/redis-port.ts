@@ -13,7 +13,6 @@ import { movingPush, movingSeconds } from './connection/moving.ts';
 import { tooManyClients } from './connection/reserved-commands.ts';
 import { Dispatcher } from './execution/dispatcher.ts';
 import { valueBytesWithin } from './memory-limits.ts';
-import type { Publication } from './messages/channels.ts';
 import { portFacts } from './port-facts.ts';
 import { nullList } from './protocol/reply.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
@@ -74,7 +73,8 @@ export class RedisPort {
       subscriberCount: (publication) => backend.shared.counts.receivers(publication),
       info: (requester, args) => infoText(this.facts, requester, args),
     });
-    this.facts = portFacts(backend, statistics, this.#connections, () => this.#tcpPort);
+    const tcpPort = (): number => (server.address() as AddressInfo | null)?.port ?? 0;
+    this.facts = portFacts(backend, statistics, this.#connections, tcpPort);
     this.#waiters = new Waiters(backend.requests, this.facts.changes);
   }
 
@@ -105,11 +105,6 @@ export class RedisPort {
   static unbound(backend: RedisBackend, statistics: Statistics): RedisPort {
     return new RedisPort(createServer(), backend, statistics);
   }
-
-  readonly #publish = (publication: Publication): void => {
-    this.#backend.publishElsewhere(publication);
-    this.facts.channels.deliver(publication);
-  };
 
   /**
    * Ends the connections that there are now, after their replies. Clients that can move get time for it.
@@ -165,10 +160,6 @@ export class RedisPort {
     return receiving.length > 0 || this.#sockets.hasBacklog;
   }
 
-  get #tcpPort(): number {
-    return (this.#server.address() as AddressInfo | null)?.port ?? 0;
-  }
-
   accept(socket: Socket): void {
     const { meter } = this.facts;
     const open = this.#sockets.find(socket);
@@ -180,10 +171,8 @@ export class RedisPort {
     const connection = new Connection(id, socket, {
       slot: open?.slot,
       facts: this.facts,
-      authenticator: this.#backend.authenticator,
       dispatcher: this.#dispatcher,
       waiters: this.#waiters,
-      publish: this.#publish,
       requests: this.#backend.requests,
       flushSoon: this.#flushSoon,
       onClose: () => {

@@ -20,7 +20,7 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 2) throw wrongArity('ping');
   if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
   // Subscribers use PING as a keepalive, and messages need no quorum.
-  const health = session.subscriptions > 0 ? 'ready' : session.port.health();
+  const health = session.subscriptions > 0 ? 'ready' : session.port.backend.health();
   if (health === 'no_quorum') throw new ReplyError(noQuorum);
   if (health === 'not_ready') throw new ReplyError('LOADING this node is not ready');
   return args[1] ?? pong;

@@ -82,7 +82,7 @@ function publish({ port, requester, database }: ClientSession, args: readonly Bu
   const given = publicationIn(requester, database, args);
   // Copies: a message that waits would keep all the bytes that came with it.
   const publication = { ...given, channel: Buffer.from(given.channel), message: Buffer.from(given.message) };
-  port.publishElsewhere(publication);
+  port.backend.publishElsewhere(publication);
   const receivers = port.shared.counts.receivers(publication);
   port.channels.deliver(publication);
   return receivers;

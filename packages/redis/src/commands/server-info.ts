@@ -28,16 +28,16 @@ const sections: Readonly<Record<string, (port: PortFacts, gauges: Gauges) => Fie
     arch_bits: 64,
     process_id: process.pid,
     run_id: port.runId,
-    tcp_port: port.tcpPort,
-    server_time_usec: port.nowMs * 1_000,
+    tcp_port: port.tcpPort(),
+    server_time_usec: port.backend.timeMs * 1_000,
     uptime_in_seconds: secondsSince(port.startedMs),
     uptime_in_days: Math.floor(secondsSince(port.startedMs) / 86_400),
   }),
-  Health: (port) => ({ holdfast_health: port.health() }),
+  Health: (port) => ({ holdfast_health: port.backend.health() }),
   Clients: clientFields,
   Memory: memoryFields,
   Persistence: (port) => ({
-    loading: port.isReady ? 0 : 1,
+    loading: port.backend.hasStarted() ? 0 : 1,
     async_loading: 0,
     rdb_bgsave_in_progress: 0,
     aof_enabled: 1,
@@ -170,7 +170,7 @@ export function infoText(port: PortFacts, requester: Requester, args: readonly B
     isWanted(title, args) ? infoSection(title, fieldsOf(port, gauges)) : [],
   );
   const databases = wantsKeyspace(requester, args) && port.keyspace();
-  const logTimeMs = port.nowMs - requester.service.state.wallOffsetMs();
+  const logTimeMs = port.backend.timeMs - requester.service.state.wallOffsetMs();
   if (databases !== undefined) parts.push(infoSection('Keyspace', keyspaceFields(databases, logTimeMs)));
   return parts.join('\r\n');
 }

@@ -112,5 +112,5 @@ export const server: readonly ConnectionCommand[] = [
   { ...one, name: 'readwrite', arity: 1, run: cluster },
   { ...one, name: 'function', subcommandAccess: new Map([['flush', 'admin']]), arity: -2, run: functions },
   { ...one, name: 'role', arity: 1, run: role },
-  { ...one, name: 'time', arity: 1, run: ({ port }) => timeReply(port.nowMs) },
+  { ...one, name: 'time', arity: 1, run: ({ port }) => timeReply(port.backend.timeMs) },
 ];

@@ -64,9 +64,8 @@ export interface ClientSession extends TrackedClient {
 }
 
 /** What commands are told of the port. */
-export interface PortFacts
-  extends Pick<RedisBackend, 'health' | 'isCutOff' | 'publishElsewhere' | 'shared'>,
-    Statistics {
+export interface PortFacts extends Pick<RedisBackend, 'shared'>, Statistics {
+  readonly backend: RedisBackend;
   readonly channels: Channels;
   readonly changes: ChangeFeed;
   readonly keyEvents: KeyEvents;
@@ -74,10 +73,6 @@ export interface PortFacts
   readonly sessions: ReadonlyMap<number, ClientSession>;
   /** Random, of 40 hexadecimal digits: it changes with each start. */
   readonly runId: string;
-  readonly tcpPort: number;
+  readonly tcpPort: () => number;
   readonly startedMs: number;
-  /** Whether keys can be asked for. */
-  readonly isReady: boolean;
-  /** The time on the members' wall clocks. */
-  readonly nowMs: number;
 }

@@ -10,7 +10,6 @@ import { Abort } from '../execution/interruptions.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import { LateWrite, OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
 import { areReads, type Outcome, type Unit } from '../execution/unit.ts';
-import type { Publication } from '../messages/channels.ts';
 import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
 import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
@@ -26,7 +25,6 @@ export interface CommandRouterPorts {
   readonly requests: RequestService;
   readonly dispatcher: Dispatcher;
   readonly waiters: Waiters;
-  readonly publish: (publication: Publication) => void;
   /** Schedules a flush of the connection, which also resumes reading. */
   readonly wake: () => void;
   /** The node has closed the connection, or will after the pending replies. */
@@ -133,8 +131,8 @@ export class CommandRouter {
       return;
     }
     this.#session.lastCommand = command.name;
-    if (command.name === 'info') this.#knowsOutage = this.#session.port.isCutOff();
-    if (needsQuorum(command) && this.#session.port.isCutOff()) {
+    if (command.name === 'info') this.#knowsOutage = this.#session.port.backend.isCutOff();
+    if (needsQuorum(command) && this.#session.port.backend.isCutOff()) {
       this.#failAtOnce();
       return;
     }
@@ -178,13 +176,8 @@ export class CommandRouter {
   }
 
   #callOf(args: readonly Buffer[], command = executableOf(args[0] ?? Buffer.alloc(0))): Call {
-    return new Call(
-      this.#session.requester,
-      command,
-      args,
-      idsOfKeys(command, args, this.#session.database),
-      this.#session.database,
-    );
+    const { requester, database } = this.#session;
+    return new Call(requester, command, args, idsOfKeys(command, args, database), database);
   }
 
   #bind(call: Call, bound: Call['args'] | Promise<Call['args']> | undefined): void {
@@ -313,7 +306,11 @@ export class CommandRouter {
       const { reply, publications } = outcome;
       if (tracked !== undefined) tracked.outcome = outcome;
       done(reply);
-      if (publications !== undefined) for (const publication of publications) this.#ports.publish(publication);
+      if (publications === undefined) return;
+      for (const publication of publications) {
+        this.#session.port.backend.publishElsewhere(publication);
+        this.#session.port.channels.deliver(publication);
+      }
     };
     this.#pipeline.add({
       requester: this.#session.requester,

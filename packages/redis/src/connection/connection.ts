@@ -2,27 +2,18 @@
 
 import type { Socket } from 'node:net';
 import { isLoopback, Threshold } from '@holdfast/base';
-import {
-  type Authenticator,
-  type BufferHolder,
-  type ConnectionSlot,
-  type Principal,
-  Requester,
-  type RequestService,
-} from '@holdfast/frontend';
+import { type BufferHolder, type ConnectionSlot, type Principal, Requester } from '@holdfast/frontend';
 import type { Waiter } from '../blocking/waiter.ts';
-import type { Waiters } from '../blocking/waiters.ts';
-import type { Dispatcher } from '../execution/dispatcher.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
 import { timeoutMs } from '../execution/requests.ts';
-import { type Publication, subscriptionKinds } from '../messages/channels.ts';
+import { subscriptionKinds } from '../messages/channels.ts';
 import { readAheadBytes, requestBytesMax } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { argumentOverheadBytes, ProtocolError } from '../protocol/request-reader.ts';
 import type { ClientSession, PortFacts } from './client-session.ts';
 import { ClientSocket, unsentBytesMax } from './client-socket.ts';
-import { CommandRouter } from './command-router.ts';
+import { CommandRouter, type CommandRouterPorts } from './command-router.ts';
 import { Login } from './login.ts';
 import { RedisSender } from './redis-sender.ts';
 import { noAuth } from './refusal.ts';
@@ -48,15 +39,10 @@ const behindBytesMax = 32 * 1_048_576;
 /** What a pending command, a subscription or a watched key takes in memory besides its bytes, about. */
 const overheadBytes = 512;
 
-export interface ConnectionPorts {
+export interface ConnectionPorts extends Omit<CommandRouterPorts, 'wake' | 'isClosing'> {
   /** Undefined for a connection that uses no descriptor. */
   readonly slot: ConnectionSlot | undefined;
   readonly facts: PortFacts;
-  readonly authenticator: Authenticator;
-  readonly requests: RequestService;
-  readonly dispatcher: Dispatcher;
-  readonly waiters: Waiters;
-  readonly publish: (publication: Publication) => void;
   /** Calls `flush` when all that is ready now has been handled. */
   readonly flushSoon: (connection: Connection) => void;
   readonly onClose: () => void;
@@ -65,6 +51,7 @@ export interface ConnectionPorts {
 export class Connection implements ClientSession, BufferHolder {
   readonly listener = 'redis';
   readonly id: number;
+  readonly port: PortFacts;
   readonly address: string;
   readonly localAddress: string;
   readonly bornMs = performance.now();
@@ -100,6 +87,7 @@ export class Connection implements ClientSession, BufferHolder {
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
     this.id = id;
+    this.port = ports.facts;
     const wake = (): void => ports.flushSoon(this);
     this.sender = new RedisSender(ports.requests.clock, ports.requests.pauses);
     this.#socket = new ClientSocket(socket, this.sender, (sizeBytes) => this.#received(sizeBytes), wake);
@@ -113,9 +101,9 @@ export class Connection implements ClientSession, BufferHolder {
     this.isNear = isLoopback(socket.remoteAddress ?? '');
     const caller = { address: this.address, isLocal: this.isNear };
     const failIfCutOff = (): void => {
-      if (ports.facts.isCutOff()) this.destroy();
+      if (ports.facts.backend.isCutOff()) this.destroy();
     };
-    this.login = new Login(ports.authenticator, caller, () => this.destroy(), failIfCutOff);
+    this.login = new Login(this.port.backend.authenticator, caller, () => this.destroy(), failIfCutOff);
     ports.requests.resources.memory.addClient(this);
     if (this.principal !== undefined) return;
     const timer = ports.requests.clock.after(strangerMs, () => {
@@ -154,10 +142,6 @@ export class Connection implements ClientSession, BufferHolder {
       for (const some of names) for (const { length } of some) this.#names.sizeBytes += 2 * length;
     }
     return this.inputBytes + this.outputBytes + this.#names.sizeBytes + (this.tracker?.sizeBytes ?? 0);
-  }
-
-  get port(): PortFacts {
-    return this.#ports.facts;
   }
 
   get requester(): Requester {
