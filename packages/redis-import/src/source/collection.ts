@@ -1,15 +1,7 @@
 /** A hash, set, list or sorted set of the source, assembled from pages. */
 import { createHash } from 'node:crypto';
-import {
-  type CollectionKind,
-  type CollectionMember,
-  dataOfFields,
-  encodeArray,
-  isRequestError,
-  legacyLimits,
-  textOfBytes,
-} from '@holdfast/protocol';
-import { encodeField, encodeMember, encodeText, fieldNameOf } from '@holdfast/redis/values';
+import { type CollectionKind, type CollectionMember, isRequestError, legacyLimits } from '@holdfast/protocol';
+import { encodeField, encodeText, encodeValue, fieldNameOf } from '@holdfast/redis/values';
 
 /** As in the Redis port. Every lookup in a single value decodes all its members. */
 const inlineMembersMax = 128;
@@ -73,7 +65,7 @@ export class SourceCollection {
     if (this.kind === 'list' || this.kind === 'zset' || this.sizeBytes + this.size > legacyLimits.valueBytesMax)
       return undefined;
     try {
-      const data = this.kind === 'hash' ? this.#toMap() : this.#toArray();
+      const data = encodeValue(this.kind === 'hash' ? this.#sortedFields() : new Set(this.#names.sort()));
       return data.length <= legacyLimits.valueBytesMax ? data : undefined;
     } catch (error) {
       // The encoded value has too many items.
@@ -82,23 +74,19 @@ export class SourceCollection {
     }
   }
 
-  #toArray(): Uint8Array {
-    return encodeArray(this.#names.sort().map((name) => textOfBytes(bytesOf(name)) ?? bytesOf(name)));
-  }
-
-  #toMap(): Uint8Array {
+  #sortedFields(): Map<string, Uint8Array> {
     const fields = Array.from(
       this.#values,
       ([name, value]) => [fieldNameOf(bytesOf(name)), encodeText(bytesOf(value))] as const,
     );
-    return dataOfFields(new Map(fields.sort(([left], [right]) => (left < right ? -1 : 1))));
+    return new Map(fields.sort(([left], [right]) => (left < right ? -1 : 1)));
   }
 
   *members(): Generator<CollectionMember> {
     for (const text of this.#names) {
       const [name, value] = [bytesOf(text), this.#values.get(text) ?? ''];
       if (this.kind === 'hash') yield { name: encodeField(name), value: encodeText(bytesOf(value)), score: 0 };
-      else if (this.kind === 'set') yield { name: encodeMember(name), value: empty, score: 0 };
+      else if (this.kind === 'set') yield { name: encodeText(name), value: empty, score: 0 };
       else if (this.kind === 'list') yield { name: empty, value: encodeText(name), score: 0 };
       else yield { name, value: empty, score: Number(value.replace('inf', 'Infinity')) };
     }

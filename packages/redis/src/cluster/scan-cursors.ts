@@ -15,11 +15,10 @@ const cursorsPerNode = 2 ** 32;
 
 /** Maps the numbers that clients hold to positions. A node asks its peers about a number that it did not issue. */
 export class ScanCursors {
-  readonly #positions = new BoundedCache<number, ScanPosition>(
+  readonly cache = new BoundedCache<number, ScanPosition>(
     cacheBytesMax,
     ({ cursor }) => overheadBytes + (cursor?.length ?? 0),
   );
-  readonly cache = this.#positions;
   readonly #peers: Peers;
   readonly #first: number;
   #issued = 0;
@@ -33,16 +32,12 @@ export class ScanCursors {
   /** The number is odd if the scan has started over. */
   issue(position: ScanPosition, hasRestarted: boolean): number {
     const number = this.#first + ((2 * this.#issued++) % cursorsPerNode) + Number(hasRestarted);
-    this.#positions.set(number, position);
+    this.cache.set(number, position);
     return number;
   }
 
-  get(number: number): ScanPosition | undefined {
-    return this.#positions.get(number);
-  }
-
   async find(number: number): Promise<ScanPosition | undefined> {
-    const local = this.get(number);
+    const local = this.cache.get(number);
     if (local !== undefined || !Number.isSafeInteger(number)) return local;
     const [answer] = await this.#peers.askAll(['cursor', number]);
     return answer && { prefix: answer.integer('prefix'), cursor: answer.textOrNull('cursor') };

@@ -79,7 +79,7 @@ export class SharedState {
         this.scripts.clear();
         return [];
       case 'cursor': {
-        const position = this.cursors.get(fields.integer('cursor'));
+        const position = this.cursors.cache.get(fields.integer('cursor'));
         return position === undefined ? [] : [position.prefix, position.cursor];
       }
       case 'subscriptions':

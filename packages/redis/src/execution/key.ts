@@ -3,43 +3,26 @@ import { PagedValue } from '../values/paged-value.ts';
 import { EncodedValue, type Value } from '../values/value.ts';
 
 /** What is known of a key, and what is to become of it. */
-export interface Key {
+export class Key {
   /** Null: there is none; undefined: not read. */
   loaded: ViewedSession | null | undefined;
   /** Undefined: as read. */
   isPresent: boolean | undefined;
   value: Value | EncodedValue | PagedValue | undefined;
   /** See `MemoryUse.hold`. */
-  newBytes: number;
+  newBytes = 0;
   /** Stays set if the key is deleted afterwards. */
-  isValueChanged: boolean;
-  expiresAt: number | null;
-  areTimesChanged: boolean;
+  isValueChanged = false;
+  expiresAt: number | null = null;
+  areTimesChanged = false;
   /** It was deleted at some point. Whatever it holds afterwards is a new session. */
-  isEnded: boolean;
+  isEnded = false;
   /** A write found it missing, and that must be logged. */
-  isMissed: boolean;
+  isMissed = false;
   /** It is no longer the session that was read, and has none of its labels. */
-  isReplaced: boolean;
+  isReplaced = false;
   labels: Pick<SessionMetadata, 'user' | 'tags' | 'lifetimeMs'> | undefined;
   cause: ChangeCause | undefined;
-}
-
-export function newKey(): Key {
-  return {
-    loaded: undefined,
-    cause: undefined,
-    isPresent: undefined,
-    value: undefined,
-    newBytes: 0,
-    isValueChanged: false,
-    expiresAt: null,
-    areTimesChanged: false,
-    isEnded: false,
-    isMissed: false,
-    isReplaced: false,
-    labels: undefined,
-  };
 }
 
 /** Members count as what their table entries take. */

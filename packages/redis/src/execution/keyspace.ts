@@ -19,7 +19,7 @@ import {
   type ValueType,
 } from '../values/value.ts';
 import { type Abort, type Listing, ListingNeeded } from './interruptions.ts';
-import { copyOf, type Key, newKey, sizeOf, treesOf } from './key.ts';
+import { copyOf, Key, sizeOf, treesOf } from './key.ts';
 import { MemoryUse, type ValueLimits } from './memory-use.ts';
 import { type Plan, planOf } from './plan.ts';
 import { pastByteLimit, pastMemberLimit, wrongType } from './problems.ts';
@@ -338,7 +338,7 @@ export class Keyspace {
   #key(id: string): Key {
     let key = this.#keys.get(id);
     if (key === undefined) {
-      key = newKey();
+      key = new Key();
       this.#keys.set(id, key);
     }
     return key;

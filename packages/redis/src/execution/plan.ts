@@ -14,8 +14,8 @@ import {
 } from '@holdfast/protocol';
 import { changedMembers } from '../protocol/limits.ts';
 import { checkChange, PagedValue } from '../values/paged-value.ts';
-import { encodeString } from '../values/text-value.ts';
-import { EncodedValue, encodeMember, encodeValue, type Hash, type Members, noValue } from '../values/value.ts';
+import { encodeString, encodeText } from '../values/text-value.ts';
+import { EncodedValue, encodeValue, type Hash, type Members, noValue } from '../values/value.ts';
 import type { Key } from './key.ts';
 import { pastByteLimit, pastMemberLimit } from './problems.ts';
 
@@ -35,28 +35,26 @@ class ValueWriter {
   }
 
   /** Copies of a value share its memory until they are encoded, so this stops as soon as they cannot be logged. */
-  effectOf(value: NonNullable<Key['value']>, store: Store): Effect {
-    return this.#effectOf(value, (data) => {
-      this.#sizeBytes += data.length;
-      if (this.#sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-      return store(data);
-    });
+  #counted(data: Uint8Array): Uint8Array {
+    this.#sizeBytes += data.length;
+    if (this.#sizeBytes > limits.commandBytesMax) throw pastByteLimit();
+    return data;
   }
 
-  #effectOf(value: NonNullable<Key['value']>, store: Store): Effect {
+  effectOf(value: NonNullable<Key['value']>, store: Store): Effect {
     if (value instanceof PagedValue) {
       this.#count(value.changes.length);
       return this.#treeEffect(value.collection.kind, value.source, value.changes, store);
     }
     if (value instanceof Uint8Array || value instanceof EncodedValue || fitsInline(value, this.#pageBytes)) {
-      return store(encodeValue(value));
+      return store(this.#counted(encodeValue(value)));
     }
     this.#count(value.size);
     return this.#treeEffect(value instanceof Map ? 'hash' : 'set', null, changesToBuild(value), store);
   }
 
   #treeEffect(kind: CollectionKind, source: string | null, changes: readonly MemberChange[], store: Store): Effect {
-    return collectionEffect(store(encodeMemberChanges(changes)), kind, source, this.#pageBytes);
+    return collectionEffect(store(this.#counted(encodeMemberChanges(changes))), kind, source, this.#pageBytes);
   }
 
   #count(members: number): void {
@@ -80,7 +78,7 @@ function changesToBuild(inline: Hash | Members): MemberChange[] {
     checkChange({ type: 'put', name, value, score: 0 });
   return inline instanceof Map
     ? Array.from(inline, ([name, value]) => put(encodeString(name), value))
-    : Array.from(inline, (member) => put(encodeMember(Buffer.from(member, 'latin1')), noValue));
+    : Array.from(inline, (member) => put(encodeText(Buffer.from(member, 'latin1')), noValue));
 }
 
 /** @param pageBytes of new trees. A hash or set becomes one when it outgrows a page. */

@@ -11,9 +11,9 @@ const noOutput = new Uint8Array(0);
 export function readView<T extends object>(
   requester: Requester,
   read: (view: StateView) => T,
-  { stale = false, commands = 1 } = {},
+  { commands = 1 } = {},
 ): Promise<T> {
-  return requester.request({ type: 'view', stale, commands, history: requester.history, read });
+  return requester.request({ type: 'view', stale: false, commands, history: requester.history, read });
 }
 
 /** For writes that depend on no state. Resolves once they are applied. */

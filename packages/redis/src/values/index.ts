@@ -3,4 +3,4 @@ export { formatDouble } from '../protocol/doubles.ts';
 export { ReplyError } from '../protocol/reply.ts';
 export { databaseOf, databaseSign, databasesMax, fieldNameOf, fieldOf, idOf, keyOf, prefixesOf } from './ids.ts';
 export { decodeText, encodeText, textIn } from './text-value.ts';
-export { decodeField, decodeValue, encodeField, encodeMember, typeOf } from './value.ts';
+export { decodeField, decodeValue, encodeField, encodeValue, typeOf } from './value.ts';

@@ -12,7 +12,7 @@ import type {
 import { encodeSum } from './numbers.ts';
 import type { PagedValue } from './paged-value.ts';
 import { decodeText, encodeText } from './text-value.ts';
-import { decodeField, encodeField, encodeMember, noValue } from './value.ts';
+import { decodeField, encodeField, noValue } from './value.ts';
 
 /** As in Redis, a scan returns a small collection at once. */
 const scannedAtOnceMax = { members: 128, bytes: 65_536 };
@@ -122,14 +122,14 @@ export class PagedHash extends PagedByName<HashEntry> implements HashValue {
 
 export class PagedSet extends PagedByName<Buffer> implements SetValue {
   add(member: Buffer): boolean {
-    const name = encodeMember(member);
+    const name = encodeText(member);
     const isNew = !this.collection.has(name);
     if (isNew) this.key.apply({ type: 'put', name, value: noValue, score: 0 });
     return isNew;
   }
 
   protected nameOf(member: Buffer): Uint8Array {
-    return encodeMember(member);
+    return encodeText(member);
   }
 
   protected itemOf({ name }: CollectionMember): Buffer {

@@ -33,11 +33,6 @@ export function decodeField(name: Uint8Array): Buffer {
   return fieldOf(decodeText(name).toString());
 }
 
-/** The name of a set member in a tree. */
-export function encodeMember(member: Uint8Array): Uint8Array {
-  return encodeText(member);
-}
-
 /** What the first byte of the data tells. */
 export function typeOf(data: Uint8Array): ValueType {
   const token = data[0] ?? 0xc0;
