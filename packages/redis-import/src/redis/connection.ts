@@ -1,5 +1,6 @@
 /** A pipelined connection to Redis. It never reconnects, because that would silently lose tracked changes. */
 
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls, type SecureContext } from 'node:tls';
@@ -40,7 +41,6 @@ export class RedisConnection {
   readonly #options: ConnectionOptions;
   readonly #keepAlive: NodeJS.Timeout;
   #failure: Error | undefined;
-  #resolved = 0;
   #database = 0;
 
   private constructor(socket: Socket, address: string, options: ConnectionOptions) {
@@ -150,53 +150,43 @@ export class RedisConnection {
 
   #receive(chunk: Buffer): void {
     this.#reader.add(chunk);
+    let resolved = 0;
     try {
       for (let reply = this.#reader.next(); reply !== undefined; reply = this.#reader.next()) {
         if (reply instanceof Pushed) this.#options.onPush?.(reply.items);
-        else this.#waiting[this.#resolved++]?.resolve(reply);
+        else this.#waiting[resolved++]?.resolve(reply);
       }
     } catch (error) {
       this.#fail(problemOf(error));
     }
-    this.#waiting.splice(0, this.#resolved);
-    this.#resolved = 0;
+    this.#waiting.splice(0, resolved);
   }
 
   #fail(problem: string): void {
     this.#failure ??= new RedisUnavailable(this.address, problem);
     for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);
-    this.#resolved = 0;
     clearInterval(this.#keepAlive);
     this.#socket.destroy();
   }
 }
 
-function dial(
+async function dial(
   { host, port, isEncrypted }: RedisAddress,
   address: string,
   tls: SecureContext | undefined,
 ): Promise<Socket> {
-  return new Promise((resolve, reject) => {
-    const context = tls === undefined ? {} : { secureContext: tls };
-    const socket = isEncrypted
-      ? connectTls({ host, port, ...context, ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }) })
-      : connect({ host, port, noDelay: true });
-    const fail = (problem: string) => {
-      socket.destroy();
-      reject(new RedisUnavailable(address, problem));
-    };
-    const timer = setTimeout(() => fail('connection timed out'), connectTimeoutMs);
-    socket.once('error', (error) => {
-      clearTimeout(timer);
-      fail(problemOf(error));
-    });
-    socket.once(isEncrypted ? 'secureConnect' : 'connect', () => {
-      clearTimeout(timer);
-      socket.removeAllListeners('error');
-      socket.setTimeout(replyTimeoutMs);
-      resolve(socket);
-    });
-  });
+  const context = tls === undefined ? {} : { secureContext: tls };
+  const socket = isEncrypted
+    ? connectTls({ host, port, ...context, ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }) })
+    : connect({ host, port, noDelay: true });
+  const signal = AbortSignal.timeout(connectTimeoutMs);
+  try {
+    await once(socket, isEncrypted ? 'secureConnect' : 'connect', { signal });
+    return socket.setTimeout(replyTimeoutMs);
+  } catch (error) {
+    socket.destroy();
+    throw new RedisUnavailable(address, signal.aborted ? 'connection timed out' : problemOf(error));
+  }
 }
 
 function encode(commands: readonly RedisCommand[]): Buffer {
