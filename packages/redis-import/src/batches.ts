@@ -1,15 +1,15 @@
-/** Groups consecutive items into batches of at most `batchBytesMax`. A larger item is a batch of its own. */
-export function* batches<T>(items: readonly T[], batchBytesMax: number, sizeOf: (item: T) => number): Generator<T[]> {
+/** Groups consecutive items into batches of at most `sizeMax`, by default in items. A larger item is a batch of its own. */
+export function* batches<T>(items: readonly T[], sizeMax: number, sizeOf = (_item: T) => 1): Generator<T[]> {
   let batch: T[] = [];
-  let bytes = 0;
+  let total = 0;
   for (const item of items) {
-    const sizeBytes = sizeOf(item);
-    if (batch.length > 0 && bytes + sizeBytes > batchBytesMax) {
+    const size = sizeOf(item);
+    if (batch.length > 0 && total + size > sizeMax) {
       yield batch;
-      [batch, bytes] = [[], 0];
+      [batch, total] = [[], 0];
     }
     batch.push(item);
-    bytes += sizeBytes;
+    total += size;
   }
   if (batch.length > 0) yield batch;
 }

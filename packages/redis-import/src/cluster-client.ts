@@ -53,3 +53,9 @@ export async function ignoring<T>(code: FailureCode, request: Promise<T>): Promi
     throw error;
   }
 }
+
+/** Undefined if the session does not exist. */
+export function readSession<O extends 'get' | 'meta'>(client: ClusterClient, type: O, id: string) {
+  const request = { type, id, stale: false } as Extract<Request, { type: O }>;
+  return ignoring('NOT_FOUND', client.execute<O>(request, requestOptions));
+}

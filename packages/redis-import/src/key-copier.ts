@@ -1,11 +1,12 @@
 /** The pipeline from source to cluster: sequential reads feed concurrent writes. */
 
 import { isRequestError } from '@holdfast/protocol';
-import { idOf, ReplyError } from '@holdfast/redis/values';
+import { batches } from './batches.ts';
 import { ignoring } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
 import { pageSize } from './migration.ts';
 import { scanKeys } from './redis/scan.ts';
+import { tryIdOf } from './scope.ts';
 import { SourceCollection } from './source/collection.ts';
 import { collectionTooLarge, type SourceKey } from './source/key-reader.ts';
 import type { Source } from './source/source.ts';
@@ -38,12 +39,12 @@ export class KeyCopier {
 
   /** Copies changed keys, and deletes the copies of those that are gone. */
   copyChanged(database: number, keys: readonly Buffer[]): Promise<void> {
-    return this.#copy(database, slices(keys, pageSize), false, false);
+    return this.#copy(database, batches(keys, pageSize), false, false);
   }
 
   /** Like `copyChanged`, for keys whose deletion has passed the safety checks. */
   deleteMissing(database: number, keys: readonly Buffer[]): Promise<void> {
-    return this.#copy(database, slices(keys, pageSize), false, true);
+    return this.#copy(database, batches(keys, pageSize), false, true);
   }
 
   #copy(database: number, pages: Pages, isFirstCopy: boolean, isPlanned: boolean): Promise<void> {
@@ -74,7 +75,7 @@ export class KeyCopier {
           if (tracker.needsFullSync) batch = batch.filter(isPresent);
         }
         await this.#context.applicationWrites.poll();
-        yield* slices(batch, groupSize);
+        yield* batches(batch, groupSize);
       }
     }
   }
@@ -83,11 +84,8 @@ export class KeyCopier {
   async #write(database: number, found: SourceKey, isFirstCopy: boolean): Promise<void> {
     const { applicationWrites, outcomes, skipped } = this.#context;
     const { key, skipReason } = found;
-    let id: string;
-    try {
-      id = idOf(database, key);
-    } catch (error) {
-      if (!(error instanceof ReplyError)) throw error;
+    const id = tryIdOf(database, key);
+    if (id === undefined) {
       return skipped.set(database, key, isPresent(found) ? 'with a name of more than 32 KiB' : undefined);
     }
     const result = applicationWrites.has(id)
@@ -129,8 +127,4 @@ function refusalOf(error: unknown, { data }: SourceKey): { readonly reason: stri
 
 function isPresent({ data, skipReason }: SourceKey): boolean {
   return data !== undefined || skipReason !== undefined;
-}
-
-function* slices<T>(items: readonly T[], size: number): Generator<T[]> {
-  for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size);
 }

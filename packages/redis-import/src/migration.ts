@@ -28,6 +28,10 @@ export interface MigrationProgress {
   readonly idleSinceMs?: number;
 }
 
+export function startOf(phase: MigrationProgress['phase'], total?: number) {
+  return { phase, done: 0, total };
+}
+
 /** Keys per request. */
 export const pageSize = 1_000;
 /** Beyond this backlog of changed keys, a full sync replaces the list. */

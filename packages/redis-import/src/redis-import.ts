@@ -1,6 +1,6 @@
 /** Runs an import: connects, synchronizes until it is stopped, and reconnects after temporary failures. */
 import { invalid } from '@holdfast/protocol';
-import type { ClusterClient } from './cluster-client.ts';
+import { type ClusterClient, currentPosition } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
 import { KeyNotes } from './key-notes.ts';
 import { collectWarnings, follow, withRetries } from './migration.ts';
@@ -29,7 +29,7 @@ export async function runImport(client: ClusterClient, options: ImportOptions): 
   const { warnings, warn } = collectWarnings(options);
   // Fails within the client's own timeout if the cluster is unreachable, and gives the client the cluster's time.
   await client.execute<'stats'>({ type: 'stats' });
-  const applicationWrites = await ApplicationWrites.watch(client, scope, warn);
+  const applicationWrites = new ApplicationWrites(client, scope, warn, await currentPosition(client));
   const [lock, skipped] = [new ImportLock(client), new KeyNotes()];
   const outcomes = { created: 0, updated: 0, deleted: 0, unchanged: 0, kept: 0 };
   try {

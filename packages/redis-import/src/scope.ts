@@ -1,5 +1,5 @@
 import { invalid } from '@holdfast/protocol';
-import { databaseOf, databasesMax, keyOf } from '@holdfast/redis/values';
+import { databaseOf, databasesMax, idOf, keyOf, ReplyError } from '@holdfast/redis/values';
 
 /** The keys that an import or export selects. */
 export interface Scope {
@@ -44,6 +44,16 @@ export function keyWithin({ database, prefix }: Scope, id: string): Buffer | und
   if (Number.isNaN(own) || (database !== undefined && own !== database)) return undefined;
   const key = keyOf(own, id);
   return key?.subarray(0, prefix.length).equals(prefix) ? key : undefined;
+}
+
+/** Undefined for a key that is too long for the cluster. */
+export function tryIdOf(database: number, key: Buffer): string | undefined {
+  try {
+    return idOf(database, key);
+  } catch (error) {
+    if (error instanceof ReplyError) return undefined;
+    throw error;
+  }
 }
 
 /** Whether all keys of `inner` are among those of `outer`. */

@@ -1,6 +1,7 @@
 /** Compares the imported sessions with the source before a full sync writes anything, and refuses likely mistakes. */
 import { invalid, type ListItem } from '@holdfast/protocol';
 import { databaseOf } from '@holdfast/redis/values';
+import { batches } from './batches.ts';
 import { listSessions } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
 import { pageSize } from './migration.ts';
@@ -120,8 +121,7 @@ export class SyncPlanner {
   async #missingIn(database: number, keys: readonly Buffer[]): Promise<Buffer[]> {
     await this.#connection.select(database);
     const missing: Buffer[] = [];
-    for (let start = 0; start < keys.length; start += pageSize) {
-      const page = keys.slice(start, start + pageSize);
+    for (const page of batches(keys, pageSize)) {
       const counts = await this.#connection.callAll(page.map((key) => ['EXISTS', key]));
       missing.push(...page.filter((_, i) => counts[i] === 0));
     }

@@ -3,7 +3,7 @@ import { invalid } from '@holdfast/protocol';
 import { databasesMax } from '@holdfast/redis/values';
 import type { ImportContext } from './context.ts';
 import { KeyCopier } from './key-copier.ts';
-import { type MigrationProgress, pageSize, passesMax } from './migration.ts';
+import { pageSize, passesMax, startOf } from './migration.ts';
 import type { Ownership } from './ownership.ts';
 import { countKeys, inspectServer, type ServerState } from './redis/server.ts';
 import type { Source } from './source/source.ts';
@@ -21,9 +21,7 @@ export class Synchronizer {
   /** The databases in which to look for a changed key: invalidations do not name one. */
   readonly #databases = new Set<number>();
   #server: ServerState;
-  #phase: MigrationProgress['phase'] = 'copying';
-  #done = 0;
-  #total: number | undefined;
+  #progress = startOf('copying');
   #saved: { readonly atMs: number; readonly state: string } | undefined;
   upToDateAtMs: number | undefined;
 
@@ -34,7 +32,7 @@ export class Synchronizer {
     this.#server = source.server;
     const writer = new SessionWriter(context.client, source.reader, context.lock, ownership);
     this.#copier = new KeyCopier(context, source, writer, (count) => {
-      this.#done += count;
+      this.#progress.done += count;
       this.#reportProgress();
     });
   }
@@ -68,18 +66,17 @@ export class Synchronizer {
     skipped.reset();
     const counts = await this.#refreshDatabases();
     const selected = [...counts].filter(([database]) => this.#databases.has(database));
-    this.#phase = 'copying';
-    this.#done = 0;
-    this.#total = scope.prefix.length > 0 ? undefined : selected.reduce((sum, [, count]) => sum + count, 0);
+    const total = selected.reduce((sum, [, count]) => sum + count, 0);
+    this.#progress = startOf('copying', scope.prefix.length > 0 ? undefined : total);
     const imported = await new SyncPlanner(this.#context, connection, reader, this.#ownership).plan([...counts.keys()]);
     // Only now: a server that the planner refuses must not become a known source.
     await this.#checkpoint(true);
     for (const { database, missing } of imported) await this.#copier.deleteMissing(database, missing);
     for (const [database] of selected) await this.#copier.copyDatabase(database, imported.length === 0);
-    if (this.#done === 0 && this.upToDateAtMs === undefined) this.#reportNoMatch([...counts.keys()]);
+    if (this.#progress.done === 0 && this.upToDateAtMs === undefined) this.#reportNoMatch([...counts.keys()]);
     skipped.mayRepeat = true;
     this.upToDateAtMs = startedMs;
-    this.#phase = 'following';
+    this.#progress.phase = 'following';
   }
 
   async #copyChanges(): Promise<void> {
@@ -155,9 +152,7 @@ export class Synchronizer {
 
   #reportProgress(): void {
     this.#context.options.onProgress({
-      phase: this.#phase,
-      done: this.#done,
-      total: this.#total,
+      ...this.#progress,
       pending: this.#source.tracker.size,
       upToDateAtMs: this.upToDateAtMs,
     });

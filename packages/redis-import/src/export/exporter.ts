@@ -1,14 +1,13 @@
 /** Keeps one connected target in sync with the cluster: a full sync first, then the changes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { invalid } from '@holdfast/protocol';
-import { follow, type MigrationProgress, pageSize, passesMax } from '../migration.ts';
+import { follow, pageSize, passesMax, startOf } from '../migration.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
 import { countKeys } from '../redis/server.ts';
 import { databasesIn, isEverything } from '../scope.ts';
 import { ChangeFeed } from './change-feed.ts';
 import type { ExportContext } from './context.ts';
-import type { KeyWriter } from './key-writer.ts';
 import { SessionCopier } from './session-copier.ts';
 
 export interface SyncResult {
@@ -24,16 +23,14 @@ export class Exporter {
   readonly #connection: RedisConnection;
   readonly #copier: SessionCopier;
   readonly #feed: ChangeFeed;
-  #phase: MigrationProgress['phase'] = 'copying';
-  #done = 0;
-  #total: number | undefined;
+  #progress = startOf('copying');
   #upToDateAtMs: number | undefined;
 
-  constructor(context: ExportContext, connection: RedisConnection, writer: KeyWriter) {
+  constructor(context: ExportContext, connection: RedisConnection) {
     const { client, reader, scope } = context;
     this.#context = context;
     this.#connection = connection;
-    this.#copier = new SessionCopier(context, connection, writer, () => this.#step());
+    this.#copier = new SessionCopier(context, connection, () => this.#step());
     // Only a scope within one database can belong to a scoped token, which needs these filters.
     const filters = scope.database === undefined ? [{}] : reader.filters();
     this.#feed = new ChangeFeed(client, filters, (id) => reader.includes(id));
@@ -78,28 +75,30 @@ export class Exporter {
     const filled = [...(await countKeys(connection, scope.database))].filter(([database]) =>
       databasesIn(scope).includes(database),
     );
-    this.#begin('comparing', scope.prefix.length > 0 ? undefined : filled.reduce((sum, [, count]) => sum + count, 0));
+    const total = filled.reduce((sum, [, count]) => sum + count, 0);
+    this.#progress = startOf('comparing', scope.prefix.length > 0 ? undefined : total);
     for (const [database] of filled) {
       await connection.select(database);
       for await (const keys of scanKeys(connection, scope.prefix)) {
         await this.#step();
         await this.#copier.sweep(database, keys);
-        this.#done += keys.length;
+        this.#progress.done += keys.length;
       }
     }
 
-    this.#begin('copying', await reader.count());
+    this.#progress = startOf('copying', await reader.count());
     for await (const sessions of reader.list()) {
       await this.#step();
       await this.#copier.copy(sessions);
-      this.#done += sessions.length;
+      this.#progress.done += sessions.length;
     }
-    if (this.#done === 0 && options.prefix?.includes('*'))
+    if (this.#progress.done === 0 && options.prefix?.includes('*'))
       warn('no keys matched: --prefix is literal text, not a pattern');
-    else if (this.#done === 0 && !isEverything(scope)) warn('no keys matched: check the database and --prefix');
+    else if (this.#progress.done === 0 && !isEverything(scope))
+      warn('no keys matched: check the database and --prefix');
     for (const each of Object.values(notes)) each.mayRepeat = true;
     this.#upToDateAtMs = startedMs;
-    this.#phase = 'following';
+    this.#progress.phase = 'following';
   }
 
   async #copyChanges(): Promise<void> {
@@ -113,10 +112,6 @@ export class Exporter {
     await this.#checkTarget();
     if (!feed.needsFullSync) this.#upToDateAtMs = startedMs;
     this.#reportProgress();
-  }
-
-  #begin(phase: MigrationProgress['phase'], total: number | undefined): void {
-    [this.#phase, this.#done, this.#total] = [phase, 0, total];
   }
 
   /** Precedes each page of writes. */
@@ -144,9 +139,7 @@ export class Exporter {
 
   #reportProgress(): void {
     this.#context.options.onProgress({
-      phase: this.#phase,
-      done: this.#done,
-      total: this.#total,
+      ...this.#progress,
       pending: this.#feed.size,
       upToDateAtMs: this.#upToDateAtMs,
       idleSinceMs: this.#feed.idleSinceMs,

@@ -30,18 +30,12 @@ export class KeyWriter {
   readonly #prefix: Buffer;
   readonly #clock: RedisClock;
 
-  private constructor(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer) {
+  /** @param prefix of keys that the Redis user may write */
+  constructor(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer) {
     this.#connection = connection;
     this.#cluster = cluster;
     this.#prefix = prefix;
     this.#clock = new RedisClock(connection);
-  }
-
-  /** @param prefix of keys that the Redis user may write */
-  static async open(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer): Promise<KeyWriter> {
-    // Fails if it is denied: without the target's time, every expiry could be wrong.
-    await connection.call(['TIME']);
-    return new KeyWriter(connection, cluster, prefix);
   }
 
   async write(entries: readonly Entry[]): Promise<void> {

@@ -11,7 +11,6 @@ import { loadTls } from '../redis/tls.ts';
 import { databasesIn, isEverything, scopeOf } from '../scope.ts';
 import type { ExportContext } from './context.ts';
 import { Exporter, type SyncResult } from './exporter.ts';
-import { KeyWriter } from './key-writer.ts';
 import type { ExportOptions, ExportReport } from './options.ts';
 import { missingDatabase } from './session-copier.ts';
 import { SessionReader } from './session-reader.ts';
@@ -43,14 +42,15 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
     try {
       if ((await inspectServer(connection)).isReplica)
         throw new RedisUnavailable(connection.address, 'it is a replica', 'export to the primary');
-      const writer = await KeyWriter.open(connection, client, scope.prefix);
+      // Fails if it is denied: without the target's time, every expiry could be wrong.
+      await connection.call(['TIME']);
       await guard.check(connection);
       if (!hasStarted) {
         await checkTarget(context, connection);
         await reader.learnClusterTime();
         hasStarted = true;
       }
-      return await new Exporter(context, connection, writer).run();
+      return await new Exporter(context, connection).run();
     } finally {
       // Without a receipt, the next export only needs --replace.
       if (hasStarted) await guard.leaveReceipt(connection).catch(() => {});

@@ -4,9 +4,10 @@ import { invalid, type ListItem, type SessionMetadata } from '@holdfast/protocol
 import { databaseSign } from '@holdfast/redis/values';
 import { batches } from '../batches.ts';
 import type { RedisConnection } from '../redis/connection.ts';
+import { tryIdOf } from '../scope.ts';
 import type { Change } from './change-feed.ts';
 import type { ExportContext } from './context.ts';
-import type { Entry, KeyWriter } from './key-writer.ts';
+import { type Entry, KeyWriter } from './key-writer.ts';
 import { type Content, contentOf, hasLabels, valueOfPage } from './redis-value.ts';
 import type { MemberPage, RedisKey } from './session-reader.ts';
 
@@ -29,10 +30,10 @@ export class SessionCopier {
   readonly #onStep: () => Promise<void>;
 
   /** @param onStep called before each page of a large collection */
-  constructor(context: ExportContext, connection: RedisConnection, writer: KeyWriter, onStep: () => Promise<void>) {
+  constructor(context: ExportContext, connection: RedisConnection, onStep: () => Promise<void>) {
     this.#context = context;
     this.#connection = connection;
-    this.#writer = writer;
+    this.#writer = new KeyWriter(connection, context.client, context.scope.prefix);
     this.#onStep = onStep;
   }
 
@@ -71,7 +72,7 @@ export class SessionCopier {
     const { reader, outcomes, warn } = this.#context;
     const found = await Promise.all(
       keys.map(async (key): Promise<Located> => {
-        const id = reader.idOf({ database, key });
+        const id = tryIdOf(database, key);
         return { database, key, id: id ?? '', metadata: id === undefined ? undefined : await reader.metadata(id) };
       }),
     );

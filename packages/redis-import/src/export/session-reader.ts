@@ -9,9 +9,9 @@ import {
   RequestError,
   type SessionMetadata,
 } from '@holdfast/protocol';
-import { databaseOf, idOf, keyOf, prefixesOf, ReplyError, typeOf } from '@holdfast/redis/values';
-import { type ClusterClient, ignoring, listSessions, requestOptions } from '../cluster-client.ts';
-import { databasesIn, isEverything, keyWithin, type Scope } from '../scope.ts';
+import { databaseOf, idOf, keyOf, prefixesOf, typeOf } from '@holdfast/redis/values';
+import { type ClusterClient, ignoring, listSessions, readSession, requestOptions } from '../cluster-client.ts';
+import { databasesIn, isEverything, keyWithin, type Scope, tryIdOf } from '../scope.ts';
 
 export type MemberPage = Answers['read-members'];
 
@@ -57,17 +57,7 @@ export class SessionReader {
   keyOf(id: string): RedisKey | undefined {
     const database = databaseOf(id);
     const key = Number.isNaN(database) ? undefined : keyOf(database, id);
-    return key !== undefined && this.idOf({ database, key }) === id ? { database, key } : undefined;
-  }
-
-  /** Undefined for a key that is too long for the cluster. */
-  idOf({ database, key }: RedisKey): string | undefined {
-    try {
-      return idOf(database, key);
-    } catch (error) {
-      if (error instanceof ReplyError) return undefined;
-      throw error;
-    }
+    return key !== undefined && tryIdOf(database, key) === id ? { database, key } : undefined;
   }
 
   /** Disjoint filters that cover the scope. They may match other IDs too. */
@@ -108,16 +98,13 @@ export class SessionReader {
   }
 
   metadata(id: string): Promise<SessionMetadata | undefined> {
-    return ignoring('NOT_FOUND', this.#client.execute<'meta'>({ type: 'meta', id, stale: false }, requestOptions));
+    return readSession(this.#client, 'meta', id);
   }
 
   /** One session as `list` would return it. */
   async get(id: string, metadata: SessionMetadata): Promise<ListItem | undefined> {
     try {
-      return await ignoring(
-        'NOT_FOUND',
-        this.#client.execute<'get'>({ type: 'get', id, stale: false }, requestOptions),
-      );
+      return await readSession(this.#client, 'get', id);
     } catch (error) {
       if (isRequestError(error) && error.code === 'TOO_LARGE') return { id, data: null, metadata };
       throw error;

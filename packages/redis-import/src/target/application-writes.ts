@@ -35,15 +35,11 @@ export class ApplicationWrites {
   /** Describes the first application write during this run. */
   change: string | undefined;
 
-  private constructor(client: ClusterClient, scope: Scope, warn: (message: string) => void, position: EventPlace) {
+  constructor(client: ClusterClient, scope: Scope, warn: (message: string) => void, position: EventPlace) {
     this.#client = client;
     this.#scope = scope;
     this.#warn = warn;
     this.position = position;
-  }
-
-  static async watch(client: ClusterClient, scope: Scope, warn: (message: string) => void): Promise<ApplicationWrites> {
-    return new ApplicationWrites(client, scope, warn, await currentPosition(client));
   }
 
   /** Whether an application wrote or deleted this session during this run, as of the last `poll`. */

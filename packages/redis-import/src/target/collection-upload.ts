@@ -15,13 +15,13 @@ const stagingTtlMs = 120_000;
 
 /**
  * @param destination called right before the last step
- * @throws {RequestError} CONFLICT if the destination is not at the expected revision
+ * @returns false if the destination is not at the expected revision
  */
 export async function uploadCollection(
   client: ClusterClient,
   collection: SourceCollection,
   destination: () => Destination,
-): Promise<void> {
+): Promise<boolean> {
   const stagingId = `${databaseSign}import-staging:${randomUUID()}`;
   let base: Load['base'] = null;
   let members: CollectionMember[] = [];
@@ -48,8 +48,10 @@ export async function uploadCollection(
       sizeBytes += memberBytes;
     }
     await send(destination());
+    return true;
   } catch (error) {
     if (base !== null) await client.execute<'delete'>({ type: 'delete', ids: [stagingId] }).catch(() => {});
+    if (isRequestError(error) && error.code === 'CONFLICT') return false;
     if (!isRequestError(error) || error.code !== 'NOT_FOUND') throw error;
     throw new RequestError({ code: 'NOT_READY', problem: 'a partly copied collection expired or was deleted' });
   }

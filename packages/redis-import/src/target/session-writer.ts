@@ -8,7 +8,7 @@ import {
   storeCommand,
   type TxnOperation,
 } from '@holdfast/protocol';
-import { type ClusterClient, ignoring, requestOptions } from '../cluster-client.ts';
+import { type ClusterClient, ignoring, readSession, requestOptions } from '../cluster-client.ts';
 import type { Outcome } from '../options.ts';
 import type { Ownership } from '../ownership.ts';
 import { SourceCollection } from '../source/collection.ts';
@@ -51,15 +51,11 @@ export class SessionWriter {
 
   /** Undefined if the session is gone, or too large. A read of a large one counts too. */
   #read(id: string): Promise<Session | undefined> {
-    const read = this.#client.execute<'get'>({ type: 'get', id, stale: false }, requestOptions);
-    return ignoring('TOO_LARGE', ignoring('NOT_FOUND', read));
+    return ignoring('TOO_LARGE', readSession(this.#client, 'get', id));
   }
 
   async #reconcile(id: string, key: SourceKey, mayCreate: boolean): Promise<WriteResult> {
-    const metadata = await ignoring(
-      'NOT_FOUND',
-      this.#client.execute<'meta'>({ type: 'meta', id, stale: false }, requestOptions),
-    );
+    const metadata = await readSession(this.#client, 'meta', id);
     if (metadata === undefined) return mayCreate ? this.#create(id, key) : 'absent';
     const marker = markerOf(metadata);
     if (marker === undefined) return 'kept';
@@ -111,16 +107,10 @@ export class SessionWriter {
   /** False if the session is not at this revision. */
   async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
     const { content } = data;
-    const upload = uploadCollection(this.#client, data, () => {
+    return uploadCollection(this.#client, data, () => {
       this.#lock.assertHeld();
       return { id, ifRevision, ...this.#attributes(id, content, expiresAt) };
     });
-    return (
-      (await ignoring(
-        'CONFLICT',
-        upload.then(() => true),
-      )) ?? false
-    );
   }
 
   /** Undefined if the key is missing, skipped or expired. */
