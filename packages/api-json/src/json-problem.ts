@@ -33,19 +33,12 @@ export function findJsonProblem(text: string): JsonProblem | undefined {
         ? `expected ${expected}, but the input ended`
         : `expected ${expected}, found ${shown(text, at)}`,
   });
-  const takeString = (): boolean => {
-    skip(stringStart);
-    if (text[at] !== '"') return false;
-    at += 1;
-    return true;
-  };
+  const takeString = (): boolean => skip(stringStart) && skip(/"/y);
   const key = (): JsonProblem | undefined => {
     if (text[at] !== '"') return fail('a key in double quotes');
     if (!takeString()) return fail('the rest of the string');
     skip(whitespace);
-    if (text[at] !== ':') return fail('a colon');
-    at += 1;
-    return undefined;
+    return skip(/:/y) ? undefined : fail('a colon');
   };
 
   for (;;) {
@@ -78,8 +71,7 @@ export function findJsonProblem(text: string): JsonProblem | undefined {
         open.pop();
         continue;
       }
-      if (text[at] !== ',') return fail(`a comma or ${close}`);
-      at += 1;
+      if (!skip(/,/y)) return fail(`a comma or ${close}`);
       skip(whitespace);
       const problem = close === '}' ? key() : undefined;
       if (problem !== undefined) return problem;

@@ -17,44 +17,27 @@ export function checkShape(object: JsonObject, shape: Shape, place: string): voi
     const value = object[name];
     if (value === undefined) {
       if (!key.endsWith('?')) throw invalid(`${place} is missing "${name}"`, `add the required field "${name}"`);
-    } else if (!isOf(value, kind)) {
-      throw invalid(`"${name}" of ${place} is not ${described[kind]}`, `use ${described[kind]}`);
+    } else if (!kinds[kind].accepts(value)) {
+      throw invalid(`"${name}" of ${place} is not ${kinds[kind].name}`, `use ${kinds[kind].name}`);
     }
   }
 }
 
-const described: Readonly<Record<Kind, string>> = {
-  text: 'text',
-  number: 'a number',
-  boolean: 'true or false',
-  texts: 'an array of strings',
-  object: 'an object',
-  'user limit': '{"sessions": number, "whenFull": "reject" or "drop-oldest"}',
-  any: 'a value',
+const kinds: Readonly<Record<Kind, { readonly name: string; readonly accepts: (value: unknown) => boolean }>> = {
+  text: { name: 'text', accepts: (value) => typeof value === 'string' },
+  number: { name: 'a number', accepts: (value) => typeof value === 'number' },
+  boolean: { name: 'true or false', accepts: (value) => typeof value === 'boolean' },
+  texts: { name: 'an array of strings', accepts: (value) => Array.isArray(value) && value.every(kinds.text.accepts) },
+  object: { name: 'an object', accepts: isObject },
+  'user limit': {
+    name: '{"sessions": number, "whenFull": "reject" or "drop-oldest"}',
+    accepts: (value) =>
+      isObject(value) &&
+      typeof value.sessions === 'number' &&
+      (value.whenFull === 'reject' || value.whenFull === 'drop-oldest'),
+  },
+  any: { name: 'a value', accepts: () => true },
 };
-
-function isOf(value: unknown, kind: Kind): boolean {
-  switch (kind) {
-    case 'text':
-      return typeof value === 'string';
-    case 'number':
-      return typeof value === 'number';
-    case 'boolean':
-      return typeof value === 'boolean';
-    case 'texts':
-      return Array.isArray(value) && value.every((text) => typeof text === 'string');
-    case 'object':
-      return isObject(value);
-    case 'user limit':
-      return (
-        isObject(value) &&
-        typeof value.sessions === 'number' &&
-        (value.whenFull === 'reject' || value.whenFull === 'drop-oldest')
-      );
-    case 'any':
-      return true;
-  }
-}
 
 function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
