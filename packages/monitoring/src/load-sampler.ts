@@ -17,22 +17,28 @@ const refusals: readonly FailureCode[] = ['OVERLOADED', 'INTERNAL'];
 const timeouts: readonly FailureCode[] = ['OUTCOME_UNKNOWN', 'TIMEOUT'];
 
 /** Running totals. */
-interface Sample {
-  readonly atMs: number;
-  readonly idleMs: number;
-  readonly cpuMs: number | undefined;
-  readonly slowExecutionMs: number;
-  readonly abortedScripts: number;
-  readonly disconnectedClients: number;
-  readonly connectionsRejected: number;
-  readonly writesDone: number;
-  readonly writesRefused: number;
-  readonly writesTimedOut: number;
-  readonly writesMs: number;
-  readonly requestsShed: number;
-  readonly leaderChanges: number;
-  readonly redisCommands: number;
+function sampleOf(meters: Meters, clock: Clock) {
+  const { requests, eventLoop, memory, connections } = meters;
+  const failed = (codes: readonly FailureCode[]) => codes.reduce((sum, code) => sum + requests.failedWrites(code), 0);
+  return {
+    atMs: clock.monotonicMs(),
+    idleMs: eventLoop.idleMs(),
+    cpuMs: clock.cpuMs?.(),
+    slowExecutionMs: requests.slowLog.slowExecutionMs,
+    abortedScripts: requests.slowLog.abortedScripts,
+    disconnectedClients: memory.disconnectedClients,
+    connectionsRejected: [...connections.listeners.values()].reduce((sum, { rejected }) => sum + rejected, 0),
+    writesDone: requests.done.writes,
+    writesRefused: failed(refusals),
+    writesTimedOut: failed(timeouts),
+    writesMs: requests.writes.sumMs,
+    requestsShed: requests.shedRequests,
+    leaderChanges: meters.leaderChanges,
+    redisCommands: meters.redis.commandsTotal,
+  };
 }
+
+type Sample = Readonly<ReturnType<typeof sampleOf>>;
 
 /** Derives the facts about a node's recent load from its meters, and logs aborted scripts. */
 export class LoadSampler {
@@ -56,7 +62,7 @@ export class LoadSampler {
   sample(): void {
     const { requests, eventLoop, logSyncs } = this.#meters;
     const { slowLog, traffic } = requests;
-    const now = this.#totals();
+    const now = sampleOf(this.#meters, this.#clock);
     if (this.#samples.push(now) > LONG_WINDOW + 1) this.#samples.shift();
     const [minuteAgo = now] = this.#samples;
     const before = this.#samples.at(-1 - SHORT_WINDOW) ?? minuteAgo;
@@ -94,27 +100,6 @@ export class LoadSampler {
     const last = this.#samples.at(-2) ?? now;
     this.#meters.redis.commandsPerSecond =
       (1_000 * (now.redisCommands - last.redisCommands)) / (now.atMs - last.atMs || 1);
-  }
-
-  #totals(): Sample {
-    const { requests, eventLoop, memory, connections } = this.#meters;
-    const failed = (codes: readonly FailureCode[]) => codes.reduce((sum, code) => sum + requests.failedWrites(code), 0);
-    return {
-      atMs: this.#clock.monotonicMs(),
-      idleMs: eventLoop.idleMs(),
-      cpuMs: this.#clock.cpuMs?.(),
-      slowExecutionMs: requests.slowLog.slowExecutionMs,
-      abortedScripts: requests.slowLog.abortedScripts,
-      disconnectedClients: memory.disconnectedClients,
-      connectionsRejected: [...connections.listeners.values()].reduce((sum, { rejected }) => sum + rejected, 0),
-      writesDone: requests.done.writes,
-      writesRefused: failed(refusals),
-      writesTimedOut: failed(timeouts),
-      writesMs: requests.writes.sumMs,
-      requestsShed: requests.shedRequests,
-      leaderChanges: this.#meters.leaderChanges,
-      redisCommands: this.#meters.redis.commandsTotal,
-    };
   }
 
   #logAborted({ atMs, abortedScripts }: Sample): void {

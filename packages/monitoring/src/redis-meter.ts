@@ -27,23 +27,19 @@ export class RedisMeter {
   evictedKeys = 0;
   receivedBytes = 0;
   sentBytes = 0;
-  readonly #commands = new Map<string, CommandStats>();
+  readonly commands = new Map<string, CommandStats>();
 
   /** @param name from the command table, never from a client: it becomes a metric label */
   statsOf(name: string): CommandStats {
-    let stats = this.#commands.get(name);
+    let stats = this.commands.get(name);
     if (stats === undefined) {
       stats = new CommandStats(name);
-      this.#commands.set(name, stats);
+      this.commands.set(name, stats);
     }
     return stats;
   }
 
-  get commands(): ReadonlyMap<string, CommandStats> {
-    return this.#commands;
-  }
-
   get commandsTotal(): number {
-    return [...this.#commands.values()].reduce((sum, { calls }) => sum + calls, 0);
+    return [...this.commands.values()].reduce((sum, { calls }) => sum + calls, 0);
   }
 }
