@@ -1,7 +1,6 @@
 import type { Gauges, Meters } from '@holdfast/monitoring';
-import { type Metric as ClientMetric, Registry } from 'prom-client';
+import { type Metric as ClientMetric, prometheusContentType, Registry } from 'prom-client';
 import type { Route } from '../exchange/route.ts';
-import type { Look } from './metric.ts';
 import { nodeMetrics } from './node-metrics.ts';
 
 export interface MetricsBackend {
@@ -16,37 +15,27 @@ export function metrics(backend: MetricsBackend): Route {
     method: 'GET',
     path: '/metrics',
     access: 'anyone',
-    answer: async () => ({ status: 200, headers: { 'content-type': page.contentType }, body: await page.text() }),
+    answer: async () => ({ status: 200, headers: { 'content-type': prometheusContentType }, body: await page.text() }),
   };
 }
 
 /** What a node knows of itself, as Prometheus reads it. */
 export class MetricsPage {
   readonly #backend: MetricsBackend;
-  readonly #registry = new Registry();
-  #look: Look;
 
   constructor(backend: MetricsBackend) {
     this.#backend = backend;
-    this.#look = this.#lookAround();
-    for (const { name, help, type, read } of nodeMetrics) {
-      // All that is asked of a metric to print it. Those of the library keep values of their own, and ours are in the meters.
-      const printed = { name, get: async () => ({ name, help, type, values: read(this.#look) }) };
-      this.#registry.registerMetric(printed as unknown as ClientMetric);
-    }
-  }
-
-  get contentType(): string {
-    return this.#registry.contentType;
   }
 
   text(): Promise<string> {
     // Once for all metrics: they are of one moment.
-    this.#look = this.#lookAround();
-    return this.#registry.metrics();
-  }
-
-  #lookAround(): Look {
-    return { meters: this.#backend.meters, gauges: this.#backend.gauges() };
+    const look = { meters: this.#backend.meters, gauges: this.#backend.gauges() };
+    const registry = new Registry();
+    for (const { name, help, type, read } of nodeMetrics) {
+      // All that is asked of a metric to print it. Those of the library keep values of their own, and ours are in the meters.
+      const printed = { name, get: async () => ({ name, help, type, values: read(look) }) };
+      registry.registerMetric(printed as unknown as ClientMetric);
+    }
+    return registry.metrics();
   }
 }

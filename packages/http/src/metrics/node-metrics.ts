@@ -1,5 +1,5 @@
 /** All that `/metrics` tells. Names are used in rules and dashboards: none may change. */
-import { type BackupStatus, isStalled } from '@holdfast/protocol';
+import { isStalled } from '@holdfast/protocol';
 import { healthMetrics } from './health-metrics.ts';
 import { counter, gauge, histogram, type Metric, metric, nodeGauge, sample } from './metric.ts';
 import { redisMetrics } from './redis-metrics.ts';
@@ -23,11 +23,7 @@ const requests: readonly Metric[] = [
   counter(
     'holdfast_requests_total',
     'Client requests completed by this node, by operation and outcome (ok or an error code).',
-    (meters) =>
-      meters.requests.counts().map(({ operation, outcome, count }) => ({
-        value: count,
-        labels: { operation, outcome },
-      })),
+    (meters) => meters.requests.counts().flatMap(({ count, ...labels }) => sample(count, labels)),
   ),
   counter(
     'holdfast_requests_shed_total',
@@ -47,12 +43,8 @@ const requests: readonly Metric[] = [
   histogram(
     'holdfast_write_part_duration_seconds',
     'Latency of writes sent to the leader, by phase: waiting (queueing), network, disk (quorum fsync) and applying.',
-    ({ writeParts: { waiting, network, disk, applying } }) => [
-      [{ part: 'waiting' }, waiting],
-      [{ part: 'network' }, network],
-      [{ part: 'disk' }, disk],
-      [{ part: 'applying' }, applying],
-    ],
+    ({ writeParts }) =>
+      (['waiting', 'network', 'disk', 'applying'] as const).map((part) => [{ part }, writeParts[part]]),
   ),
   gauge('holdfast_requests_open', 'Requests in flight.', ({ openRequests }) => openRequests),
   gauge('holdfast_client_connections', 'Open native and Redis client connections.', ({ clients }) => clients),
@@ -175,16 +167,17 @@ const backups: readonly Metric[] = [
   gauge(
     'holdfast_backup_failed',
     '1 if the last backup attempt on this node failed. holdfast status shows the cause.',
-    ({ backup }) => ofBackup(backup, ({ problem }) => problem !== null),
+    ({ backup }) => backup && backup.problem !== null,
   ),
-  gauge('holdfast_backup_running', '1 while a backup is running on this node.', ({ backup }) =>
-    ofBackup(backup, ({ runningMs }) => runningMs !== null),
+  gauge(
+    'holdfast_backup_running',
+    '1 while a backup is running on this node.',
+    ({ backup }) => backup && backup.runningMs !== null,
   ),
   nodeGauge(
     'holdfast_backup_stalled',
     '1 if the running backup has made no progress for 5 minutes.',
-    ({ gauges: { member, process } }) =>
-      member === undefined ? [] : sample(ofBackup(member.backup, (backup) => isStalled(backup, process.wallMs))),
+    ({ gauges: { member, process } }) => member?.backup && isStalled(member.backup, process.wallMs),
   ),
 ];
 
@@ -242,8 +235,4 @@ export const nodeMetrics: readonly Metric[] = [
 
 function seconds(ms: number | null | undefined): number | undefined {
   return ms === null || ms === undefined ? undefined : ms / 1_000;
-}
-
-function ofBackup(backup: BackupStatus | null, isSo: (backup: BackupStatus) => boolean): boolean | undefined {
-  return backup === null ? undefined : isSo(backup);
 }
