@@ -13,6 +13,7 @@ import { ClientBuffers } from './client-buffers.ts';
 import { whenEnded } from './ending.ts';
 import { reconnectAnswer } from './event-source.ts';
 import { MeteredRequester } from './metered-requester.ts';
+import { refused } from './refusal.ts';
 import type { Method } from './route.ts';
 import type { Router } from './router.ts';
 
@@ -151,12 +152,8 @@ async function send(request: IncomingMessage, response: ServerResponse, answer: 
 }
 
 function notThere(path: string): Answer {
-  return problem(
-    404,
-    'NOT_FOUND',
-    `no endpoint matches ${path}`,
-    `${hintAt(path)}see GET /v1/openapi.json for the available endpoints`,
-  );
+  const hint = `${hintAt(path)}see GET /v1/openapi.json for the available endpoints`;
+  return json({ error: { code: 'NOT_FOUND', message: `no endpoint matches ${path}`, hint, retryable: false } }, 404);
 }
 
 /** Ids that a URL does not bring here as they are. */
@@ -166,15 +163,8 @@ function hintAt(path: string): string {
 }
 
 function notTaken(method: string, methods: readonly Method[]): Answer {
-  const answer = problem(
-    405,
-    'VALIDATION',
-    `method ${method} is not allowed for this endpoint`,
-    `use ${methods.join(' or ')}`,
+  const answer = failed(
+    refused(405, `method ${method} is not allowed for this endpoint`, `use ${methods.join(' or ')}`),
   );
   return { ...answer, headers: { ...answer.headers, allow: methods.join(', ') } };
-}
-
-function problem(status: number, code: string, message: string, hint: string): Answer {
-  return json({ error: { code, message, hint, retryable: false } }, status);
 }

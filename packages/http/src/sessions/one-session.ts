@@ -1,7 +1,6 @@
 /** What can be asked of one session. */
 
-import { membersDocument, metadataDocument } from '@holdfast/api-json';
-import type { Requester } from '@holdfast/frontend';
+import { membersDocument } from '@holdfast/api-json';
 import {
   type FieldChanges,
   type IncrementSettings,
@@ -16,7 +15,7 @@ import { type Operation, operation } from '../api/operation.ts';
 import { choice, flag, integer, text, texts } from '../api/parameter.ts';
 import { json } from '../exchange/answer.ts';
 import { save } from './save.ts';
-import { changedAnswer, sessionAnswer, wallOffsetOf, withRevision } from './session-answer.ts';
+import { changedAnswer, sessionAnswer } from './session-answer.ts';
 import { userLimitOf } from './user-limit.ts';
 
 const path = '/v1/sessions/{id}';
@@ -134,7 +133,9 @@ export const oneSession: readonly Operation[] = [
     isRepeatable: true,
     answers: changed,
     async run({ requester, id, body, options }) {
-      return changedAnswer(requester, id, await touch(requester, id, { ...body, ...options }));
+      const metadata = await requester.touch(id, { ...body, ...options });
+      if (metadata === undefined) throw new RequestError({ code: 'NOT_FOUND', id });
+      return changedAnswer(requester, id, metadata);
     },
   }),
   operation({
@@ -160,10 +161,7 @@ export const oneSession: readonly Operation[] = [
     async run({ requester, id, body: { field, ...settings }, options }) {
       const command = incrementCommand(id, field, settings);
       const { value, metadata } = await requester.execute<'increment'>(command, options);
-      return withRevision(
-        json({ id, field, value, metadata: metadataDocument(metadata, wallOffsetOf(requester)) }),
-        metadata,
-      );
+      return changedAnswer(requester, id, metadata, { field, value });
     },
   }),
   operation({
@@ -193,9 +191,3 @@ export const oneSession: readonly Operation[] = [
       sessionAnswer(await requester.execute<'take'>({ type: 'take', id }, options), asked),
   }),
 ];
-
-async function touch(requester: Requester, id: string, options: Parameters<Requester['touch']>[1]) {
-  const metadata = await requester.touch(id, options);
-  if (metadata !== undefined) return metadata;
-  throw new RequestError({ code: 'NOT_FOUND', id });
-}

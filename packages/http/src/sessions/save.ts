@@ -1,9 +1,8 @@
-import { metadataDocument } from '@holdfast/api-json';
 import { type ConflictPolicy, type FieldChanges, invalid, type UserLimit } from '@holdfast/protocol';
 import { fields } from '../api/content.ts';
 import { operation } from '../api/operation.ts';
 import { json } from '../exchange/answer.ts';
-import { wallOffsetOf, withRevision } from './session-answer.ts';
+import { changedAnswer } from './session-answer.ts';
 
 interface Save extends FieldChanges {
   readonly baseRevision: number;
@@ -50,10 +49,7 @@ export const save = operation({
       },
     );
     if (metadata === null) return json({ id, saved: false, conflicts, metadata });
-    return withRevision(
-      json({ id, saved: true, conflicts, metadata: metadataDocument(metadata, wallOffsetOf(requester)) }),
-      metadata,
-    );
+    return changedAnswer(requester, id, metadata, { saved: true, conflicts });
   },
 });
 

@@ -1,6 +1,6 @@
 /** How one session is answered. */
 
-import { itemDocument, sessionDocument } from '@holdfast/api-json';
+import { metadataDocument, sessionDocument } from '@holdfast/api-json';
 import type { Requester } from '@holdfast/frontend';
 import { decodeStored, type Session, type SessionMetadata } from '@holdfast/protocol';
 import { etagOf } from '../api/conditions.ts';
@@ -18,11 +18,12 @@ export function sessionAnswer(session: Session, { headers, requester }: Asked): 
 }
 
 /** After a change, or without the data. */
-export function changedAnswer(requester: Requester, id: string, metadata: SessionMetadata): Answer {
-  return withRevision(json(itemDocument({ id, metadata }, wallOffsetOf(requester))), metadata);
+export function changedAnswer(requester: Requester, id: string, metadata: SessionMetadata, details?: object): Answer {
+  const document = { id, ...details, metadata: metadataDocument(metadata, wallOffsetOf(requester)) };
+  return withRevision(json(document), metadata);
 }
 
-export function withRevision(answer: Answer, { revision }: SessionMetadata): Answer {
+function withRevision(answer: Answer, { revision }: SessionMetadata): Answer {
   return { ...answer, headers: { ...answer.headers, etag: etagOf(revision) } };
 }
 
