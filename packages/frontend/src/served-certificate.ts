@@ -17,7 +17,7 @@ export class ServedCertificate {
   readonly #files: CertificateFiles;
   readonly #port: Port;
   readonly #report: Logger;
-  #certificate: Certificate;
+  current: Certificate;
   #told: string | undefined;
   /** What the last look found: one of the two files may have been written at that moment. */
   #suspected: string | undefined;
@@ -25,7 +25,7 @@ export class ServedCertificate {
   private constructor(files: CertificateFiles, certificate: Certificate, port: Port, report: Logger) {
     this.#files = files;
     this.#port = port;
-    this.#certificate = certificate;
+    this.current = certificate;
     this.#report = report;
     // A member must start all the same: sessions do not depend on who trusts this port.
     this.#tell(certificate.problemAt(Date.now()));
@@ -49,16 +49,8 @@ export class ServedCertificate {
     return new ServedCertificate(both, await Certificate.read(both), port, report);
   }
 
-  get pem(): Certificate['pem'] {
-    return this.#certificate.pem;
-  }
-
   get validity(): Certificate['validity'] {
-    return this.#certificate.validity;
-  }
-
-  isFor(name: string): boolean {
-    return this.#certificate.isFor(name);
+    return this.current.validity;
   }
 
   /** Looks at the files again and again, until the server is closed. */
@@ -78,11 +70,11 @@ export class ServedCertificate {
   async #look(server: Server): Promise<void> {
     try {
       const found = await Certificate.read(this.#files);
-      const isNew = !found.equals(this.#certificate);
+      const isNew = !found.equals(this.current);
       const problem = found.problemAt(Date.now());
       if (isNew && problem === undefined) {
         server.setSecureContext(found.pem);
-        this.#certificate = found;
+        this.current = found;
         this.#report('info', `the certificate in ${this.#files.certificateFile} was renewed`);
       }
       this.#suspected = undefined;

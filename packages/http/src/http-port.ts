@@ -68,7 +68,7 @@ export class HttpPort {
     const door: Door = {
       authenticator: backend.authenticator,
       // Whom the certificate names has been asked under that name before: no page can bind it to this address.
-      isOwnName: (name) => names.has(name) || certificate?.isFor(name) === true,
+      isOwnName: (name) => names.has(name) || certificate?.current.isFor(name) === true,
       isEncrypted: certificate !== undefined,
     };
     const routes = [...probes(backend), metrics(backend), ...clusterRoutes(backend), ...sessionRoutes(backend)];
@@ -120,7 +120,7 @@ function createServerFor(certificate: ServedCertificate | undefined, slots: List
       : createTlsServer({
           ...options,
           handshakeTimeout: HEAD_TIMEOUT_MS,
-          ...certificate.pem,
+          ...certificate.current.pem,
         });
   server.on('connection', () => {
     if (slots.open > slots.max * CROWDED_SHARE) server.closeIdleConnections();

@@ -86,7 +86,7 @@ export class RedisPort {
     const server =
       certificate === undefined
         ? createServer(options)
-        : createTlsServer({ ...options, ...certificate.pem, handshakeTimeout: handshakeTimeoutMs });
+        : createTlsServer({ ...options, ...certificate.current.pem, handshakeTimeout: handshakeTimeoutMs });
     const port = new RedisPort(server, backend, statistics, certificate !== undefined);
     port.certificate = certificate;
     port.#idBase = randomInt(1, 1e6) * 1e9;

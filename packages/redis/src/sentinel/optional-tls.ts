@@ -10,7 +10,7 @@ type Accept = (socket: Socket) => void;
 
 /** Serves TLS and plaintext on one port: some clients have a single TLS setting for Sentinel and master, others two. */
 export function withOptionalTls(certificate: ServedCertificate, accept: Accept): Accept {
-  let { pem } = certificate;
+  let { pem } = certificate.current;
   const tls = createServer({ ...pem, handshakeTimeout: handshakeTimeoutMs }, accept);
   tls.on('tlsClientError', (_error, socket) => socket.destroy());
   return (socket) => {
@@ -22,8 +22,8 @@ export function withOptionalTls(certificate: ServedCertificate, accept: Accept):
         socket.resume();
         return;
       }
-      if (pem !== certificate.pem) {
-        pem = certificate.pem;
+      if (pem !== certificate.current.pem) {
+        pem = certificate.current.pem;
         tls.setSecureContext(pem);
       }
       tls.emit('connection', socket);
