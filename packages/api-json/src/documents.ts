@@ -4,7 +4,7 @@
  */
 
 import { formatTime } from '@holdfast/base';
-import type { Session, SessionMetadata, TxnAnswer, TxnCommand, TxnOperation } from '@holdfast/protocol';
+import type { Session, SessionEvent, SessionMetadata, TxnAnswer, TxnCommand, TxnOperation } from '@holdfast/protocol';
 
 type Item = Pick<Session, 'id' | 'metadata'>;
 
@@ -33,13 +33,8 @@ export function sessionDocument({ id, metadata }: Item, data: unknown, wallOffse
 }
 
 /** What happened to a session; `data` only of one that has ended. */
-interface Event {
-  readonly type: string;
-  readonly id: string;
-  readonly revision: number;
+interface Event extends Omit<SessionEvent, 'order' | 'data'> {
   readonly next: string;
-  readonly timeMs: number;
-  readonly metadata: SessionMetadata;
   readonly data?: unknown;
 }
 

@@ -1,12 +1,5 @@
 import type { Gauges, Meters, RedisMeter } from '@holdfast/monitoring';
-
-export interface DatabaseTotals {
-  readonly count: number;
-  /** Keys with an expiry. */
-  readonly expiring: number;
-  /** Mean of their expiry times; 0 if there are none. */
-  readonly meanExpiresAt: number;
-}
+import type { GroupTotals } from '@holdfast/protocol';
 
 /** The sources of INFO. None needs a quorum. */
 export interface Statistics {
@@ -16,5 +9,5 @@ export interface Statistics {
   /** Resolves when the local replica has counted its keys, or cannot. */
   readonly countKeys: () => Promise<unknown>;
   /** Its non-empty databases, by number. Until they are counted, it starts the count and returns undefined. */
-  readonly keyspace: () => ReadonlyMap<number, DatabaseTotals> | undefined;
+  readonly keyspace: () => ReadonlyMap<number, GroupTotals> | undefined;
 }

@@ -4,11 +4,11 @@ import { release } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Requester } from '@holdfast/frontend';
 import type { Gauges } from '@holdfast/monitoring';
+import type { GroupTotals } from '@holdfast/protocol';
 import type { ClientSession, PortFacts } from '../connection/client-session.ts';
 import type { SubscriptionKind } from '../messages/channels.ts';
 import { type Reply, VerbatimText } from '../protocol/reply.ts';
 import { redisVersion } from '../protocol/version.ts';
-import type { DatabaseTotals } from '../statistics.ts';
 import { databasesMax } from '../values/ids.ts';
 
 /**
@@ -175,7 +175,7 @@ export function infoText(port: PortFacts, requester: Requester, args: readonly B
   return parts.join('\r\n');
 }
 
-function keyspaceFields(databases: ReadonlyMap<number, DatabaseTotals>, nowMs: number): Fields {
+function keyspaceFields(databases: ReadonlyMap<number, GroupTotals>, nowMs: number): Fields {
   const fields: Record<string, string> = {};
   for (let database = 0; database < databasesMax; database += 1) {
     const totals = databases.get(database);
