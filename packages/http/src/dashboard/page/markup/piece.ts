@@ -15,3 +15,7 @@ export type Child = Piece | string | null | false;
 export function piece(tag: string, attributes: Piece['attributes'] = {}, ...children: readonly Child[]): Piece {
   return { tag, attributes, children };
 }
+
+export function button(label: string, onclick: (event: Event) => unknown, attributes?: Piece['attributes']): Piece {
+  return piece('button', { type: 'button', ...attributes, onclick }, label);
+}

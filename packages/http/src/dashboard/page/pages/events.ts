@@ -2,7 +2,7 @@ import { type Refusal, refusalOf } from '../feeds/ask.ts';
 import { documents } from '../feeds/documents.ts';
 import type { SessionEvent } from '../feeds/sessions.ts';
 import { exactTime, time } from '../markup/figures.ts';
-import { piece } from '../markup/piece.ts';
+import { button, piece } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
@@ -32,6 +32,10 @@ export function eventsPage(conditions: URLSearchParams): Page {
 
   const serves = () => {
     refusal = undefined;
+  };
+  const togglePause = () => {
+    isPaused = !isPaused;
+    redraw();
   };
   const follow = async () => {
     while (!end.signal.aborted) {
@@ -67,18 +71,7 @@ export function eventsPage(conditions: URLSearchParams): Page {
           'div',
           { class: 'above' },
           piece('p', {}, 'Live session changes, newest first. TTL refreshes are not shown.'),
-          piece(
-            'button',
-            {
-              type: 'button',
-              'aria-pressed': isPaused ? 'true' : 'false',
-              onclick: () => {
-                isPaused = !isPaused;
-                redraw();
-              },
-            },
-            'Pause',
-          ),
+          button('Pause', togglePause, { 'aria-pressed': `${isPaused}` }),
         ),
         refusal !== undefined && refused(refusal),
         shown.length === 0

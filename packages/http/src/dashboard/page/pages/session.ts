@@ -2,9 +2,9 @@ import { type Refusal, refusalOf } from '../feeds/ask.ts';
 import { deleteSession, type MemberPage, readData, readMembers, readMetadata } from '../feeds/sessions.ts';
 import { bytes, duration, exactTime, many } from '../markup/figures.ts';
 import { notice } from '../markup/notice.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { button, type Child, piece } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
-import { askToLogOut } from '../parts/log-out.ts';
+import { logOutButton } from '../parts/log-out.ts';
 import { members } from '../parts/members.ts';
 import { panel } from '../parts/panel.ts';
 import { question } from '../parts/question.ts';
@@ -86,18 +86,16 @@ function concealed(reveal: () => unknown): Child {
     'div',
     { class: 'above' },
     piece('p', {}, 'Session data may be sensitive. Viewing it can count as an access.'),
-    piece('button', { type: 'button', onclick: reveal }, 'Show data'),
+    button('Show data', reveal),
   );
 }
 
 function actions(user: string | null, remove: () => unknown, load: () => unknown): Child {
-  const logOut = async () => (await askToLogOut(user ?? '')) && load();
   return piece(
     'div',
     { class: 'buttons' },
-    piece('button', { type: 'button', class: 'danger', onclick: remove }, 'Delete this session'),
-    user !== null &&
-      piece('button', { type: 'button', class: 'danger', onclick: logOut }, `Log out ${user} everywhere`),
+    button('Delete this session', remove, { class: 'danger' }),
+    user !== null && logOutButton(user, load),
   );
 }
 

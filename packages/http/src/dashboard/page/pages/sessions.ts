@@ -1,9 +1,9 @@
 import { type Refusal, refusalOf } from '../feeds/ask.ts';
 import { findSessions, type SessionItem, type SessionPage } from '../feeds/sessions.ts';
 import { bytes, count, duration, exactTime, many } from '../markup/figures.ts';
-import { piece } from '../markup/piece.ts';
+import { button, piece } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
-import { askToLogOut } from '../parts/log-out.ts';
+import { logOutButton } from '../parts/log-out.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
 import { type Row, table } from '../parts/table.ts';
@@ -62,13 +62,7 @@ export function sessionsPage(conditions: URLSearchParams): Page {
           { role: 'status' },
           isAsking ? 'Searching…' : refusal === undefined ? found(items.length, cursor) : '',
         ),
-        user !== null &&
-          items.length > 0 &&
-          piece(
-            'button',
-            { type: 'button', class: 'danger', onclick: async () => (await askToLogOut(user)) && load(null) },
-            `Log out ${user} everywhere`,
-          ),
+        user !== null && items.length > 0 && logOutButton(user, () => load(null)),
       ),
       items.length > 0 &&
         piece(
@@ -80,8 +74,7 @@ export function sessionsPage(conditions: URLSearchParams): Page {
             items.map((item) => rowOf(item, nowMs)),
           ),
         ),
-      cursor !== null &&
-        piece('button', { type: 'button', disabled: isAsking, onclick: () => load(cursor) }, 'Show more'),
+      cursor !== null && button('Show more', () => load(cursor), { disabled: isAsking }),
     ],
   };
 }

@@ -1,7 +1,7 @@
 import type { SlowEntry, SlowLogPage, SlowPhases, SlowReason } from '@holdfast/protocol';
 import { ask, type Refusal, refusalOf } from '../feeds/ask.ts';
 import { bytes, count, exactTime, millis, time } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { button, type Child, piece } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 import { panel } from '../parts/panel.ts';
 import { refused } from '../parts/refused.ts';
@@ -61,16 +61,14 @@ export function slowLogPage(conditions: URLSearchParams): Page {
         'div',
         { class: 'above' },
         piece('p', { role: 'status' }, page === undefined ? '' : statusOf(page)),
-        piece('button', { type: 'button', onclick: () => load(limit) }, 'Refresh'),
+        button('Refresh', () => load(limit)),
       ),
       ...sections.map(([reason, title, meaning]) => {
         const rows = page?.entries.filter((entry) => entry.reason === reason).map((entry) => rowOf(entry, nowMs));
         const body = rows?.length === 0 ? piece('p', {}, 'None.') : rows !== undefined && table(title, columns, rows);
         return panel(title, piece('p', { class: 'below' }, meaning), piece('div', { class: 'slow' }, body));
       }),
-      page !== undefined &&
-        page.total > page.entries.length &&
-        piece('button', { type: 'button', onclick: () => load(4 * limit) }, 'Show more'),
+      page !== undefined && page.total > page.entries.length && button('Show more', () => load(4 * limit)),
     ],
   };
 }

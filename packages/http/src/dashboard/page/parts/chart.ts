@@ -1,5 +1,5 @@
 import { time } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { button, type Child, piece } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
 
 const WIDTH = 240;
@@ -14,20 +14,16 @@ let rangeMinutes = 10;
 
 /** Buttons that choose the time range of all charts. */
 export function rangeChoice(): Child {
-  const button = (minutes: number) => {
+  const choice = (minutes: number) => {
     const onclick = () => {
       rangeMinutes = minutes;
       looked.clear();
       redraw();
     };
-    return piece(
-      'button',
-      { type: 'button', 'aria-pressed': `${minutes === rangeMinutes}`, onclick },
-      `${minutes} min`,
-    );
+    return button(`${minutes} min`, onclick, { 'aria-pressed': `${minutes === rangeMinutes}` });
   };
   const attributes = { class: 'buttons range', role: 'group', 'aria-label': 'Time range' };
-  return piece('div', attributes, 'Time range', ...rangesMinutes.map(button));
+  return piece('div', attributes, 'Time range', ...rangesMinutes.map(choice));
 }
 
 interface Samples {

@@ -1,5 +1,5 @@
 import { notice } from '../markup/notice.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { button, type Child, piece } from '../markup/piece.ts';
 
 /** A command for a terminal, ready to copy. */
 export function command(text: string): Child {
@@ -7,11 +7,7 @@ export function command(text: string): Child {
     'div',
     { class: 'command' },
     piece('code', { tabindex: 0 }, text),
-    piece(
-      'button',
-      { type: 'button', 'aria-label': `Copy: ${text}`, onclick: (event: Event) => copy(event, text) },
-      'Copy',
-    ),
+    button('Copy', (event) => copy(event, text), { 'aria-label': `Copy: ${text}` }),
   );
 }
 

@@ -2,10 +2,15 @@ import { notDone } from '../feeds/ask.ts';
 import { logOut } from '../feeds/sessions.ts';
 import { many } from '../markup/figures.ts';
 import { notice } from '../markup/notice.ts';
+import { button, type Child } from '../markup/piece.ts';
 import { question } from './question.ts';
 
+export function logOutButton(user: string, onDone: () => unknown): Child {
+  return button(`Log out ${user} everywhere`, async () => (await askToLogOut(user)) && onDone(), { class: 'danger' });
+}
+
 /** Logs a user out everywhere, once that was confirmed. Resolves to whether it was done. */
-export async function askToLogOut(user: string): Promise<boolean> {
+async function askToLogOut(user: string): Promise<boolean> {
   const isMeant = await question({
     title: `Log out ${user} everywhere?`,
     text: 'All of this user’s sessions will be deleted. This cannot be undone.',

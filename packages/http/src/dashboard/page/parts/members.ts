@@ -1,6 +1,6 @@
 import type { MemberPage } from '../feeds/sessions.ts';
 import { many } from '../markup/figures.ts';
-import { type Child, piece } from '../markup/piece.ts';
+import { button, type Child, piece } from '../markup/piece.ts';
 import { table } from './table.ts';
 
 const charactersMax = 1_000;
@@ -19,8 +19,6 @@ export function members(
     isFigure: name === 'score',
   }));
   const rows = items.map((item, i) => ({ key: String(i), cells: Object.values(item).map(cellOf) }));
-  const button = (label: string, disabled: boolean, to: readonly number[]): Child =>
-    piece('button', { type: 'button', disabled, onclick: () => show(to) }, label);
   return piece(
     'div',
     { class: 'members' },
@@ -31,8 +29,8 @@ export function members(
       piece(
         'div',
         { class: 'buttons' },
-        button('Previous', offset === 0, offsets.slice(0, -1)),
-        button('Next', nextOffset === null, [...offsets, nextOffset ?? 0]),
+        button('Previous', () => show(offsets.slice(0, -1)), { disabled: offset === 0 }),
+        button('Next', () => show([...offsets, nextOffset ?? 0]), { disabled: nextOffset === null }),
       ),
     ),
     table('Members', columns, rows),
