@@ -9,8 +9,8 @@ import {
   type StorageBootPorts,
   type Stored,
 } from '@holdfast/replica';
-import { type DataDirectory, type NodeRecord, settleRecovery } from '@holdfast/storage';
-import { defaultHostLimits, type Host } from '@holdfast/transport';
+import { type NodeRecord, settleRecovery } from '@holdfast/storage';
+import { defaultHostLimits } from '@holdfast/transport';
 import { ClientDoor } from './clients/client-door.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
@@ -19,6 +19,7 @@ import { refuseOldMembers } from './membership/old-releases.ts';
 import type { Platform } from './platform.ts';
 import type { EmbeddedNode, NodeLife } from './running-node.ts';
 import { fetchLostState } from './snapshots/lost-state.ts';
+import type { StartContext } from './start/context.ts';
 import { createMember } from './start/create-member.ts';
 import { isEngineDamage, startRepairing } from './start/engine-repair.ts';
 import { identify } from './start/identify.ts';
@@ -164,16 +165,14 @@ async function start(
   const told = await replacement.toldLoss();
   const isRefused = known !== undefined && told !== undefined;
   const current = isRefused ? await replacement.replace(known, told, host, address) : known;
-  const identified = await identify(platform, config, current, host, address, directory, copyGuard, (waiting) =>
-    door.explain(waiting),
-  );
+  const context = { platform, config, directory, copyGuard, host, address, door };
+  const identified = await identify(context, current);
   door.explain(undefined);
   // Founders have just reached each other under the current protocol IDs.
   if (!identified.hasLog && identified.founders === undefined)
     await refuseOldMembers({ host, clock }, identified, false);
-  const open = (record: NodeRecord) => openStored(ports, record, directory, { ...config, clock, host });
   const beganMs = clock.monotonicMs();
-  const { record, stored } = await openOrReplace(open, identified, directory, replacement, host, address);
+  const { record, stored } = await openOrReplace(context, ports, identified, replacement);
   config.log('info', 'opened the log and the storage engine', {
     tookMs: Math.round(clock.monotonicMs() - beganMs),
   });
@@ -186,19 +185,7 @@ async function start(
     config.log('warn', 'failed to save the member list', { problem: String(error) }),
   );
   opened.push(() => knownMembers.settled());
-  const member = createMember(
-    platform,
-    config,
-    record,
-    host,
-    door,
-    address,
-    ports,
-    stored,
-    knownMembers,
-    gateways,
-    copyGuard,
-  );
+  const member = createMember(context, record, ports, stored, knownMembers, gateways);
   gateways.member = member;
   // What it had is gone with it: until another life begins, the node is starting.
   opened.push(() => {
@@ -256,12 +243,9 @@ async function start(
   };
 }
 
-async function openStored(
-  ports: StorageBootPorts,
-  record: NodeRecord,
-  directory: DataDirectory,
-  peers: Parameters<typeof fetchLostState>[0],
-): Promise<Stored> {
+async function openStored(context: StartContext, ports: StorageBootPorts, record: NodeRecord): Promise<Stored> {
+  const { platform, config, directory, host } = context;
+  const peers = { ...config, clock: platform.clock, host };
   if (!record.hasLog) {
     await createLog(ports, record);
     await directory.writeNode(withLog(record));
@@ -279,23 +263,21 @@ function withLog({ founders: _, ...record }: NodeRecord): NodeRecord {
 
 /** Opens what the node keeps; if that is lost, it takes its own place in the cluster under a new id. */
 async function openOrReplace(
-  open: (record: NodeRecord) => Promise<Stored>,
+  context: StartContext,
+  ports: StorageBootPorts,
   record: NodeRecord,
-  directory: DataDirectory,
   replacement: SelfReplacement,
-  host: Host,
-  address: string,
 ): Promise<{ readonly record: NodeRecord; readonly stored: Stored }> {
   try {
-    const stored = await open(record);
+    const stored = await openStored(context, ports, record);
     await replacement.cancel();
     return { record: withLog(record), stored };
   } catch (error) {
     const loss = lossShownBy(error);
     if (loss === undefined) throw error;
-    const granted = await replacement.replace(record, loss, host, address);
+    const granted = await replacement.replace(record, loss, context.host, context.address);
     const renewed = { ...granted, bootCounter: granted.bootCounter + 1 };
-    await directory.writeNode(renewed);
-    return { record: withLog(renewed), stored: await open(renewed) };
+    await context.directory.writeNode(renewed);
+    return { record: withLog(renewed), stored: await openStored(context, ports, renewed) };
   }
 }

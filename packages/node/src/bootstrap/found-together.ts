@@ -3,11 +3,10 @@
 import { invalid } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
 import type { Agreement, DataDirectory, NodeRecord } from '@holdfast/storage';
-import type { Host } from '@holdfast/transport';
-import { defaults, type NodeConfig } from '../config.ts';
+import { defaults } from '../config.ts';
 import type { JoinReply } from '../membership/join-protocol.ts';
-import type { Platform } from '../platform.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
+import type { StartContext } from '../start/context.ts';
 import { findPlace } from './find-place.ts';
 import { openFoundingDoor } from './founding-door.ts';
 import { checkExpect } from './mistakes.ts';
@@ -17,7 +16,7 @@ import { type Candidate, isSame } from './rules.ts';
 const JOIN_ATTEMPT_MS = 10_000;
 
 /** What a record says of the cluster and of the node's place in it. */
-type Place = Pick<
+export type Place = Pick<
   NodeRecord,
   'clusterId' | 'epoch' | 'nodeId' | 'shards' | 'members' | 'configurationIndex' | 'founders'
 >;
@@ -28,15 +27,14 @@ type Place = Pick<
  * @throws {RequestError} VALIDATION, NOT_AUTHORISED, NOT_READY when the signal aborts
  */
 export async function foundTogether(
-  { clock, placesOf, randomBytes, instruments }: Platform,
-  config: NodeConfig & { readonly expect: number; readonly onWaiting: (waiting: string) => void },
-  host: Host,
+  { platform, config, directory, host, door }: StartContext,
+  expect: number,
   own: Pick<Candidate, 'name' | 'nonce' | 'address'>,
-  directory: DataDirectory,
   join: (addresses: readonly string[], timeoutMs: number) => Promise<JoinReply>,
   keep: (place: Place) => Promise<NodeRecord>,
 ): Promise<NodeRecord> {
-  const { expect, join: names, token, log, signal, shards = defaults.shards } = config;
+  const { clock, placesOf, randomBytes, instruments } = platform;
+  const { join: names, token, log, signal, shards = defaults.shards } = config;
   checkExpect(expect, names);
   const { peerId } = host;
   const kept = await directory.readAgreement();
@@ -63,10 +61,10 @@ export async function foundTogether(
     propose: () => ({ clusterId: Buffer.from(randomBytes(8)).toString('hex'), shards }),
     join: (places) => join(places, JOIN_ATTEMPT_MS),
     log,
-    onWaiting: config.onWaiting,
+    onWaiting: (waiting) => door.explain(waiting),
     signal,
   });
-  const record = await keep('founders' in found ? placeIn(found, self) : placeOf(found));
+  const record = await keep('founders' in found ? placeIn(found, self) : found);
   standing = { clusterId: qualifiedClusterId(record) };
   await directory.writeAgreement(null);
   return record;
@@ -77,10 +75,6 @@ function placeIn({ clusterId, shards, founders }: Agreement, self: Candidate): P
   if (nodeId === undefined) throw new Error('this node is not a member of its own bootstrap agreement');
   const members = founders.map(({ nodeId, peerId, address, name }) => ({ nodeId, peerId, address, name }));
   return { clusterId, nodeId, shards, members, configurationIndex: 1, founders };
-}
-
-function placeOf({ clusterId, epoch, nodeId, shards, members, configurationIndex }: JoinReply): Place {
-  return { clusterId, epoch, nodeId, shards, members, configurationIndex };
 }
 
 /** Others may rely on its word: a cluster of its own would be a second one. */

@@ -1,31 +1,24 @@
 /** What a member is made of: from settings, and from what the disk holds. */
-import type { CopyGuard, DiskSpaceOptions, StorageBootPorts, Stored } from '@holdfast/replica';
+import type { DiskSpaceOptions, StorageBootPorts, Stored } from '@holdfast/replica';
 import { Ballast, ballastSizeBytes, logSegmentSizeBytes, type NodeRecord, readKeyFile } from '@holdfast/storage';
-import type { Host } from '@holdfast/transport';
-import type { ClientDoor } from '../clients/client-door.ts';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Gateways } from '../gateways/gateways.ts';
 import { Member } from '../member.ts';
 import { addressesIn, type KnownMembers } from '../membership/known-members.ts';
-import type { Platform } from '../platform.ts';
 import { processFacts } from '../status/process-facts.ts';
 import { version } from '../version.ts';
+import type { StartContext } from './context.ts';
 
 /** With the memory backend, a deletion frees memory only after it has filled the event log and been compacted. */
 const DELETION_RESERVE_BYTES = 48 * 1_048_576;
 
 export function createMember(
-  platform: Platform,
-  config: NodeConfig,
+  { platform, config, copyGuard, host, address, door }: StartContext,
   record: NodeRecord,
-  host: Host,
-  door: ClientDoor,
-  address: string,
   ports: StorageBootPorts,
   stored: Stored,
   knownMembers: KnownMembers,
   gateways: Gateways,
-  copyGuard: CopyGuard,
 ): Member {
   const { clusterId, epoch = 0, nodeId, nonce, name, bootCounter } = record;
   const { encryptionKeyFile } = config;

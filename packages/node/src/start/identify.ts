@@ -1,32 +1,22 @@
 /** Who a node is, and which cluster is its own. */
 
 import { RequestError } from '@holdfast/protocol';
-import type { CopyGuard } from '@holdfast/replica';
-import { checkBackend, type DataDirectory, type NodeRecord } from '@holdfast/storage';
-import type { Host } from '@holdfast/transport';
-import { foundTogether, refuseToFoundAlone } from '../bootstrap/found-together.ts';
-import { defaults, type NodeConfig } from '../config.ts';
+import { checkBackend, type NodeRecord } from '@holdfast/storage';
+import { foundTogether, type Place, refuseToFoundAlone } from '../bootstrap/found-together.ts';
+import { defaults } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
 import { whoIsAt } from '../membership/who-is-there.ts';
-import type { Platform } from '../platform.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from '../recovery/epoch.ts';
 import { refuseRivalRecovery } from '../recovery/rivals.ts';
+import type { StartContext } from './context.ts';
 import { backendName } from './start-checks.ts';
 
 const JOIN_TIMEOUT_MS = 30_000;
 const FOUNDER_ID = 1;
 
 /** Who this node is: as kept, or newly founded, or as the cluster it joins tells. Kept durably before Raft starts. */
-export async function identify(
-  platform: Platform,
-  config: NodeConfig,
-  known: NodeRecord | undefined,
-  host: Host,
-  address: string,
-  directory: DataDirectory,
-  copyGuard: CopyGuard,
-  onWaiting: (waiting: string) => void,
-): Promise<NodeRecord> {
+export async function identify(context: StartContext, known: NodeRecord | undefined): Promise<NodeRecord> {
+  const { platform, config, directory, copyGuard, host, address } = context;
   const { clock, placesOf, randomBytes } = platform;
   const randomHex = (count: number) => Buffer.from(randomBytes(count)).toString('hex');
   const advertise = config.advertise ?? known?.advertise ?? null;
@@ -35,7 +25,7 @@ export async function identify(
   if (known !== undefined) {
     await refuseRivalRecovery(clock, known, config.join, host, directory);
     // With `expect`, all nodes are named at every start: that one of them is a stranger must not keep the others down.
-    if (config.expect === undefined) await refuseOtherCluster(platform, config, known, host);
+    if (config.expect === undefined) await refuseOtherCluster(context, known);
     const record = {
       ...known,
       listen,
@@ -70,49 +60,27 @@ export async function identify(
       signal: config.signal,
       timeoutMs,
     });
-  if (config.expect !== undefined) {
-    const { expect } = config;
-    return foundTogether(
-      platform,
-      { ...config, expect, onWaiting },
-      host,
-      { name, nonce, address },
-      directory,
-      join,
-      async (place) => {
-        const record = { ...start, ...place };
-        await directory.writeNode(record);
-        return record;
-      },
-    );
-  }
-  if (config.join.length === 0) {
-    await refuseToFoundAlone(directory);
-    const clusterId = randomHex(8);
-    const shards = config.shards ?? defaults.shards;
-    const record = { ...start, clusterId, nodeId: FOUNDER_ID, shards, members: [], configurationIndex: 0 };
+  const keep = async (place: Place): Promise<NodeRecord> => {
+    const record = { ...start, ...place };
     await directory.writeNode(record);
     return record;
-  }
-  const { clusterId, epoch, nodeId, shards, members, configurationIndex } = await join(config.join, JOIN_TIMEOUT_MS);
-  const record = { ...start, clusterId, epoch, nodeId, shards, members, configurationIndex };
-  await directory.writeNode(record);
-  return record;
+  };
+  if (config.expect !== undefined) return foundTogether(context, config.expect, { name, nonce, address }, join, keep);
+  if (config.join.length > 0) return keep(await join(config.join, JOIN_TIMEOUT_MS));
+  await refuseToFoundAlone(directory);
+  const shards = config.shards ?? defaults.shards;
+  return keep({ clusterId: randomHex(8), nodeId: FOUNDER_ID, shards, members: [], configurationIndex: 0 });
 }
 
 /**
  * A member that is told to join the cluster it belongs to has nothing to do; another cluster is a mistake to be told.
  * Whoever does not answer now decides nothing: a restart must not depend on its peers. They are looked for later.
  */
-async function refuseOtherCluster(
-  { clock, placesOf }: Platform,
-  { join }: NodeConfig,
-  known: NodeRecord,
-  host: Host,
-): Promise<void> {
+async function refuseOtherCluster({ platform, config, host }: StartContext, known: NodeRecord): Promise<void> {
+  const { clock, placesOf } = platform;
   const clusterId = qualifiedClusterId(known);
   const ports = { host, clock, clusterId };
-  const places = (await Promise.all(join.map(placesOf))).flat();
+  const places = (await Promise.all(config.join.map(placesOf))).flat();
   const answers = places.map(async (address) => ({ address, answerer: await whoIsAt(address, ports) }));
   for (const { address, answerer } of await Promise.all(answers)) {
     if (answerer === undefined) continue;

@@ -117,10 +117,8 @@ export class SelfReplacement {
       if (error instanceof CopiedDirectoryError) throw error;
       throw error instanceof RequestError ? notGranted(loss, addresses, error.failure) : error;
     });
-    const { clusterId, epoch, nodeId, shards, members, configurationIndex } = reply;
     const { nonce } = begun;
-    const next = { ...known, clusterId, epoch, nodeId, nonce, shards, members, configurationIndex };
-    const granted = { ...next, bootCounter: 0, hasLog: false };
+    const granted = { ...known, ...reply, nonce, bootCounter: 0, hasLog: false };
     return this.#complete({ ...(await grantReplacement(disk, directory, begun, granted)), granted });
   }
 

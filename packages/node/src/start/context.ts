@@ -1,0 +1,18 @@
+import type { CopyGuard } from '@holdfast/replica';
+import type { DataDirectory } from '@holdfast/storage';
+import type { Host } from '@holdfast/transport';
+import type { ClientDoor } from '../clients/client-door.ts';
+import type { NodeConfig } from '../config.ts';
+import type { Platform } from '../platform.ts';
+
+/** What the steps of a start share, once the node listens. */
+export interface StartContext {
+  readonly platform: Platform;
+  readonly config: NodeConfig;
+  readonly directory: DataDirectory;
+  readonly copyGuard: CopyGuard;
+  readonly host: Host;
+  /** Where others reach this node. */
+  readonly address: string;
+  readonly door: ClientDoor;
+}
