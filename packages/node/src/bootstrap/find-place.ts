@@ -6,6 +6,7 @@ import type { Clock } from '@holdfast/replica';
 import type { Agreement } from '@holdfast/storage';
 import type { JoinReply } from '../membership/join-protocol.ts';
 import { sleep } from '../rpc/timeout.ts';
+import { unlessAborted } from '../start/serving.ts';
 import { type AskAroundPorts, askAround, type Found, nodeAt } from './ask-around.ts';
 import { refuseMistakes } from './mistakes.ts';
 import { type Candidate, decide, type Neighbour, type Step } from './rules.ts';
@@ -67,16 +68,6 @@ export async function findPlace(options: FindPlaceOptions): Promise<Agreement | 
     pauseMs = Math.min(pauseMsMax, Math.max(isNews ? pauseMsMin : 2 * pauseMs, 2 * tookMs));
     await unlessAborted(sleep(clock, pauseMs), signal);
   }
-}
-
-/** What is being written is waited for; questions and pauses are not. @throws {RequestError} NOT_READY */
-function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const giveUp = () => reject(new RequestError({ code: 'NOT_READY', problem: 'startup was aborted' }));
-    if (signal?.aborted) giveUp();
-    signal?.addEventListener('abort', giveUp, { once: true });
-    work.then(resolve, reject).finally(() => signal?.removeEventListener('abort', giveUp));
-  });
 }
 
 function neighboursIn(found: readonly Found[]): Neighbour[] {

@@ -3,6 +3,7 @@ import type { Authenticator } from '@holdfast/frontend';
 import { type Backend, localPrincipal, Requester, RequestService, rootPrincipal } from '@holdfast/frontend';
 import { HttpPort } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
+import { invalid } from '@holdfast/protocol';
 import {
   CacheKeeper,
   databaseOf,
@@ -22,7 +23,7 @@ import { defaults, type NodeConfig } from '../config.ts';
 import type { Member } from '../member.ts';
 import type { Platform } from '../platform.ts';
 import type { EmbeddedNode, ServingNode } from '../running-node.ts';
-import { createAuthenticator, replaceRootSecrets } from '../start/authentication.ts';
+import { createAuthenticator, useRootSecrets } from '../start/authentication.ts';
 import { createResources } from '../start/resources.ts';
 import { type CurrentNode, httpBackend, redisBackend, sharedRedisState } from './backends.ts';
 import type { OwnRedisPort } from './redis-peers.ts';
@@ -171,15 +172,15 @@ export class Gateways {
     this.#caches = this.#keepCaches(node);
     // Counts the keys now, so that the first INFO does not wait for it.
     if (this.#redis !== undefined) void this.#countKeys();
-    const { name, peerId, address, advertised, clusterId, failed } = node;
-    const http = this.httpAddress(advertised);
+    const http = this.httpAddress(node.advertised);
     return {
-      ...{ name, peerId, address, advertised, clusterId, failed },
+      ...node,
       ...(http !== null && { http }),
       ...(this.#redis && { redis: this.#redis.address }),
-      client: (options) => node.client(options),
       setRootSecrets: (current, next) => {
-        replaceRootSecrets(this.authenticator, this.#config.log, current, next);
+        if (this.authenticator.rootSecrets.length === 0)
+          throw invalid('this node has no root secret', 'restart it with a token');
+        useRootSecrets(this.authenticator, this.#config.log, current, next);
         this.requests.audit.action(rootPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
       },
       stop: async () => {

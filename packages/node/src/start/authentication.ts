@@ -43,17 +43,7 @@ export function createAuthenticator(
 }
 
 /** @throws {RequestError} VALIDATION */
-export function replaceRootSecrets(
-  authenticator: Authenticator,
-  log: NodeConfig['log'],
-  current: Uint8Array,
-  next: Uint8Array | undefined,
-): void {
-  if (authenticator.rootSecrets.length === 0) throw invalid('this node has no root secret', 'restart it with a token');
-  useRootSecrets(authenticator, log, current, next);
-}
-
-function useRootSecrets(
+export function useRootSecrets(
   authenticator: Authenticator,
   log: NodeConfig['log'],
   current: Uint8Array,

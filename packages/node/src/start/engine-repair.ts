@@ -1,9 +1,9 @@
 import type { Logger } from '@holdfast/base';
-import type { Client } from '@holdfast/client';
+import { pause } from '@holdfast/client/internal';
 import { RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import { StorageError } from '@holdfast/storage';
-import { type EmbeddedClientOptions, EmbeddedClients } from '../clients/embedded-client.ts';
+import { EmbeddedClients } from '../clients/embedded-client.ts';
 import type { NodeLife, ServingNode } from '../running-node.ts';
 
 /** A disk that damages the engine more often than this in the span is not to be trusted with it. */
@@ -31,7 +31,53 @@ interface RepairOptions {
  */
 export async function startRepairing(start: Start, options: RepairOptions): Promise<ServingNode> {
   const repairs = new EngineRepairs(start, options);
-  return new RepairingNode(await repairs.start(options.signal), repairs);
+  const stopping = new AbortController();
+  let current: NodeLife | undefined = await repairs.start(options.signal);
+  const { entrance: _, ...first } = current;
+  const clients = new EmbeddedClients(first.clusterId, () => current?.entrance);
+  let repair = Promise.resolve();
+  let fail: (error: Error) => void;
+  const failed = new Promise<Error>((resolve) => {
+    fail = resolve;
+  });
+  watch(current);
+
+  async function stopCurrent(): Promise<void> {
+    const life = current;
+    current = undefined;
+    await life?.stop();
+  }
+
+  function watch(life: NodeLife): void {
+    current = life;
+    void life.failed.then((error) => {
+      if (!stopping.signal.aborted && repairs.begins(error)) repair = startAgain(error);
+      else fail(error);
+    });
+  }
+
+  async function startAgain(failure: Error): Promise<void> {
+    const { signal } = stopping;
+    try {
+      await stopCurrent();
+      if (!signal.aborted) watch(await repairs.startAgain(failure, signal));
+    } catch (error) {
+      // A start that `stop` has aborted is no failure.
+      if (!signal.aborted) fail(error instanceof Error ? error : new Error(String(error)));
+    }
+  }
+
+  return {
+    ...first,
+    failed,
+    client: (settings = {}) => clients.open(settings),
+    async stop() {
+      stopping.abort();
+      await clients.close();
+      await repair;
+      await stopCurrent();
+    },
+  };
 }
 
 /** Starts a node, and starts it again. */
@@ -61,7 +107,7 @@ class EngineRepairs {
   /** After a failure with which another life begins. While there is no room it waits. */
   async startAgain(failure: Error, signal: AbortSignal): Promise<NodeLife> {
     for (let why: unknown = failure; ; ) {
-      if (isFull(why)) await this.#pause(ROOM_RETRY_MS, signal);
+      if (isFull(why)) await pause(this.#clock, ROOM_RETRY_MS, signal);
       try {
         return await this.start(signal);
       } catch (error) {
@@ -92,85 +138,11 @@ class EngineRepairs {
     this.#log('error', 'the storage engine is damaged; restarting the node to rebuild it', { problem });
     return true;
   }
-
-  #pause(delayMs: number, signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const end = () => {
-        timer.cancel();
-        signal.removeEventListener('abort', end);
-        resolve();
-      };
-      const timer = this.#clock.after(delayMs, end);
-      signal.addEventListener('abort', end);
-    });
-  }
 }
 
 /** Nothing is wrong but that the disk, or a quota, is full. */
 function isFull(error: unknown): boolean {
   return error instanceof RequestError && error.code === 'NO_SPACE';
-}
-
-class RepairingNode implements ServingNode {
-  readonly name: string;
-  readonly peerId: string;
-  readonly address: string;
-  readonly advertised: string;
-  readonly clusterId: string;
-  readonly #repairs: EngineRepairs;
-  readonly #clients: EmbeddedClients;
-  #current: NodeLife | undefined;
-  #repair: Promise<void> = Promise.resolve();
-  readonly #stopping = new AbortController();
-  #fail: (error: Error) => void = () => {};
-  readonly failed = new Promise<Error>((resolve) => {
-    this.#fail = resolve;
-  });
-
-  constructor(first: NodeLife, repairs: EngineRepairs) {
-    ({ name: this.name, peerId: this.peerId, address: this.address, clusterId: this.clusterId } = first);
-    this.advertised = first.advertised;
-    this.#repairs = repairs;
-    this.#clients = new EmbeddedClients(first.clusterId, () => this.#current?.entrance);
-    this.#watch(first);
-  }
-
-  client(options: EmbeddedClientOptions = {}): Client {
-    return this.#clients.open(options);
-  }
-
-  async stop(): Promise<void> {
-    this.#stopping.abort();
-    await this.#clients.close();
-    await this.#repair;
-    await this.#stopCurrent();
-  }
-
-  #watch(node: NodeLife): void {
-    this.#current = node;
-    void node.failed.then((error) => {
-      if (!this.#stopping.signal.aborted && this.#repairs.begins(error)) this.#repair = this.#startAgain(error);
-      else this.#fail(error);
-    });
-  }
-
-  async #startAgain(failure: Error): Promise<void> {
-    const { signal } = this.#stopping;
-    try {
-      await this.#stopCurrent();
-      if (!signal.aborted) this.#watch(await this.#repairs.startAgain(failure, signal));
-    } catch (error) {
-      // A start that `stop` has aborted is no failure.
-      if (!signal.aborted) this.#fail(error instanceof Error ? error : new Error(String(error)));
-    }
-  }
-
-  async #stopCurrent(): Promise<void> {
-    const node = this.#current;
-    this.#current = undefined;
-    await node?.stop();
-  }
 }
 
 /** Also under the code that users know. */

@@ -1,6 +1,7 @@
 /** When a node that was started may say that it serves. */
 import { RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
+import { sleep } from '../rpc/timeout.ts';
 
 const RETRY_MS = 20;
 /** How long an attempt to commit may take: the first, and twice as long each that follows one which took so long. */
@@ -25,7 +26,6 @@ export interface ServingPorts {
  * @throws {RequestError} NOT_READY when `signal` aborts first; what `commit` throws
  */
 export async function untilServing(ports: ServingPorts, signal: AbortSignal): Promise<void> {
-  const isAborted = aborted(signal);
   let isCommitted = false;
   const commit = async (timeoutMs: number) => {
     isCommitted = await ports.commit(timeoutMs);
@@ -38,7 +38,7 @@ export async function untilServing(ports: ServingPorts, signal: AbortSignal): Pr
   };
   let long = ports.clock.after(SILENCE_MAX_MS, tell);
   try {
-    await Promise.race([isAborted, attempts({ ...ports, commit }, signal)]);
+    await unlessAborted(attempts({ ...ports, commit }, signal), signal);
   } finally {
     long.cancel();
   }
@@ -53,15 +53,19 @@ async function attempts({ clock, commit, isVoter }: ServingPorts, signal: AbortS
     const nowMs = clock.monotonicMs();
     if (isCommitted && (isVoter() || nowMs - startedAtMs >= PROMOTION_WAIT_MS)) return;
     if (!isCommitted && nowMs - beganMs >= attemptMs) attemptMs = Math.min(ATTEMPT_MAX_MS, 2 * attemptMs);
-    await new Promise<void>((resolve) => void clock.after(RETRY_MS, resolve));
+    await sleep(clock, RETRY_MS);
   }
 }
 
-/** Rejects once the signal aborts. */
-function aborted(signal: AbortSignal): Promise<never> {
-  return new Promise((_, reject) => {
+/**
+ * Rejects once the signal aborts. For questions and pauses: what is being written must be waited for.
+ * @throws {RequestError} NOT_READY
+ */
+export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  return new Promise((resolve, reject) => {
     const giveUp = () => reject(new RequestError({ code: 'NOT_READY', problem: 'startup was aborted' }));
-    if (signal.aborted) giveUp();
-    else signal.addEventListener('abort', giveUp, { once: true });
+    if (signal?.aborted) giveUp();
+    signal?.addEventListener('abort', giveUp, { once: true });
+    work.then(resolve, reject).finally(() => signal?.removeEventListener('abort', giveUp));
   });
 }
