@@ -8,7 +8,7 @@ import type { PlacesOf } from '../src/clients/places.ts';
 import { Admission, type AdmissionPorts } from '../src/membership/admission.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { type JoinReply, type JoinRequest, joinAdmission, joinHandshake } from '../src/membership/join-protocol.ts';
-import { JoinServer } from '../src/membership/join-server.ts';
+import { joinServer } from '../src/membership/join-server.ts';
 import { forwardingProtocol } from '../src/requests/forwarding-protocol.ts';
 import { TestNetwork } from './test-network.ts';
 
@@ -49,7 +49,7 @@ class World {
     const host = this.network.host('founder', '127.0.0.1:7401', { loopback: options.loopback ?? true });
     // Version 0.1.0 is recognized by the lack of this protocol.
     host.handle(forwardingProtocol.id, (channel) => void channel.close());
-    const server = new JoinServer({
+    const server = joinServer({
       host,
       clock: this.clock,
       clusterId: 'cluster',

@@ -9,7 +9,7 @@ import { message } from '../../raft/test/message.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { until } from '../../transport/test/hosts.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
-import { JoinServer } from '../src/membership/join-server.ts';
+import { joinServer } from '../src/membership/join-server.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
 import { PeerLinks } from '../src/raft-transport/peer-links.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';
@@ -119,7 +119,7 @@ describe('the network half over real hosts', () => {
     const { hosts: pair, members } = await twoHosts();
     const token = new TextEncoder().encode('a secret');
     const reply = { clusterId: 'cluster', nodeId: 2, shards: 8, epoch: 0, configurationIndex: 3, members };
-    const server = new JoinServer({
+    const server = joinServer({
       host: pair[0],
       clock,
       clusterId: 'cluster',

@@ -1,7 +1,7 @@
 import { Administration } from '../membership/administration.ts';
 import { Admission } from '../membership/admission.ts';
 import { ConsistencyCheck } from '../membership/consistency-check.ts';
-import { JoinServer } from '../membership/join-server.ts';
+import { joinServer } from '../membership/join-server.ts';
 import { MajorityWatch } from '../membership/majority-watch.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { ClusterView } from '../status/cluster-view.ts';
@@ -14,7 +14,7 @@ import type { PeerNetwork } from './peer-network.ts';
 export class ClusterServices {
   readonly happenings: Happenings;
   readonly majority: MajorityWatch;
-  readonly joins: JoinServer;
+  readonly joins: ReturnType<typeof joinServer>;
   readonly view: ClusterView;
   readonly descriptors: NodeDescriptors;
   readonly check: ConsistencyCheck;
@@ -45,7 +45,7 @@ export class ClusterServices {
       membership: replica.membership,
       isReachable: (id) => id === selfNodeId || isLinkUp(id),
     });
-    this.joins = new JoinServer({
+    this.joins = joinServer({
       ...common,
       host,
       authenticator,

@@ -30,10 +30,25 @@ export class Administration {
    * @throws {RequestError} NOT_READY on a node that does not lead; VALIDATION when it cannot be; NO_QUORUM in time
    */
   async run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
-    const done = this.#described(query);
-    const answer = await this.#run(query);
-    this.#ports.happenings.tell('info', 'admin', done, null);
-    return answer;
+    const { replica, members } = this.#ports;
+    const { membership, raft } = replica;
+    // Each change is described first, as long as the members have their old names.
+    switch (query.type) {
+      case 'step-down':
+        return this.#report(`${this.#nameOf(raft.lead)} was asked to transfer leadership`, this.#stepDown(query.to));
+      case 'remove-member': {
+        const done = `${this.#nameOf(query.nodeId)} was removed by an operator`;
+        return this.#report(done, membership.remove(query.nodeId, TIMEOUT_MS).then(members));
+      }
+      case 'replace-member': {
+        const done = `${this.#nameOf(query.oldId)} was replaced by ${this.#nameOf(query.newId)}`;
+        return this.#report(done, membership.replace(query.oldId, query.newId, TIMEOUT_MS).then(members));
+      }
+      case 'promote-member': {
+        const done = `${this.#nameOf(query.nodeId)} was promoted by an operator`;
+        return this.#report(done, membership.promote(query.nodeId, TIMEOUT_MS).then(members));
+      }
+    }
   }
 
   /**
@@ -55,22 +70,10 @@ export class Administration {
     return { node: member.name };
   }
 
-  async #run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
-    const { replica, members } = this.#ports;
-    const { membership } = replica;
-    switch (query.type) {
-      case 'step-down':
-        return this.#stepDown(query.to);
-      case 'remove-member':
-        await membership.remove(query.nodeId, TIMEOUT_MS);
-        return members();
-      case 'replace-member':
-        await membership.replace(query.oldId, query.newId, TIMEOUT_MS);
-        return members();
-      case 'promote-member':
-        await membership.promote(query.nodeId, TIMEOUT_MS);
-        return members();
-    }
+  async #report<T>(done: string, change: Promise<T>): Promise<T> {
+    const answer = await change;
+    this.#ports.happenings.tell('info', 'admin', done, null);
+    return answer;
   }
 
   async #stepDown(wanted: NodeId | null): Promise<Answers['step-down']> {
@@ -88,20 +91,6 @@ export class Administration {
     const outcome = await replica.transferLeadership(to);
     if (outcome === 'done') return { leader: this.#nameOf(to) };
     throw new RequestError({ code: 'NO_QUORUM', problem: this.#problemOf(outcome, to) });
-  }
-
-  /** As long as it has its old names. */
-  #described(query: MembersQuery): string {
-    switch (query.type) {
-      case 'step-down':
-        return `${this.#nameOf(this.#ports.replica.raft.lead)} was asked to transfer leadership`;
-      case 'remove-member':
-        return `${this.#nameOf(query.nodeId)} was removed by an operator`;
-      case 'replace-member':
-        return `${this.#nameOf(query.oldId)} was replaced by ${this.#nameOf(query.newId)}`;
-      case 'promote-member':
-        return `${this.#nameOf(query.nodeId)} was promoted by an operator`;
-    }
   }
 
   #problemOf(outcome: TransferOutcome, to: NodeId): string {

@@ -42,39 +42,21 @@ export interface JoinServerOptions {
   readonly allocate: (request: JoinRequest) => Promise<JoinReply>;
 }
 
-export class JoinServer {
-  readonly #options: JoinServerOptions;
-  readonly #server: RpcServer<JoinHello>;
+export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
+  const { clusterId, authenticator, randomBytes, host, clock, allocate, audit, log } = options;
   /** What was last told of each peer: one that waits for a majority tries again twice a second. */
-  readonly #failures = new Map<string, string>();
+  const failures = new Map<string, string>();
+  return new RpcServer(joinProtocol, { host, clock, handle: admit, onError: noteFailure });
 
-  constructor(options: JoinServerOptions) {
-    this.#options = options;
-    this.#server = new RpcServer(joinProtocol, {
-      host: options.host,
-      clock: options.clock,
-      handle: (hello, stream) => this.#admit(hello, stream),
-      onError: (error, remote) => this.#noteFailure(remote, problemOf(error)),
-    });
+  function noteFailure(error: unknown, { peerId, address }: Remote): void {
+    const problem = problemOf(error);
+    if (failures.get(peerId) === problem) return;
+    if (failures.size >= failuresMax) failures.clear();
+    failures.set(peerId, problem);
+    log('warn', 'a join failed', { peerId, address, problem });
   }
 
-  start(): void {
-    this.#server.start();
-  }
-
-  close(): void {
-    this.#server.close();
-  }
-
-  #noteFailure({ peerId, address }: Remote, problem: string): void {
-    if (this.#failures.get(peerId) === problem) return;
-    if (this.#failures.size >= failuresMax) this.#failures.clear();
-    this.#failures.set(peerId, problem);
-    this.#options.log('warn', 'a join failed', { peerId, address, problem });
-  }
-
-  async #admit(hello: JoinHello, stream: RpcStream): Promise<void> {
-    const { clusterId, authenticator, randomBytes, host, allocate, audit, log } = this.#options;
+  async function admit(hello: JoinHello, stream: RpcStream): Promise<void> {
     const { peerId, address, loopback } = stream.channel.remote;
     const caller = { address, isLocal: loopback };
     // Tokens admit no members. The member proves itself first, so the joiner chooses the root secret.
@@ -102,7 +84,7 @@ export class JoinServer {
     const reply = await allocate({ ...joiner, peerId });
     audit.action(principal, 'join', 'ok', `nodeId=${reply.nodeId} name=${JSON.stringify(joiner.name)}`);
     stream.send(joinAdmission.response, reply);
-    this.#failures.delete(peerId);
+    failures.delete(peerId);
     log('info', 'a node joined', { node: reply.nodeId, peerId });
   }
 }
