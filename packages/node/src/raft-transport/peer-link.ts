@@ -25,7 +25,7 @@ export interface PeerLinkPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'r
   readonly onUp: (nodeId: NodeId) => void;
   readonly onDown: (nodeId: NodeId) => void;
   readonly onRefused: (nodeId: NodeId, refusal: PeerRefusal) => void;
-  readonly admit: ((nodeId: NodeId, peer: PeerClaim) => PeerRefusal | undefined) | undefined;
+  readonly admit?: (nodeId: NodeId, peer: PeerClaim) => PeerRefusal | undefined;
 }
 
 export class PeerLink {
@@ -115,12 +115,8 @@ export class PeerLink {
   }
 
   #makeLane(name: LaneName): PeerLane {
-    const { host, clock, random, log } = this.#ports;
     return new PeerLane(name, this.#member, {
-      host,
-      clock,
-      random,
-      log,
+      ...this.#ports,
       hello: () => this.#ports.hello(this.#member.nodeId),
       mayRedial: () => !this.#closed && (name === 'control' || this.#lanes.control.isOpen),
       onOpen: (welcome) => this.#opened(name, welcome),

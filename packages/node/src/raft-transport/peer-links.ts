@@ -15,7 +15,7 @@ import {
   type Timer,
 } from '@holdfast/replica';
 import type { Host, Remote } from '@holdfast/transport';
-import type { MemberDirectory } from '../membership/member-directory.ts';
+import type { Member, MemberDirectory } from '../membership/member-directory.ts';
 import { RpcServer } from '../rpc/server.ts';
 import type { RpcStream } from '../rpc/stream.ts';
 import {
@@ -207,20 +207,15 @@ export class PeerLinks {
     }
     for (const member of directory.members()) {
       if (member.nodeId === self.nodeId) continue;
-      const link = this.#links.get(member.nodeId) ?? this.#addLink(member.nodeId);
-      link?.moveTo(member);
+      const link = this.#links.get(member.nodeId) ?? this.#addLink(member);
+      link.moveTo(member);
     }
   }
 
-  #addLink(nodeId: NodeId): PeerLink | undefined {
-    const member = this.#options.directory.get(nodeId);
-    if (member === undefined) return undefined;
-    const { host, clock, random, log, self } = this.#options;
+  #addLink(member: Member): PeerLink {
+    const { self } = this.#options;
     const link = new PeerLink(member, {
-      host,
-      clock,
-      random,
-      log,
+      ...this.#options,
       selfNodeId: self.nodeId,
       epoch: self.epoch,
       hello: (to) => this.#hello(to),
@@ -228,9 +223,8 @@ export class PeerLinks {
       onUp: (id) => this.onLinkUp(id),
       onDown: (id) => this.onLinkDown(id),
       onRefused: (id, refusal) => this.onRefused(id, refusal),
-      admit: this.#options.admit,
     });
-    this.#links.set(nodeId, link);
+    this.#links.set(member.nodeId, link);
     link.connect();
     return link;
   }
@@ -244,11 +238,9 @@ export class PeerLinks {
   #hello(to: NodeId): PeerHello {
     const { self, directory } = this.#options;
     return {
-      clusterId: self.clusterId,
+      ...self,
       from: self.nodeId,
       to,
-      epoch: self.epoch,
-      ...claimOf(self),
       configurationIndex: directory.configurationIndex,
       address: self.address ?? null,
     };
@@ -267,7 +259,7 @@ export class PeerLinks {
       return;
     }
     this.#refusals.delete(remote.peerId);
-    stream.send(peerHandshake.response, { ...claimOf(self), configurationIndex: directory.configurationIndex });
+    stream.send(peerHandshake.response, { ...self, configurationIndex: directory.configurationIndex });
     link.accept(lane, stream.detach(), hello.bootCounter);
     if (hello.address !== null) directory.observeAddress(hello.from, hello.address);
   }
@@ -313,10 +305,6 @@ export class PeerLinks {
     }
     this.#timer = this.#options.clock.after(keepAliveMs, () => this.#keepAlive());
   }
-}
-
-function claimOf({ bootCounter, life, term, lastIndex }: PeerClaim): PeerClaim {
-  return { bootCounter, life, term, lastIndex };
 }
 
 /** Which lane each message takes; both keep the order of `messages`. */

@@ -1,5 +1,5 @@
 /** A response starts with its status. A failure is `['refused', failure, keyInUseAt]`, and is thrown when it is read. */
-import { decodeFailure, encodeFailure, problemOf, RequestError } from '@holdfast/protocol';
+import { decodeFailure, encodeFailure, failureOf, RequestError } from '@holdfast/protocol';
 import { added, bytes, mapped, members, message, type Part, shortText, variants } from './schema.ts';
 
 /** Refuses a join under the key of a connected member. Retryable: the connection may be from an earlier process. */
@@ -18,8 +18,7 @@ function refused<T>(): Part<T> {
     members({ failure: mapped(bytes, encodeFailure, decodeFailure), keyInUseAt: added(shortText) }),
     (error: T) => {
       const keyInUseAt = error instanceof KeyInUseError ? error.address : undefined;
-      const internal = { code: 'INTERNAL', problem: problemOf(error) } as const;
-      return { failure: error instanceof RequestError ? error.failure : internal, keyInUseAt };
+      return { failure: failureOf(error), keyInUseAt };
     },
     ({ failure, keyInUseAt }) => {
       throw keyInUseAt === undefined ? new RequestError(failure) : new KeyInUseError(keyInUseAt);

@@ -14,7 +14,7 @@ import { ClusterWatch } from './cluster-watch.ts';
 import { FiguresExchange, type HeardFigures } from './figures-exchange.ts';
 import type { Happenings } from './happenings.ts';
 import type { NodeFigures } from './node-figures.ts';
-import { OwnFigures, type OwnFiguresPorts } from './own-figures.ts';
+import { OwnFigures, type OwnFiguresPorts, rounded } from './own-figures.ts';
 import { PeerFacts, type PeerFactsPorts } from './peer-facts.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 
@@ -253,9 +253,4 @@ function writePartsOf(leader: HeardFigures | undefined): Overview['writeParts'] 
   return parts
     .flatMap(({ name, medianMs }) => (medianMs === null ? [] : [{ name, medianMs }]))
     .sort((a, b) => b.medianMs - a.medianMs);
-}
-
-/** What is estimated deserves no more digits. */
-function rounded(valueMs: number | null): number | null {
-  return valueMs === null ? null : Math.round(valueMs * 100) / 100;
 }

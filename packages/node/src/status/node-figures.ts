@@ -5,35 +5,9 @@ const format = 1;
 const messageBytesMax = 4_096;
 
 /** Null: the node does not know, or is of a version that does not tell. */
-export interface NodeFigures {
+export interface NodeFigures extends Readonly<Record<(typeof numbers)[number], number | null>> {
   /** `host:port` at which it answers HTTP. */
   readonly http: string | null;
-  readonly appliedIndex: number | null;
-  readonly startedAtMs: number | null;
-  readonly memoryBytes: number | null;
-  readonly diskFreeBytes: number | null;
-  readonly clients: number | null;
-  readonly readsPerSecond: number | null;
-  readonly writesPerSecond: number | null;
-  readonly readP99Ms: number | null;
-  readonly writeP99Ms: number | null;
-  readonly fsyncP99Ms: number | null;
-  /** How often a backup is to be taken. */
-  readonly backupEveryMs: number | null;
-  /** Until then it wants no more requests, as it is about to be stopped. */
-  readonly drainedUntilMs: number | null;
-  /** Medians of the parts of a write; known only of a leader. */
-  readonly waitingMs: number | null;
-  readonly networkMs: number | null;
-  readonly diskMs: number | null;
-  readonly applyingMs: number | null;
-  /** Counters since the process started. */
-  readonly readsTotal: number | null;
-  readonly writesTotal: number | null;
-  /** The Redis values are null without a Redis listener. */
-  readonly redisCommandsTotal: number | null;
-  readonly redisCommandsPerSecond: number | null;
-  readonly redisClients: number | null;
 }
 
 /** In the order of the wire, behind `http`. A later version adds at the end. */
@@ -48,18 +22,23 @@ const numbers = [
   'readP99Ms',
   'writeP99Ms',
   'fsyncP99Ms',
+  // How often a backup is to be taken.
   'backupEveryMs',
+  // Until then it wants no more requests, as it is about to be stopped.
   'drainedUntilMs',
+  // Medians of the parts of a write; known only of a leader.
   'waitingMs',
   'networkMs',
   'diskMs',
   'applyingMs',
+  // Counters since the process started.
   'readsTotal',
   'writesTotal',
+  // The Redis values are null without a Redis listener.
   'redisCommandsTotal',
   'redisCommandsPerSecond',
   'redisClients',
-] as const satisfies readonly (keyof NodeFigures)[];
+] as const;
 
 export interface FiguresMessage {
   readonly bootCounter: number;

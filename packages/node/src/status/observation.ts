@@ -1,10 +1,9 @@
-import type { Logger } from '@holdfast/base';
 import type { MemberGauges } from '@holdfast/monitoring';
-import type { Failure, Overview } from '@holdfast/protocol';
+import type { Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { ClientHandler } from '../clients/client-handler.ts';
-import type { MemberParts } from '../member-parts.ts';
+import type { MemberContext } from '../member/context.ts';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import { Readiness, readThrough } from '../requests/readiness.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
@@ -13,10 +12,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { Happenings } from './happenings.ts';
 import { MemberMeter } from './member-meter.ts';
 
-export interface ObservationPorts {
-  readonly parts: Pick<MemberParts, 'identity' | 'environment' | 'host' | 'process' | 'backupStatus'>;
-  readonly replica: Replica;
-  readonly log: Logger;
+export interface ObservationPorts extends MemberContext {
   readonly directory: MemberDirectory;
   readonly view: ClusterView;
   readonly happenings: Happenings;
@@ -24,10 +20,6 @@ export interface ObservationPorts {
   readonly clients: ClientHandler;
   readonly isLinkUp: (nodeId: NodeId) => boolean;
   readonly hasQuorum: () => boolean;
-  /** The start is over. */
-  readonly isServing: () => boolean;
-  /** Why this node serves nobody now; undefined when it does. */
-  readonly notReady: () => Failure | undefined;
 }
 
 /** All that operators, load balancers and monitoring are told of this node and its cluster. */

@@ -1,4 +1,4 @@
-import type { Durations, Meters } from '@holdfast/monitoring';
+import type { Meters } from '@holdfast/monitoring';
 import type { Clock, Replica } from '@holdfast/replica';
 import type { NodeFigures } from './node-figures.ts';
 
@@ -68,15 +68,15 @@ export class OwnFigures {
       memoryBytes: process.memoryBytes(),
       diskFreeBytes: replica.diskFreeBytes ?? null,
       clients: clients.connections + meters.redis.connections,
-      readP99Ms: quantile(requests.reads, 0.99),
-      writeP99Ms: quantile(requests.writes, 0.99),
-      fsyncP99Ms: quantile(logSyncs.durations, 0.99),
+      readP99Ms: rounded(requests.reads.quantile(0.99)),
+      writeP99Ms: rounded(requests.writes.quantile(0.99)),
+      fsyncP99Ms: rounded(logSyncs.durations.quantile(0.99)),
       backupEveryMs: process.backupEveryMs ?? null,
       drainedUntilMs: drainedUntilMs(),
-      waitingMs: quantile(writeParts.waiting, 0.5),
-      networkMs: quantile(writeParts.network, 0.5),
-      diskMs: quantile(writeParts.disk, 0.5),
-      applyingMs: quantile(writeParts.applying, 0.5),
+      waitingMs: rounded(writeParts.waiting.quantile(0.5)),
+      networkMs: rounded(writeParts.network.quantile(0.5)),
+      diskMs: rounded(writeParts.disk.quantile(0.5)),
+      applyingMs: rounded(writeParts.applying.quantile(0.5)),
     };
   }
 
@@ -93,7 +93,6 @@ export class OwnFigures {
 }
 
 /** Estimates deserve no more digits. */
-function quantile(durations: Durations, share: number): number | null {
-  const tookMs = durations.quantile(share);
-  return tookMs === null ? null : Math.round(tookMs * 100) / 100;
+export function rounded(value: number | null): number | null {
+  return value === null ? null : Math.round(value * 100) / 100;
 }
